@@ -2,6 +2,8 @@ import type { BlockRange } from '@windlass/contract/stream-status'
 import { CodedError } from '@windlass/errors/coded-error'
 import { heightSchema } from '../read/sources/block-answers.ts'
 import type { OpenNode } from '../read/sources/node-access.ts'
+import { usualMeanings } from '../read/tables/column-mapping.ts'
+import { isKnownColumn } from '../read/tables/columns.ts'
 import type { ExportOptions } from '../read/tables/export-context.ts'
 import { chainText, findChainId, publicChains } from '../read/transactions/public-chains.ts'
 
@@ -14,18 +16,28 @@ export type NodeInput =
   | { readonly kind: 'follow'; readonly from: number }
 
 /** A file or a folder. */
-export interface FileInput extends Pick<ExportOptions, 'unit'> {
+export interface FileInput extends Pick<ExportOptions, 'unit' | 'columns'> {
   readonly kind: 'file'
   readonly path: string
   /** The name or the ID of the chain, for an export that names none. */
   readonly chain?: string | number | undefined
 }
 
-/** @throws CodedError `DETECT_SCAN_INPUT` if the chain or the unit is unknown. */
-export function exportOptionsOf({ chain, unit }: FileInput): ExportOptions {
+/** @throws CodedError `DETECT_SCAN_INPUT` if the chain, the unit or the meaning of a column is unknown. */
+export function exportOptionsOf({ chain, unit, columns }: FileInput): ExportOptions {
+  const meanings = Object.values(columns ?? {}).filter((meaning) => meaning !== 'ignore')
+  for (const [index, meaning] of meanings.entries()) {
+    if (!isKnownColumn(meaning))
+      throw scanInputError(
+        `a column cannot be read as ${meaning}`,
+        `Write the column's name first, and then ${usualMeanings}.`,
+      )
+    if (meanings.indexOf(meaning) < index)
+      throw scanInputError(`two columns would be read as ${meaning}`, 'Choose one of them.')
+  }
   if (![undefined, 'whole', 'base'].includes(unit)) throw scanInputError(`${unit} is not a unit`, 'Pass whole or base.')
   const chainId = findChainId(chain)
-  if (chain === undefined || chainId !== undefined) return { chainId, unit }
+  if (chain === undefined || chainId !== undefined) return { chainId, unit, columns }
   const names = [...publicChains.values()].map(({ name }) => name)
   throw scanInputError(`${chain} is not a known chain`, `Pass its ID, or one of ${names.join(', ')}.`)
 }

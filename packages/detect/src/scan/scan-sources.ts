@@ -5,7 +5,7 @@ import { assetsByChain } from '../analyse/history/assets.ts'
 import type { Watch } from '../analyse/monitors/watches.ts'
 import { namedSuspects, rationedSuspects } from '../analyse/suspects.ts'
 import { includedData } from '../read/included-data.ts'
-import { BlockFiles } from '../read/sources/block-files.ts'
+import { BlockFiles, sampleName } from '../read/sources/block-files.ts'
 import type { ReadBlock, StateReader, Suspects } from '../read/sources/block-reader.ts'
 import type { NodeAccess, OpenNode } from '../read/sources/node-access.ts'
 import { NodeFollower } from '../read/sources/node-follower.ts'
@@ -33,6 +33,7 @@ export function fileSource(input: FileInput, assets: DetectorSettings['assets'],
   return new BlockFiles({
     ...exportOptionsOf(input),
     assets,
+    reportsColumns: path !== theftSampleName && path !== sampleName,
     onNote: (text, isIncomplete) => (isIncomplete ? notes.miss(text) : notes.remark(text)),
     name: basename(path),
     path: path === theftSampleName ? sample : path,

@@ -15,6 +15,7 @@ interface ScanFlags extends DetectorFlags {
   readonly node?: string
   readonly chain?: string
   readonly unit?: 'whole' | 'base'
+  readonly column?: readonly string[]
   readonly last?: number
   readonly follow: boolean
   readonly monitorsOnly?: boolean
@@ -112,10 +113,20 @@ function monitorAt(address: string): Monitor {
   throw usageError(`--address ${address} is not an address.`, 'Write 0x and 40 hex digits.')
 }
 
-function withFileFlags(input: ScanInput, { chain, unit }: ScanFlags): ScanInput {
-  if (input.kind === 'file') return { ...input, chain, unit }
-  if (chain === undefined && unit === undefined) return input
-  throw usageError('--chain and --unit describe a file.', 'Leave them out: a node reports its chain and exact amounts.')
+function withFileFlags(input: ScanInput, { chain, unit, column }: ScanFlags): ScanInput {
+  if (input.kind === 'file')
+    return { ...input, chain, unit, columns: column && Object.fromEntries(column.map(mappingIn)) }
+  if (chain === undefined && unit === undefined && column === undefined) return input
+  throw usageError(
+    '--column, --chain and --unit describe a file.',
+    'Leave them out: a node reports its chain and exact amounts.',
+  )
+}
+
+function mappingIn(text: string): [name: string, meaning: string] {
+  const [, name, meaning] = /^(.+)=([^=]+)$/.exec(text) ?? []
+  if (name !== undefined && meaning !== undefined) return [name.trim(), meaning.trim()]
+  throw usageError(`--column ${text} is not NAME=MEANING.`, "Write it as --column 'Booked at=time'.")
 }
 
 function inputOf({ what, last, follow, node }: ScanFlags, directory: string): ScanInput {

@@ -18,6 +18,8 @@ export type Input =
       readonly chain?: string | number | undefined
       /** The unit of amounts whose column names none: whole coins and tokens, or base units such as wei. */
       readonly unit?: 'whole' | 'base' | undefined
+      /** The meanings of columns by their names in the file, such as `{ Booked: 'time', Category: 'ignore' }`. */
+      readonly columns?: Readonly<Record<string, string>> | undefined
     }
 
 /** Addresses and large numbers are texts: `'2.5e18'`. */

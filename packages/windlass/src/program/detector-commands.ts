@@ -35,6 +35,7 @@ function addCanaryCommands(program: Command, run: Run): void {
         'base',
       ]),
     )
+    .option('--column <name=meaning>', "what a file's column holds, such as Date=time; may be repeated", collect)
     .option('-f, --file <file>', 'stack file with the monitors (default: windlass.yaml, if there is one)')
     .option('--env <name>', 'environment of that stack file')
     .option('--component <name>', 'name of the detector, if there are several')

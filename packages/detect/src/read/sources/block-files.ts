@@ -14,6 +14,8 @@ const sampleDirectory = fileURLToPath(new URL('mainnet-sample', includedData))
 export interface BlockFilesOptions extends ExportOptions {
   readonly path: string
   readonly name: string
+  /** Whether a note for each table says which column was read as what. */
+  readonly reportsColumns?: boolean | undefined
   readonly events?: Pick<SourceEvents, 'onSkippedFiles'>
 }
 
@@ -44,12 +46,17 @@ export class BlockFiles implements BlockSource {
    *   invalid.
    */
   async *blocks({ signal }: { readonly signal: AbortSignal }): AsyncGenerator<SourcedBlock> {
-    const { path, name, events } = this.#options
+    const { path, name, events, reportsColumns = false } = this.#options
     this.state = { phase: 'reading' }
     const { paths, skipped } = await listFiles(path === sampleName ? sampleDirectory : path)
     if (skipped.length > 0) events?.onSkippedFiles(name, skipped)
     const context = new ExportContext(this.#options)
-    const reader = new ExportReader({ context, signal, onSkipped: (file) => events?.onSkippedFiles(name, [file]) })
+    const reader = new ExportReader({
+      context,
+      signal,
+      reportsColumns,
+      onSkipped: (file) => events?.onSkippedFiles(name, [file]),
+    })
     try {
       for await (const block of reader.blocks(paths)) {
         if (signal.aborted) return
@@ -63,6 +70,7 @@ export class BlockFiles implements BlockSource {
     if (this.state.height === undefined)
       throw context.hasSkippedRows ? withoutTimes(path) : unreadable(path, 'it contains no transactions')
     context.noteAssumedChain()
+    context.noteUnusedMappings()
     const { transactions, receiptsWithStatus } = context.seenTables
     this.hasStatus = context.hasStatus || (transactions && receiptsWithStatus)
     this.state = { ...this.state, phase: 'done' }

@@ -17,7 +17,7 @@ const theftLogs = [transferLog(usdc, vault, exploit, 2e12), transferLog(usdc, ex
 async function readPath(path: string, options: ExportOptions = {}) {
   const notes: string[] = []
   const onNote = (text: string, isIncomplete: boolean) => notes.push(isIncomplete ? `incomplete: ${text}` : text)
-  const source = new BlockFiles({ ...options, path, name: 'export', onNote })
+  const source = new BlockFiles({ ...options, path, name: 'export', reportsColumns: true, onNote })
   const blocks = await Array.fromAsync(source.blocks({ signal: new AbortController().signal }))
   return { transactions: blocks.flatMap(({ block }) => block.transactions), notes: notes.join('\n') }
 }
@@ -172,4 +172,112 @@ test('transfers without a block are joined by hash, and the rest makes the resul
   const { transactions, notes } = await read([csv({ ...api, value: 0 }), csv(row, { ...row, hash: hashOf('other') })])
   expect(transactions).toMatchObject([{ gas: 50_000n, logs: [log] }])
   expect(notes).toMatch(/incomplete: .*1\.csv, line 3/)
+})
+
+const ledger = {
+  Ref: hash,
+  Booked: time,
+  Payer: wallet,
+  Payee: shop,
+  Sum: 400_000,
+  Ticker: 'USDC',
+  value: 7,
+  Desk: 'a',
+}
+const columns = { Ref: 'hash', booked: 'time', Payer: 'from', Payee: 'to', Sum: 'token_value', Ticker: 'asset' }
+
+test('reads mapped columns instead of those with a known name, and says which it took for what', async () => {
+  const { transactions, notes } = await read([csv(ledger)], { columns: { ...columns, Dsek: 'ignore' } })
+  expect(transactions).toMatchObject([{ hash, valueWei: 0n, logs: [log] }])
+  expect(notes).toContain(
+    '0.csv was read as transfers, with the columns: Ref as hash, Booked as time, Payer as from, Payee as to, Sum as amount in whole units, Ticker as asset; ignored: value, Desk',
+  )
+  expect(notes).toContain('incomplete: no table has the column "Dsek"')
+  await expect(read([csv({ ...ledger, Sum: '' })], { columns })).rejects.toThrow('Sum: missing')
+})
+
+test.each([
+  ['Ticker', 'PEPE'],
+  ['Asset Address', token],
+  ['What', 'usdc'],
+  ['Category', 'ERC-20'],
+])('refuses to read coins while the ignored column %s says %s', async (name, cell) => {
+  const table = csv({ ...plain, nonce: 1, value: 400, [name]: cell })
+  await expect(read([table])).rejects.toThrow(`the column "${name}" says "${cell}"`)
+  expect((await read([table], { columns: { [name]: 'ignore' } })).transactions).toMatchObject([{ valueWei: 400n }])
+})
+
+test.each([{ Ticker: 'ETH' }, { 'Fee Currency': 'USDC' }, { 'To Name': 'WETH' }, { 'Reporting Currency': 'EUR' }])(
+  'reads coins beside %o',
+  async (extra) => {
+    expect((await read([csv({ ...plain, value: 400, ...extra })])).transactions).toMatchObject([{ valueWei: 400n }])
+  },
+)
+
+test.each([
+  { asset: 'native' },
+  { currency: 'ETH' },
+  { currency: 'USD' },
+  { decimals: 18, contractAddress: null },
+  { category: 'erc20' },
+  { input: '0x7ff36ab5', boughtToken: 'USDC' },
+  { error: 'lookup timed out' },
+])('a whole transaction with %o stays one', async (extra) => {
+  const [transaction] = (await read([JSON.stringify({ ...api, gasPrice: 5, value: 400, ...extra })])).transactions
+  expect(transaction).toMatchObject({ valueWei: 400n, gas: 50_000n, gasPriceWei: 5n })
+  expect(transaction?.isFailed).toBeFalsy()
+})
+
+const trace = { ...api, value: `${400n * coin}`, trace_address: '[0]' }
+
+test.each(['<nil>', 'NULL', '(null)', '#N/A', '-', 'false', '0', 'No error'])('%s is no error', async (error) => {
+  for (const content of [csv({ ...trace, error }), JSON.stringify({ ...trace, error })])
+    expect((await read([content])).transactions).toMatchObject([internal])
+})
+
+test('an error beside a successful status is reported, and hides no payment', async () => {
+  const { transactions, notes } = await read([csv({ ...trace, success: true, error: 'Reverted' })])
+  expect(transactions).toMatchObject([internal])
+  expect(notes).toMatch(/contradict each other, first in .*line 2: success is "true", but error is "Reverted"/)
+})
+
+test("reads Safe's export by its symbols, because its contract is the one that the Safe has called", async () => {
+  const row = (type: string, symbol: string, amount: number) => ({
+    Nonce: 4,
+    'Safe Address': wallet,
+    'From Address': wallet,
+    'To Address': shop,
+    'Transaction Hash': hash,
+    'Contract Address': vault,
+    Amount: amount,
+    'Asset Type': type,
+    'Asset Symbol': symbol,
+    'Created at': '2024-12-20T00:00:00.000Z',
+    'Executed at': '2024-12-24T00:26:40.000Z',
+  })
+  const rows = [row('erc20', 'USDC', 4e5), row('erc20', 'ETH', 9), row('erc721', 'USDC', 1), row('native', 'ETH', 2)]
+  const { transactions, notes } = await read([csv(...rows)])
+  expect(transactions).toMatchObject([
+    { timestampSeconds: 1_735_000_000n, valueWei: 2n * coin, internalTransfers: [], logs: [log] },
+  ])
+  expect(notes).toContain('incomplete: transfers of tokens with an unknown symbol were skipped, such as "ETH"')
+})
+
+test("joins Blockscout's three exports, whose amounts are base units", async () => {
+  const row = {
+    TxHash: hash,
+    BlockNumber: 7,
+    UnixTimestamp: `${time}.000000Z`,
+    FromAddress: wallet,
+    ToAddress: shop,
+    ErrCode: '',
+  }
+  const sent = { ...row, ContractAddress: '', Type: 'OUT', Value: coin, Fee: 21_000, Status: 'ok' }
+  const moved = { ...row, TokenContractAddress: usdc, Type: 'OUT', TokenDecimals: 6, TokensTransferred: 4e11 }
+  const { transactions } = await read([
+    csv(sent, { ...sent, TxHash: hashOf('failed'), Status: 'error', ErrCode: 'Reverted' }),
+    csv(moved, { ...moved, TokenContractAddress: token, TokenDecimals: '', TokensTransferred: '' }),
+    csv({ ...row, Index: 1, Type: 'call', CallType: 'call', Gas: 2300, Value: 400n * coin, Input: '0x' }),
+  ])
+  expect(transactions).toMatchObject([{ ...internal, valueWei: coin, logs: [log] }, { isFailed: true }])
 })

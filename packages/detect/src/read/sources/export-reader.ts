@@ -1,21 +1,26 @@
+import { basename } from 'node:path'
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
 import type { FileRecord } from '../files/file-record.ts'
-import { Cells } from '../tables/columns.ts'
+import type { Cells } from '../tables/cells.ts'
+import { type ColumnMapping, usualMeanings } from '../tables/column-mapping.ts'
 import type { ExportContext } from '../tables/export-context.ts'
 import { joinBlocks } from '../tables/join-blocks.ts'
 import { RowProblem } from '../tables/parse-cells.ts'
-import { entityOf, hasStatus, parseRow } from '../tables/parse-row.ts'
+import { type Entity, entityOf, hasStatus, parseRow } from '../tables/parse-row.ts'
 import type { Row } from '../tables/row.ts'
+import { TableReport } from '../tables/table-report.ts'
 import { contentOf } from '../transactions/json-content.ts'
 import type { Block } from '../transactions/transaction.ts'
 import type { SkippedFile } from './block-paths.ts'
-import { readRecords } from './read-records.ts'
+import { hasKnownColumns, readRecords } from './read-records.ts'
 
+const mappingHint = `To tell a scan what a column holds, pass --column NAME=MEANING, with ${usualMeanings}.`
 const mainTable = 'transactions'
 
 interface ExportReaderOptions {
   readonly context: ExportContext
+  readonly reportsColumns: boolean
   readonly onSkipped: (skipped: SkippedFile) => void
   readonly signal: AbortSignal
 }
@@ -50,9 +55,9 @@ export class ExportReader {
   async #tableOf(file: string): Promise<string> {
     const { context, signal } = this.#options
     try {
-      for await (const { json } of unwrappedRecords(file, signal)) {
-        const cells = new Cells(Object(json))
-        const entity = entityOf(cells)
+      for await (const { json } of unwrappedRecords(file, context.columns, signal)) {
+        const cells = context.cellsOf(Object(json))
+        const entity = entityOf(cells, context)
         context.observe(cells)
         if (entity === 'block' || entity === 'transaction' || entity === 'other') break
         return entity === 'transfer' ? Object.values(cells.names).join() : entity
@@ -65,23 +70,27 @@ export class ExportReader {
   }
 
   async *#rows(files: readonly string[]): AsyncGenerator<Row> {
-    const { onSkipped, signal } = this.#options
+    const { context, onSkipped, signal } = this.#options
     for (const file of files) {
+      const report = new TableReport()
       let reason: string | undefined = 'empty'
-      for await (const record of unwrappedRecords(file, signal)) {
-        const cells = new Cells(Object(record.json))
-        if (reason !== undefined)
-          reason = entityOf(cells) === 'other' ? 'it has no transactions, transfers or logs' : undefined
-        const row = this.#parse(cells, file, record)
+      for await (const record of unwrappedRecords(file, context.columns, signal)) {
+        const cells = context.cellsOf(Object(record.json))
+        const entity = entityOf(cells, context)
+        if (reason !== undefined) reason = entity === 'other' ? 'it has no transactions, transfers or logs' : undefined
+        report.add(cells, entity)
+        const row = this.#parse(cells, entity, file, record)
         if (row !== undefined) yield row
       }
       if (reason !== undefined) onSkipped({ file, reason })
+      const reading = report.describe()
+      if (reading !== undefined && this.#options.reportsColumns)
+        context.note(`${basename(file)} was read as ${reading}`, { topic: reading })
     }
   }
 
-  #parse(cells: Cells, file: string, { origin, mayHaveDecimalComma }: FileRecord): Row | undefined {
+  #parse(cells: Cells, entity: Entity, file: string, { origin, mayHaveDecimalComma }: FileRecord): Row | undefined {
     const { context, onSkipped } = this.#options
-    const entity = entityOf(cells)
     context.seenTables.transactions ||= entity === 'transaction'
     if (entity === 'receipt') context.seenTables.receiptsWithStatus ||= hasStatus(cells, entity)
     else context.hasStatus ||= hasStatus(cells, entity)
@@ -96,7 +105,7 @@ export class ExportReader {
       const { message, hint } = error
       if (!isSkippable)
         throw new CodedError('DETECT_BLOCK_INVALID', `${origin} is not a valid ${entity}: ${message}`, {
-          hint,
+          hint: hint.includes('--column') ? hint : `${hint} ${mappingHint}`,
           details: { origin },
         })
       if (!this.#hasInvalidLog) onSkipped({ file: origin, reason: `the first invalid log: ${message}` })
@@ -107,9 +116,13 @@ export class ExportReader {
 }
 
 /** Yields the records of a file without their envelopes, and the items of lists separately. */
-async function* unwrappedRecords(path: string, signal: AbortSignal): AsyncGenerator<FileRecord> {
+async function* unwrappedRecords(
+  path: string,
+  columns: ColumnMapping | undefined,
+  signal: AbortSignal,
+): AsyncGenerator<FileRecord> {
   try {
-    for await (const record of readRecords(path, { signal })) {
+    for await (const record of readRecords(path, { isHeader: (row) => hasKnownColumns(row, columns), signal })) {
       const content = contentOf(record.json)
       if (!Array.isArray(content)) yield { ...record, json: content }
       else
@@ -124,7 +137,7 @@ async function* unwrappedRecords(path: string, signal: AbortSignal): AsyncGenera
 
 export function unreadable(path: string, why: string, cause?: unknown): CodedError {
   return new CodedError('DETECT_BLOCKS_UNREADABLE', `cannot read blocks from ${path}: ${why}`, {
-    hint: 'Use a file or folder of transactions, transfers or eth_getBlockByNumber responses, or mainnet-sample for the sample that ships with Windlass.',
+    hint: 'Use a file or folder of transactions, transfers or eth_getBlockByNumber responses, or mainnet-sample for the sample that ships with Windlass. A scan reads other column names with --column NAME=MEANING.',
     cause,
   })
 }

@@ -1,5 +1,6 @@
 import { type FileRecord, limitExceeded, mebibyte } from '../files/file-record.ts'
 import { readText } from '../files/read-text.ts'
+import { type ColumnMapping, mappedMeaning } from '../tables/column-mapping.ts'
 import { isKnownColumn } from '../tables/columns.ts'
 import { JsonRecords } from './json-records.ts'
 import { isParquet, readParquet } from './read-parquet.ts'
@@ -50,6 +51,7 @@ async function* prepend(start: string, rest: AsyncIterable<string>): AsyncGenera
   yield* rest
 }
 
-function hasKnownColumns(row: readonly string[]): boolean {
-  return row.filter(isKnownColumn).length > 1
+/** Returns whether a row names at least two columns that are known, or that the user has mapped. */
+export function hasKnownColumns(row: readonly string[], mapping?: ColumnMapping): boolean {
+  return row.filter((name) => isKnownColumn(mappedMeaning(name, mapping) ?? name)).length > 1
 }

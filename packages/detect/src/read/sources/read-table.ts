@@ -1,6 +1,7 @@
 import { finished } from 'node:stream'
 import { parse } from 'csv-parse'
 import { type FileRecord, limitExceeded, mebibyte } from '../files/file-record.ts'
+import { isMissingValue } from '../tables/columns.ts'
 
 /** Rows to search for the header, because a table may start with a title. */
 const maxRowsBeforeHeader = 10
@@ -85,15 +86,12 @@ async function* parseRows(chunks: AsyncIterable<string>, path: string, delimiter
   yield* rows
 }
 
-/** Representations of missing values by pandas, R and databases. */
-const missingValue = /^(|nan|<?na>?|n\/a|null|none|nil|\\n)$/i
-
 /** Converts a row to an object, with `null` for missing values. */
 function objectOf(header: readonly string[], row: readonly string[]): Record<string, string | null> {
   return Object.fromEntries(
     header.map((name, column) => {
       const cell = row[column] ?? ''
-      return [name, missingValue.test(cell) ? null : cell]
+      return [name, isMissingValue(cell) ? null : cell]
     }),
   )
 }

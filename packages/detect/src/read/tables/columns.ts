@@ -66,41 +66,44 @@ export function isKnownColumn(name: string): boolean {
   return meaningOf(name).kind === 'field' || knownNames.has(comparable(name))
 }
 
-/** The name that each known column has in one table. */
-type Layout = Partial<Record<Column, string>>
+/** The columns that may hold the amount, the most exact first. */
+export const amountColumns = ['baseAmount', 'wholeAmount', 'value', 'amount'] as const
 
-const layouts = new Map<string, Layout>()
-const maxCachedLayouts = 100
-
-/** Gives access to the cells of a record by their meaning, whatever its exporter calls them. */
-export class Cells {
-  readonly fields: Fields
-  readonly names: Layout
-
-  constructor(fields: Fields) {
-    const keys = Object.keys(fields)
-    const header = keys.join()
-    this.fields = fields
-    this.names = layouts.get(header) ?? layoutOf(keys)
-    if (layouts.size < maxCachedLayouts) layouts.set(header, this.names)
-  }
-
-  /** Returns whether the table has any of these columns. */
-  has(...columns: readonly Column[]): boolean {
-    return columns.some((column) => this.names[column] !== undefined)
-  }
-
-  /** Returns `undefined` if the cell is missing or empty. */
-  get(column: Column): unknown {
-    const name = this.names[column]
-    const value = name === undefined ? undefined : this.fields[name]
-    return value === null || value === '' ? undefined : value
-  }
+/** How reports name a column, if not by its key. */
+export const columnLabels: Readonly<Partial<Record<Column, string>>> = {
+  height: 'block number',
+  transactionIndex: 'transaction index',
+  logIndex: 'log index',
+  transferIndex: 'transfer index',
+  caller: "the transaction's sender",
+  callee: "the transaction's recipient",
+  token: 'token address',
+  contract: 'contract address',
+  tokenId: 'token ID',
+  tokenStandard: 'token standard',
+  baseAmount: 'amount',
+  wholeAmount: 'amount',
+  isError: 'error',
+  tracePath: 'trace address',
+  callType: 'call type',
 }
 
-function layoutOf(keys: readonly string[]): Layout {
-  const byName = new Map(keys.map((key) => [comparable(key), key]))
+/** The name that each known column has in one table. */
+export type ColumnNames = Readonly<Partial<Record<Column, string>>>
+
+/** Finds the known columns of a table, given the name that each of its columns stands for. */
+export function findColumns(knownAs: ReadonlyMap<string, string>): ColumnNames {
+  const byName = new Map(knownAs.entries().map(([name, known]) => [comparable(known), name]))
   return Object.fromEntries(
-    Object.entries(columnNames).map(([column, names]) => [column, names.map((name) => byName.get(name)).find(Boolean)]),
+    Object.entries(columnNames)
+      .map(([column, names]) => [column, names.map((name) => byName.get(name)).find(Boolean)])
+      .filter(([, name]) => name !== undefined),
   )
+}
+
+const missingValue = /^(|-|nan|nat|#?n\/a|undefined|\\n|[<([]?(na|nil|null|none)[>)\]]?)$/i
+
+/** Returns whether a text is how pandas, R, Go, spreadsheets or databases write an empty cell. */
+export function isMissingValue(text: string): boolean {
+  return missingValue.test(text)
 }

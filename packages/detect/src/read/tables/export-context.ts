@@ -1,4 +1,5 @@
 import { explorerCoin } from '../transactions/explorer-export.ts'
+import { comparable } from '../transactions/known-fields.ts'
 import {
   chainOfCoin,
   chainText,
@@ -8,8 +9,17 @@ import {
   publicChains,
   zeroAddress,
 } from '../transactions/public-chains.ts'
-import type { Cells } from './columns.ts'
+import { Cells } from './cells.ts'
+import type { ColumnMapping } from './column-mapping.ts'
+import type { Fields } from './columns.ts'
 import { quoted, RowProblem } from './parse-cells.ts'
+import { TableLayout } from './table-layout.ts'
+
+const maxCachedLayouts = 100
+/** Exports write these for the coin of any chain. ERC-7528 gives it the address of forty e's. */
+const coinAlias = /^(native|coin|0x0{40}|0xe{40})$/i
+const notToken = /^(ETH|ETHER|G?WEI|USD|EUR|GBP|CHF|JPY)$/i
+const addressOrTicker = /^(0x[0-9a-fA-F]{40}|[a-z\d]{0,4}[A-Z]{2,}[A-Za-z\d.]{0,4})$/
 
 interface Asset {
   /** Address zero stands for the coin. */
@@ -23,6 +33,7 @@ export interface ExportOptions {
   readonly chainId?: number | undefined
   /** The unit of amounts whose column names none: whole coins and tokens, or base units such as wei. */
   readonly unit?: 'whole' | 'base' | undefined
+  readonly columns?: ColumnMapping | undefined
   /** Tokens besides the common ones of the chain. */
   readonly assets?: readonly Asset[] | undefined
   /** Receives each assumption and omission once. `isIncomplete` is true if transfers were left out. */
@@ -39,16 +50,37 @@ export class ExportContext {
   /** A receipt can show a failure only if a table of transactions has the call that it belongs to. */
   readonly seenTables = { transactions: false, receiptsWithStatus: false }
   readonly unit: ExportOptions['unit']
+  readonly columns: ExportOptions['columns']
   readonly #options: ExportOptions
+  readonly #layouts = new Map<string, TableLayout>()
   readonly #notedTopics = new Set<string>()
-  #assets: readonly Asset[] = []
+  /** The assets by their symbols and by their addresses, in lower case. */
+  readonly #assetsByText = new Map<string, Asset>()
   /** Once a symbol was resolved, a later one must not change the chain that it was resolved for. */
   #hasResolvedSymbol = false
 
   constructor(options: ExportOptions) {
     this.#options = options
     this.unit = options.unit
+    this.columns = options.columns
     this.#useChain(options.chainId)
+  }
+
+  /** Returns the cells of a record. Records with the same keys share a layout. */
+  cellsOf(record: Fields): Cells {
+    const header = Object.keys(record)
+    const key = header.join()
+    const layout = this.#layouts.get(key) ?? new TableLayout(header, this.columns)
+    if (this.#layouts.size < maxCachedLayouts) this.#layouts.set(key, layout)
+    return new Cells(record, layout)
+  }
+
+  /** Reports the mapped columns that no table has, because the user may have misspelt them. */
+  noteUnusedMappings(): void {
+    const names = new Set(this.#layouts.values().flatMap(({ header }) => header.map(comparable)))
+    for (const name of Object.keys(this.columns ?? {}))
+      if (!names.has(comparable(name)))
+        this.note(`no table has the column ${quoted(name)} that --column names`, { isIncomplete: true })
   }
 
   /** Reports the first note of a topic. */
@@ -79,13 +111,26 @@ export class ExportContext {
   }
 
   assetAt(address: string): Asset | undefined {
-    return this.#assets.find((asset) => asset.address === address)
+    return this.#assetsByText.get(address)
+  }
+
+  /** Returns whether a text is the symbol or the address of a known token. */
+  isKnownToken(text: string): boolean {
+    return (this.#assetsByText.get(text.toLowerCase())?.address ?? zeroAddress) !== zeroAddress
+  }
+
+  /** Returns whether a text looks like the symbol or the address of a token, and not like a coin or a national currency. */
+  mayBeToken(text: string): boolean {
+    if (this.#assetsByText.has(text.toLowerCase())) return this.isKnownToken(text)
+    const coinChainId = chainOfCoin(text.toUpperCase())
+    if (coinChainId !== undefined) return this.chainId !== undefined && this.chainId !== coinChainId
+    return addressOrTicker.test(text) && !isCoinAlias(text) && !notToken.test(text)
   }
 
   /** Finds an asset by its symbol. The coin of another chain selects that chain, unless one is known already. */
   assetNamed(symbol: string): Asset | undefined {
     const name = symbol.toUpperCase()
-    const known = this.#assets.find((asset) => asset.name.toUpperCase() === name)
+    const known = this.#assetsByText.get(symbol.toLowerCase())
     const chainId = chainOfCoin(name)
     this.#hasResolvedSymbol ||= known !== undefined
     if (known !== undefined || chainId === undefined) return known
@@ -107,6 +152,14 @@ export class ExportContext {
   #useChain(chainId: number | undefined): void {
     const own = this.#options.assets?.map((asset) => ({ ...asset, address: asset.address.toLowerCase() })) ?? []
     this.chainId = chainId
-    this.#assets = [...own, ...commonAssets(publicChains.get(chainId ?? 0) ?? ethereum)]
+    this.#assetsByText.clear()
+    // Earlier assets take precedence.
+    for (const asset of [...own, ...commonAssets(publicChains.get(chainId ?? 0) ?? ethereum)].reverse())
+      this.#assetsByText.set(asset.address, asset).set(asset.name.toLowerCase(), asset)
   }
+}
+
+/** Returns whether a text stands for the coin, whatever the chain. */
+export function isCoinAlias(text: string): boolean {
+  return coinAlias.test(text)
 }

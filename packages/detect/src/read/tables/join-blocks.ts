@@ -3,10 +3,12 @@ import type { Block, Transaction } from '../transactions/transaction.ts'
 import type { ExportContext } from './export-context.ts'
 import { inferCall, withDetails } from './join-transaction.ts'
 import { groupByBlock } from './order-rows.ts'
+import { readAhead } from './read-ahead.ts'
 import { type DetailRow, noHeight, noTime, type Row, rowsOfKind } from './row.ts'
 
+const numberedTimes = 'the export has no block numbers, so its distinct times are numbered as blocks from 1'
 export const missingTimeHint =
-  'Add a column with the time, or put the table of blocks into the same folder and scan that folder.'
+  'Name the column with the time with --column NAME=time, or put the table of blocks into the same folder and scan that folder.'
 
 /**
  * Joins tables by block number and transaction hash, and yields their blocks in order.
@@ -14,9 +16,31 @@ export const missingTimeHint =
  * @throws CodedError `DETECT_BLOCK_INVALID`
  */
 export async function* joinBlocks(
-  tables: readonly AsyncIterable<Row>[],
+  tables: readonly AsyncGenerator<Row>[],
   context: ExportContext,
 ): AsyncGenerator<Block> {
+  await using open = new AsyncDisposableStack()
+  const started = await Array.fromAsync(tables, (table) => readAhead(open.use(table)))
+  const isStreamed = started.every(({ canStreamByTime }) => canStreamByTime) && started.some(({ isLarge }) => isLarge)
+  const rows = started.map((table) => table.rows)
+  yield* isStreamed ? streamByTime(rows, context) : joinByHeight(rows, context)
+}
+
+/** Makes a block of all rows with the same time, without keeping the tables in memory. */
+async function* streamByTime(tables: readonly AsyncIterable<Row>[], context: ExportContext): AsyncGenerator<Block> {
+  context.note(numberedTimes)
+  let height = 0n
+  for await (const rows of groupByBlock(tables.map(withTimeAsHeight))) yield* blocksAt(++height, rows, context)
+}
+
+async function* withTimeAsHeight(rows: AsyncIterable<Row>): AsyncGenerator<Row> {
+  for await (const row of rows) {
+    if (row.timestampSeconds === noTime) throw missingTime(row)
+    yield { ...row, height: row.timestampSeconds }
+  }
+}
+
+async function* joinByHeight(tables: readonly AsyncIterable<Row>[], context: ExportContext): AsyncGenerator<Block> {
   let unplaced = new Map<string | undefined, Row[]>()
   let hasHeights = false
   for await (const rows of groupByBlock(tables)) {
@@ -37,8 +61,7 @@ export async function* joinBlocks(
 /** Makes a block of all transactions with the same time. */
 function* blocksByTime(transactions: readonly Row[][], context: ExportContext): Generator<Block> {
   const groups = [...Map.groupBy(transactions, timeOf)].sort(([one], [other]) => Number(one - other))
-  if (groups.length > 0)
-    context.note('the export has no block numbers, so its distinct times are numbered as blocks from 1')
+  if (groups.length > 0) context.note(numberedTimes)
   for (const [index, [, rows]] of groups.entries()) yield* blocksAt(BigInt(index + 1), rows.flat(), context)
 }
 

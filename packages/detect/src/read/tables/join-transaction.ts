@@ -80,7 +80,7 @@ function internalTransfersOf(
       !isInternal && !isFailed && from === transaction.from && valueWei === transaction.valueWei,
   )
   const paid = calls.filter((row) => row !== own && row.valueWei > 0n && !isReverted(row))
-  if (paid.some(({ isInternal }) => !isInternal))
+  if (paid.some(({ isInternal, index }) => !isInternal && index !== undefined))
     context.note(
       "every listed transfer of coins counts, but cryo's native_transfers also lists reverted calls; a table of traces tells them apart",
     )

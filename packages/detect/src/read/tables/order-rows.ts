@@ -1,9 +1,11 @@
+import { getHeapStatistics } from 'node:v8'
 import { CodedError } from '@windlass/errors/coded-error'
 import { noHeight, type Row } from './row.ts'
 
 /** This many rows take about 350 MB of memory, however the file is compressed. */
-const maxSortedRows = 300_000
-const maxRowsOfBlock = 1_000_000
+export const maxSortedRows = 300_000
+/** A row takes up to 3 KB while it is joined. With a small heap, the limit must be reached before the process aborts. */
+const maxRowsOfBlock = Math.min(1_000_000, Math.floor(getHeapStatistics().heap_size_limit / 3_000))
 
 /**
  * Merges tables, and yields the rows of one block after the other. Rows without a block number come first.
@@ -66,9 +68,11 @@ function byHeight(one: Row, other: Row): number {
   return Number(one.height - other.height)
 }
 
-function outOfOrder({ origin, height }: Row): CodedError {
-  const message = `${origin} belongs to the earlier block ${height}, and the table is too large to be sorted`
-  return new CodedError('DETECT_BLOCK_INVALID', message, { hint: 'Sort the rows by block number, oldest first.' })
+function outOfOrder({ origin }: Row): CodedError {
+  const message = `${origin} belongs to an earlier block, and the table is too large to be sorted`
+  return new CodedError('DETECT_BLOCK_INVALID', message, {
+    hint: 'Sort the rows by block number, or by time if they have none, oldest first.',
+  })
 }
 
 function tooManyRows({ origin, height }: Row): CodedError {
@@ -77,7 +81,7 @@ function tooManyRows({ origin, height }: Row): CodedError {
     'DETECT_BLOCK_INVALID',
     `${origin} exceeds the limit of ${maxRowsOfBlock.toLocaleString('en')} rows ${which}`,
     {
-      hint: 'Export the block number of each row, or scan a shorter period.',
+      hint: 'Sort the rows by time, oldest first, or export the block number of each row.',
     },
   )
 }

@@ -3,12 +3,10 @@ import { baseUnitsOf } from '../transactions/decimal-amount.ts'
 import { plainValue } from '../transactions/plain-value.ts'
 import { zeroAddress } from '../transactions/public-chains.ts'
 import { quantitySchema } from '../transactions/quantity.ts'
-import type { Cells, Column } from './columns.ts'
+import type { Cells } from './cells.ts'
+import { amountColumns, type Column } from './columns.ts'
 import type { ExportContext } from './export-context.ts'
 import { parseCell, quoted, RowProblem } from './parse-cells.ts'
-
-/** The columns that may hold the amount, the most exact first. */
-export const amountColumns = ['baseAmount', 'wholeAmount', 'value', 'amount'] as const
 
 const usualDecimals = 18
 const decimalsSchema = z.coerce.number().int().min(0).max(255)
@@ -33,7 +31,9 @@ export function parseAmount(cells: Cells, asset: string, options: AmountOptions)
   if (cell === undefined) throw new RowProblem(`${name}: missing; an empty amount does not count as 0`)
   const known = context.assetAt(asset)
   const stated = cells.get('decimals') === undefined ? undefined : parseCell(cells, 'decimals', decimalsSchema)
-  if (unitOf(cells, column, context) === 'whole') {
+  const unit = unitOf(cells, column, context)
+  cells.layout.readAs.set(name, unit === 'whole' ? 'amount in whole units' : 'amount in base units')
+  if (unit === 'whole') {
     const decimals = asset === zeroAddress ? usualDecimals : (known?.decimals ?? stated)
     if (decimals === undefined)
       context.note(

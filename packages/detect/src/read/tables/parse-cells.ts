@@ -5,7 +5,8 @@ import { plainValue } from '../transactions/plain-value.ts'
 import { findChainId } from '../transactions/public-chains.ts'
 import { counterSchema } from '../transactions/quantity.ts'
 import { transactionJsonSchema } from '../transactions/transaction-json.ts'
-import type { Cells, Column } from './columns.ts'
+import type { Cells } from './cells.ts'
+import type { Column } from './columns.ts'
 import { type Detail, noHeight, noTime } from './row.ts'
 
 /** A problem in one row. The reader of the file adds its position. */

@@ -2,41 +2,56 @@ import type { FileRecord } from '../files/file-record.ts'
 import { isExplorerTransaction } from '../transactions/explorer-export.ts'
 import { logSchema } from '../transactions/hex.ts'
 import { blockHashOf } from '../transactions/json-content.ts'
-import { ignoredField } from '../transactions/known-fields.ts'
+import { ignoredField, meaningOf } from '../transactions/known-fields.ts'
 import { zeroAddress } from '../transactions/public-chains.ts'
 import { readBlock } from '../transactions/read-block.ts'
 import { issuesText, readTransaction } from '../transactions/read-transaction.ts'
 import type { TransactionLog } from '../transactions/transaction.ts'
 import { isFailure, transactionOf } from '../transactions/transaction-json.ts'
-import type { Cells } from './columns.ts'
+import type { Cells } from './cells.ts'
+import { amountColumns } from './columns.ts'
 import type { ExportContext } from './export-context.ts'
-import { amountColumns, parseAmount } from './parse-amount.ts'
+import { refuseHiddenToken } from './hidden-tokens.ts'
+import { parseAmount } from './parse-amount.ts'
 import { indexIn, parseDetail, parsePlace, RowProblem } from './parse-cells.ts'
+import { hasFailed } from './parse-status.ts'
 import { isTraceTable, parseTransfer } from './parse-transfer.ts'
 import { noHeight, noTime, type Row } from './row.ts'
 
 export type Entity = 'block' | 'transaction' | 'transfer' | 'log' | 'receipt' | 'header' | 'other'
 
 /** Determines from its columns what a record describes. */
-export function entityOf(cells: Cells): Entity {
+export function entityOf(cells: Cells, context: ExportContext): Entity {
   if (Array.isArray(cells.fields.transactions)) return 'block'
   if (cells.has('topics', 'topic0') && !(cells.has('from') && cells.has('ofTransaction'))) return 'log'
   if (cells.has('ofReceipt') && !cells.has(...amountColumns)) return 'receipt'
-  if (cells.has('from')) return isTransfer(cells) ? 'transfer' : 'transaction'
+  if (cells.has('from')) return isTransfer(cells, context) ? 'transfer' : 'transaction'
   if (cells.has('ofHeader')) return 'header'
   if (cells.has('ofOtherTable', 'tracePath') || 'transaction_traces' in cells.fields) return 'other'
   if (cells.has('to', ...amountColumns)) return 'transaction'
   return cells.has('height') && cells.has('time') ? 'header' : 'block'
 }
 
-function isTransfer(cells: Cells): boolean {
+/** Returns whether a record has the fields that only a transaction has, whatever else a pipeline has added. */
+function isWholeTransaction(cells: Cells): boolean {
+  return (
+    cells.has('gas') &&
+    cells.has('ofTransaction') &&
+    cells.has('value') &&
+    !cells.has('logIndex', 'wholeAmount', 'baseAmount')
+  )
+}
+
+function isTransfer(cells: Cells, context: ExportContext): boolean {
+  const isWhole = isWholeTransaction(cells)
+  // In a table of transactions, the contract is the one that was created, so there is no recipient.
+  const hasToken = cells.peek('contract') !== undefined && cells.peek('to') !== undefined
   // Etherscan's API repeats the fields of the transaction in each token transfer.
-  if (cells.has('contract') && cells.has('decimals', 'tokenId')) return true
-  if (!cells.has('input') && (cells.get('token') ?? cells.get('asset')) !== undefined) return true
+  if (cells.has('contract') && cells.has('decimals', 'tokenId') && (hasToken || !isWhole)) return true
+  const asset = cells.has('input') ? undefined : (cells.peek('token') ?? cells.peek('asset'))
+  if (asset !== undefined) return !isWhole || context.mayBeToken(String(asset))
   if (cells.has('ofTransaction')) return false
   if (isTraceTable(cells) || cells.has('token', 'logIndex', 'wholeAmount')) return true
-  // In a table of transactions, the contract is the one that was created, so there is no recipient.
-  const hasToken = cells.get('contract') !== undefined && cells.get('to') !== undefined
   if (cells.has('gas') || isExplorerTransaction(cells.fields)) return hasToken && cells.has('asset')
   return hasToken || cells.has('asset', 'amount') || /quantity/i.test(cells.names.value ?? '')
 }
@@ -90,11 +105,19 @@ export function parseRow(cells: Cells, entity: Entity, options: RowOptions): Row
 }
 
 function parseTransaction(cells: Cells, options: RowOptions): Row | undefined {
-  const { fields, names } = cells
-  const isUnitOpen = !cells.has('gas') && !isExplorerTransaction(fields)
-  const json = isUnitOpen
-    ? { ...fields, [names.value ?? 'value']: `${parseAmount(cells, zeroAddress, options)}` }
-    : fields
+  const { fields } = cells
+  const { context, origin } = options
+  const isOfExplorer = isExplorerTransaction(fields)
+  const symbol = cells.has('input') ? undefined : cells.peek('asset')
+  const namesCoin = symbol !== undefined && context.assetNamed(String(symbol)) !== undefined
+  const amountName = cells.names.value ?? cells.names.baseAmount ?? cells.names.wholeAmount ?? ''
+  const isValueField = meaningOf(cells.layout.knownAs(amountName) ?? 'value').kind === 'field'
+  const isInWei = cells.has('gas') && isValueField && !(namesCoin && context.unit !== undefined)
+  // With calldata, a token in another column is what the call moves, beside its value.
+  const mayHideToken = !isOfExplorer && !(cells.has('input') && cells.has('gas'))
+  if (mayHideToken && Number(cells.record[amountName]) !== 0)
+    refuseHiddenToken(cells, context, { isWhole: isWholeTransaction(cells) })
+  const json = isInWei || isOfExplorer ? fields : { ...fields, value: `${parseAmount(cells, zeroAddress, options)}` }
   const defaults = {
     hash: cells.get('hash'),
     from: cells.get('from'),
@@ -107,12 +130,16 @@ function parseTransaction(cells: Cells, options: RowOptions): Row | undefined {
   const read = readTransaction(json, { what: 'the row', seenAtSeconds: Number(noTime), defaults })
   if (read.kind === 'other') return undefined
   if (read.kind === 'invalid') throw new RowProblem(read.problem)
-  const transaction = transactionOf(read.transaction)
+  // Without a status, an `error` may be a pipeline's own field. Etherscan also has one if only an inner call has failed.
+  const isFailed = !isOfExplorer && cells.has('status', 'isError') && hasFailed(cells, origin, context)
+  const transaction = transactionOf(
+    isFailed ? { ...read.transaction, status: read.transaction.status ?? 0 } : read.transaction,
+  )
   const { hash, blockNumber, timestampSeconds } = transaction
   if (blockNumber === null && cells.has('height')) throw new RowProblem('it is still pending')
   return {
     kind: 'transaction',
-    origin: options.origin,
+    origin,
     height: blockNumber ?? noHeight,
     timestampSeconds,
     hash,

@@ -1,19 +1,19 @@
-import { explorerValue, parentValueWei } from '../transactions/explorer-export.ts'
+import { explorerMeaningOf, explorerValue, parentValueWei } from '../transactions/explorer-export.ts'
 import { addressSchema, dataSchema } from '../transactions/hex.ts'
 import { chainText, zeroAddress } from '../transactions/public-chains.ts'
 import { quantitySchema } from '../transactions/quantity.ts'
-import { isFailure } from '../transactions/transaction-json.ts'
 import { transferTopics } from '../transactions/transfer-topics.ts'
-import type { Cells } from './columns.ts'
-import type { ExportContext } from './export-context.ts'
+import type { Cells } from './cells.ts'
+import { type ExportContext, isCoinAlias } from './export-context.ts'
+import { refuseHiddenToken, tokenStandard } from './hidden-tokens.ts'
 import { type AmountOptions, parseAmount } from './parse-amount.ts'
 import { optionalAddress, parseCell, quoted, RowProblem } from './parse-cells.ts'
+import { hasFailed } from './parse-status.ts'
 import type { CoinTransferRow, Detail, TokenTransferRow } from './row.ts'
 
-/** ERC-7528 gives the coin this address. */
-const coinPlaceholder = `0x${'e'.repeat(40)}`
 /** These calls only show the value of the call that they are part of. */
 const withoutPayment = /^(delegate_?call|call_?code|static_?call)$/i
+const skippedNfts = 'transfers of NFTs were skipped, because the export does not identify them'
 const maxWord = 2n ** 256n - 1n
 
 /** Returns whether a table lists the calls or payments inside transactions, which are all in the coin. */
@@ -22,7 +22,8 @@ export function isTraceTable(cells: Cells): boolean {
 }
 
 /**
- * Parses a transfer of tokens or coins, or a call of a trace. Returns `undefined` for a failed token transfer.
+ * Parses a transfer of tokens or coins, or a call of a trace. Returns `undefined` for a token transfer that has failed,
+ * or that the row does not describe well enough.
  *
  * @throws RowProblem
  */
@@ -33,7 +34,11 @@ export function parseTransfer(
 ): TokenTransferRow | CoinTransferRow | undefined {
   const asset = isTraceTable(cells) ? zeroAddress : parseAsset(cells, options.context)
   if (asset === zeroAddress) return parseCoinTransfer(cells, detail, options)
-  if (hasFailed(cells)) return undefined
+  if (asset === undefined || hasFailed(cells, detail.origin, options.context)) return undefined
+  if (cells.layout.exporter?.omitsNftAmounts && cells.get('baseAmount') === undefined) {
+    options.context.note(skippedNfts)
+    return undefined
+  }
   const from = parseCell(cells, 'from', addressSchema)
   const to = parseCell(cells, 'to', addressSchema)
   const topics = [transferTopics.transfer, wordOf(BigInt(from)), wordOf(BigInt(to))]
@@ -59,6 +64,8 @@ function parseCoinTransfer(cells: Cells, detail: Detail, options: AmountOptions)
       ? { from, to: isCreation ? null : to, valueWei, input: dataSchema.safeParse(cells.get('input')).data }
       : detail.call && { ...detail.call, valueWei: parentValueWei(cells.fields) }
   const isInternal = tracePath === undefined ? cells.has('internal') : tracePath !== ''
+  // Other tables of transfers name their asset.
+  if (isTrace && valueWei > 0n) refuseHiddenToken(cells, options.context, { isWhole: true })
   return {
     ...detail,
     kind: 'coin-transfer',
@@ -68,7 +75,7 @@ function parseCoinTransfer(cells: Cells, detail: Detail, options: AmountOptions)
     call,
     tracePath,
     isInternal,
-    isFailed: hasFailed(cells),
+    isFailed: hasFailed(cells, detail.origin, options.context),
   }
 }
 
@@ -76,32 +83,39 @@ function parseCoins(cells: Cells, options: AmountOptions): bigint {
   const value = cells.has('explorerTime') && isTraceTable(cells) ? explorerValue(cells.fields) : undefined
   if (value === undefined) return parseAmount(cells, zeroAddress, options)
   if (value.problems.length > 0) throw new RowProblem(value.problems.join('; '))
+  for (const name of cells.layout.unmapped) {
+    const meaning = explorerMeaningOf(name)
+    if (meaning !== undefined) cells.layout.readAs.set(name, meaning)
+  }
   return value.wei
 }
 
-function hasFailed(cells: Cells): boolean {
-  if (cells.get('error') !== undefined || Number(cells.get('isError')) === 1) return true
-  const status = cells.get('status')
-  // The status of an explorer's internal transfer is an error flag, unlike that of a receipt.
-  return cells.has('explorerTime') && cells.has('internal')
-    ? /^(1$|error|fail)/i.test(String(status))
-    : isFailure(status)
-}
-
-/** Returns the address of the asset. An address takes precedence over a symbol, which any token can claim. */
-function parseAsset(cells: Cells, context: ExportContext): string {
-  if (cells.get('tokenStandard') === 'native') return zeroAddress
+/**
+ * Returns the address of the asset. An address takes precedence over a symbol, which any token can claim.
+ * Returns `undefined` for a row that is marked as a token, but has only an unknown symbol: wallets are full of such spam.
+ */
+function parseAsset(cells: Cells, context: ExportContext): string | undefined {
+  const standard = String(cells.get('tokenStandard'))
+  if (isCoinAlias(standard)) return zeroAddress
   const column = (['token', 'contract', 'asset'] as const).find((one) => cells.get(one) !== undefined)
+  const text = String((column && cells.get(column)) ?? '')
+  if (tokenStandard.test(standard) && cells.has('asset') && !/^0x[0-9a-f]{40}$/i.test(text)) {
+    const isNft = /721|1155/.test(standard)
+    if (isNft) context.note(skippedNfts)
+    else if (!context.isKnownToken(text))
+      context.note(
+        `transfers of tokens with an unknown symbol were skipped, such as ${quoted(text)}; pass --chain, or add the token to \`assets\` of the detector`,
+        { topic: 'unknown symbol', isIncomplete: true },
+      )
+    if (isNft || !context.isKnownToken(text)) return undefined
+  }
   if (column === undefined)
     throw new RowProblem(
       'asset: missing',
-      'Give each row the address of its token or the symbol of the coin, in a column named asset.',
+      'Give each row the address of its token or the symbol of the coin, in a column named asset. If all amounts are coins, read their column as value.',
     )
-  const text = String(cells.get(column))
-  if (column !== 'asset' || text.startsWith('0x')) {
-    const address = parseCell(cells, column, addressSchema)
-    return address === coinPlaceholder ? zeroAddress : address
-  }
+  if (isCoinAlias(text)) return zeroAddress
+  if (column !== 'asset' || text.startsWith('0x')) return parseCell(cells, column, addressSchema)
   const known = context.assetNamed(text)
   if (known === undefined)
     throw new RowProblem(

@@ -57,6 +57,14 @@ export function isExplorerTransaction(source: Fields): boolean {
   return names.some((name) => feeName.test(name)) && names.some((name) => valueName.test(name))
 }
 
+/** Says what a column is read as, if only explorers have it. */
+export function explorerMeaningOf(name: string): string | undefined {
+  if (valueName.test(name)) return 'amount in whole units'
+  if (parentValueName.test(name)) return "the transaction's value"
+  if (feeName.test(name)) return 'fee'
+  return name.trim().toLowerCase() === 'method' ? 'method' : undefined
+}
+
 /** Returns the symbol of the coin, from a header such as `Value_IN(POL)` or from an amount such as `400 POL`. */
 export function explorerCoin(source: Fields): string | undefined {
   const name = Object.keys(source).find((one) => valueName.test(one))

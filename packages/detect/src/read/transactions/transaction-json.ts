@@ -78,7 +78,23 @@ export function chainIdOf(value: unknown): number | undefined {
 }
 
 /** Clients and exporters write the status of a receipt in many forms. Any other value counts as success. */
-const failures: ReadonlySet<unknown> = new Set([0, 0n, false, '0', '0.0', '0x0', '0x00', 'false', 'reverted', 'failed'])
+const failures: ReadonlySet<unknown> = new Set([
+  0,
+  0n,
+  false,
+  '0',
+  '0.0',
+  '0x0',
+  '0x00',
+  'f',
+  'false',
+  'error',
+  'revert',
+  'reverted',
+  'fail',
+  'failed',
+  'failure',
+])
 
 export function isFailure(status: unknown): boolean {
   return failures.has(typeof status === 'string' ? status.toLowerCase() : status)

@@ -1,0 +1,30 @@
+import { isFailure } from '../transactions/transaction-json.ts'
+import type { Cells } from './cells.ts'
+import { isMissingValue } from './columns.ts'
+import type { ExportContext } from './export-context.ts'
+import { quoted } from './parse-cells.ts'
+
+const noError = /^(0|0\.0|0x0*|f|false|no|no[ _]?errors?|ok|success|\{\}|\[\])$/i
+const success = /^(1|1\.0|0x0?1|t|true|yes|ok|success(ful)?|succeeded)$/i
+
+/** Returns whether a row's call has failed. If its cells contradict each other, the status decides, and a note says so. */
+export function hasFailed(cells: Cells, origin: string, context: ExportContext): boolean {
+  const [errorColumn] = (['isError', 'error'] as const).filter((column) => isError(cells.get(column)))
+  const status = cells.get('status')
+  // The status of an explorer's internal transfer is an error flag, unlike that of a receipt.
+  if (cells.has('explorerTime') && cells.has('internal'))
+    return errorColumn !== undefined || /^(1$|error|fail)/i.test(String(status))
+  if (errorColumn === undefined) return isFailure(status)
+  if (!success.test(String(status))) return true
+  const { names } = cells
+  context.note(
+    `cells contradict each other, first in ${origin}: ${names.status} is ${quoted(status)}, but ${names[errorColumn]} is ${quoted(cells.get(errorColumn))}; such rows count as successful`,
+    { topic: `contradiction of ${names.status} and ${names[errorColumn]}` },
+  )
+  return false
+}
+
+function isError(cell: unknown): boolean {
+  const text = String(cell ?? '').trim()
+  return !isMissingValue(text) && !noError.test(text)
+}
