@@ -17,7 +17,7 @@ import { commandOf } from '../packages/rollout/src/plan/command.ts'
 import { planRelease } from '../packages/rollout/src/plan/plan-release.ts'
 import { workloadsOf } from '../packages/rollout/src/plan/workloads.ts'
 import type { Release } from '../packages/rollout/src/records/release.ts'
-import { unusedChanges } from '../packages/rollout/src/verdict/unused-changes.ts'
+import { stillFailing } from '../packages/rollout/src/verdict/unused-changes.ts'
 import { Watch } from '../packages/rollout/src/watch/watch.ts'
 import { watchStateSchema } from '../packages/rollout/src/watch/watch-state.ts'
 import { chainRelease } from '../packages/rollout/testing/simulated-release.ts'
@@ -254,7 +254,7 @@ test.each(['adopted', 'inline'])('a deploy is not verified while an %s workload 
   const observation = recorded('a-deployment-of-no-replicas')
   const unverified = (replicas: number) => {
     const rendered = renderedAs(form, observation, replicas)
-    return unusedChanges({ rendered, observation, operations: [], createdAtMs: 0, isOlder: () => false })
+    return stillFailing(rendered, observation)
   }
   expect(unverified(2)).toMatchObject([{ kind: 'still-failing', command: 'windlass diagnose' }])
   expect(unverified(0)).toEqual([])

@@ -40,6 +40,8 @@ export interface Overview {
   readonly reasons: readonly Reason[]
   /** Remarks that do not affect the state. */
   readonly notes: readonly string[]
+  /** Whether a check is open now, whatever the verdict of the release was. */
+  readonly hasOpenChecks?: true | undefined
   /** The checks that decide the state: volumes, pods, endpoints. */
   readonly checks: readonly { readonly name: string; readonly isGood: boolean; readonly detail: string }[]
   /** The components in the order of their phases. */

@@ -52,7 +52,8 @@ export async function unverifiedFiles(
     found.push(borrowedPackages(set.component, release), strandedData(home, set.component, release))
     const unshared = rollbackSinceMs === undefined ? [] : sharedOnlyLater(home, release)
     const what = `${set.component} does not see ${listed(unshared)}, which only later releases share`
-    if (unshared.length > 0) found.push([{ what, command: 'windlass deploy' }])
+    if (unshared.length > 0)
+      found.push([{ what, command: 'windlass deploy', kind: 'kept-files', subject: set.component }])
   }
   return found.flat()
 }
@@ -61,6 +62,8 @@ function strandedData(home: Home, component: string, release: BuiltRelease): Fou
   return replacedLinks(home, release.path).map(({ path, target }) => ({
     what: `${component} has replaced its link to ${target}, so other releases lack its data until you move ${path} there`,
     command: 'windlass verify',
+    kind: 'changed-files',
+    subject: component,
   }))
 }
 
@@ -72,14 +75,14 @@ function borrowedPackages(component: string, release: BuiltRelease): Found {
   })
   if (borrowed.length === 0) return []
   const what = `${component} loads ${listed(borrowed)} from outside its release until \`prepare\` installs its packages`
-  return [{ what, command: 'windlass deploy' }]
+  return [{ what, command: 'windlass deploy', kind: 'changed-files', subject: component }]
 }
 
 function changedSinceStart(name: string, compose: ComposeContainer, startedAtMs: number): Found {
   const changed = unheldSettings(compose).filter((path) => (fileAt(path)?.mtimeMs ?? 0) > startedAtMs)
   if (changed.length === 0) return []
   const what = `${listed(changed.map((path) => relative(compose.directory, path)))} changed after the start of ${name}`
-  return [{ what, command: `windlass restart ${name}` }]
+  return [{ what, command: `windlass restart ${name}`, kind: 'changed-files' }]
 }
 
 /** A job does not run for a script that its release does not hold, and a rollback does not hide such a script from it. */
@@ -97,11 +100,17 @@ function unheldScripts(
   if (rollbackSinceMs !== undefined) {
     if (unheld.length === 0 || ranAtMs < rollbackSinceMs) return []
     const what = `${name} has run with ${listed(unheld)}, which a rollback does not take back`
-    return [{ what, command: `windlass logs ${name}` }]
+    return [{ what, command: `windlass logs ${name}`, kind: 'kept-scripts' }]
   }
   const changed = unheld.filter((file) => (fileAt(join(compose.directory, file))?.mtimeMs ?? 0) > ranAtMs)
   if (changed.length === 0) return []
-  return [{ what: `${listed(changed)} changed after the last run of ${name}`, command: `windlass restart ${name}` }]
+  return [
+    {
+      what: `${listed(changed)} changed after the last run of ${name}`,
+      command: `windlass restart ${name}`,
+      kind: 'changed-files',
+    },
+  ]
 }
 
 /**
@@ -132,11 +141,13 @@ async function unlikeRelease(
     found.push({
       what: `${name} lacks ${listed(missing)} of its release until you put that back`,
       command: `windlass restart ${name}`,
+      kind: 'changed-files',
     })
   if (other.length > 0)
     found.push({
       what: `${name} has started with another ${listed(other)} than its release has. After a restore, copy yours back from the replaced data and restart it`,
       command: 'windlass plan',
+      kind: 'changed-files',
     })
   return found
 }
@@ -159,7 +170,7 @@ function staleBytecode(component: string, { rule, files }: Manifest): Found {
   })
   if (stale.length === 0) return []
   const what = `${component} may run an earlier ${listed(stale)} until you delete __pycache__`
-  return [{ what, command: `windlass restart ${component}` }]
+  return [{ what, command: `windlass restart ${component}`, kind: 'changed-files', subject: component }]
 }
 
 /** An argument that is a path is redirected to the stored code, but a path inside a shell command is not. */
@@ -168,7 +179,7 @@ function leavesRunDirectory(home: Home, { name, launch }: DesiredReplica, { rule
   if (Object.keys(directories).length === 0 || !launch.arguments.some((word) => word.indexOf(rule.directory) > 0))
     return []
   const what = `${name} may run your present files instead of its release, because its command names ${rule.directory}`
-  return [{ what, command: `windlass logs ${name}` }]
+  return [{ what, command: `windlass logs ${name}`, kind: 'changed-files' }]
 }
 
 async function notRolledBack(home: Home, component: string, manifest: Manifest): Promise<Found> {
@@ -178,5 +189,12 @@ async function notRolledBack(home: Home, component: string, manifest: Manifest):
   if (manifest.packages !== present.manifest.packages) kept.unshift('the installed packages')
   if (kept.length === 0) return []
   const what = `the rollback of ${component} leaves these as they are now: ${listed(kept)}`
-  return [{ what, command: 'windlass verify', kind: kept.every(describesProject) ? 'kept-documents' : undefined }]
+  return [
+    {
+      what,
+      command: 'windlass verify',
+      kind: kept.every(describesProject) ? 'kept-documents' : 'kept-files',
+      subject: component,
+    },
+  ]
 }

@@ -133,7 +133,12 @@ export interface Target extends Caller, ReleaseQueries {
     /** If a rollback has just run, this is when its release began. */
     readonly rollbackSinceMs?: number | undefined
   }): Promise<
-    readonly { readonly what: string; readonly command: string; readonly kind?: 'kept-documents' | undefined }[]
+    readonly {
+      readonly what: string
+      readonly command: string
+      readonly kind: 'changed-files' | 'kept-documents' | 'kept-files' | 'kept-scripts'
+      readonly subject?: string
+    }[]
   >
 
   /** Ends the adoption of these resources, whose release has succeeded: they can no longer be restored. */

@@ -3,7 +3,9 @@ import { systemClock } from '@windlass/facts/clock'
 import { expectedRelease } from '@windlass/rollout/history'
 import { readPublicOutputs } from '@windlass/rollout/public-outputs'
 import type { Release } from '@windlass/rollout/release'
+import { checksBesideProblems, openChecksIn } from '@windlass/rollout/shown-checks'
 import { type ReleaseStatusReport, statusIn, statusOf } from '@windlass/rollout/status'
+import { isRisk, unverifiedLine } from '@windlass/rollout/unverified'
 import type { Stack } from '@windlass/stack/stack'
 import type { Observation } from '@windlass/target/observation'
 import type { Target } from '@windlass/target/target'
@@ -31,7 +33,7 @@ export async function readOverview(options: OverviewOptions & { readonly show: S
   const { target, log, signal, show } = options
   if (show) await lookFirst({ ...options, show })
   const [status, releases] = await Promise.all([
-    statusOf({ target, clock: systemClock, signal, depth: 'everything' }),
+    statusOf({ target, clock: systemClock, signal, depth: 'everything', readChecks: openChecksIn }),
     // An unreadable history is one of the reasons in the health.
     log.read().catch(() => []),
   ])
@@ -92,7 +94,8 @@ function overviewOf(
         ? []
         : { state, component, reason: firstLine(reason), isFailedRelease: cause === 'release-failed' },
     ),
-    notes: status?.health.notes ?? [],
+    notes: status ? [...checksBesideProblems(status.health).map(unverifiedLine), ...status.health.notes] : [],
+    hasOpenChecks: status?.health.unverified?.some(isRisk) || undefined,
     checks: (status?.health.areas ?? []).flatMap(({ area: name, state, detail }) =>
       state === 'none' || state === 'unseen' ? [] : [{ name, isGood: state === 'good', detail }],
     ),

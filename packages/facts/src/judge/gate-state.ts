@@ -70,18 +70,51 @@ export function worstVerdict(verdicts: readonly GateState[]): GateState {
   return { state, reason: [...new Set(reasons)].join('; '), condition }
 }
 
+/** Each kind has a row in the check table of the package `rollout`. */
 export const unverifiedKinds = [
+  'attestation',
+  'backup',
   'build-output',
+  'bystander',
+  'canary',
+  'chain',
+  'changed-files',
+  'crashed',
+  'crashing',
+  'detector',
+  'double-vote',
+  'external-nodes',
   'first-start',
-  'killed-without-data',
+  'follower',
+  'held-pods',
+  'jailed-key',
+  'job-without-service',
   'kept-documents',
+  'kept-files',
+  'kept-program',
+  'kept-scripts',
+  'killed',
+  'killed-without-data',
+  'left-stopped',
   'lost-setup',
+  'missing-setting',
+  'no-backups',
   'outside-change',
+  'probe',
+  'restored-data',
   'route',
+  'service',
   'still-failing',
   'stopped-replica',
   'unchecked-key',
+  'unfinished-change',
+  'unknown',
+  'unobserved',
   'unread-settings',
+  'unread-signers',
+  'unread-stack',
+  'unused-change',
+  'upgrade-program',
 ] as const
 
 export type UnverifiedKind = (typeof unverifiedKinds)[number]
@@ -94,9 +127,16 @@ export interface Unverified {
   readonly command: string
   /** An unverified check has a topic if the words change from look to look, as the figures of a sync do. */
   readonly topic?: string
-  /** An unverified check has a kind if some code treats it differently from the others. */
-  readonly kind?: UnverifiedKind | undefined
-  /** The replica that has an `unchecked-key`, or its workload if the replicas had no names yet. */
+  readonly kind: UnverifiedKind
+  /** The component that the check is about, if it is about one. */
+  readonly subject?: string | undefined
+  /** When a stored check was opened. */
+  readonly sinceMs?: number | undefined
+  /** The id of the workload, because an adopted component may have several. */
+  readonly resource?: string | undefined
+  /** The id of the ConfigMap or Secret that has changed. */
+  readonly settings?: string | undefined
+  /** The replica that the check is about, or its workload if the replicas had no names yet. */
   readonly replica?: string | undefined
   /** The pods that have `unread-settings`. */
   readonly pods?: readonly string[] | undefined

@@ -136,11 +136,11 @@ function unverifiedOf(
   stall: NetworkStall | undefined,
 ): readonly Unverified[] {
   const { nodes, uncompared } = options.progress.latest
-  const command = 'windlass verify'
-  const about = (topic: string, what: string | undefined) => (what === undefined ? [] : [{ what, command, topic }])
+  const check = { command: 'windlass verify', kind: 'chain' } as const
+  const about = (topic: string, what: string | undefined) => (what === undefined ? [] : [{ what, ...check, topic }])
   return [
     ...nodes.flatMap(({ name, ordinal }) => about(`sync of ${name}`, syncs.get(ordinal))),
-    ...[uncompared ?? [], lossesOf(options)].flat().map((what) => ({ what, command })),
+    ...[uncompared ?? [], lossesOf(options)].flat().map((what) => ({ what, ...check })),
     ...about(`reference of ${nodes[0]?.name}`, describeDispute(options.progress.latest)),
     ...about(`stall of ${nodes[0]?.name}`, stall && describeStall(stall)),
   ]

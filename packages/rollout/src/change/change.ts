@@ -5,11 +5,14 @@ import { afterOrdinaryStarts } from '../check/migration-rule.ts'
 import { askVersions } from '../findings/client-versions.ts'
 import type { RunnablePlan } from '../plan/action-operation.ts'
 import { type Consents, noConsents } from '../plan/consent.ts'
+import { latestRelease } from '../records/history.ts'
 import { failed, type Verdict } from '../records/verdict-schema.ts'
 import { writeVerdict } from '../records/verdicts.ts'
 import type { RunPlanOptions } from '../run/run-plan.ts'
 import { judge, type Trace } from '../verdict/judge.ts'
+import { readStoredChecks } from '../verdict/stored-checks.ts'
 import { awaitingProposals, dutyWarnings, interruptionsOf } from './between-duties.ts'
+import { checksOfChange, updateRunningChecks } from './change-checks.ts'
 import type { ChangeContext, HeldChangeContext } from './change-context.ts'
 import { checkedAdvice, usualAdvice } from './checked-advice.ts'
 import { awaitingPredecessors, switchWarnings } from './client-switch.ts'
@@ -68,6 +71,7 @@ export async function change<Plan extends RunnablePlan, Result>(
 
   return holdLocks([changeContext], intent, async (hold): Promise<Changed<Plan, Result>> => {
     const held = { ...changeContext, hold, lost: hold.lost }
+    const locked = { ...held, signal: hold.lost }
     const planning = { ...held, signal: AbortSignal.any([changeContext.signal, hold.lost]) }
     const { draft, plan, interruptions, report } = await propose(planning)
     const declined = await draft.ask?.(plan)
@@ -90,7 +94,9 @@ export async function change<Plan extends RunnablePlan, Result>(
       // The witnesses come last, so that their answer is as recent as possible.
       await witnesses.check(operation, say, signal)
     }
-    const { release } = begun.settings
+    const { release, stage } = begun.settings
+    const previous = latestRelease(draft.situation.releases ?? [])
+    const checked = { stage, release, plan, previous, stored: await readStoredChecks(locked, previous) }
     const onSharedKey = (sharers: readonly KeyedNode[]) =>
       stopSecondSigners(held, { rendered: plan.rendered, release, before, sharers })
     const traced = await traceRun(held, {
@@ -102,9 +108,13 @@ export async function change<Plan extends RunnablePlan, Result>(
       awaitMoment,
       ...begun.settings,
     })
-    const trace = { ...traced, unverified: witnesses.remaining(traced.unverified) }
+    const found = witnesses.remaining(traced.unverified)
+    const unverified = traced.ran.state === 'completed' ? await checksOfChange(planning, checked, found) : found
+    const trace = { ...traced, unverified }
     const ending = await begun.end(trace)
     const verdict = await conclude(held, intent, { plan, trace, ending })
+    // A change with a lock of its own, such as a drill, leaves the running release alone.
+    if (!intent.lock) await updateRunningChecks(locked, checked, verdict).catch(() => undefined)
     const retry = intent.retry?.(held, ending.result)
     return retry ? change(held, retry, { consents }) : { plan, ...ending.result, verdict }
   })

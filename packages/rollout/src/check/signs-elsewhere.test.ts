@@ -221,7 +221,7 @@ test('`verify` advises a stop only once a witness answers, and passes the key on
   const start = await occasions['a key after down'](chain)
   Object.assign(chain.faults, silent)
   await start()
-  expect(await adviceOfVerify(chain)).toEqual(['windlass verify'])
+  expect(await adviceOfVerify(chain)).toEqual(['windlass verify --checked a'])
   Object.assign(chain.faults, answering)
   expect(await adviceOfVerify(chain)).toEqual(['windlass stop a'])
   await chain.run('restart')

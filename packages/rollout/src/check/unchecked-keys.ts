@@ -49,9 +49,9 @@ export async function uncheckedKeys(
         ]
       : [
           'Make sure that no other machine runs this key. Do not stop it until a witness answers, because `start` may be refused',
-          'windlass verify',
+          `windlass verify --checked ${holder.component}`,
         ]
-    return [{ what: `${what}. ${advice}`, command, kind: 'unchecked-key', replica }]
+    return [{ what: `${what}. ${advice}`, command, kind: 'unchecked-key', subject: holder.component, replica }]
   })
   return (await Promise.all(entries)).flat()
 }

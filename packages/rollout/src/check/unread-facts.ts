@@ -1,3 +1,4 @@
+import type { Unverified } from '@windlass/facts/gate-state'
 import { claimsInWords, type Holder, sharedClaims } from '@windlass/target/claim'
 import type { ChangeFacts, Rule } from './apply-rules.ts'
 import { startingReplicas } from './key-start.ts'
@@ -10,8 +11,16 @@ export const unreadFacts: Rule<ChangeFacts> = {
   riskOf(facts) {
     const unverified = facts.situation.wanted
       .filter((holder) => mayHaveVoted(holder) && startingReplicas(facts, holder).some(({ isRunning }) => !isRunning))
-      .flatMap((holder) => [...gapsOf(holder, facts.situation)])
-      .map((gap) => ({ what: `Windlass could not check ${gap}`, command: 'windlass verify' }))
+      .flatMap((holder) =>
+        [...gapsOf(holder, facts.situation)].map(
+          (gap): Unverified => ({
+            what: `Windlass could not check ${gap}. No command can check that later, so make sure yourself that the key runs only here, with its latest data`,
+            command: `windlass verify --checked ${holder.component}`,
+            kind: 'unread-signers',
+            subject: holder.component,
+          }),
+        ),
+      )
     return { unverified }
   },
 }

@@ -54,6 +54,8 @@ export interface ReleaseHealth {
    * rights.
    */
   readonly notes: readonly string[]
+  /** The open checks, which do not affect the state; omitted if there are none. */
+  readonly unverified?: ReleaseSnapshot['unverified']
   readonly areas: readonly AreaHealth[]
   readonly chains: readonly ObservedChain[]
   /** The versions that nodes report; omitted if none does. */
@@ -129,6 +131,7 @@ export function judgeHealth(snapshot: ReleaseSnapshot, history: readonly Release
       ...stoppedNotes(snapshot.observation?.resources ?? []),
       ...(expected ? unseenParts(snapshot) : []),
     ],
+    unverified: snapshot.unverified?.length ? snapshot.unverified : undefined,
     areas: areasOf(snapshot),
     chains,
     versions: snapshot.versions?.length ? snapshot.versions : undefined,

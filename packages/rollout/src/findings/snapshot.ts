@@ -2,6 +2,7 @@ import { describeError } from '@windlass/errors/describe-error'
 import type { ObservedChain } from '@windlass/facts/ask-chains'
 import { askValidatorKeys, type KeysSeen } from '@windlass/facts/ask-keys'
 import { withDeadline } from '@windlass/facts/clock'
+import type { Unverified } from '@windlass/facts/gate-state'
 import { observeRunningChains } from '@windlass/facts/running-chains'
 import type { Observation } from '@windlass/target/observation'
 import type { Survey, SurveyPart } from '@windlass/target/survey'
@@ -63,6 +64,8 @@ export interface ReleaseSnapshot {
   readonly openChange?: OpenChange | undefined
   /** The verdict of the newest release that has ended. */
   readonly verdict?: Verdict | undefined
+  /** The open checks of the running release. */
+  readonly unverified?: readonly Unverified[] | undefined
   /** Parts that could not be read, and why. */
   readonly gaps: readonly Finding[]
 }
@@ -91,6 +94,8 @@ export interface SnapshotOptions extends TargetContext {
   readonly sparesRoutes?: boolean
   /** The watcher does not ask itself about its receivers. */
   readonly sparesWatcher?: boolean
+  /** Adds the open checks, which a higher layer judges from the rest of the snapshot: pass `openChecksIn`. */
+  readonly readChecks?: (snapshot: ReleaseSnapshot, options: SnapshotOptions) => Promise<ReleaseSnapshot['unverified']>
   /** `replicas` omits endpoints and the survey. */
   readonly depth: 'replicas' | 'everything'
   /**
@@ -212,7 +217,7 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
     (isWhole || options.asksDetectors) && !options.sparesWatcher ? askWatcher() : undefined,
   ])
   const expected = releases && expectedRelease(releases)
-  return {
+  const snapshot: ReleaseSnapshot = {
     atMs: clock.nowMs(),
     secondInstances:
       expected?.status === 'running' ? undefined : expected && secondInstanceFindings(target, expected, observation),
@@ -238,6 +243,8 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
     verdict: await verdict,
     gaps,
   }
+  const leftMs = Math.max(1, endMs - clock.nowMs())
+  return { ...snapshot, unverified: await options.readChecks?.(snapshot, { ...options, withinMs: leftMs }) }
 }
 
 /** A measurement that takes too long is missing from the survey, like one that fails. */

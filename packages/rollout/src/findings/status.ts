@@ -75,7 +75,7 @@ export interface ReleaseStatusReport {
 
 export async function statusOf(
   options: TargetContext &
-    Pick<SnapshotOptions, 'sparesRoutes'> & {
+    Pick<SnapshotOptions, 'sparesRoutes' | 'readChecks'> & {
       /** `everything` adds endpoints and usage to the health. */
       readonly depth?: SnapshotOptions['depth']
     },

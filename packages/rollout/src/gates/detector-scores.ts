@@ -41,7 +41,8 @@ export function judgeDetector(component: string, gate: Spec, replies: readonly R
   if (scoredTransactions < wanted) return { state: 'waiting', reason: [reason, ...new Set(troubles)].join('; '), facts }
   const unverified = [...new Set(troubles)].map((trouble) => ({
     what: `${component}: ${trouble}`,
-    command: 'windlass health',
+    command: 'windlass verify',
+    kind: 'detector' as const,
   }))
   return {
     state: 'pass',

@@ -26,7 +26,9 @@ export const validatorDuties: Gate<DutiesGateSpec> = async function* (context) {
   const { gate: spec, component, stalledNetwork } = operation
   const unwaited = (why: string): GateReport => ({
     ...reportOf('pass', `could not wait for an attestation: ${why}`),
-    unverified: [{ what: `no attestation of ${component} was awaited: ${why}`, command: 'windlass health' }],
+    unverified: [
+      { what: `no attestation of ${component} was awaited: ${why}`, command: 'windlass verify', kind: 'attestation' },
+    ],
   })
   if (stalledNetwork === 'accept') return yield unwaited('this release accepts a network without blocks')
   const startedMs = clock.nowMs()

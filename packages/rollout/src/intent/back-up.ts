@@ -34,7 +34,8 @@ export async function backUp(
   const { component } = backedUp
   if (!backedUp.stopsReplicas) {
     const unverified: Unverified[] = []
-    const onInconsistent = (what: string) => unverified.push({ what, command: 'windlass check' })
+    const onInconsistent = (what: string) =>
+      unverified.push({ what, command: 'windlass check', kind: 'backup', subject: component })
     await takeBackup({ target, rendered, component, report, signal, onInconsistent }, beforeRelease)
     return unverified
   }

@@ -77,6 +77,7 @@ export function planStart(options: RestartOptions, only?: ReadonlySet<string>): 
       unverified.push({
         what: `${name} was started outside Windlass, so no gate has checked it`,
         command: 'windlass verify',
+        kind: 'unobserved',
       })
       const reason = `ending the stop of ${name}, which runs already`
       operations.push({ id, kind: 'start-replicas', ...operationOn(resource, []), reason, replicas })

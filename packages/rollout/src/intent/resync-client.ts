@@ -66,7 +66,11 @@ export function clientResyncIntent(context: ChangeContext, request: ClientResync
     return { rendered, operations, warnings: [] }
   }
 
-  const isStopped = { what: `${request.node} is stopped`, command: `windlass start ${request.node}` }
+  const isStopped = {
+    what: `${request.node} is stopped`,
+    command: `windlass start ${request.node}`,
+    kind: 'left-stopped',
+  } as const
   const unverifiedChecks = async (_: unknown, { operations }: RunnablePlan) =>
     operations.length > 1 ? [] : [isStopped]
   const intent = actionIntent({ ...heading, plan, agrees, unverifiedChecks })

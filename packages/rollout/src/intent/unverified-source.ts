@@ -20,5 +20,5 @@ export async function unverifiedSource(
     unverifiedChecks.push('no digest from its publisher confirms the archive')
   if (fetched.lacking === undefined && fetched.directories.length > 0 && volumes[0]?.replaced !== undefined)
     unverifiedChecks.push('the old data could not be read, so the source may lack some of its directories')
-  return unverifiedChecks.map((what) => ({ what, command: `windlass logs ${node}` }))
+  return unverifiedChecks.map((what) => ({ what, command: `windlass logs ${node}`, kind: 'restored-data' }))
 }

@@ -75,5 +75,5 @@ function isChanged(context: PlanContext, { id, digest }: Resource): boolean {
 /** Says that a bystander is in trouble. */
 export function bystanderTrouble(component: string, detail: string): Unverified {
   const what = `${component} has a problem that does not fail this release: ${firstLine(detail)}`
-  return { what, command: 'windlass diagnose', topic: `trouble of ${component}` }
+  return { what, command: 'windlass diagnose', kind: 'bystander', subject: component, topic: `trouble of ${component}` }
 }

@@ -10,6 +10,7 @@ export function unverifiedCopies(copies: readonly Copy[]): readonly Unverified[]
     .map(({ claim }) => ({
       what: `the files of ${claim} changed while they were copied, so the restored data may be corrupt`,
       command: 'windlass backup list',
+      kind: 'restored-data',
     }))
 }
 

@@ -39,5 +39,6 @@ export function unverifiedHiddenEntries(observation: Observation, resources: rea
     .map(({ id }) => ({
       what: `the routes of ${objectName(id)} were not tested, because your account may not list it`,
       command: 'windlass preflight',
+      kind: 'unobserved',
     }))
 }

@@ -10,7 +10,7 @@ export function withoutRepeats(found: readonly Unverified[]): readonly Unverifie
 
 export type Outcome = 'verified' | 'failed' | 'not-verified'
 
-export function unverifiedLine({ what, command }: Unverified): string {
+export function unverifiedLine({ what, command }: Pick<Unverified, 'what' | 'command'>): string {
   return `not verified: ${what.replaceAll(/\s+/g, ' ')}; run \`${command}\``
 }
 
@@ -25,10 +25,13 @@ export function withUnverified(paragraph: string | undefined, unverified: readon
   return [...others, ...new Set(unverified.map(unverifiedLine))].join('\n').trim() || undefined
 }
 
-/** Up to format 5, only these words held the kind of an unverified check. */
+/** These words show the kind of a check in a paragraph, and in a verdict that 0.3.0 or earlier has stored without one. */
 const formerWords: readonly (readonly [UnverifiedKind, RegExp])[] = [
   ['first-start', /^a first deploy does not wait/],
   ['unread-settings', / has changed since the start of /],
+  ['no-backups', / cannot be backed up: /],
+  ['stopped-replica', /^\S+ is stopped, and (has not run the change|signs nothing)$/],
+  ['unchecked-key', /^Windlass could not check whether a key of /],
 ]
 
 /** Reads the list that {@link withUnverified} has stored. */
@@ -36,15 +39,19 @@ export function unverifiedIn(paragraph: string | undefined): readonly Unverified
   return (paragraph?.split('\n') ?? []).flatMap((line) => {
     const [, what, command] = linePattern.exec(line) ?? []
     if (what === undefined || command === undefined) return []
-    const [kind] = formerWords.find(([, words]) => words.test(what)) ?? []
-    return withFormerPods({ what, command, kind })
+    return migratedCheck({ what, command, kind: 'unknown' })
   })
 }
 
-/** Up to format 6, only the words of an unverified check named its pods. */
-export function withFormerPods(check: Unverified): Unverified {
-  if (check.kind !== 'unread-settings' || check.pods !== undefined) return check
-  return { ...check, pods: check.what.split(' since the start of ')[1]?.split(', ') }
+/** Adds the fields that earlier versions held only in the words of a check. */
+export function migratedCheck(check: Unverified): Unverified {
+  const { what, pods, replica } = check
+  const [formerKind = check.kind] = formerWords.find(([, words]) => words.test(what)) ?? []
+  const kind = check.kind === 'unknown' ? formerKind : check.kind
+  if (kind === 'unread-settings')
+    return { ...check, kind, pods: pods ?? what.split(' since the start of ')[1]?.split(', ') }
+  if (kind === 'stopped-replica') return { ...check, kind, replica: replica ?? what.split(' ')[0] }
+  return { ...check, kind }
 }
 
 const harmlessRemarks: Partial<Record<UnverifiedKind, string>> = {
@@ -55,7 +62,7 @@ const harmlessRemarks: Partial<Record<UnverifiedKind, string>> = {
 
 /** Returns a plain remark for an entry that is no risk on which a user could act, and `undefined` for all others. */
 export function harmlessRemark({ kind }: Unverified): string | undefined {
-  return kind && harmlessRemarks[kind]
+  return harmlessRemarks[kind]
 }
 
 export function isRisk(unverified: Unverified): boolean {

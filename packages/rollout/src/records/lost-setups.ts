@@ -53,6 +53,7 @@ export async function unverifiedSetups(
         : `${store} has lost its data since ${component} ran, so what that set up may be gone`,
       command: `windlass restart ${component}`,
       kind: 'lost-setup',
+      subject: component,
     }),
   )
   return [...missing, ...(await outdatedOutputs(context, release.rendered, losses))]
@@ -81,6 +82,7 @@ async function outdatedOutputs(
       what: `the outputs of ${job} in this release are from before ${store} lost its data, so what they name may be gone`,
       command: last ? 'windlass deploy' : `windlass restart ${job}`,
       kind: 'lost-setup',
+      subject: job,
     })
   }
   return found

@@ -85,7 +85,9 @@ export function unverifiedSchemaChanges(
   const job = jobsOf(running)[0]?.resource.component
   const what = `${component} has the schema of release ${writer.number}, which may not fit release ${running.number}`
   const isOlder = job !== undefined && running.createdAtMs > dataMs && running.intent.kind !== 'rollback'
-  return [{ what, command: isOlder ? `windlass restart ${job}` : 'windlass logs' }]
+  return [
+    { what, command: isOlder ? `windlass restart ${job}` : 'windlass logs', kind: 'restored-data', subject: component },
+  ]
 }
 
 function jobRunsSince(sinceMs: number, releases: readonly Release[]) {

@@ -22,11 +22,15 @@ const lastingEffectSchema = z.object({
 const nodeVersionsSchema = z.object({ replica: z.string(), clients: z.array(z.string()) })
 export type NodeVersions = z.infer<typeof nodeVersionsSchema>
 
-/** A kind that a later version has added counts as none, and so as a risk. */
+/** A missing kind, or one that a later version has added, counts as `unknown`, and so as a risk. */
 const unverifiedCheckSchema = z.object({
   what: z.string(),
   command: z.string(),
-  kind: z.enum(unverifiedKinds).optional().catch(undefined),
+  kind: z.enum(unverifiedKinds).catch('unknown'),
+  subject: z.string().optional(),
+  sinceMs: z.number().optional(),
+  resource: z.string().optional(),
+  settings: z.string().optional(),
   replica: z.string().optional(),
   pods: z.array(z.string()).readonly().optional(),
 })

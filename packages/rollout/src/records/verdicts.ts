@@ -2,7 +2,7 @@ import { digestOf } from '@windlass/target/canonical-json'
 import { z } from 'zod'
 import type { StoredRecords } from '../plan/open-change.ts'
 import { isDamage } from '../plan/record-damage.ts'
-import { unverifiedIn, withFormerPods } from '../plan/unverified.ts'
+import { migratedCheck, unverifiedIn } from '../plan/unverified.ts'
 import type { Action } from './action-history.ts'
 import type { Release } from './release.ts'
 import { failed, type Verdict, verdictSchema, verified, withUnverifiedChecks } from './verdict-schema.ts'
@@ -45,7 +45,7 @@ export async function readVerdicts(stored: StoredRecords): Promise<Verdicts> {
   const byDigest = new Map((await readRecord(stored)).map(({ digest, verdict }) => [digest, verdict]))
   return (entry) => {
     const verdict = byDigest.get(fingerprintOf(entry))
-    return verdict ? { ...verdict, unverified: verdict.unverified.map(withFormerPods) } : migratedVerdict(entry)
+    return verdict ? { ...verdict, unverified: verdict.unverified.map(migratedCheck) } : migratedVerdict(entry)
   }
 }
 

@@ -317,7 +317,8 @@ async function passGate(
   const reports = wait?.migrations.concerns(operation) ? awaitingMigrations(judged, { ...wait, operation }) : judged
   for await (const report of reports) {
     if (report.state === 'pass') {
-      for (const one of report.unverified ?? []) context.onUnverified?.(one, operation)
+      for (const one of report.unverified ?? [])
+        context.onUnverified?.({ ...one, subject: operation.component }, operation)
       return { state: 'done', report }
     }
     context.report(report)

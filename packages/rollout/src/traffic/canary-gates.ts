@@ -124,7 +124,7 @@ async function* versionUnused(
     last = now
   }
   const what = `the ${version === 'old' ? 'old' : 'tried'} version may still have got requests when it was stopped`
-  yield { state: 'pass', reason: what, unverified: [{ what, command: 'windlass health' }] }
+  yield { state: 'pass', reason: what, unverified: [{ what, command: 'windlass health', kind: 'canary' }] }
 }
 
 async function* baselineTaken(watch: Parameters<typeof takeBaseline>[0]): AsyncGenerator<GateReport> {
@@ -190,7 +190,10 @@ async function* trafficServed(
     await writeStep(stored, isOver ? null : { ...step, reason: report.reason, backAtMs }).catch(() => undefined)
     if (report.state === 'pass' && canary.rpcPort !== undefined && canary.queries === undefined) {
       const what = `the JSON-RPC errors of ${component} have the status 200, so only \`rollout.queries\` would count them`
-      yield { ...report, unverified: [...(report.unverified ?? []), { what, command: `windlass logs ${component}` }] }
+      yield {
+        ...report,
+        unverified: [...(report.unverified ?? []), { what, command: `windlass logs ${component}`, kind: 'canary' }],
+      }
     } else yield report
     await clock.sleep({ ms: lookMs, signal })
   }

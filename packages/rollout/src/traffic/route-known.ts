@@ -23,7 +23,8 @@ export async function* routeKnown(
     const why = await whyUnreached(context, canary).catch((error) => describeError(error).message)
     if (why === undefined) return yield ready
     const what = `the ingress controller was not seen to reach ${canary.component}: ${why}`
-    if (clock.nowMs() >= endMs) return yield { ...ready, unverified: [{ what, command: 'windlass health' }] }
+    if (clock.nowMs() >= endMs)
+      return yield { ...ready, unverified: [{ what, command: 'windlass health', kind: 'canary' }] }
     yield { state: 'waiting', reason: what }
   }
 }

@@ -37,7 +37,11 @@ export async function entryGate(run: EntryRun): Promise<() => Promise<EntryOutco
   return () =>
     judgeEntry(run, earlier).catch((error: unknown) => ({
       unverified: [
-        { what: `the entry could not be asked: ${describeError(error).message}`, command: 'windlass verify' },
+        {
+          what: `the entry could not be asked: ${describeError(error).message}`,
+          command: 'windlass verify',
+          kind: 'unobserved',
+        },
       ],
     }))
 }

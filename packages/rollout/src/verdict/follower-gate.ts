@@ -76,13 +76,20 @@ export class FollowerGate implements Disposable {
       await this.#settle(mayWait)
     } catch (error) {
       const what = `the services that follow a chain were not judged: ${describeError(error).message}`
-      return { unverified: [{ what, command: 'windlass verify' }] }
+      return { unverified: [{ what, command: 'windlass verify', kind: 'unobserved' }] }
     }
     const stalled = this.#stalled()
     if (stalled) return { failure: failureOf(stalled, this.#run.clock.nowMs()), unverified: [] }
     for (const one of this.#followers) if (stateOfFollower(one) === 'catching-up') this.#report(one, followerText(one))
     const lagging = this.#followers.filter((one) => !isFollowing(one))
-    return { unverified: lagging.map((one) => ({ what: followerText(one), command: 'windlass verify' })) }
+    return {
+      unverified: lagging.map((one) => ({
+        what: followerText(one),
+        command: 'windlass verify',
+        kind: 'follower',
+        subject: one.component,
+      })),
+    }
   }
 
   [Symbol.dispose](): void {

@@ -39,7 +39,7 @@ export async function unverifiedBuilds(context: Context, rendered: Rendered): Pr
     const reason = await whyOutputMayDiffer(context, { service, builds, changes })
     if (reason === undefined) continue
     const what = `${service.component} may serve other build output than its release: ${reason}. With \`prepare\`, each release keeps its own`
-    found.push({ what, command: 'windlass deploy', kind: 'build-output' })
+    found.push({ what, command: 'windlass deploy', kind: 'build-output', subject: service.component })
   }
   return found
 }

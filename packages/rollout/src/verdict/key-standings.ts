@@ -10,6 +10,7 @@ import { observeChains } from '../findings/observe-chains.ts'
 import { readBaseline } from '../gates/baseline-record.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
 import type { TargetContext } from '../plan/target-context.ts'
+import type { CheckContext } from './check-row.ts'
 
 interface ChosenReplicas {
   readonly rendered: Rendered
@@ -45,22 +46,28 @@ export async function jailedKeys(
   const { seen } = (await askStandings(context, { rendered, observation, replicas })) ?? {}
   return (seen?.keys ?? [])
     .filter((key) => replicas.includes(key.replica ?? '') && (key.state === 'jailed' || isPunished(key)))
-    .map((key) => ({ what: `${key.replica} does not vote: ${groupInWords([key])}`, command: 'windlass diagnose' }))
+    .map((key) => ({
+      what: `${key.replica} does not vote: ${groupInWords([key])}`,
+      command: 'windlass diagnose',
+      kind: 'jailed-key',
+      replica: key.replica,
+    }))
 }
 
 /** Lists the keys against which recent blocks hold evidence of a duplicate vote. Their nodes pass every gate. */
-export async function doubleSigningKeys(
-  context: TargetContext,
-  rendered: Rendered,
-  observation: Observation,
-): Promise<readonly Unverified[]> {
+export async function doubleSigningKeys(now: CheckContext): Promise<readonly Unverified[]> {
+  const { release, observation, snapshot } = now
   const replicas = observation.resources.flatMap((resource) => resource.replicas.map(({ name }) => name))
-  const { seen } = (await askStandings(context, { rendered, observation, replicas })) ?? {}
+  const seen = snapshot
+    ? snapshot.validators
+    : (await askStandings(now, { rendered: release.rendered, observation, replicas }))?.seen
   return (seen?.keys ?? [])
     .filter((key) => key.duplicateVoteHeight)
     .map(({ id, replica = id, duplicateVoteHeight }) => ({
       what: `the key of ${replica} has voted twice at height ${duplicateVoteHeight}, so a second signer may be running`,
       command: 'windlass diagnose',
+      kind: 'double-vote',
+      replica,
     }))
 }
 

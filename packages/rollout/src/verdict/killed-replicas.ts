@@ -52,6 +52,7 @@ function killed(
   return {
     what: `${replica} did not stop within \`${stopLimitOf(rendered, id)}\` and was killed${effect}`,
     command: `windlass logs ${logged}`,
-    kind: hasNoData ? 'killed-without-data' : undefined,
+    kind: hasNoData ? 'killed-without-data' : 'killed',
+    replica,
   }
 }

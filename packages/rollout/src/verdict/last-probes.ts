@@ -13,8 +13,10 @@ export async function lastProbes(
   context: TargetContext,
   resources: readonly ObservedResource[],
 ): Promise<readonly Unverified[]> {
-  const asked = resources.flatMap(({ id, replicas }) =>
-    replicas.filter(({ readiness }) => readiness.state === 'ready').map(({ name }) => lastProbe(context, id, name)),
+  const asked = resources.flatMap((resource) =>
+    resource.replicas
+      .filter(({ readiness }) => readiness.state === 'ready')
+      .map(({ name }) => lastProbe(context, resource, name)),
   )
   return (await Promise.all(asked)).flat()
 }
@@ -29,19 +31,37 @@ export async function serviceProbes(
   const names = operations
     .filter((one) => one.kind === 'apply' && adopted.has(one.component) && !(one.joins && one.difference.length === 0))
     .flatMap(({ resource }) => /^v1\/Service\/(.+)$/.exec(resource)?.[1] ?? [])
-  const asked = names.map(async (name) => {
+  const asked = names.map(async (name): Promise<Unverified[]> => {
     const answer = await probeTwice(context, () => context.target.probeService?.(name, context.signal))
     if (answer === undefined || answer.state === 'pass') return []
-    return [{ what: `Service ${name} was not seen to reach its pods: ${answer.detail}`, command: 'windlass verify' }]
+    return [
+      {
+        what: `Service ${name} was not seen to reach its pods: ${answer.detail}`,
+        command: 'windlass verify',
+        kind: 'service',
+      },
+    ]
   })
   return (await Promise.all(asked)).flat()
 }
 
-async function lastProbe(context: TargetContext, id: string, name: string): Promise<Unverified[]> {
+async function lastProbe(
+  context: TargetContext,
+  { id, component }: ObservedResource,
+  name: string,
+): Promise<Unverified[]> {
   const { target, signal } = context
   const answer = await probeTwice(context, () => target.probeReplica?.({ id, name, signal }))
   if (answer === undefined || answer.state === 'pass') return []
   const finding =
     answer.state === 'fail' ? 'still counts as ready, but fails its probe' : 'was not seen to pass its probe'
-  return [{ what: `${name} ${finding}: ${answer.detail}`, command: 'windlass verify' }]
+  return [
+    {
+      what: `${name} ${finding}: ${answer.detail}`,
+      command: 'windlass verify',
+      kind: 'probe',
+      subject: component,
+      replica: name,
+    },
+  ]
 }

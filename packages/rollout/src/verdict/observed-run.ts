@@ -116,7 +116,7 @@ export class ObservedRun {
         if (failure) this.#fail(await withCrashLines(failure, observation, { target, clock, signal: this.#signal }))
       } catch (error) {
         const what = `${passed?.component} could not be observed: ${describeError(error).message}`
-        if (passed) onUnverified({ what, command: 'windlass verify' })
+        if (passed) onUnverified({ what, command: 'windlass verify', kind: 'unobserved' })
       }
     })
     return this.#looked
@@ -164,7 +164,7 @@ export class ObservedRun {
     if (open.length > 0) {
       const why = cutShort?.aborted ? 'a new edit ended the wait' : 'the state could not be read'
       const what = `${namesOf(open)} could not be observed for ${observeMs / 1000} s, because ${why}`
-      onUnverified({ what, command: 'windlass verify' })
+      onUnverified({ what, command: 'windlass verify', kind: 'unobserved' })
     } else await this.#askAgain(gate.resource)
     this.#signal.throwIfAborted()
     emit({ type: 'operation-finished', ...this.#event(gate), tookMs: clock.nowMs() - startedMs })

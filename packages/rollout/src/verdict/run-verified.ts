@@ -1,26 +1,22 @@
-import { describeError } from '@windlass/errors/describe-error'
 import type { Unverified } from '@windlass/facts/gate-state'
 import { hasCondition } from '@windlass/target/condition'
 import type { Observation, ObservedReplica, ObservedResource } from '@windlass/target/observation'
 import { z } from 'zod'
 import { externalProblems } from '../findings/external-problems.ts'
-import { unverifiedOutsideChanges } from '../findings/second-instances.ts'
 import type { AnyOperation } from '../plan/action-operation.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
 import type { Plan } from '../plan/plan.ts'
-import { unverifiedSetups } from '../records/lost-setups.ts'
 import type { Release } from '../records/release.ts'
 import { type RunPlanOptions, type RunResult, runPlan } from '../run/run-plan.ts'
 import { entryGate } from './entry-gate.ts'
 import { FollowerGate } from './follower-gate.ts'
-import { unverifiedBuilds } from './in-place-builds.ts'
-import { doubleSigningKeys } from './key-standings.ts'
 import { KilledReplicas } from './killed-replicas.ts'
 import { lastProbes, serviceProbes } from './last-probes.ts'
 import { isJob, NewReplicas, ranAt } from './new-replicas.ts'
 import { ObservedRun } from './observed-run.ts'
+import { unknownState } from './open-checks.ts'
 import { rolledBackFromMs, stoppedValidators, unusedChanges } from './unused-changes.ts'
-import { warningSigns } from './warning-signs.ts'
+import { crashedMeanwhile } from './warning-signs.ts'
 
 /** These settings say how long new replicas must stay up. Without them, replicas are not observed. */
 export interface ObserveSettings {
@@ -43,6 +39,8 @@ interface VerifiedRunOptions extends RunPlanOptions {
   /** The state before the plan. */
   readonly before: Observation
   readonly observe?: ObserveSettings | undefined
+  /** Whether a verification looks for changes that no replica runs, because the release has stored no checks for them. */
+  readonly findsUnusedChanges?: boolean
 }
 
 const describedSchema = z.object({ timeouts: z.object({ observeSeconds: z.number() }) })
@@ -73,7 +71,7 @@ export async function runVerified(
     if (failure) return { ran: { state: 'failed', failure }, unverified: [] }
     found.push(...unverified)
   }
-  for (const one of await lastLook(options, killed).catch(unknownState)) onUnverified(one)
+  for (const one of await lastMeasurements(options, killed).catch(unknownState)) onUnverified(one)
   return { ran, unverified: found }
 }
 
@@ -86,46 +84,30 @@ function isReconnecting(operation: AnyOperation, { stage, plan }: VerifiedRunOpt
   )
 }
 
-/** Lists what is still not verified after a plan has completed. For an action, only its own effects are checked. */
-async function lastLook(options: VerifiedRunOptions, killed: KilledReplicas): Promise<readonly Unverified[]> {
-  const { target, signal, stage, plan, before } = options
+/** Takes the last measurements of a completed plan, and returns the checks that they open. */
+async function lastMeasurements(options: VerifiedRunOptions, killed: KilledReplicas): Promise<readonly Unverified[]> {
+  const { target, signal, stage, plan, before, release } = options
   if (stage === 'removal') return []
-  if (plan.ends === 'applied') return [{ what: 'no gate was awaited', command: 'windlass verify' }]
+  if (plan.ends === 'applied') return [{ what: 'no gate was awaited', command: 'windlass verify', kind: 'unobserved' }]
   const after = await target.observe({ signal })
-  const rerunsJob = plan.operations.some(
-    ({ kind, resource }) => kind === 'restart-replica' && isJob(plan.rendered, resource),
-  )
-  const ofPlan = [
-    ...(await doubleSigningKeys(options, plan.rendered, after)),
-    ...(stage !== 'action' || rerunsJob ? await unverifiedBuilds(options, plan.rendered) : []),
-    ...(stage !== 'action' ? await unverifiedSetups(options, plan) : []),
+  const found = [
     ...unobserved(options, after),
     ...killed.list(after, plan.rendered),
     ...(await lastProbes(options, probedIn(options, after))),
   ]
-  if (stage === 'action') return ofPlan
-  if (stage === 'rollback')
-    return [
-      ...ofPlan,
+  if (release && (stage === 'release' || stage === 'verification'))
+    found.push(
+      ...(await unverifiedExternalNodes(options)),
+      ...(isObserved(options) ? await serviceProbes(options, release, after) : []),
+      ...crashedMeanwhile(before, after),
+      ...(stage === 'release' || options.findsUnusedChanges ? await unusedIn(options, after) : []),
+    )
+  if (stage === 'rollback' || (stage === 'release' && plan.intent?.kind === 'rollback'))
+    found.push(
       ...stoppedValidators(plan, after),
-      ...((await target.unverifiedFiles?.({ rollbackSinceMs: options.release?.createdAtMs })) ?? []),
-    ]
-  const isRollback = stage === 'release' && plan.intent?.kind === 'rollback'
-  return [
-    ...ofPlan,
-    ...(await unverifiedExternalNodes(options)),
-    ...(options.release && isObserved(options) ? await serviceProbes(options, options.release, after) : []),
-    ...unverifiedOutsideChanges(target, options.release, after),
-    ...warningSigns(before, after),
-    ...(await unusedIn(options, after)),
-    ...(isRollback ? stoppedValidators(plan, after) : []),
-    ...((await target.unverifiedFiles?.({ rollbackSinceMs: isRollback ? options.release?.createdAtMs : undefined })) ??
-      []),
-  ]
-}
-
-function unknownState(error: unknown): readonly Unverified[] {
-  return [{ what: `the final state is unknown: ${describeError(error).message}`, command: 'windlass verify' }]
+      ...((await target.unverifiedFiles?.({ rollbackSinceMs: release?.createdAtMs })) ?? []),
+    )
+  return found
 }
 
 /** The services that were observed, and those whose last probe is known to have failed. */
@@ -142,8 +124,12 @@ function probedIn(options: VerifiedRunOptions, { resources }: Observation): read
 /** A release is never rolled back for nodes that others deploy. */
 async function unverifiedExternalNodes(options: VerifiedRunOptions): Promise<readonly Unverified[]> {
   const { rendered } = options.plan
-  if (options.stage !== 'release' || !rendered.workloads.some((one) => chainGateOf(one)?.external)) return []
-  return (await externalProblems(options, rendered)).map((what) => ({ what, command: 'windlass verify' }))
+  if (!rendered.workloads.some((one) => chainGateOf(one)?.external)) return []
+  return (await externalProblems(options, rendered)).map((what) => ({
+    what,
+    command: 'windlass verify',
+    kind: 'external-nodes',
+  }))
 }
 
 function isObserved(options: VerifiedRunOptions): boolean {
@@ -181,7 +167,7 @@ function unobserved(options: VerifiedRunOptions, after: Observation): readonly U
   const replicas = new NewReplicas(plan.rendered, before, observeMs)
   for (const operation of plan.operations) if (operation.kind === 'gate') replicas.add(operation, after, clock.nowMs())
   const what = `${urgent} does not wait to see that its replicas stay up for ${observeMs / 1000} s`
-  const kind = options.observe?.urgent === undefined ? 'first-start' : undefined
+  const kind = options.observe?.urgent === undefined ? 'first-start' : 'unobserved'
   return replicas.all.length > 0 ? [{ what, command: 'windlass verify', kind }] : []
 }
 

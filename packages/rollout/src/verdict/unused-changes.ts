@@ -1,7 +1,7 @@
 import type { Unverified } from '@windlass/facts/gate-state'
 import { hasDoppelganger } from '@windlass/target/condition'
 import { isPodField } from '@windlass/target/object-fields'
-import type { Observation, ObservedReplica } from '@windlass/target/observation'
+import type { Observation, ObservedReplica, ObservedResource } from '@windlass/target/observation'
 import { readsSettings, requiredKeys } from '@windlass/target/pod-traits'
 import type { Rendered, Resource } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
@@ -30,6 +30,17 @@ export function heldPodsIn({ resources, workloads }: Rendered, observation: Obse
     .flatMap(({ digest, replicas }) => replicas.filter((replica) => replica.digest !== digest).map(({ name }) => name))
 }
 
+export function heldPodChecks(rendered: Rendered, observation: Observation): readonly Unverified[] {
+  const pods = heldPodsIn(rendered, observation)
+  const what = `${pods.join(', ')} must still be replaced to get the new template`
+  return pods.length > 0 ? [{ what, command: 'windlass verify', kind: 'held-pods', pods }] : []
+}
+
+/** Whether a workload has pods, or is a CronJob that has succeeded since then. */
+export function hasRunSince({ replicas, readiness: { condition } }: ObservedResource, sinceMs: number): boolean {
+  return replicas.length > 0 || (condition.kind === 'ready' && (condition.lastSuccessMs ?? 0) > sinceMs)
+}
+
 interface Changes {
   readonly rendered: Rendered
   readonly operations: readonly AnyOperation[]
@@ -42,11 +53,7 @@ interface Changes {
 
 /** The changes that the target has accepted, but that replicas do not run. No gate can have judged them. */
 export function unusedChanges(changes: Changes): readonly Unverified[] {
-  const held = heldPodsIn(changes.rendered, changes.observation)
-  const what = `${held.join(', ')} must still be replaced to get the new template`
   return [
-    ...(held.length > 0 ? [{ what, command: 'windlass verify' }] : []),
-    ...stillFailing(changes),
     ...changedWhileStopped(changes),
     ...jobsWithoutService(changes),
     ...changedWithoutPods(changes),
@@ -61,6 +68,8 @@ function changedWhileStopped({ operations, observation }: Changes): readonly Unv
       what: `${name} is stopped, and has not run the change`,
       topic: `stop of ${name}`,
       kind: 'stopped-replica' as const,
+      subject: component,
+      replica: name,
       command: `windlass start ${commandNameOf({ id, component }, observation.resources)}`,
     })),
   )
@@ -71,11 +80,14 @@ export function stoppedValidators({ clearance }: CheckedPlan, { resources }: Obs
   const signers = clearance.signers.filter(({ signs, isRetired }) => signs === 'yes' && !isRetired)
   return resources
     .filter(({ id }) => signers.some(({ resource }) => resource === id))
-    .flatMap(({ stopped = [] }) => stopped)
+    .flatMap(({ component, stopped = [] }) => stopped.map((replica) => ({ ...replica, component })))
     .map((replica) => ({
       what: `${replica.name} ${hasDoppelganger(replica) ? 'has found a doppelganger' : 'is stopped'}, and signs nothing`,
       command: hasDoppelganger(replica) ? 'windlass diagnose' : `windlass start ${replica.name}`,
       topic: `stop of ${replica.name}`,
+      kind: 'stopped-replica',
+      subject: replica.component,
+      replica: replica.name,
     }))
 }
 
@@ -88,8 +100,10 @@ function jobsWithoutService({ rendered, operations, observation }: Changes): rea
     rendered.resources
       .filter(({ id, needs }) => needs.includes(service.id) && hasRun(id))
       .map(({ component }) => ({
-        what: `${component} ran while ${service.component} was stopped`,
+        what: `${component} ran while ${service.component} was stopped, and must run again once that is started`,
         command: `windlass restart ${component}`,
+        kind: 'job-without-service',
+        subject: component,
       })),
   )
 }
@@ -105,16 +119,20 @@ function changedWithoutPods({ rendered, operations, observation, createdAtMs }: 
     const workload = rendered.resources.find(({ id }) => id === resource)
     if (kind === undefined || (isJob && !isAdopted) || !workload || !observed || observed.stopped) return []
     if (isScaledToZero(listed)) return []
-    const { condition } = observed.readiness
-    const hasRun =
-      observed.replicas.length > 0 || (condition.kind === 'ready' && (condition.lastSuccessMs ?? 0) > createdAtMs)
-    if (hasRun || !operations.some((one) => changesPods(one, workload))) return []
-    return { what: `no pod of ${kind} ${name} has run the change yet`, command: 'windlass verify' }
+    if (hasRunSince(observed, createdAtMs) || !operations.some((one) => changesPods(one, workload))) return []
+    return {
+      what: `no pod of ${kind} ${name} has run the change yet`,
+      command: 'windlass verify',
+      kind: 'unused-change',
+      subject: listed.component,
+      resource,
+      sinceMs: createdAtMs,
+    }
   })
 }
 
 /** Lists the workloads without a rollout that are still down. A plan does not repair those that it leaves unchanged. */
-function stillFailing({ rendered, observation }: Changes): readonly Unverified[] {
+export function stillFailing(rendered: Rendered, observation: Observation): readonly Unverified[] {
   return workloadsOf(rendered, observation).flatMap((workload): Unverified | [] => {
     const { resource: id, kind, name, component, isJob, observed } = workload
     if (kind === undefined || isJob) return []
@@ -158,17 +176,18 @@ function unreadSettings(operation: AnyOperation, { rendered, observation, isOlde
     operation.difference.some(({ path, from, to }) => path === `data.${key}` && from !== undefined && to === undefined)
   return readers.flatMap((reader): Unverified[] => {
     const { id, component } = reader
+    const about = { subject: component, resource: id, settings: operation.resource }
     const removed = requiredKeys(reader, operation.resource).filter(isRemoved)
     if (removed.length > 0) {
       const what = `${kind} ${name} no longer has ${removed.join(', ')}, so the next pod of ${objectName(id)} cannot start`
-      return [{ what, command: 'windlass rollback' }]
+      return [{ what, command: 'windlass rollback', kind: 'missing-setting', ...about }]
     }
     const pods = observation.resources.find((resource) => resource.id === id)?.replicas.filter(isOlder) ?? []
     if (pods.length === 0) return []
     const names = pods.map((pod) => pod.name)
     const what = `${kind} ${name} has changed since the start of ${names.join(', ')}`
     const command = `windlass restart ${commandNameOf({ id, component }, rendered.resources)}`
-    return [{ what, command, kind: 'unread-settings', pods: names }]
+    return [{ what, command, kind: 'unread-settings', pods: names, ...about }]
   })
 }
 

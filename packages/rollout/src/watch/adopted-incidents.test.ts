@@ -2,7 +2,7 @@ import type { WatchEvent } from '@windlass/contract/watcher-report'
 import { type ObservedResource, withCondition } from '@windlass/target/observation'
 import { expect, it } from 'vitest'
 import type { Release } from '../records/release.ts'
-import { unusedChanges } from '../verdict/unused-changes.ts'
+import { stillFailing } from '../verdict/unused-changes.ts'
 import { Watch } from './watch.ts'
 import { watchStateSchema } from './watch-state.ts'
 
@@ -78,7 +78,7 @@ it.each([
 
 it('a release that leaves an adopted workload failing is not verified', () => {
   const observation = { atMs: 0, warnings: [], resources: ids.map((id) => observed(id, id === api)) }
-  expect(unusedChanges({ ...release, observation, isOlder: () => true })).toEqual([
+  expect(stillFailing(release.rendered, observation)).toEqual([
     { what: 'Deployment api is still failing (CrashLoop)', command: 'windlass restart api', kind: 'still-failing' },
   ])
 })

@@ -1,6 +1,7 @@
 import { firstLine } from '@windlass/contract/log-text'
 import type { WatchEvent } from '@windlass/contract/watcher-report'
 import type { CommandWords } from '../findings/advice.ts'
+import { isRisk } from '../plan/unverified.ts'
 import { intentText } from '../records/history.ts'
 import { type Release, statusInWords } from '../records/release.ts'
 import { verdictLines } from '../records/verdict-schema.ts'
@@ -18,16 +19,17 @@ export function releaseEvent(
 ): Omit<WatchEvent, 'id' | 'atMs'> {
   const { number, status, by, paragraph } = release
   const ending = `Release ${number} (${intentText(release)}) ${statusInWords[status]}`
-  const told = verdict ? verdictLines(verdict, words.windlass) : []
+  const unverified = verdict?.unverified.filter(isRisk) ?? []
+  const details = verdict ? verdictLines({ ...verdict, unverified }, words.windlass) : []
   if (hasFailed(release) || status === 'interrupted') {
     const lines = [
       paragraph ? firstLine(paragraph) : [],
-      told,
+      details,
       `By ${by}.`,
       `Next: ${words.windlass(`history ${number}`)}`,
     ]
     return { type: 'release', severity: 'warning', title: `${ending}.`, text: lines.flat().join('\n') }
   }
-  const title = `${ending}${verdict?.unverified.length ? ', but not verified' : ''}.`
-  return { type: 'release', severity: 'info', title, text: [...told, `By ${by}.`].join('\n') }
+  const title = `${ending}${unverified.length > 0 ? ', but not verified' : ''}.`
+  return { type: 'release', severity: 'info', title, text: [...details, `By ${by}.`].join('\n') }
 }

@@ -47,7 +47,12 @@ export async function backup(options: ConsentFlags & BackupFlags, context: Comma
       (ofAction) => {
         taken.push({ component, tookMs: Date.now() - startedMs })
         const what = `the new backup of ${component} has not been restored yet`
-        unverified.push(...ofAction, { what, command: `windlass drill ${component}` })
+        unverified.push(...ofAction, {
+          what,
+          command: `windlass drill ${component}`,
+          kind: 'backup',
+          subject: component,
+        })
       },
       (error: unknown) => failures.push(error),
     )

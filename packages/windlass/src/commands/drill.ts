@@ -43,7 +43,9 @@ export async function drill(options: DrillFlags, context: CommandContext): Promi
         .map(resultLine)
         .join('\n') || undefined,
     unverifiedChecks: async () =>
-      (await readResults()).flatMap(({ unverified: what }) => (what ? { what, command: 'windlass check' } : [])),
+      (await readResults()).flatMap(({ unverified: what }) =>
+        what ? { what, command: 'windlass check', kind: 'backup' } : [],
+      ),
   })
   const result = await change(procedureOf('drill', target, context, reporter), intent, {
     consents: consentsOf(options),

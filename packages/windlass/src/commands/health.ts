@@ -3,6 +3,8 @@ import { systemClock } from '@windlass/facts/clock'
 import { bytesText, cpuText } from '@windlass/rollout/container-advice'
 import { healthOf, type ReleaseHealth, stateWithoutExternal, unseenHealth } from '@windlass/rollout/health'
 import { openRestores } from '@windlass/rollout/restore-record'
+import { checksBesideProblems, openChecksIn } from '@windlass/rollout/shown-checks'
+import { unverifiedLine } from '@windlass/rollout/unverified'
 import { isStandby } from '@windlass/stack/failover'
 import { type CommandContext, type CommandResult, exitCode } from '../command.ts'
 import { exitCodeOf } from '../error-report.ts'
@@ -39,7 +41,13 @@ export async function health(options: HealthFlags, context: CommandContext): Pro
   }
   await using opened = target
   const signal = context.interruption.drain
-  const report = await healthOf({ target: opened, clock: systemClock, signal, withinMs: options.timeout * 1_000 })
+  const report = await healthOf({
+    target: opened,
+    clock: systemClock,
+    signal,
+    withinMs: options.timeout * 1_000,
+    readChecks: openChecksIn,
+  })
   const drills = report.state === 'unknown' ? [] : await readDrills(opened.records, signal).catch(() => [])
   // Only a cluster of an environment can be a standby.
   const isCluster = options.env?.includes('/') && report.state !== 'unknown'
@@ -79,6 +87,7 @@ function reportLines(report: ReleaseHealth, verbose: boolean): readonly string[]
   return [
     ...healthLines(report),
     ...report.notes.map((note) => `  note: ${note}`),
+    ...checksBesideProblems(report).map((check) => `  ${unverifiedLine(check)}`),
     ...(verbose ? ['', ...tableLines([['PART', 'STATE', 'FOUND'], ...areas]), ...useLines(report)] : []),
   ]
 }

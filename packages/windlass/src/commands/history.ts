@@ -14,6 +14,7 @@ import { readJobRuns } from '@windlass/rollout/job-runs'
 import { readPublicOutputs } from '@windlass/rollout/public-outputs'
 import type { Release } from '@windlass/rollout/release'
 import { readReleaseDetails } from '@windlass/rollout/release-details'
+import { withUnverified } from '@windlass/rollout/unverified'
 import { type Verdict, versionLines } from '@windlass/rollout/verdict-schema'
 import { readVerdicts } from '@windlass/rollout/verdicts'
 import { type CommandContext, type CommandResult, done } from '../command.ts'
@@ -76,7 +77,9 @@ async function historyOfTarget(
       release: { ...found.release, ...details, status, changes },
       verdict: verdictOf(found.release),
     }
-    return done(data, releaseLines(found.release, status, [...commitLines(details), ...changes]))
+    // Later commands update the open checks only in the verdict.
+    const paragraph = withUnverified(found.release.paragraph, data.verdict?.unverified ?? [])
+    return done(data, releaseLines({ ...found.release, paragraph }, status, [...commitLines(details), ...changes]))
   }
   const { releases, damaged } = await readHistory({ records, signal })
   const rows = releases.map((release) => {

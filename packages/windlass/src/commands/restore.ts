@@ -180,7 +180,9 @@ async function finished(
     : await verifyRunning(target, context, { after: action }).catch((error: unknown): CommandResult => {
         // The usual advice to repeat an interrupted command would replace the data once more.
         if (!context.interruption.drain.aborted) throw error
-        const verdict = withUnverifiedChecks(verified, [{ what: 'no gate was awaited', command: 'windlass verify' }])
+        const verdict = withUnverifiedChecks(verified, [
+          { what: 'no gate was awaited', command: 'windlass verify', kind: 'unobserved' },
+        ])
         return { exitCode: exitCode.interrupted, data: { state: 'interrupted', restores }, lines: [], verdict }
       })
   const exchanged = ended.exitCode === 0 ? [] : ['the data was exchanged; the verification after that reports:']

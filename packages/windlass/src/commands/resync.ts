@@ -62,7 +62,7 @@ function resultOf(
   if (restore === undefined || volume === undefined)
     return actionResult(result, target, {
       ...done(data, [`${node} has the data from before the resync`]),
-      unverifiedChecks: [{ what: 'an undo runs no gates', command: 'windlass verify' }],
+      unverifiedChecks: [{ what: 'an undo runs no gates', command: 'windlass verify', kind: 'unobserved' }],
     })
 
   const placeOf = (id = '', claim = '') => target.volumes?.pathsOf?.(id).join(', ') ?? `the claim ${claim}`
@@ -89,8 +89,10 @@ function resultOf(
   const verdict = 'verdict' in result ? result.verdict : verified
   const unverified = [...verdict.unverified]
   const hasGates = result.plan.operations.some((one) => one.kind === 'gate' && one.gate.kind === 'chain')
-  if (unfinished) unverified.push({ what: 'its gates were interrupted', command: 'windlass verify' })
-  else if (!hasGates) unverified.push({ what: 'it is stopped', command: `windlass start ${node}` })
+  if (unfinished)
+    unverified.push({ what: 'its gates were interrupted', command: 'windlass verify', kind: 'unobserved' })
+  else if (!hasGates)
+    unverified.push({ what: 'it is stopped', command: `windlass start ${node}`, kind: 'left-stopped' })
   const summary = `${node} has the data of ${volume.id}${hasGates && !unfinished ? ', and has passed its gates' : ''}`
   const sha256 = restore.source?.kind === 'archive' ? restore.fetched?.sha256 : undefined
   const digest = sha256 ? [`the archive has the SHA-256 digest ${sha256}`] : []

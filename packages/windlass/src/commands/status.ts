@@ -1,7 +1,9 @@
 import { systemClock } from '@windlass/facts/clock'
 import { overviewOf } from '@windlass/rollout/overview'
 import { readPublicOutputs } from '@windlass/rollout/public-outputs'
+import { checksBesideProblems, openChecksIn } from '@windlass/rollout/shown-checks'
 import { statusOf } from '@windlass/rollout/status'
+import { unverifiedLine } from '@windlass/rollout/unverified'
 import { withoutCondition } from '@windlass/target/observation'
 import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
 import { commandWords } from '../release/command-words.ts'
@@ -55,7 +57,12 @@ async function statusOfTarget(
     return done(undefined)
   }
   if (context.isBrief) return await briefStatus(options, target, context)
-  const report = await statusOf({ target, clock: systemClock, signal: context.interruption.drain })
+  const report = await statusOf({
+    readChecks: openChecksIn,
+    target,
+    clock: systemClock,
+    signal: context.interruption.drain,
+  })
   const notes = [
     ...(await restoreNotes(target, report.health, context.interruption.drain)),
     ...(await replacedDataNotes(target, context)),
@@ -70,7 +77,11 @@ async function statusOfTarget(
     topics: report.topics,
     outputs: await runningOutputs(target, context.interruption.drain),
   }
-  const lines = [...statusLines(report), ...outputLines(data.outputs)]
+  const lines = [
+    ...statusLines(report),
+    ...checksBesideProblems(report.health).map(unverifiedLine),
+    ...outputLines(data.outputs),
+  ]
   if (notes.length === 0) return done(data, lines)
   return done({ ...data, notes }, [...lines, '', ...notes.map((note) => `note: ${note}`)])
 }

@@ -68,6 +68,7 @@ async function stopOrStart(command: keyof typeof commands, options: StopFlags, c
     .map(({ service, container }) => ({
       what: `the container ${container} runs ${service} outside Windlass`,
       command: 'windlass health',
+      kind: 'outside-change' as const,
     }))
   const again = words.windlass(`start ${named.join(' ')}`)
   const serving = result.state === 'done' ? [servingLine(result.verdict)] : []
@@ -76,6 +77,7 @@ async function stopOrStart(command: keyof typeof commands, options: StopFlags, c
   const left = [...held].map(([replica, why]) => ({
     what: `${replica} stays stopped, because ${why}`,
     command: `windlass start ${replica}`,
+    kind: 'left-stopped' as const,
   }))
   const shown = done(
     { target: target.description, [outcome]: names, undeployed: edits.length > 0 ? edits : undefined },

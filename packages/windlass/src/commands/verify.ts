@@ -15,19 +15,23 @@ import type { OpenedTarget } from '../target/opened-target.ts'
 interface VerifyFlags extends RunningFlags {
   /** The time limit in seconds. */
   readonly timeout?: number
+  readonly checked?: readonly string[]
 }
 
 /** Runs every gate of the current release again, as at the end of a deploy. */
 export async function verify(options: VerifyFlags, context: CommandContext): Promise<CommandResult> {
   await using target = await openRunningTarget(options, context, 'verify')
-  return await verifyRunning(target, context, { timeoutMs: options.timeout && options.timeout * 1_000 })
+  return await verifyRunning(target, context, {
+    timeoutMs: options.timeout && options.timeout * 1_000,
+    checked: options.checked,
+  })
 }
 
 /** Runs every gate of the running release again, showing the progress. See {@link verifyRelease}. */
 export async function verifyRunning(
   target: OpenedTarget,
   context: CommandContext,
-  options: Pick<VerifyOptions, 'timeoutMs' | 'after'> = {},
+  options: Pick<VerifyOptions, 'timeoutMs' | 'after' | 'checked'> = {},
 ): Promise<CommandResult> {
   using reporter = await chooseReporter(context)
   const startedMs = systemClock.nowMs()

@@ -29,6 +29,14 @@ export function addJudgingCommands(program: Command, run: Run): void {
       'time limit for all gates together; with --node, how long to wait for a yes',
       seconds,
     )
+    .addOption(
+      new Option(
+        '--checked <component>',
+        'close the open checks of this component that you have completed by hand; may be repeated',
+      )
+        .argParser(collect)
+        .conflicts('node'),
+    )
     .description('run all gates of the running release again, or judge nodes that others deploy')
   const ofRelease = run(async () =>
     onEveryCluster((await import('../commands/verify.ts')).verify, { apart: exitCode.failed }),

@@ -12,6 +12,8 @@ export function uncheckedPrograms({ components }: Stack): readonly Unverified[] 
     return {
       what: `the start script of ${name} may name a program that is not installed, because only a line "exec /PATH" is checked`,
       command: 'PROGRAM version',
+      kind: 'upgrade-program',
+      subject: name,
     }
   })
 }

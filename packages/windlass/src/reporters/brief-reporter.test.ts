@@ -56,7 +56,7 @@ test('the log gives way to notes, but keeps its decisive line', () => {
 })
 
 test.each([
-  [undefined, 'is complete, but not verified'],
+  ['unknown', 'is complete, but not verified'],
   ['route', 'is complete, but not verified'],
   ['first-start', 'has passed its gates'],
   ['kept-documents', 'is otherwise verified'],

@@ -1,8 +1,8 @@
 import { adviceOn, type CommandWords, nextSteps } from '@windlass/rollout/advice'
 import type { Overview } from '@windlass/rollout/overview'
 import { partsOfFinding } from '@windlass/rollout/paragraph'
+import { checksBesideProblems } from '@windlass/rollout/shown-checks'
 import { idleStateOf, type ReplicaStatus, stateOf } from '@windlass/rollout/status'
-import { isRisk } from '@windlass/rollout/unverified'
 import { verdictLines, verified, versionLines } from '@windlass/rollout/verdict-schema'
 import type { Condition } from '@windlass/target/condition'
 import { startLine } from './brief-result.ts'
@@ -17,7 +17,7 @@ const shownFiles = 5
 
 /** Shows the state and the release, one row for each replica, and each problem with its next step. */
 export function briefStatusLines(overview: Overview, words: CommandWords): readonly string[] {
-  const { health, release, verdict, replicas, workloads = [], monitors = [], rolledBack } = overview
+  const { health, release, replicas, workloads = [], monitors = [], rolledBack } = overview
   const name = release && `${Object(release.description).name ?? 'The stack'} (${release.environment})`
   if (release && overview.isStopped) {
     const start = startLine(words.windlass, words.kubectl !== undefined)
@@ -30,7 +30,7 @@ export function briefStatusLines(overview: Overview, words: CommandWords): reado
       .map((workload) => [workload.name, idleStateOf(workload)]),
   ]
   const state = health.isStopped ? 'stopped' : health.state === 'unknown' ? 'in an unknown state' : health.state
-  const unverified = typeof health.release === 'object' ? (verdict?.unverified.filter(isRisk) ?? []) : []
+  const unverified = checksBesideProblems(health)
   return [
     name ? `${name} is ${state}: ${releaseText(overview)}` : `${health.state}: ${releaseText(overview)}`,
     ...overview.halts.map(haltLine),

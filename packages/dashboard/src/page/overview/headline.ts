@@ -39,6 +39,7 @@ function releaseHeadline(overview: Overview, rollout: Rollout | null | undefined
     case 'healthy':
       // A component that was stopped on purpose is no problem for `health`.
       if (outage) return { tone: 'warn', sentence: outage }
+      if (overview.hasOpenChecks) return { tone: 'warn', sentence: `${name} serves, but is not verified.` }
       return {
         tone: 'good',
         sentence: `${name} ${rollout?.release === release && rollout?.assurance === 'verified' ? 'is verified, and serves' : 'serves'}.`,

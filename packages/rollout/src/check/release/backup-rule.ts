@@ -11,7 +11,12 @@ export const backupsCanRun: ReleaseRule = {
     const fault = names.length > 0 ? target.whyNoBackups?.() : undefined
     if (fault === undefined) return undefined
     return {
-      unverified: [{ what: `${names.join(', ')} cannot be backed up: ${fault}`, command: 'windlass preflight' }],
+      unverified: [...new Set(names)].map((subject) => ({
+        what: `${subject} cannot be backed up: ${fault}`,
+        command: 'windlass preflight',
+        kind: 'no-backups',
+        subject,
+      })),
     }
   },
 }

@@ -59,7 +59,7 @@ const targetRules: readonly ReleaseRule[] = [
 const unreadableStack: Rule<Plan> = {
   riskOf() {
     const what = 'Windlass could not check the settings of this release, because it cannot read its stored stack file'
-    return { unverified: [{ what, command: 'windlass deploy' }] }
+    return { unverified: [{ what, command: 'windlass deploy', kind: 'unread-stack' }] }
   },
 }
 

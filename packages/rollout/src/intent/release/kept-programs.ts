@@ -37,5 +37,5 @@ export function withKeptPrograms(
 /** Says that a rollback has left a component on its new program. */
 export function keptProgramCheck(component: string): Unverified {
   const what = `${component} keeps running the program that was replaced in place. To go back, install the former one`
-  return { what, command: 'windlass deploy' }
+  return { what, command: 'windlass deploy', kind: 'kept-program', subject: component }
 }

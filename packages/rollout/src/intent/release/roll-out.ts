@@ -1,4 +1,3 @@
-import type { Unverified } from '@windlass/facts/gate-state'
 import { canonicalJson } from '@windlass/target/canonical-json'
 import type { DescribedRelease } from '@windlass/target/holders-of'
 import type { Observation } from '@windlass/target/observation'
@@ -14,11 +13,8 @@ import { haltAfter } from '../../check/release/halt-rules.ts'
 import type { DueUpgrade } from '../../check/release/release-facts.ts'
 import { releaseRules } from '../../check/release/release-rules.ts'
 import type { Situation } from '../../check/situation.ts'
-import { uncheckedKeys } from '../../check/unchecked-keys.ts'
 import { recordBaseline } from '../../findings/baseline.ts'
 import { observeChains } from '../../findings/observe-chains.ts'
-import { unverifiedOutsideChanges } from '../../findings/second-instances.ts'
-import { askRoutes } from '../../gates/entry-routes.ts'
 import { storedOperation } from '../../plan/operation-effect.ts'
 import { withResumed } from '../../plan/outside-stops.ts'
 import type { Operation, Plan } from '../../plan/plan.ts'
@@ -37,13 +33,12 @@ import {
   type UsableHistory,
   unfinishedReleases,
 } from '../../records/history.ts'
-import { repeatableSetups, unverifiedSetups } from '../../records/lost-setups.ts'
+import { repeatableSetups } from '../../records/lost-setups.ts'
 import { changedBy, type Release } from '../../records/release.ts'
 import { forgetRestoredJobs, undoneJobs } from '../../records/restored-jobs.ts'
 import { verified, withUnverifiedChecks } from '../../records/verdict-schema.ts'
-import { readVerdicts } from '../../records/verdicts.ts'
-import { unverifiedRoutes } from '../../verdict/entry-gate.ts'
-import { unverifiedBuilds } from '../../verdict/in-place-builds.ts'
+import { openChecks } from '../../verdict/open-checks.ts'
+import { readStoredChecks, storeChecks } from '../../verdict/stored-checks.ts'
 import { stoppedValidators } from '../../verdict/unused-changes.ts'
 import { returnWarnings } from './abandoned-canary.ts'
 import { buildFirst } from './build-first.ts'
@@ -184,15 +179,6 @@ async function beginRelease(
   return begunRelease({ ...run, rollbackOnFailure, followsRestore }, { timeoutMs, isFirst: !running })
 }
 
-/** A deploy without changes checks these again, instead of repeating the stored verdict. */
-const recheckedKinds: readonly Unverified['kind'][] = [
-  'outside-change',
-  'route',
-  'unchecked-key',
-  'lost-setup',
-  'build-output',
-]
-
 async function unchanged(
   context: LockedContext,
   release: Release,
@@ -201,18 +187,10 @@ async function unchanged(
   const { target, lost: signal } = context
   const warnings = [...plan.warnings, (await completeAdoption(target, release, signal)) ?? []].flat()
   await recordBaseline({ ...context, signal }, release, 'unchanged').catch(() => undefined)
-  const verdictOf = await readVerdicts({ records: target.records, signal })
-  // A file that no release holds may have changed, although the plan is empty.
-  const unverifiedChecks = [
-    ...(verdictOf(release)?.unverified ?? []).filter(({ kind }) => !recheckedKinds.includes(kind)),
-    ...(await uncheckedKeys({ ...context, signal }, release, observation)),
-    ...(plan.intent.kind === 'rollback' ? stoppedValidators(plan, observation) : []),
-    ...unverifiedOutsideChanges(target, release, observation),
-    ...unverifiedRoutes(await askRoutes({ ...context, signal }, observation)),
-    ...((await target.unverifiedFiles?.({})) ?? []),
-    ...(await unverifiedSetups({ target, signal }, release)),
-    ...(await unverifiedBuilds({ target, signal }, release.rendered)),
-  ]
+  const found = plan.intent.kind === 'rollback' ? stoppedValidators(plan, observation) : []
+  const now = { ...context, signal, release, observation, run: { stage: 'unchanged', operations: [], found } } as const
+  const unverifiedChecks = await openChecks(now, await readStoredChecks(now, release))
+  await storeChecks(now, release, unverifiedChecks).catch(() => signal.throwIfAborted())
   return {
     result: { state: 'unchanged', plan: { ...plan, warnings }, release },
     verdict: withUnverifiedChecks(verified, unverifiedChecks),

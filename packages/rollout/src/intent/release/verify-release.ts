@@ -1,5 +1,6 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
+import type { Unverified } from '@windlass/facts/gate-state'
 import { type Observation, withCondition } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
 import { change } from '../../change/change.ts'
@@ -9,7 +10,6 @@ import type { Intent } from '../../change/intent.ts'
 import { readSituation } from '../../check/read-situation.ts'
 import { removalRules } from '../../check/release/removal-rules.ts'
 import { restoredMigrations } from '../../check/restored-migrations.ts'
-import { uncheckedKeys } from '../../check/unchecked-keys.ts'
 import { onlyGates } from '../../plan/clearance.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { planRelease } from '../../plan/plan-release.ts'
@@ -25,14 +25,16 @@ import {
   writeRelease,
 } from '../../records/history.ts'
 import type { Release } from '../../records/release.ts'
-import { readAbandonedChange } from '../../records/standing-change.ts'
 import { type Verdict, verified, withUnverifiedChecks } from '../../records/verdict-schema.ts'
 import { readVerdicts, writeVerdict } from '../../records/verdicts.ts'
 import { withLock } from '../../records/with-lock.ts'
 import type { Failure } from '../../run/rollout-event.ts'
 import type { RunResult } from '../../run/run-plan.ts'
 import { judge } from '../../verdict/judge.ts'
+import { openChecks } from '../../verdict/open-checks.ts'
 import { runVerified } from '../../verdict/run-verified.ts'
+import { readStoredChecks } from '../../verdict/stored-checks.ts'
+import { closeByHand } from './close-by-hand.ts'
 import { completeAdoption } from './complete-adoption.ts'
 import { removeLast } from './run-release.ts'
 
@@ -52,32 +54,40 @@ export async function verifyRelease(
     throw new CodedError('ROLLOUT_NO_RELEASE', 'No release runs here.', { hint: 'Start one with `windlass up`.' })
   const before = await target.observe({ signal })
   const failure = standingFailure(releases, release, before)
-  const seen = failure
+  const stored = await readStoredChecks(options, release)
+  if (options.checked?.length) await closeByHand({ ...options, release, observation: before }, options.checked)
+  const { ran: result, unverified: found } = failure
     ? { ran: { state: 'failed', failure } as const, unverified: [] }
-    : await runGates(options, release, before)
-  const { ran: result } = seen
-  const verdict = withUnverifiedChecks(
-    judge({ ...seen, events: [] }, {}, before),
-    await uncheckedKeys(options, release, before),
-  )
+    : await runGates(options, release, { before, stored })
+  const run = { stage: 'verification', operations: [], found } as const
+  const now =
+    result.state === 'completed'
+      ? { observation: await target.observe({ signal }), run }
+      : { observation: before, isQuick: true }
+  // Other commands may have opened or closed checks while the gates ran.
+  const latest = await readStoredChecks(options, release)
+  const unverified = await openChecks({ ...options, release, ...now }, latest)
+  const verdict = judge({ ran: result, unverified, events: [] }, {}, before)
   if (options.after) await recordForAction(options, options.after, verdict).catch(() => undefined)
   if (result.state !== 'completed') return { release, result, verdict }
-  const judged = { ...release, paragraph: withUnverified(release.paragraph, verdict.unverified) }
+  const judged = { ...release, paragraph: withUnverified(release.paragraph, unverified) }
   if (release.status === 'applied') return { release: await settle(options, judged, verdict), result, verdict }
+  const hasChanged =
+    judged.paragraph !== release.paragraph || withUnverified('', latest) !== withUnverified('', unverified)
   // The verdict holds even if the user may only read, or another command has the lock.
-  if (release.status === 'deployed' && judged.paragraph !== release.paragraph)
-    await recordOutcome(options, judged, verdict).catch(() => undefined)
-  const open = await readAbandonedChange(target, signal)
-  const unverifiedChecks = open?.isIndivisible
-    ? [{ what: `\`${open.what}\` is not finished`, command: `windlass ${open.what}` }]
-    : []
-  return { release, result, verdict: withUnverifiedChecks(verdict, unverifiedChecks) }
+  if (release.status === 'deployed' && hasChanged) await recordOutcome(options, judged, verdict).catch(() => undefined)
+  return { release, result, verdict }
 }
 
-async function runGates(options: VerifyOptions, release: Release, before: Observation) {
+async function runGates(
+  options: VerifyOptions,
+  release: Release,
+  { before, stored }: { readonly before: Observation; readonly stored: readonly Unverified[] },
+) {
   const plan = onlyGates(planVerification(release.rendered, before))
   const migrations = await restoredMigrations(options, release, before)
-  return runVerified({ ...options, plan, release, before, migrations, stage: 'verification' })
+  const findsUnusedChanges = release.status === 'applied' || stored.some(({ kind }) => kind === 'unknown')
+  return runVerified({ ...options, plan, release, before, migrations, findsUnusedChanges, stage: 'verification' })
 }
 
 /** Returns the failure of a later release that is still applied. No gate of the expected release can pass meanwhile. */
@@ -126,6 +136,8 @@ function recordForAction(options: VerifyOptions, action: Action, verdict: Verdic
 export interface VerifyOptions extends ChangeContext {
   /** The action whose result is being verified. */
   readonly after?: Action | undefined
+  /** The components whose open checks the user has completed by hand. */
+  readonly checked?: readonly string[] | undefined
   /** Time limit for all gates together. */
   readonly timeoutMs?: number | undefined
 }

@@ -1,19 +1,17 @@
 import type { ObservedChain } from '@windlass/facts/ask-chains'
 import { answeringNodes } from '@windlass/facts/chain-facts'
 import { headAgeMs } from '@windlass/facts/chain-problems'
-import type { Unverified } from '@windlass/facts/gate-state'
 import { isBlockOverdue } from '@windlass/facts/voting-power'
+import { hasTrait } from '../findings/causes.ts'
+import type { Finding } from '../findings/finding.ts'
+import { type SnapshotOptions, takeSnapshot } from '../findings/snapshot.ts'
+import { type ReleaseStatusReport, statusIn } from '../findings/status.ts'
 import type { TargetContext } from '../plan/target-context.ts'
-import { isResolvedByRestart } from '../plan/unverified.ts'
 import { brokenOffRelease, expectedRelease, latestRelease } from '../records/history.ts'
-import { unverifiedSetups } from '../records/lost-setups.ts'
 import type { Release } from '../records/release.ts'
 import type { Verdict } from '../records/verdict-schema.ts'
 import { migratedVerdict, readVerdicts } from '../records/verdicts.ts'
-import { hasTrait } from './causes.ts'
-import type { Finding } from './finding.ts'
-import { type SnapshotOptions, takeSnapshot } from './snapshot.ts'
-import { type ReleaseStatusReport, statusIn } from './status.ts'
+import { openChecksIn } from './shown-checks.ts'
 
 /** A chain that gets no blocks. */
 interface Halt {
@@ -42,9 +40,10 @@ export async function overviewOf(context: TargetContext & Pick<SnapshotOptions, 
     ...context,
     depth: 'replicas',
     asksDetectors: true,
+    readChecks: openChecksIn,
     asksUpgrades: !context.sparesRoutes,
   })
-  const { releases = [], observation } = seen
+  const { releases = [] } = seen
   const status = statusIn(seen)
   const brokenOff = brokenOffRelease(releases)
   const release = brokenOff && brokenOff.intent.kind !== 'remove' ? brokenOff : latestRelease(releases)
@@ -52,26 +51,11 @@ export async function overviewOf(context: TargetContext & Pick<SnapshotOptions, 
   const { findings, problems } = status
   const verdictOf = release && (await readVerdicts({ records: target.records, signal }).catch(() => migratedVerdict))
   const verdict = release && verdictOf?.(release)
-  const hadLoss = release && verdict?.unverified.some(({ kind }) => kind === 'lost-setup')
-  const losses = hadLoss ? await unverifiedSetups(context, release) : []
-  const isOpen = (check: Unverified): boolean => {
-    switch (check.kind) {
-      // If these still last, they are among the problems or the present losses.
-      case 'outside-change':
-      case 'still-failing':
-      case 'lost-setup':
-        return false
-      case 'stopped-replica':
-        return !observation?.resources.every(({ stopped }) => !stopped)
-      default:
-        return !(observation && isResolvedByRestart(check, observation, release?.finishedAtMs ?? seen.atMs))
-    }
-  }
   const isEmpty = status.replicas.length === 0 && problems.every(({ cause }) => cause === 'no-release')
   return {
     ...status,
     release,
-    verdict: verdict && { ...verdict, unverified: [...verdict.unverified.filter(isOpen), ...losses] },
+    verdict,
     isStopped: isEmpty && newest?.status === 'removed' && expectedRelease(releases) === undefined,
     rolledBack: lastRolledBack(releases),
     halts: (seen.chains ?? []).flatMap((chain) => haltOf(chain, findings) ?? []),

@@ -1,0 +1,60 @@
+import type { Unverified } from '@windlass/facts/gate-state'
+import type { RunnablePlan } from '../plan/action-operation.ts'
+import type { Plan } from '../plan/plan.ts'
+import type { TargetContext } from '../plan/target-context.ts'
+import { expectedRelease, readUsableReleases } from '../records/history.ts'
+import type { Release } from '../records/release.ts'
+import type { Verdict } from '../records/verdict-schema.ts'
+import { openChecks, unknownState } from '../verdict/open-checks.ts'
+import { isRemark, storeChecks } from '../verdict/stored-checks.ts'
+import type { RunSettings } from './trace-run.ts'
+
+interface CheckedChange extends Pick<RunSettings, 'stage' | 'release'> {
+  readonly plan: RunnablePlan & Partial<Pick<Plan, 'ends'>>
+  /** The release that ran before the change. */
+  readonly previous: Release | undefined
+  /** The checks that were open before the change. */
+  readonly stored: readonly Unverified[]
+}
+
+/** Lists the checks for the verdict of a completed change. A release reports all that are open, and an action only its own. */
+export async function checksOfChange(
+  context: TargetContext,
+  change: CheckedChange,
+  found: readonly Unverified[],
+): Promise<readonly Unverified[]> {
+  const { stage, plan } = change
+  const described = stage === 'rollback' ? change.previous : change.release
+  if (stage === 'removal' || described === undefined) return found
+  const stored = stage === 'action' ? [] : change.stored
+  const release = { ...described, rendered: plan.rendered }
+  const run = { stage, operations: plan.operations, found }
+  try {
+    const observation = await context.target.observe({ signal: context.signal })
+    return await openChecks({ ...context, release, observation, run, isQuick: plan.ends === 'applied' }, stored)
+  } catch (error) {
+    return [...stored, ...found, ...unknownState(error)]
+  }
+}
+
+/** Stores what an action or an automatic rollback has opened and settled. A new release has that in its own verdict. */
+export async function updateRunningChecks(
+  context: TargetContext,
+  { stage, plan, stored }: CheckedChange,
+  { unverified: found, left }: Verdict,
+): Promise<void> {
+  const { target, signal } = context
+  const isRolledBack = stage === 'release' && left === 'rolled-back'
+  if ((stage !== 'action' && !isRolledBack) || [...stored, ...found].every(isRemark)) return
+  const release = expectedRelease((await readUsableReleases({ records: target.records, signal })).releases)
+  if (release === undefined) return
+  if (isRolledBack) return storeChecks(context, release, found)
+  const observation = await target.observe({ isQuick: true, signal })
+  // The operations of an action that did not complete settle nothing.
+  const run = { stage, operations: left === undefined ? plan.operations : [], found }
+  await storeChecks(
+    context,
+    release,
+    await openChecks({ ...context, release, observation, run, isQuick: true }, stored),
+  )
+}

@@ -1,0 +1,71 @@
+import type { CheckRow } from './check-row.ts'
+
+/** The rows of the check table that appear only in the verdict of their own change. */
+export const remarkRows = {
+  backup: {
+    lifetime: 'remark',
+    subject: 'component',
+    meaning: 'A new backup has not been restored, or its files changed while they were copied',
+    next: '`windlass drill`, or `windlass check`',
+  },
+  canary: {
+    lifetime: 'remark',
+    subject: 'component',
+    meaning: 'The requests or JSON-RPC errors of a canary could not be counted',
+    next: 'read `windlass logs`; set `rollout.queries`',
+  },
+  crashed: {
+    lifetime: 'remark',
+    subject: 'replica',
+    meaning: 'An unchanged replica has crashed during the change',
+    next: '`windlass health`',
+  },
+  'jailed-key': {
+    lifetime: 'remark',
+    subject: 'replica',
+    meaning: 'A started validator is jailed, which `health` keeps reporting',
+    next: '`windlass diagnose`',
+  },
+  'kept-documents': {
+    lifetime: 'remark',
+    subject: 'component',
+    meaning: 'A rollback has left documentation files as they are',
+    next: 'none',
+  },
+  'kept-scripts': {
+    lifetime: 'remark',
+    subject: 'component',
+    meaning: 'A job has run in a rollback with newer scripts',
+    next: 'read `windlass logs`',
+  },
+  killed: {
+    lifetime: 'remark',
+    subject: 'replica',
+    meaning: 'A replica did not stop in time, and may not have saved its data',
+    next: 'read `windlass logs`',
+  },
+  'killed-without-data': {
+    lifetime: 'remark',
+    subject: 'replica',
+    meaning: 'A pod without volumes did not stop in time',
+    next: 'none',
+  },
+  'left-stopped': {
+    lifetime: 'remark',
+    subject: 'replica',
+    meaning: '`start` or `resync` has left a replica stopped',
+    next: '`windlass start REPLICA`',
+  },
+  'restored-data': {
+    lifetime: 'remark',
+    subject: 'component',
+    meaning: 'Restored data may be inconsistent, incomplete or of another schema',
+    next: 'run the command in the entry',
+  },
+  'upgrade-program': {
+    lifetime: 'remark',
+    subject: 'component',
+    meaning: 'The program behind the start script of an upgrade was not found',
+    next: 'run that program by hand',
+  },
+} as const satisfies Record<string, CheckRow>
