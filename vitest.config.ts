@@ -1,6 +1,7 @@
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import { configDefaults, defineConfig } from 'vitest/config'
+import { simulationTests, slowTests } from './scripts/ci/slow-tests.ts'
 import { expensiveFiles } from './test/harness/expensive-files.ts'
 import { RolloutsFirst } from './test/harness/rollouts-first.ts'
 import { suppressedErrors } from './test/harness/suppressed-errors.ts'
@@ -13,15 +14,17 @@ const servicesTests = 'packages/*/src/**/*.services.test.ts'
 const exhaustiveTests = 'packages/*/src/**/*.exhaustive.test.ts'
 /** Conformance tests need cases that are not part of the repository. */
 const conformanceTests = 'packages/*/src/**/*.conformance.test.ts'
-// `npm test` leaves these groups out. CI runs each whenever the code that it tests has changed.
+const testFiles = (patterns: readonly string[]) => patterns.map((pattern) => `${pattern}.test.ts`)
 const nodeTests = ['packages/chain/src/**/*.test.ts']
-const detectorTests = ['packages/detect/src/**/*.test.ts', 'test/detector-{delivery,provider-faults,safe}.test.ts']
-const renderTests = ['packages/render/src/**/*.test.ts', 'test/settings-have-effect.test.ts']
+const detectorTests = ['packages/detect/src/**/*.test.ts']
+const renderTests = ['packages/render/src/**/*.test.ts']
 const browserTests = ['packages/dashboard/src/page.test.ts', 'test/dashboard.test.ts']
 const changeTests = ['test/command-changes.test.ts', 'packages/local/src/program-code.test.ts']
-const outsideNpmTest = [...nodeTests, ...detectorTests, ...renderTests, ...browserTests, ...changeTests]
+/** Every run of CI has these as suites. */
+const outsideNpmTest = [...testFiles([...simulationTests, ...slowTests]), ...browserTests, ...changeTests]
 /** Tests of the whole product run it as installed, which takes half the time. */
 const bundled = 'test/harness/bundled-product.ts'
+const fixedSeed = 'test/harness/fixed-seed.ts'
 const onCluster = {
   globalSetup: [bundled, 'test/cluster/harness/api-proxy.ts'],
   // What the tests share they ask from the cluster, and no file changes a module for the next.
@@ -36,13 +39,16 @@ const onCluster = {
 /** Only a test that hangs runs out of time, also on a machine that does twenty other things. */
 const patient = { testTimeout: 600_000, hookTimeout: 600_000, expect: { poll: { timeout: 120_000 } } }
 /** The waits of these tests fail sooner if nothing progresses. Tests of other programs wait for the timers of these. */
-const watchful = { ...patient, setupFiles: ['test/harness/measure-file.ts', 'test/harness/patient-polls.ts'] }
+const watchful = {
+  ...patient,
+  setupFiles: [fixedSeed, 'test/harness/measure-file.ts', 'test/harness/patient-polls.ts'],
+}
 /**
  * Tests with processes wait half of their time. Vitest runs projects with different numbers of workers only one after
  * the other.
  */
 const inParallel = { maxWorkers: 2 * availableParallelism() }
-const ofPackages = (include: string[], ofOtherProjects: readonly string[] = []) => ({
+const ofPackages = (include: string[], ofOtherProjects: readonly string[] = outsideNpmTest) => ({
   include,
   exclude: [...configDefaults.exclude, servicesTests, conformanceTests, exhaustiveTests, ...ofOtherProjects],
   // Most files are done sooner than a process for each of them would have loaded what they test.
@@ -50,6 +56,8 @@ const ofPackages = (include: string[], ofOtherProjects: readonly string[] = []) 
   ...inParallel,
   ...watchful,
 })
+/** Simulations make much short-lived garbage, and the other workers leave no core free for collecting it. */
+const simulating = { execArgv: ['--min-semi-space-size=64', '--single-threaded-gc'] }
 const withCommand = {
   globalSetup: [bundled],
   provide: { reusesProcesses: true },
@@ -89,15 +97,19 @@ export default defineConfig({
       {
         test: {
           name: 'packages',
-          ...ofPackages(['packages/*/src/**/*.test.ts'], outsideNpmTest),
-          // Simulations make much short-lived garbage, and the other workers leave no core free for collecting it.
-          execArgv: ['--min-semi-space-size=64', '--single-threaded-gc'],
+          ...ofPackages(
+            ['packages/*/src/**/*.test.ts'],
+            [...nodeTests, ...detectorTests, ...renderTests, ...outsideNpmTest],
+          ),
+          ...simulating,
         },
       },
       { test: { name: 'node', ...ofPackages(nodeTests) } },
       { test: { name: 'detector', ...ofPackages(detectorTests) } },
       { test: { name: 'render', ...ofPackages(renderTests) } },
       { test: { name: 'whole', include: ['test/*.test.ts'], exclude: outsideNpmTest, ...withCommand } },
+      { test: { name: 'simulations', ...ofPackages(testFiles(simulationTests), []), ...simulating } },
+      { test: { name: 'slow', include: testFiles(slowTests), ...withCommand } },
       { test: { name: 'browser', include: browserTests, ...withCommand } },
       { test: { name: 'changes', include: changeTests, ...withCommand } },
       {
@@ -138,6 +150,7 @@ export default defineConfig({
         test: {
           name: 'services',
           include: [servicesTests],
+          setupFiles: [fixedSeed],
           // They crash the servers that they share.
           fileParallelism: false,
           ...patient,

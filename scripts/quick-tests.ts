@@ -6,7 +6,7 @@ import { reachedTests } from './reached-tests.ts'
 
 const root = join(import.meta.dirname, '..')
 /** The tests of these projects need no server, and none of them is long. */
-const projects = ['packages', 'whole', 'node', 'detector', 'render', 'browser', 'changes']
+const projects = ['packages', 'whole', 'node', 'detector', 'render', 'simulations', 'slow', 'browser', 'changes']
 
 /** These tests read all sources, without naming one. */
 const structureTests = ['ci-suites', 'error-docs', 'layers'].map((name) => `test/${name}.test.ts`)
@@ -37,4 +37,4 @@ else {
   process.exitCode = spawnSync(process.execPath, [vitest, ...words], { cwd: root, stdio: 'inherit' }).status ?? 1
 }
 
-process.stdout.write('Long suites did not run. `.ci/run --list` names those whose sources or tests have changed.\n')
+process.stdout.write(`Long suites did not run. \`.ci/run --list ${commit}\` marks those that the changes affect.\n`)

@@ -4,15 +4,15 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import manifest from '../package.json' with { type: 'json' }
-import { allFiles, changedFiles, packageImports, recentHistory } from '../scripts/ci/checkout.ts'
+import { changedFiles } from '../scripts/ci/checkout.ts'
+import { readPasses, recordPass } from '../scripts/ci/passes.ts'
 import {
   checkMinutes,
-  type Decision,
   estimateMinutes,
-  rotationMinutes,
-  runMinutes,
-  selectByChange,
-  selectByName,
+  isAffected,
+  namedSuites,
+  requiredSuites,
+  sweptSuites,
 } from '../scripts/ci/selection.ts'
 import { preparationMinutes, type Suite, testPatterns } from '../scripts/ci/suite.ts'
 import { suites } from '../scripts/ci/suites.ts'
@@ -20,48 +20,38 @@ import config from '../vitest.config.ts'
 
 const root = join(import.meta.dirname, '..')
 
-function running(decisions: readonly Decision[]): string[] {
-  return decisions.filter(({ choice }) => choice !== 'omitted').map(({ suite }) => suite.name)
-}
-
-const withReason = (text: string, decisions: readonly Decision[]) =>
-  decisions.filter(({ reason }) => reason.includes(text))
+const names = (selected: readonly Suite[]) => selected.map(({ name }) => name)
 
 describe('the selection', () => {
-  const imports = { chain: ['service'], service: ['errors'], errors: [], local: [], detect: [] }
   const table: Suite[] = [
-    { name: 'contract', minutes: 1, always: true, tests: [] },
+    { name: 'contract', minutes: 1, required: true, tests: [] },
     { name: 'kafka', minutes: 5, sources: ['packages/detect/src/read'], tests: ['test/kafka-*'] },
     { name: 'compose', minutes: 5, sources: ['packages/local/src/compose'], tests: [] },
     { name: 'backups', minutes: 5, sources: ['packages/{cluster,local}/src/backups'], tests: [] },
-    { name: 'node', minutes: 5, requiredBy: ['chain'], tests: [] },
   ]
-  const select = (files: string[], minutes: number) =>
-    running(selectByChange(table, { commits: [files], imports, commitCount: 0 }, minutes))
-  const closest = (...commits: string[][]) =>
-    running(withReason('is close', selectByChange(table, { commits, imports, commitCount: 0 }, 6 + rotationMinutes)))
 
-  test('prefers the suite of a changed folder or test', () => {
-    expect(closest(['packages/local/src/backups/copies/list.ts'])).toEqual(['backups'])
-    expect(closest(['test/kafka-topics.test.ts'], [])).toEqual(['kafka'])
-    expect(closest(['README.md'])).toEqual([])
+  test('marks the suite of a changed folder or test', () => {
+    const affected = (file: string) => names(table.filter((suite) => isAffected(suite, [file])))
+    expect(affected('packages/local/src/backups/copies/list.ts')).toEqual(['backups'])
+    expect(affected('test/kafka-topics.test.ts')).toEqual(['kafka'])
+    expect(affected('README.md')).toEqual([])
   })
 
-  test('gives one sweeping commit less weight than two focused ones', () => {
-    const sweep = ['a', 'b', 'c'].map((name) => `packages/local/src/compose/${name}.ts`)
-    const fix = ['packages/local/src/backups/a.ts']
-    expect(closest(sweep, fix, fix)).toEqual(['backups'])
+  test('of a plain run has only the required suites', () => {
+    expect(names(requiredSuites(table))).toEqual(['contract'])
   })
 
-  test.each(['packages/chain/src/a.ts', 'packages/errors/src/a.ts', 'package-lock.json'])(
-    'keeps a suite that %s requires, although no time is left',
-    (file) => {
-      expect(select([file], 0)).toEqual(['contract', 'node'])
-    },
-  )
-
-  test('does not require a suite for a package that it does not import', () => {
-    expect(select(['packages/local/src/a.ts'], 0)).toEqual(['contract'])
+  test('of a sweep starts with the suite that has gone longest without a recorded pass', () => {
+    using folder = mkdtempDisposableSync(join(tmpdir(), 'passes-'))
+    const file = join(folder.path, 'passes.json')
+    writeFileSync(file, '{}')
+    const sweepAfter = (name: string, at: string) => {
+      recordPass(name, { at, seed: 7 }, file)
+      return names(sweptSuites(table, readPasses(file)))
+    }
+    expect(sweepAfter('compose', '2026-01-01T00:00:00Z')).toEqual(['kafka', 'backups', 'compose'])
+    expect(sweepAfter('kafka', '2026-01-02T00:00:00Z')).toEqual(['backups', 'compose', 'kafka'])
+    expect(sweepAfter('compose', '2026-01-03T00:00:00Z')).toEqual(['backups', 'kafka', 'compose'])
   })
 
   test('counts a shared preparation once', () => {
@@ -70,7 +60,7 @@ describe('the selection', () => {
   })
 
   test('runs only named suites, and first those that need the cluster', () => {
-    expect(running(selectByName(suites, ['load', 'docker', 'cluster-backups']))).toEqual([
+    expect(names(namedSuites(suites, ['load', 'docker', 'cluster-backups']))).toEqual([
       'cluster-backups',
       'docker',
       'load',
@@ -78,68 +68,50 @@ describe('the selection', () => {
   })
 
   test('refuses an unknown name, and lists the known ones', () => {
-    expect(() => selectByName(table, ['kafak'])).toThrow('no suite "kafak". Use one of contract, kafka')
+    expect(() => namedSuites(table, ['kafak'])).toThrow('no suite "kafak". Use one of contract, kafka')
   })
 })
 
 describe('the table in scripts/ci/suites.ts', () => {
   const find = (patterns: string[]) => globSync(patterns, { cwd: root })
 
+  const projects = config.test?.projects as { test: { name: string; include: string[]; exclude?: string[] } }[]
+  const ofNpmTest = projects
+    .filter(({ test: { name } }) => manifest.scripts.test.split(' ').includes(name))
+    .flatMap(({ test: { include, exclude = [] } }) => globSync(include, { cwd: root, exclude }))
+
+  test('leaves tests of every package to npm test', () => {
+    expect(find(['packages/*']).filter((folder) => !ofNpmTest.some((file) => file.startsWith(`${folder}/`)))).toEqual(
+      [],
+    )
+  })
+
   test('has a suite for every test file that npm test leaves out', () => {
-    const projects = config.test?.projects as { test: { name: string; include: string[]; exclude?: string[] } }[]
-    const ofNpmTest = projects
-      .filter(({ test: { name } }) => manifest.scripts.test.split(' ').includes(name))
-      .flatMap(({ test: { include, exclude = [] } }) => globSync(include, { cwd: root, exclude }))
     const covered = new Set([...ofNpmTest, ...find(suites.flatMap(testPatterns))])
     expect(find(['{packages/*/src,test}/**/*.test.ts']).filter((file) => !covered.has(file))).toEqual([])
   })
 
-  test('names only sources, tests and packages that exist', () => {
-    const patterns = suites.flatMap((suite) => [
-      ...(suite.sources ?? []),
-      ...testPatterns(suite),
-      ...(suite.requiredBy ?? []).map((name) => `packages/${name}`),
-    ])
+  test('names only sources and tests that exist', () => {
+    const patterns = suites.flatMap((suite) => [...(suite.sources ?? []), ...testPatterns(suite)])
     expect(patterns.filter((pattern) => find([pattern]).length === 0)).toEqual([])
   })
 
-  const selectFor = (files: string[], commitCount = 0) =>
-    selectByChange(
-      suites,
-      { commits: [['vitest.config.ts'], files], imports: {}, commitCount },
-      runMinutes - checkMinutes,
-    )
-
-  test('gives every suite its turn, and the rotation its minutes, within the limit of a run', () => {
-    const runs = suites.map((_, commitCount) => selectFor(['packages/cluster/src/change/a.ts'], commitCount))
-    expect(new Set(runs.flatMap(running))).toEqual(new Set(suites.map(({ name }) => name)))
-    for (const decisions of runs) {
-      const selected = decisions.filter(({ choice }) => choice !== 'omitted').map(({ suite }) => suite)
-      const rotated = withReason('is its turn', decisions).map(({ suite }) => suite)
-      const others = selected.filter((suite) => !rotated.includes(suite))
-      expect(estimateMinutes(selected) - estimateMinutes(others)).toBeGreaterThanOrEqual(rotationMinutes)
-      expect(checkMinutes + estimateMinutes(selected)).toBeLessThanOrEqual(runMinutes)
-    }
+  test('requires suites for about 35 minutes, with the checks', () => {
+    expect(checkMinutes + estimateMinutes(requiredSuites(suites))).toBeLessThanOrEqual(40)
   })
 
-  test('has room for any suite as the closest, even if a change requires all that it can', () => {
-    const required = suites.filter((suite) => suite.always || suite.requiredBy)
-    const tooLong = suites.filter(
-      (suite) => checkMinutes + estimateMinutes([...required, suite]) + rotationMinutes > runMinutes,
-    )
-    expect(tooLong.map(({ name }) => name)).toEqual([])
+  test('has every suite whose pass is recorded', () => {
+    expect(names(suites)).toEqual(expect.arrayContaining(Object.keys(readPasses())))
   })
 
   test('needs exactly the preparations that .ci/run can make', () => {
-    const made = readFileSync(join(root, '.ci/run'), 'utf8').match(/(?<=^prepare_)\w+/gm)
+    const made = readFileSync(join(root, 'scripts/ci/preparations.sh'), 'utf8').match(/(?<=^prepare_)\w+/gm)
     expect(new Set(made)).toEqual(new Set(suites.flatMap((suite) => suite.needs ?? [])))
   })
 
   test('leads from the backups of the cluster to their tests', () => {
-    expect(running(withReason('is close', selectFor(['packages/cluster/src/backups/a.ts'])))).toContain(
-      'cluster-backups',
-    )
-    expect(packageImports(root)['cluster']).toContain('target')
+    const affected = suites.filter((suite) => isAffected(suite, ['packages/cluster/src/backups/a.ts']))
+    expect(names(affected)).toContain('cluster-backups')
   })
 })
 
@@ -156,14 +128,14 @@ test('a moved file has changed in both places, and a missing commit is told from
   git('rm', '--cached', 'new.ts')
   expect(changedFiles(folder.path, before)).toEqual(['new.ts', 'old.ts'])
   expect(changedFiles(folder.path, '0123abcd')).toBeUndefined()
-  expect(allFiles(folder.path)).toEqual(['new.ts'])
 })
 
-test('the history has the files of the last commits, and the number of all', () => {
-  using folder = mkdtempDisposableSync(join(tmpdir(), 'checkout-'))
-  const commit = 'git -c user.name=test -c user.email=test@example.invalid commit -m "$name"'
-  const script = `git init; for name in a b c; do touch "$name"; git add .; ${commit}; done`
-  execFileSync('sh', ['-ec', script], { cwd: folder.path, stdio: 'pipe' })
-  expect(recentHistory(folder.path, 'HEAD', 2)).toEqual({ commits: [['c'], ['b']], commitCount: 3 })
-  expect(recentHistory(folder.path, '0123abcd', 2)).toBeUndefined()
+test('a newcomer has Node.js and the base system, but no other installed program', () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'programs-'))
+  writeFileSync(join(folder.path, 'caddy'), '', { mode: 0o755 })
+  const script = 'for name in node sed caddy; do command -v $name >/dev/null && echo $name; done; true'
+  const env = { PATH: `${folder.path}:${process.env.PATH}` }
+  expect(execFileSync(join(root, 'scripts/as-newcomer'), ['sh', '-c', script], { env, encoding: 'utf8' })).toBe(
+    'node\nsed\n',
+  )
 })

@@ -1,6 +1,7 @@
 import { readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { needsProgram } from './harness/needs-program.ts'
 import { Place } from './harness/place.ts'
 
 const writing = (outputs: object) =>
@@ -206,7 +207,8 @@ test('outputs outlive the failure of a later job and a failed start, and follow 
   expect([await up({}), await given()]).toEqual([0, 'xx'])
 })
 
-test('deploying a job whose outputs stay the same leaves the ingress alone, and ends with a verdict', async () => {
+test('deploying a job whose outputs stay the same leaves the ingress alone, and ends with a verdict', async (context) => {
+  needsProgram(context, 'caddy')
   await using place = await Place.make()
   const components = {
     contracts: { kind: 'job', run: [process.execPath, 'deploy.cjs'], outputs: ['address'] },

@@ -1,4 +1,5 @@
 import { beforeEach, expect, test } from 'vitest'
+import { needsProgram } from './harness/needs-program.ts'
 import { Place } from './harness/place.ts'
 
 const program = (answer: string) => `
@@ -57,7 +58,8 @@ test('a second stack gets free ports with one option, and keeps them', async () 
   await place.done([...beside, 'down', '--yes', '--volumes'])
 })
 
-test('a Python program finds the component that it needs, and is deployed with its changes', async () => {
+test('a Python program finds the component that it needs, and is deployed with its changes', async (context) => {
+  needsProgram(context, 'python3')
   const http = place.ports.rpc
   const server = (answer: string) => `
 import http.server, os, urllib.request

@@ -5,6 +5,7 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { json } from 'node:stream/consumers'
 import { expect, test } from 'vitest'
+import { testSeed } from '../packages/contract/testing/generated-inputs.ts'
 import { seededRandom } from '../packages/detect/src/models/random.ts'
 import { type ScanAlert, scan } from '../packages/detect/src/scan/scan.ts'
 import { hashOf, rpcBlock } from '../packages/detect/testing/rpc-blocks.ts'
@@ -14,7 +15,7 @@ import { temporaryDirectory } from '../packages/detect/testing/temporary-directo
 import { VaultChain, withdrawn } from '../packages/detect/testing/vault-chain.ts'
 import { type Fault, FaultyProvider } from './harness/faulty-provider.ts'
 
-const seed = Number(process.env.SEED ?? 1)
+const seed = testSeed()
 const blocksOfDay = 345_600
 const addressOf = (name: string) => hashOf(name).slice(0, 42)
 const vaults = ['early', 'in the gap', 'at the head'].map((name) => ({ name, address: addressOf(name) }))

@@ -7,6 +7,7 @@ import { json } from 'node:stream/consumers'
 import { encodeErrorResult, encodeFunctionData, type Hex, parseAbi, toHex } from 'viem'
 import { describe, expect, test, vi } from 'vitest'
 import { hasGeth, needsGeth, startGeth } from '../packages/chain/testing/geth.ts'
+import { testSeed } from '../packages/contract/testing/generated-inputs.ts'
 import { seededRandom } from '../packages/detect/src/models/random.ts'
 import { scan } from '../packages/detect/src/scan/scan.ts'
 import { runDetector, type Settings } from '../packages/detect/testing/running-detector.ts'
@@ -14,7 +15,7 @@ import { temporaryDirectory } from '../packages/detect/testing/temporary-directo
 import { type Fault, FaultyProvider } from './harness/faulty-provider.ts'
 import { mineTransaction, type Receipt } from './harness/mine-transaction.ts'
 
-const seed = Number(process.env.SEED ?? 1)
+const seed = testSeed()
 const [Token, VaultProxy, Vault] = ['Token', 'Proxy', 'Vault'].map((name) =>
   JSON.parse(readFileSync(new URL(`fixtures/vault/${name}.json`, import.meta.url), 'utf8')),
 )

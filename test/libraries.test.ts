@@ -41,37 +41,41 @@ async function session(program: string, words: readonly string[], cwd: string): 
 /** A busy machine needs minutes to install them. */
 const installing = { timeout: 900_000 }
 
-describe.runIf(mayInstall)('a contract is deployed, and its events are read, with', installing, () => {
-  test.each([
-    [
-      '2',
-      'commonjs',
-      ['ethers@6', '@nomicfoundation/hardhat-ethers@3', '@nomicfoundation/hardhat-chai-matchers@2', 'chai@4'],
-    ],
-    ['3', 'module', ['ethers@6', '@nomicfoundation/hardhat-ethers@4']],
-  ])('Hardhat %s', async (version, type, packages) => {
-    const project = join(directory, `hardhat-${version}`)
-    await mkdir(project)
-    await writeFile(join(project, 'package.json'), JSON.stringify({ private: true, type }))
-    await copyFile(join(import.meta.dirname, `libraries/hardhat-${version}.js`), join(project, 'session.js'))
-    const url = JSON.stringify(urls.HTTP)
-    const settings =
-      version === '2'
-        ? `require('@nomicfoundation/hardhat-ethers')\nmodule.exports = { networks: { localhost: { url: ${url} } } }`
-        : `import ethers from '@nomicfoundation/hardhat-ethers'\nexport default { plugins: [ethers], networks: { localhost: { type: 'http', url: ${url} } } }`
-    await writeFile(join(project, 'hardhat.config.js'), settings)
-    await run('npm', ['install', '--no-audit', '--no-fund', `hardhat@${version}`, ...packages], { cwd: project })
-    const words = ['exec', '--', 'hardhat', '--network', 'localhost', 'run', '--no-compile', 'session.js']
-    expect(await session('npm', words, project)).toBe('42')
-  })
+describe.runIf(mayInstall)(
+  'a contract is deployed, and its events are read (needs CI=true, to install packages), with',
+  installing,
+  () => {
+    test.each([
+      [
+        '2',
+        'commonjs',
+        ['ethers@6', '@nomicfoundation/hardhat-ethers@3', '@nomicfoundation/hardhat-chai-matchers@2', 'chai@4'],
+      ],
+      ['3', 'module', ['ethers@6', '@nomicfoundation/hardhat-ethers@4']],
+    ])('Hardhat %s', async (version, type, packages) => {
+      const project = join(directory, `hardhat-${version}`)
+      await mkdir(project)
+      await writeFile(join(project, 'package.json'), JSON.stringify({ private: true, type }))
+      await copyFile(join(import.meta.dirname, `libraries/hardhat-${version}.js`), join(project, 'session.js'))
+      const url = JSON.stringify(urls.HTTP)
+      const settings =
+        version === '2'
+          ? `require('@nomicfoundation/hardhat-ethers')\nmodule.exports = { networks: { localhost: { url: ${url} } } }`
+          : `import ethers from '@nomicfoundation/hardhat-ethers'\nexport default { plugins: [ethers], networks: { localhost: { type: 'http', url: ${url} } } }`
+      await writeFile(join(project, 'hardhat.config.js'), settings)
+      await run('npm', ['install', '--no-audit', '--no-fund', `hardhat@${version}`, ...packages], { cwd: project })
+      const words = ['exec', '--', 'hardhat', '--network', 'localhost', 'run', '--no-compile', 'session.js']
+      expect(await session('npm', words, project)).toBe('42')
+    })
 
-  test('web3.py, over HTTP and WebSocket', async () => {
-    await run('python3', ['-m', 'venv', 'python'], { cwd: directory })
-    await run('python/bin/pip', ['install', '--quiet', 'web3'], { cwd: directory })
-    const script = join(import.meta.dirname, 'libraries/web3-session.py')
-    expect(await session('python/bin/python', [script], directory)).toBe('42\n42')
-  })
-})
+    test('web3.py, over HTTP and WebSocket', async () => {
+      await run('python3', ['-m', 'venv', 'python'], { cwd: directory })
+      await run('python/bin/pip', ['install', '--quiet', 'web3'], { cwd: directory })
+      const script = join(import.meta.dirname, 'libraries/web3-session.py')
+      expect(await session('python/bin/python', [script], directory)).toBe('42\n42')
+    })
+  },
+)
 
 describe.runIf(existsSync(browserPath))('the chain can be read in a browser by', () => {
   const idsOf = async ({ HTTP, WS }: typeof urls) => {

@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import fc from 'fast-check'
 import { expect, test, vi } from 'vitest'
-import { generatedInputs } from '../packages/contract/testing/generated-inputs.ts'
+import { generatedInputs, testSeed } from '../packages/contract/testing/generated-inputs.ts'
 import { processesIn, supervisorProcess } from './harness/home-processes.ts'
 import { Place } from './harness/place.ts'
 
@@ -147,7 +147,7 @@ function killIfThere(pid: number): void {
   }
 }
 
-const seed = Number(process.env['SEED'] ?? 1)
+const seed = testSeed()
 const rounds = generatedInputs(2)
 
 // Only Linux shows the processes of a directory.

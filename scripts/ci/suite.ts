@@ -1,4 +1,4 @@
-/** The estimated minutes of each preparation on a new machine. `.ci/run` has a function `prepare_NAME` for each. */
+/** The estimated minutes of each preparation on a new machine. preparations.sh has a function `prepare_NAME` for each. */
 export const preparationMinutes = {
   addons: 3,
   ansible: 1,
@@ -30,17 +30,15 @@ export interface Suite {
   readonly name: string
   /** The estimated duration on two cores, without preparations. */
   readonly minutes: number
-  /** Every run includes this suite. */
-  readonly always?: true
-  /** The suite runs whenever one of these packages, or one that they import, has changed, however long the run gets. */
-  readonly requiredBy?: readonly string[]
+  /** Every run of CI includes this suite. The others run in sweeps, or by name. */
+  readonly required?: true
   /** Glob patterns of the folders and files that are the subject of the suite. */
   readonly sources?: readonly string[]
   /** Glob patterns of its test files, without `.test.ts`. */
   readonly tests: readonly string[]
   /** The preparations are made in this order, and each only once in a run. */
   readonly needs?: readonly Preparation[]
-  /** `.ci/run` has a function `on_PLACE` for each place. The default is `machine`. */
+  /** places.sh has a function `on_PLACE` for each place. The default is `machine`. */
   readonly place?: 'cluster' | 'podman' | 'docker' | 'newest_caddy' | 'loopback' | 'offline'
   /** The command gets the test files as arguments. The default is `npx vitest run`. */
   readonly command?: string

@@ -1,7 +1,9 @@
 import { clusterSuites } from './cluster-suites.ts'
+import { seededTests } from './seeded-tests.ts'
+import { simulationTests, slowTests } from './slow-tests.ts'
 import type { Suite } from './suite.ts'
 
-/** This table leads from the sources to the suites that test them. Suites take their turns in this order. */
+/** This table leads from the sources to the suites that test them. */
 export const suites: readonly Suite[] = [
   {
     name: 'newest-caddy',
@@ -9,7 +11,7 @@ export const suites: readonly Suite[] = [
     tests: ['test/server', 'test/exhaustive/entry'],
     needs: ['caddy'],
     place: 'newest_caddy',
-    always: true,
+    required: true,
   },
   // The network of the cluster also gives the stacks of one machine their fixed ports.
   {
@@ -18,7 +20,7 @@ export const suites: readonly Suite[] = [
     tests: ['test/released/{cluster,first-ledger,one-machine}'],
     needs: ['cluster', 'released'],
     place: 'cluster',
-    always: true,
+    required: true,
   },
   {
     name: 'target-contract',
@@ -26,7 +28,7 @@ export const suites: readonly Suite[] = [
     tests: ['test/cluster/target-claims', 'test/cluster/exhaustive/target-conformance'],
     needs: ['cluster'],
     place: 'cluster',
-    always: true,
+    required: true,
   },
   {
     name: 'cluster-smoke',
@@ -34,55 +36,37 @@ export const suites: readonly Suite[] = [
     tests: ['test/cluster/deploy-services'],
     needs: ['cluster'],
     place: 'cluster',
-    always: true,
+    required: true,
   },
   {
     name: 'services-smoke',
     minutes: 1,
     tests: ['packages/detect/src/roles.services'],
     needs: ['services'],
-    always: true,
+    required: true,
   },
+  { name: 'simulations', minutes: 3, required: true, tests: simulationTests },
   {
-    name: 'node',
-    minutes: 3,
-    requiredBy: ['chain'],
+    name: 'slow',
+    minutes: 5,
+    required: true,
     needs: ['geth'],
-    sources: ['docs/openrpc.json'],
-    tests: ['packages/chain/src/**/!(*.conformance|*.exhaustive|*.services)'],
-  },
-  {
-    name: 'detector',
-    minutes: 3,
-    requiredBy: ['detect'],
-    needs: ['geth'],
-    sources: ['packages/chain/testing'],
-    tests: [
-      'packages/detect/src/**/!(*.conformance|*.exhaustive|*.services)',
-      'test/detector-{delivery,provider-faults,safe}',
-      'test/exhaustive/detector-receivers',
-    ],
-  },
-  {
-    name: 'render',
-    minutes: 2,
-    requiredBy: ['render'],
-    needs: ['geth', 'score'],
-    sources: ['docs'],
-    tests: ['packages/render/src/**/*', 'test/settings-have-effect'],
+    tests: [...slowTests, 'test/exhaustive/detector-receivers'],
   },
   {
     name: 'browser',
     minutes: 1,
-    requiredBy: ['windlass'],
+    required: true,
     tests: ['packages/dashboard/src/page', 'test/dashboard'],
   },
   {
     name: 'changes',
     minutes: 1,
-    requiredBy: ['windlass'],
+    required: true,
     tests: ['test/command-changes', 'packages/local/src/program-code'],
   },
+  // Every run of CI has these tests too, but a sweep gives them other inputs.
+  { name: 'seeds', minutes: 8, tests: seededTests(), needs: ['geth', 'score'] },
   {
     name: 'conformance',
     minutes: 2,

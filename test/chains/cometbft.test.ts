@@ -2,7 +2,8 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { expect, test } from 'vitest'
 import { parse, stringify } from 'yaml'
-import { healthText, needsNode, outcomeOf } from '../harness/other-chains.ts'
+import { needsProgram } from '../harness/needs-program.ts'
+import { healthText, outcomeOf } from '../harness/other-chains.ts'
 import { Place } from '../harness/place.ts'
 
 /** Writes the stack of `init --from cometbft` with free ports, and returns a function that changes its nodes. */
@@ -26,7 +27,7 @@ async function heightOf(place: Place): Promise<number> {
 }
 
 test('four validators of CometBFT are replaced one at a time, and a release without peers goes back', async (context) => {
-  needsNode(context, 'cometbft')
+  needsProgram(context, 'cometbft')
   await using place = await Place.make()
   const { change, args } = await template(place)
   await place.done(['up', '--detach'])
@@ -49,7 +50,7 @@ test.for([
   ],
   ['a new key', 'rm "$WINDLASS_DATA_DIR/$key"', /node-0 had voting power before this release and has none now/],
 ] as const)('a release that gives a validator %s goes no further', async ([, mistake, report], context) => {
-  needsNode(context, 'cometbft')
+  needsProgram(context, 'cometbft')
   await using place = await Place.make()
   const { change, run } = await template(place)
   await place.done(['up', '--detach'])
@@ -61,7 +62,7 @@ test.for([
 })
 
 test('three validators cannot spare one, and a node without voting power does not help', async (context) => {
-  needsNode(context, 'cometbft')
+  needsProgram(context, 'cometbft')
   await using place = await Place.make()
   const { change, args } = await template(place, 3)
   await place.done(['up', '--detach'])
@@ -75,7 +76,7 @@ test('three validators cannot spare one, and a node without voting power does no
 })
 
 test('a validator that is absent from the blocks does not count for the quorum', async (context) => {
-  needsNode(context, 'cometbft')
+  needsProgram(context, 'cometbft')
   await using place = await Place.make()
   const { change, args } = await template(place)
   change({ replicas: 3 })
@@ -88,7 +89,7 @@ test('a validator that is absent from the blocks does not count for the quorum',
 })
 
 test('an upgrade waits for its halt height, replaces all nodes together, and is never rolled back', async (context) => {
-  needsNode(context, 'cometbft')
+  needsProgram(context, 'cometbft')
   await using place = await Place.make()
   const { change, run } = await template(place)
   const application = resolve(import.meta.dirname, '../fixtures/halting-app.ts')
@@ -131,7 +132,7 @@ test('an upgrade waits for its halt height, replaces all nodes together, and is 
 })
 
 test('a stopped validator does not return with an older vote, and a second one cannot be spared', async (context) => {
-  needsNode(context, 'cometbft')
+  needsProgram(context, 'cometbft')
   await using place = await Place.make()
   await template(place)
   await place.done(['up', '--detach'])
@@ -156,7 +157,7 @@ test('a stopped validator does not return with an older vote, and a second one c
 })
 
 test('renamed validators are refused, and keep their votes with their former name', async (context) => {
-  needsNode(context, 'cometbft')
+  needsProgram(context, 'cometbft')
   await using place = await Place.make()
   await template(place)
   await place.done(['up', '--detach'])
@@ -178,7 +179,7 @@ test('renamed validators are refused, and keep their votes with their former nam
 })
 
 test('a node that says `signs: false` is stopped when it restarts with the key of a validator', async (context) => {
-  needsNode(context, 'cometbft')
+  needsProgram(context, 'cometbft')
   await using place = await Place.make()
   const { change } = await template(place, 1)
   change({ replicas: 2, signs: false, lastVote: undefined })

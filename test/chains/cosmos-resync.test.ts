@@ -4,13 +4,14 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { serveArchive } from '../../packages/data/testing/archive-server.ts'
 import { CosmosNetwork, minidWith } from '../harness/cosmos-network.ts'
-import { needsNode, outcomeOf } from '../harness/other-chains.ts'
+import { needsProgram } from '../harness/needs-program.ts'
+import { outcomeOf } from '../harness/other-chains.ts'
 import { Place } from '../harness/place.ts'
 
 const voteFile = 'home/data/validator-0/data/priv_validator_state.json'
 
 test('a validator that a patch has led off the chain is repaired from a sentry, and never loses its last vote', async (context) => {
-  needsNode(context, 'minid')
+  needsProgram(context, 'minid')
   await using network = await CosmosNetwork.start()
   await using place = await Place.make()
   const { sentry, validator } = network.components(place)

@@ -3,7 +3,8 @@ import { openLocal } from '../../packages/windlass/src/target/open-local.ts'
 import { CosmosNetwork, minidWith, versions } from '../harness/cosmos-network.ts'
 import { processesIn, replicaProcesses, supervisorProcess } from '../harness/home-processes.ts'
 import { messageReceiver } from '../harness/message-receiver.ts'
-import { healthText, needsNode, outcomeOf } from '../harness/other-chains.ts'
+import { needsProgram } from '../harness/needs-program.ts'
+import { healthText, outcomeOf } from '../harness/other-chains.ts'
 import { Place } from '../harness/place.ts'
 
 const patiently = { timeout: 240_000, interval: 1_000 }
@@ -18,7 +19,7 @@ async function reboot({ directory, home }: Place, signal: AbortSignal): Promise<
 }
 
 test('the watcher upgrades a validator and its sentries, despite a reboot at the halt and a network that resumes late', async (context) => {
-  needsNode(context, 'minid')
+  needsProgram(context, 'minid')
   await using network = await CosmosNetwork.start()
   await using place = await Place.make()
   using receiver = await messageReceiver()

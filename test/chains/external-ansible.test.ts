@@ -3,7 +3,7 @@ import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect, inject, test } from 'vitest'
-import { needsNode } from '../harness/other-chains.ts'
+import { needsProgram } from '../harness/needs-program.ts'
 import { Place } from '../harness/place.ts'
 
 const names = ['node0', 'node1', 'node2', 'node3']
@@ -18,7 +18,7 @@ echo $! >pid
 `
 
 test('Ansible updates four validators over SSH, and a bad version reaches only one', async (context) => {
-  for (const program of ['cometbft', 'ansible-playbook', 'sshd']) needsNode(context, program)
+  for (const program of ['cometbft', 'ansible-playbook', 'sshd']) needsProgram(context, program)
   await using place = await Place.make()
   using ending = new DisposableStack()
   const { directory, ports } = place

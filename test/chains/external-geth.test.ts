@@ -2,13 +2,14 @@ import { spawn } from 'node:child_process'
 import { expect, test } from 'vitest'
 import { callNode, GethNetwork } from '../harness/geth-network.ts'
 import { messageReceiver } from '../harness/message-receiver.ts'
-import { healthText, needsNode, outcomeOf } from '../harness/other-chains.ts'
+import { needsProgram } from '../harness/needs-program.ts'
+import { healthText, outcomeOf } from '../harness/other-chains.ts'
 import { Place } from '../harness/place.ts'
 
 const patiently = { timeout: 90_000, interval: 500 }
 
 test('HAProxy passes over a node that is cut off, and over none for a stall or a judge that is down', async (context) => {
-  for (const program of ['geth', 'haproxy']) needsNode(context, program)
+  for (const program of ['geth', 'haproxy']) needsProgram(context, program)
   await using place = await Place.make()
   const { rpc, api, metrics } = place.ports
   await using network = new GethNetwork(place.directory, rpc)
@@ -49,7 +50,7 @@ test('HAProxy passes over a node that is cut off, and over none for a stall or a
 })
 
 test('the watcher, health and the detector work for external nodes, and no address with a key is shown', async (context) => {
-  needsNode(context, 'geth')
+  needsProgram(context, 'geth')
   await using place = await Place.make()
   await using network = new GethNetwork(place.directory, place.ports.rpc)
   using receiver = await messageReceiver()
@@ -85,7 +86,7 @@ test('the watcher, health and the detector work for external nodes, and no addre
 })
 
 test('a stack with only external nodes has plans, and ends with down', async (context) => {
-  needsNode(context, 'geth')
+  needsProgram(context, 'geth')
   await using place = await Place.make()
   await using network = new GethNetwork(place.directory, place.ports.rpc)
   const write = (nodes: object) => {

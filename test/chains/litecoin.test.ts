@@ -2,7 +2,8 @@ import { execFileSync } from 'node:child_process'
 import { globSync, readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { serveArchive } from '../../packages/data/testing/archive-server.ts'
-import { healthText, needsNode, outcomeOf } from '../harness/other-chains.ts'
+import { needsProgram } from '../harness/needs-program.ts'
+import { healthText, outcomeOf } from '../harness/other-chains.ts'
 import { Place } from '../harness/place.ts'
 
 const start = `
@@ -55,7 +56,7 @@ async function startedChain(place: Place) {
 }
 
 test('three nodes of Litecoin Core are replaced one at a time, and a release without peers goes back', async (context) => {
-  needsNode(context, 'litecoind')
+  needsProgram(context, 'litecoind')
   await using place = await Place.make()
   await startedChain(place)
   describeChain(place, { args: ['-uacomment=second'] })
@@ -89,7 +90,7 @@ test('three nodes of Litecoin Core are replaced one at a time, and a release wit
 })
 
 test('health names the cause of each state of Litecoin Core', async (context) => {
-  needsNode(context, 'litecoind')
+  needsProgram(context, 'litecoind')
   await using place = await Place.make()
   const { call, mine, reach } = await startedChain(place)
   expect(await healthText(place)).toContain(' healthy: release')
@@ -124,7 +125,7 @@ test('health names the cause of each state of Litecoin Core', async (context) =>
 })
 
 test('a node of Litecoin Core on a wrong branch is rebuilt from a sibling, and an archive of that branch is rejected', async (context) => {
-  needsNode(context, 'litecoind')
+  needsProgram(context, 'litecoind')
   await using place = await Place.make()
   const { call, mine, reach } = await startedChain(place)
   await mine(0, 5)

@@ -8,7 +8,8 @@ import { findStrays } from '../../packages/local/src/processes/stray-processes.t
 import { presentSupervisor } from '../../packages/local/src/state/supervisor-claim.ts'
 import { CosmosNetwork } from '../harness/cosmos-network.ts'
 import { messageReceiver } from '../harness/message-receiver.ts'
-import { needsNode, outcomeOf } from '../harness/other-chains.ts'
+import { needsProgram } from '../harness/needs-program.ts'
+import { outcomeOf } from '../harness/other-chains.ts'
 import { Place } from '../harness/place.ts'
 
 const refusal = [1, expect.stringContaining('has just signed with')]
@@ -24,7 +25,7 @@ function cutPower(home: Home): void {
 }
 
 test('no start doubles the votes of a spare', { timeout: 900_000 }, async (context) => {
-  needsNode(context, 'minid')
+  needsProgram(context, 'minid')
   await using network = await CosmosNetwork.start()
   await using place = await Place.make()
   using receiver = await messageReceiver()
@@ -79,7 +80,7 @@ test('no start doubles the votes of a spare', { timeout: 900_000 }, async (conte
 })
 
 test('after down, a sentry starts first and is asked about the key', { timeout: 900_000 }, async (context) => {
-  needsNode(context, 'minid')
+  needsProgram(context, 'minid')
   await using network = await CosmosNetwork.start()
   await using place = await Place.make()
   const { sentry, validator } = network.components(place)
@@ -108,7 +109,7 @@ test('after down, a sentry starts first and is asked about the key', { timeout: 
 })
 
 test('a whole network with a sentry returns after down', { timeout: 900_000 }, async (context) => {
-  needsNode(context, 'minid')
+  needsProgram(context, 'minid')
   await using network = await CosmosNetwork.start()
   await network.stopOthers()
   await using place = await Place.make()
@@ -129,7 +130,7 @@ test('a whole network with a sentry returns after down', { timeout: 900_000 }, a
 })
 
 test('twenty ordinary stops and starts meet no refusal', { timeout: 1_200_000 }, async (context) => {
-  needsNode(context, 'minid')
+  needsProgram(context, 'minid')
   await using network = await CosmosNetwork.start()
   await network.stopOthers()
   await using place = await Place.make()

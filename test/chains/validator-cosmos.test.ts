@@ -5,7 +5,8 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { CosmosNetwork, minidWith, versions } from '../harness/cosmos-network.ts'
 import { messageReceiver } from '../harness/message-receiver.ts'
-import { healthText, needsNode, outcomeOf } from '../harness/other-chains.ts'
+import { needsProgram } from '../harness/needs-program.ts'
+import { healthText, outcomeOf } from '../harness/other-chains.ts'
 import { Place } from '../harness/place.ts'
 
 /** Nothing changes while the chain counts its blocks. */
@@ -25,7 +26,7 @@ function writeStack(place: Place, network: CosmosNetwork, { url, ...change }: Re
 test('a validator that misses a share of the blocks is announced, jailed and unjailed', {
   timeout: 900_000,
 }, async (context) => {
-  needsNode(context, 'minid')
+  needsProgram(context, 'minid')
   await using network = await CosmosNetwork.start({ slashingBlocks: 100 })
   await using place = await Place.make()
   using receiver = await messageReceiver()
@@ -71,7 +72,7 @@ test('a validator that misses a share of the blocks is announced, jailed and unj
 })
 
 test('a stopped validator is announced before jail, also after a deploy', { timeout: 900_000 }, async (context) => {
-  needsNode(context, 'minid')
+  needsProgram(context, 'minid')
   // The chain jails no validator during its first window, however long the start takes.
   await using network = await CosmosNetwork.start({ slashingBlocks: 400 })
   await using place = await Place.make()
@@ -95,7 +96,7 @@ kill -9 $!; wait
 exec env ${versions.v2.join(' ')} "$@"`
 
 test('an upgrade by another tool is reported without an alarm', async (context) => {
-  needsNode(context, 'minid')
+  needsProgram(context, 'minid')
   await using network = await CosmosNetwork.start()
   await using place = await Place.make()
   using receiver = await messageReceiver()
@@ -120,7 +121,7 @@ test('an upgrade by another tool is reported without an alarm', async (context) 
 })
 
 test('a node that keeps crashing after an upgrade by another tool pages', async (context) => {
-  needsNode(context, 'minid')
+  needsProgram(context, 'minid')
   await using network = await CosmosNetwork.start({ votingSeconds: 30 })
   await using place = await Place.make()
   using receiver = await messageReceiver()
@@ -136,7 +137,7 @@ test('a node that keeps crashing after an upgrade by another tool pages', async 
 })
 
 test('a home moves in only once its old service has ended, and a wrong lastVote is a problem', async (context) => {
-  needsNode(context, 'minid')
+  needsProgram(context, 'minid')
   await using network = await CosmosNetwork.start()
   await using place = await Place.make()
   const { sentry, validator } = network.components(place)
@@ -163,7 +164,7 @@ test('a home moves in only once its old service has ended, and a wrong lastVote 
 })
 
 test('a duplicate vote is reported, although the chain does not punish it', { timeout: 900_000 }, async (context) => {
-  needsNode(context, 'minid')
+  needsProgram(context, 'minid')
   await using network = await CosmosNetwork.start()
   await using place = await Place.make()
   const { sentry, validator } = network.components(place)

@@ -1,10 +1,11 @@
 import { spawnSync } from 'node:child_process'
 import { expect, inject, test } from 'vitest'
+import { testSeed } from '../../packages/contract/testing/generated-inputs.ts'
 import { image } from './audit/machine.ts'
 import { play } from './audit/play.ts'
 
 const { AUDIT_STEPS = '26', AUDIT_SEED, AUDIT_COMMAND } = process.env
-const seeds = AUDIT_SEED?.split(',').map(Number) ?? [seedOfCommit()]
+const seeds = AUDIT_SEED?.split(',').map(Number) ?? [testSeed()]
 /** Every command of the audit has a time limit of its own. Much of a game is waiting, so several play at once. */
 const options = { timeout: 0, concurrent: true }
 
@@ -26,9 +27,3 @@ test.for(seeds)(
     expect(findings).toEqual([])
   },
 )
-
-/** Each commit plays another game, and always the same one. Without Git, the seed is 1. */
-function seedOfCommit(): number {
-  const { status, stdout } = spawnSync('git', ['rev-parse', 'HEAD'], { cwd: import.meta.dirname, encoding: 'utf8' })
-  return status === 0 ? Number.parseInt(stdout.slice(0, 7), 16) : 1
-}

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest'
 import { CosmosNetwork, minidWith, versions } from '../harness/cosmos-network.ts'
 import { replicaProcesses } from '../harness/home-processes.ts'
-import { healthText, needsNode, outcomeOf } from '../harness/other-chains.ts'
+import { needsProgram } from '../harness/needs-program.ts'
+import { healthText, outcomeOf } from '../harness/other-chains.ts'
 import { Place } from '../harness/place.ts'
 
 const patiently = { timeout: 300_000, interval: 3_000 }
@@ -35,7 +36,7 @@ test(
   'a missed upgrade is made up for, despite a stopped sentry, a wrong binary and a slow migration',
   long,
   async (context) => {
-    needsNode(context, 'minid')
+    needsProgram(context, 'minid')
     await using network = await CosmosNetwork.start({ votingSeconds })
     await using place = await Place.make()
     writeStack(place, network)
@@ -67,7 +68,7 @@ test(
   'nodes join by a first sync, and are upgraded although they were killed before the halt and down during it',
   long,
   async (context) => {
-    needsNode(context, 'minid')
+    needsProgram(context, 'minid')
     await using network = await CosmosNetwork.start({ votingSeconds })
     await using place = await Place.make()
     await expect.poll(() => network.height(), patiently).toBeGreaterThan(64)

@@ -2,13 +2,14 @@ import { execFileSync } from 'node:child_process'
 import { expect, test } from 'vitest'
 import { serveArchive } from '../../packages/data/testing/archive-server.ts'
 import { callNode } from '../harness/geth-network.ts'
-import { needsNode, outcomeOf } from '../harness/other-chains.ts'
+import { needsProgram } from '../harness/needs-program.ts'
+import { outcomeOf } from '../harness/other-chains.ts'
 import { Place } from '../harness/place.ts'
 
 const start = `exec geth --dev --dev.period 1 --datadir "$WINDLASS_DATA_DIR" --ipcdisable --cache 64 --http --http.port "$WINDLASS_RPC_PORT"`
 
 test('go-ethereum is rebuilt from an archive of its chain, and not from that of another', async (context) => {
-  needsNode(context, 'geth')
+  needsProgram(context, 'geth')
   await using place = await Place.make()
   const { rpc, p2p } = place.ports
   const chain = { kind: 'chain', client: 'custom', facts: 'evm', replicas: 1, signs: false, blockSeconds: 1 }

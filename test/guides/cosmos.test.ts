@@ -4,13 +4,13 @@ import { expect, test } from 'vitest'
 import { setInToml } from '../harness/cosmos-homes.ts'
 import { CosmosNetwork, versions } from '../harness/cosmos-network.ts'
 import { messageReceiver } from '../harness/message-receiver.ts'
-import { needsNode } from '../harness/other-chains.ts'
+import { needsProgram } from '../harness/needs-program.ts'
 import { Reader, readGuide } from './runner/reader.ts'
 
 const overBlocks = { timeout: 400_000, interval: 500 }
 
 test('a validator moves in behind sentries, passes an upgrade, and is repaired', async (context) => {
-  needsNode(context, 'minid')
+  needsProgram(context, 'minid')
   await using network = await CosmosNetwork.start({ votingSeconds: 30 })
   using slack = await messageReceiver()
   for (const [version, variables] of Object.entries(versions)) {

@@ -1,12 +1,4 @@
-import { spawnSync } from 'node:child_process'
-import type { TestContext } from 'vitest'
 import type { Place } from './place.ts'
-
-/** Skips a test whose node is not on the PATH. */
-export function needsNode(context: TestContext, program: string): void {
-  if (spawnSync('sh', ['-c', 'command -v "$0"', program]).status === 0) return
-  context.skip(`needs ${program} on the PATH`)
-}
 
 /** What `health` prints, with its lines joined. */
 export async function healthText(place: Place): Promise<string> {

@@ -1,5 +1,6 @@
 import { expect, inject, test } from 'vitest'
 import { createRandom } from '../../packages/chain/src/traffic/seeded-random.ts'
+import { testSeed } from '../../packages/contract/testing/generated-inputs.ts'
 import { clique, proofOfWork } from './harness/chains.ts'
 import { everyFault } from './harness/faults.ts'
 import { followReports, readChain } from './harness/final-blocks.ts'
@@ -14,7 +15,7 @@ declare module 'vitest' {
 
 const nodeCount = 5
 const loadMs = inject('loadSeconds') * 1_000
-const seed = Number(process.env['SEED'] ?? Math.floor(Math.random() * 2 ** 31))
+const seed = testSeed()
 
 /** Returns what the nodes went through. */
 async function failAndRecover(network: LoadedNetwork): Promise<string> {

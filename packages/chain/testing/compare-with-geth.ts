@@ -1,6 +1,5 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { env } from 'node:process'
 import { createTx, type TypedTransaction } from '@ethereumjs/tx'
 import {
   bigIntToUnpaddedBytes,
@@ -9,6 +8,7 @@ import {
   hexToBytes,
   type PrefixedHexString,
 } from '@ethereumjs/util'
+import { testSeed } from '@windlass/contract/testing/generated-inputs'
 import { expect, test } from 'vitest'
 import { developmentAccount } from '../src/development-account.ts'
 import { decodeBlock } from '../src/ledger/block-encoding.ts'
@@ -22,8 +22,8 @@ import { deploying, randomCode } from './random-contract.ts'
 import { temporaryDirectory } from './start-test-node.ts'
 import { createTestRpc } from './test-rpc.ts'
 
-/** Seed of the random sequence; set GETH_SEED to use another one. */
-const seed = Number(env['GETH_SEED'] ?? 1)
+/** Seed of the random sequence; set SEED to use another one. */
+const seed = testSeed()
 const callsWithLogs = { tracer: 'callTracer', tracerConfig: { withLog: true } }
 const transactionsPerRound = 6
 const randomMessages = 20

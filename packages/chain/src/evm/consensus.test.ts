@@ -1,9 +1,8 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { env } from 'node:process'
 import type { Block } from '@ethereumjs/block'
 import { bytesToHex } from '@ethereumjs/util'
-import { generatedInputs } from '@windlass/contract/testing/generated-inputs'
+import { generatedInputs, testSeed } from '@windlass/contract/testing/generated-inputs'
 import { afterEach, describe, expect, test, vi } from 'vitest'
 import { blockBy, cliqueGenesis } from '../../testing/clique-chain.ts'
 import { hasGeth, needsGeth, runGeth } from '../../testing/geth.ts'
@@ -20,8 +19,8 @@ import { TransactionPool } from '../pool/transaction-pool.ts'
 import type { CallFrame } from '../rpc/tracing/call-tracer.ts'
 import { createRandom } from '../traffic/seeded-random.ts'
 
-/** Set EVM_SEED for other contracts, and INPUTS_PERCENT for more of them. */
-const seed = Number(env['EVM_SEED'] ?? 1)
+/** Set SEED for other contracts, and INPUTS_PERCENT for more of them. */
+const seed = testSeed()
 const blocks = generatedInputs(25)
 
 const start = Number(genesisSeconds)

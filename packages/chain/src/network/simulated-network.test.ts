@@ -10,7 +10,7 @@ import { createRandom } from '../traffic/seeded-random.ts'
 const nodeCount = 4
 /** By default the same two scenarios; `SIMULATIONS=500 npx vitest run simulated-network` searches for new faults. */
 const { SIMULATIONS } = process.env
-const runs = SIMULATIONS === undefined ? { numRuns: 2, seed: 1 } : { numRuns: Number(SIMULATIONS) }
+const runs = { numRuns: Number(SIMULATIONS ?? 2) }
 
 /** Short enough that neither part of a split network finalizes its own blocks. */
 const longestFaultSeconds = 20

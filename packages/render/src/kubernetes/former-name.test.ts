@@ -38,7 +38,7 @@ test('with formerName, a rename changes no volume, secret, backup, job or addres
     const stack = await loadDescription(description)
     expect(lastingObjects(withAllRenamed(stack))).toEqual(lastingObjects(stack))
   })
-  await fc.assert(property, { numRuns: generatedInputs(10), seed: 1, endOnFailure: true })
+  await fc.assert(property, { numRuns: generatedInputs(10), endOnFailure: true })
 })
 
 test('two components cannot continue the same one', async () => {

@@ -54,5 +54,5 @@ test('an operator who follows the advice literally has a healthy stack within th
       expect([(await shop.simulation.health()).reasons, [...shop.harms]]).toEqual([[], []])
     }
   })
-  await fc.assert(property, { seed: Number(process.env['SEED'] ?? 1), numRuns: generatedInputs(150) })
+  await fc.assert(property, { numRuns: generatedInputs(150) })
 })

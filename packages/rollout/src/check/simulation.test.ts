@@ -1,3 +1,4 @@
+import { testSeed } from '@windlass/contract/testing/generated-inputs'
 import { afterEach, describe, expect, test, vi } from 'vitest'
 import { mistakes, type RiskKind } from '../../testing/simulated-mistakes.ts'
 import { SimulatedOperator } from '../../testing/simulated-operator.ts'
@@ -9,7 +10,8 @@ import { stopRules } from './stop-rules.ts'
 
 const seeds = Number(process.env['SIMULATION_SEEDS'] ?? 200)
 const seedsPerTest = 200
-const firstSeeds = Array.from({ length: Math.ceil(seeds / seedsPerTest) }, (_, part) => part * seedsPerTest + 1)
+const firstSeed = (testSeed() - 1) * seeds + 1
+const firstSeeds = Array.from({ length: Math.ceil(seeds / seedsPerTest) }, (_, part) => firstSeed + part * seedsPerTest)
 
 /** Plays seeds until one breaks a promise. */
 async function firstViolation(first: number, logs: string[] = []) {

@@ -205,5 +205,5 @@ test('no confirmed row is lost unannounced, no volume with rows is deleted, one 
     expect([...client.confirmed.keys()].filter((row) => !stored.includes(row))).toEqual([])
     expect([client.hasSeenTwoWriters, lapses.flat()]).toEqual([false, []])
   })
-  await fc.assert(property, { seed: Number(process.env['SEED'] ?? 1), numRuns: generatedInputs(200) })
+  await fc.assert(property, { numRuns: generatedInputs(200) })
 })

@@ -1,3 +1,4 @@
+import { testSeed } from '@windlass/contract/testing/generated-inputs'
 import { describe, expect, it } from 'vitest'
 import { chanceOf } from './compare-versions.ts'
 import { judgeTraffic } from './judge-traffic.ts'
@@ -89,7 +90,7 @@ const rollouts: readonly (readonly [string, Rollout])[] = [
 
 describe.each(rollouts)('%s', (_, rollout) => {
   const stoppedShare = (old: Version, next: Version) => {
-    const random = randomOf(Number(process.env['SEED'] ?? 1))
+    const random = randomOf(testSeed())
     return (
       Array.from({ length: releases }, () => isStopped({ old, next }, rollout, random)).filter(Boolean).length /
       releases

@@ -1,9 +1,10 @@
+import { testSeed } from '@windlass/contract/testing/generated-inputs'
 import { expect, test } from 'vitest'
 import { flaws, SimulatedValidators, type Version } from '../../../testing/simulated-validators.ts'
 import { unverifiedIn } from '../../plan/unverified.ts'
 
 const seeds = Number(process.env['SIMULATION_SEEDS'] ?? 200)
-const firstSeed = Number(process.env['SIMULATION_FIRST_SEED'] ?? 1)
+const firstSeed = Number(process.env['SIMULATION_FIRST_SEED'] ?? (testSeed() - 1) * seeds + 1)
 
 /** Updates one to three validators for each seed, and returns how the releases have ended. */
 async function play(first: number, count: number, flaw?: Version['flaw']) {
