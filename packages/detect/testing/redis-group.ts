@@ -16,6 +16,13 @@ export interface RedisGroup extends AsyncDisposable {
   readonly masterUrl: string
   readonly sentinel: { readonly host: string; readonly port: number }
   crashMaster(): void
+  freezeMaster(): void
+}
+
+interface SingleRedis extends AsyncDisposable {
+  readonly url: string
+  /** Stops the process, which then answers nothing and closes nothing. */
+  freeze(): void
 }
 
 interface ServerOptions {
@@ -59,19 +66,26 @@ export async function startRedisGroup({ password }: { readonly password: string 
     masterUrl: `redis://127.0.0.1:${masterPort}`,
     sentinel: { host: '127.0.0.1', port: sentinelPort },
     crashMaster: () => void master.process.kill('SIGKILL'),
+    freezeMaster: () => void master.process.kill('SIGSTOP'),
     [Symbol.asyncDispose]: () => running.disposeAsync(),
   }
 }
 
 /** Starts a single server with these settings and returns its address. */
-export async function startRedis(settings: readonly string[]): Promise<{ readonly url: string } & AsyncDisposable> {
+export async function startRedis(settings: readonly string[]): Promise<SingleRedis> {
   await using started = new AsyncDisposableStack()
   const { path } = started.use(await temporaryDirectory())
   const port = await freePort()
   const directory = join(path, `${port}`)
-  started.use(await startRedisServer({ directory, port, settings, ready: /Ready to accept connections/ }))
+  const server = started.use(
+    await startRedisServer({ directory, port, settings, ready: /Ready to accept connections/ }),
+  )
   const running = started.move()
-  return { url: `redis://127.0.0.1:${port}`, [Symbol.asyncDispose]: () => running.disposeAsync() }
+  return {
+    url: `redis://127.0.0.1:${port}`,
+    freeze: () => void server.process.kill('SIGSTOP'),
+    [Symbol.asyncDispose]: () => running.disposeAsync(),
+  }
 }
 
 async function startRedisServer(options: ServerOptions): ReturnType<typeof startServer> {

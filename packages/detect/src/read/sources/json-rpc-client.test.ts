@@ -5,6 +5,7 @@ import { createHttpServer } from '@windlass/service/http-server'
 import { createLogger } from '@windlass/service/logger'
 import { expect, test } from 'vitest'
 import { WebSocketServer } from 'ws'
+import { faultyLink } from '../../../testing/faulty-link.ts'
 import { JsonRpcClient } from './json-rpc-client.ts'
 
 const { signal } = new AbortController()
@@ -170,7 +171,7 @@ test('reports the error if a node rejects every request', async () => {
   })
 })
 
-test('sends calls over a WebSocket and reconnects after the connection was lost', async () => {
+test('sends calls over a WebSocket and reconnects after the connection was lost or went silent', async () => {
   const server = new WebSocketServer({ host: '127.0.0.1', port: 0 })
   await once(server, 'listening')
   server.on('connection', (socket) =>
@@ -181,10 +182,14 @@ test('sends calls over a WebSocket and reconnects after the connection was lost'
   )
   const { port } = server.address() as AddressInfo
   {
-    using client = new JsonRpcClient({ urls: [`ws://127.0.0.1:${port}`], timeoutMs: 5_000, onFailure: () => {} })
+    using link = await faultyLink(port)
+    using client = new JsonRpcClient({ urls: [`ws://127.0.0.1:${link.port}`], timeoutMs: 5_000, onFailure: () => {} })
     expect(await client.batch(manyCalls, signal)).toEqual([...manyCalls.keys()])
     for (const socket of server.clients) socket.terminate()
     await expect.poll(() => client.batch(manyCalls, signal).catch(() => [])).toHaveLength(16)
+    link.silence()
+    await expect.poll(() => client.batch(manyCalls, signal).catch(() => [])).toHaveLength(16)
+    expect(link.connections()).toBe(3)
   }
   server.close()
   await once(server, 'close')

@@ -4,7 +4,9 @@ import { readSecret } from '../../read/files/read-secret.ts'
 import { tlsOptions } from '../../read/files/tls-options.ts'
 import type { RedisConfig } from '../../schemas/detector-config.ts'
 
-const commandTimeoutMs = 5_000
+/** A connection is replaced if no byte arrives for this long while a response is due. A large response may take longer. */
+const maxSilenceMs = 5_000
+const sentinelTimeoutMs = 2_000
 const connectTimeoutMs = 5_000
 const maxRetryDelayMs = 2_000
 
@@ -18,7 +20,7 @@ export async function createRedis(config: RedisConfig, name: string): Promise<Re
   const common = {
     connectionName: name,
     keyPrefix: config.keyPrefix,
-    commandTimeout: commandTimeoutMs,
+    socketTimeout: maxSilenceMs,
     connectTimeout: connectTimeoutMs,
     enableOfflineQueue: false,
     autoResendUnfulfilledCommands: false,
@@ -41,6 +43,7 @@ export async function createRedis(config: RedisConfig, name: string): Promise<Re
     username,
     password,
     sentinelPassword: sentinelPasswordFile && (await readSecret(sentinelPasswordFile)),
+    sentinelCommandTimeout: sentinelTimeoutMs,
     sentinelRetryStrategy: retryDelayMs,
   })
 }

@@ -7,6 +7,8 @@ import { createRedis } from './create-redis.ts'
 
 /** Time for the first connection at the start, after which the process goes on without. */
 const firstConnectionMs = 2_000
+/** Silence shows only while a response is due, so an idle connection needs a ping. */
+const heartbeatMs = 2_000
 
 export interface RedisConnectionOptions {
   readonly config: RedisConfig
@@ -46,6 +48,9 @@ export class RedisConnection implements AsyncDisposable {
   readonly #redis: Redis
   readonly #options: Omit<RedisConnectionOptions, 'config'>
   readonly #refused = new Map<string, unknown>()
+  readonly #heartbeat: NodeJS.Timeout
+  /** Each function rejects a command that waits for its response. */
+  readonly #pending = new Set<(error: Error) => void>()
   #state: RedisState
 
   private constructor(redis: Redis, options: RedisConnectionOptions) {
@@ -55,7 +60,9 @@ export class RedisConnection implements AsyncDisposable {
     redis
       .on('ready', () => this.#noteUp())
       .on('close', () => this.#noteAway())
+      .on('close', () => this.#rejectPending())
       .on('error', (error: unknown) => this.#noteAway(error))
+    this.#heartbeat = setInterval(() => redis.ping().catch(() => {}), heartbeatMs).unref()
   }
 
   /**
@@ -70,7 +77,7 @@ export class RedisConnection implements AsyncDisposable {
     for (const event of ['ready', 'close', 'error']) redis.once(event, () => outcome.resolve())
     await untilAborted(outcome.promise, AbortSignal.timeout(firstConnectionMs)).catch(() => {})
     // Other servers refuse the command.
-    const cluster = await redis.cluster('INFO').catch(() => '')
+    const cluster = await connection.#untilClosed(redis.cluster('INFO')).catch(() => '')
     if (Number(/cluster_size:(\d+)/.exec(String(cluster))?.[1] ?? 1) === 1) return connection
     await connection[Symbol.asyncDispose]()
     throw new CodedError('DETECT_REDIS_CLUSTER', 'this Redis is a cluster of several masters', {
@@ -90,7 +97,7 @@ export class RedisConnection implements AsyncDisposable {
    */
   async run<Result>(purpose: string, command: (redis: Redis) => Promise<Result>): Promise<Result> {
     try {
-      const result = await command(this.#redis)
+      const result = await this.#untilClosed(command(this.#redis))
       this.#refused.delete(purpose)
       return result
     } catch (cause) {
@@ -108,6 +115,20 @@ export class RedisConnection implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#redis.removeAllListeners().on('error', () => {})
     this.#redis.disconnect()
+    clearInterval(this.#heartbeat)
+    this.#rejectPending()
+  }
+
+  /** Waits for a response until the connection closes. The client itself never settles a command that it does not send again. */
+  #untilClosed<Result>(response: Promise<Result>): Promise<Result> {
+    const { promise, resolve, reject } = Promise.withResolvers<Result>()
+    this.#pending.add(reject)
+    response.then(resolve, reject)
+    return promise.finally(() => this.#pending.delete(reject))
+  }
+
+  #rejectPending(): void {
+    for (const reject of this.#pending) reject(new Error('the connection was closed'))
   }
 
   #noteUp(): void {
