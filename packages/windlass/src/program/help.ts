@@ -11,6 +11,8 @@ Change   plan      check the file and show what would change
          rollback  return to an earlier release
          restart   restart without deploying edits; also stop, start
 Look     status    what runs, what is wrong, and what helps
+         health    healthy or not, with an exit code for scripts
+         verify    check the running release again
          logs      what the programs print
          history   what each release changed
          exec      run a command beside a program

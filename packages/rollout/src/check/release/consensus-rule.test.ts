@@ -59,6 +59,14 @@ test('a rule cannot change at a height that one node has reached', async () => {
   })
 })
 
+test('a genesis setting needs a new chain, whether or not the chain runs', async () => {
+  for (const heights of [[5], []])
+    await expect(judge(stackWith({ developmentAccounts: 10 }), heights, 'deployed')).rejects.toMatchObject({
+      hint: expect.stringMatching(/^developmentAccounts is fixed at genesis.*`windlass down --volumes`/),
+    })
+  await expect(judge(changed, [50], 'deployed')).rejects.toMatchObject({ hint: expect.stringContaining('upgrades') })
+})
+
 test('an unverified release may have a chain too', async () => {
   for (const status of ['applied', 'failed'] as const)
     await expect(judge(changed, [50], status)).rejects.toMatchObject({ code: 'WINDLASS_CONSENSUS_CHANGE' })

@@ -1,7 +1,7 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { upgradeKeyFor } from '@windlass/stack/change'
 import { type ConsensusDifference, consensusDifference } from '@windlass/stack/consensus-difference'
-import { parseStack } from '@windlass/stack/stack'
+import { parseStack, type Stack } from '@windlass/stack/stack'
 import type { StackRule } from './release-facts.ts'
 import { retroactiveChange } from './rule-changes.ts'
 
@@ -16,27 +16,41 @@ export const consensusRule: StackRule = {
       consensusDifference(parseStack(description), facts.stack),
     )
     if (found === undefined) return undefined
-    return found.head === undefined ? headUnknown(found.change) : consensusChange(found.change, found.head)
+    return found.head === undefined
+      ? headUnknown(found.change, facts.stack)
+      : consensusChange(found.change, found.head, facts.stack)
   },
 }
 
-function consensusChange({ component, key, fromHeight }: ConsensusDifference, head: number): CodedError {
+function consensusChange({ component, key, fromHeight }: ConsensusDifference, head: number, stack: Stack): CodedError {
+  const upgradeKey = upgradeKeyFor(key)
   return new CodedError(
     'WINDLASS_CONSENSUS_CHANGE',
     `${component}.consensus.${key} would change at height ${fromHeight}, but the chain is already at ${head}: nodes with the old and the new rule would fork.`,
     {
-      hint: `Schedule it: add {height: …, ${upgradeKeyFor(key) ?? key}: …} with a height above ${head} to ${component}.consensus.upgrades.`,
+      hint:
+        upgradeKey === undefined
+          ? newChainHint(key, stack)
+          : `Schedule it: add {height: …, ${upgradeKey}: …} with a height above ${head} to ${component}.consensus.upgrades.`,
       details: { component, key, fromHeight, head },
     },
   )
 }
 
-function headUnknown({ component, key, fromHeight }: ConsensusDifference): CodedError {
+function newChainHint(key: string, { target, environment }: Stack): string {
+  const down = `windlass down --volumes${target === 'local' ? '' : ` --env ${environment}`}`
+  return `${key} is fixed at genesis, so it needs a new chain. Undo the edit, or start over: \`${down}\` deletes ALL DATA of the stack, and the next deploy creates the new chain.`
+}
+
+function headUnknown({ component, key, fromHeight }: ConsensusDifference, stack: Stack): CodedError {
   return new CodedError(
     'WINDLASS_HEAD_UNKNOWN',
     `${component}.consensus.${key} would change at height ${fromHeight}, but no node answers, so it is unknown whether the chain has passed it.`,
     {
-      hint: 'Start the chain with its previous rules, then deploy the change; or accept the risk with --accept-consensus-risk.',
+      hint:
+        upgradeKeyFor(key) === undefined
+          ? newChainHint(key, stack)
+          : 'Start the chain with its previous rules, then deploy the change; or accept the risk with --accept-consensus-risk.',
       details: { component, key, fromHeight },
     },
   )
