@@ -82,7 +82,8 @@ test.each([
   writeFileSync(inPlace('crlf.sh'), '#!/bin/sh\r\nsleep 9\r\n', { mode: 0o755 })
   place.write('plain.txt', '')
   describeStack({ api: { kind: 'service', run } })
-  expect((await place.run(['up', '--detach'])).stdout).toContain(cause)
+  const { stdout, stderr } = await place.run(['up', '--detach'])
+  expect(stdout + stderr).toContain(cause)
 })
 
 test('variables are replaced in env, and the log of a failed first deploy stays readable', async () => {

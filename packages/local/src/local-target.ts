@@ -30,6 +30,7 @@ import { createLeaseLock } from './lease-lock.ts'
 import { localBuilds } from './local-builds.ts'
 import { keptLogs, readLogs } from './logs/read-logs.ts'
 import { acceptLossesOfApplied, findLostSetups, findRepeatedSetups, lostDataWarnings } from './lost-data.ts'
+import { findMissingPrograms } from './missing-programs.ts'
 import { forgottenProcessNotes, notesOf } from './notes.ts'
 import { observeHome, watchHome } from './observe.ts'
 import { createOneOff, type OneOff } from './one-off.ts'
@@ -235,6 +236,8 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
     inspectData: async ({ claim }) => inspectData(home, claim),
     lostSetups: (resources) => findLostSetups(home, resources),
     repeatedSetups: () => findRepeatedSetups(home),
+    missingPrograms: (resource) =>
+      findMissingPrograms(resource, { home, path: inherited['PATH'], code: prepared?.codeOptions }),
     findKeys,
     findVoters: (claim) => findVoters(home, claim),
     unseenVotes: () => unseenVotes(home),

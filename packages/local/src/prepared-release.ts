@@ -15,6 +15,7 @@ import type { Home } from './files/home.ts'
 import { pulledImageOf } from './images/pulled-images.ts'
 import { readChainPrograms, readInstalledClients } from './installed-clients.ts'
 import { interpreterOf } from './interpreter.ts'
+import { withMissingPrograms } from './missing-programs.ts'
 import { type CodeOptions, prepareCode, runningInPlace } from './prepare-code.ts'
 import { buildImage, pullImage } from './processes/container-images.ts'
 import { refuseUnreachableHost } from './processes/container-network.ts'
@@ -60,20 +61,30 @@ export interface PreparedRelease {
   readonly seen: WatchedCode
   readonly projects: PreparedProjects
   readonly startRules: StartRules
+  readonly codeOptions: CodeOptions
+}
+
+interface PrepareRequest extends SecretContext {
+  readonly resources: readonly Resource[]
+  readonly code: CodeOptions
+  readonly values: HiddenValues
+  readonly missing: 'refuse' | 'keep'
 }
 
 /**
  * Gives each program the digest of its files, and each container with `build` its image. Throws `LOCAL_NO_CONTAINERS`,
  * `LOCAL_BUILD_FAILED` and `LOCAL_IMAGE_MISSING`.
  */
-export async function prepareRelease(
-  request: SecretContext & {
-    readonly resources: readonly Resource[]
-    readonly code: CodeOptions
-    readonly values: HiddenValues
-    readonly missing: 'refuse' | 'keep'
-  },
-): Promise<PreparedRelease> {
+export async function prepareRelease(request: PrepareRequest): Promise<PreparedRelease> {
+  const { home, environment, resources, code } = request
+  try {
+    return await readRelease(request)
+  } catch (error) {
+    throw withMissingPrograms(error, resources, { home, path: environment['PATH'], code })
+  }
+}
+
+async function readRelease(request: PrepareRequest): Promise<PreparedRelease> {
   const { home, environment, revisions } = request
   revisions.discard()
   const secrets = withSecretFiles(request, request.resources, request.missing)
@@ -140,6 +151,7 @@ export async function prepareRelease(
     ],
     projects,
     startRules: options.code.startRules ?? {},
+    codeOptions: options.code,
     code,
     builds,
     remarks: unfollowedRemarks(manifests, new WrittenFiles(home)),

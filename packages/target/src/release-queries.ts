@@ -16,6 +16,8 @@ export interface ReleaseQueries {
   isWrongPassword?(path: string, password: CommandSecret): Promise<SafetyAnswer>
   /** Whether two revisions differ only in installed programs, which no rollback brings back. */
   differOnlyInPrograms?(one: Resource, other: Resource): boolean
+  /** Finds the programs of a resource that could not start on this machine now. */
+  missingPrograms?(resource: Resource): readonly MissingProgram[]
   /** Says why no backup can be taken on this machine. Returns `undefined` if its tools are in place. */
   whyNoBackups?(): string | undefined
   /** Says why the program of an upgrade could not start. Returns `undefined` if no reason is found. */
@@ -26,6 +28,16 @@ export interface ReleaseQueries {
   repeatedSetups?(): readonly RepeatedSetup[]
   /** Compares the directory of a service that runs in place with its release, which was deployed at `sinceMs`. */
   inPlaceChanges?(service: Resource, sinceMs: number): Promise<InPlaceChanges>
+}
+
+export interface MissingProgram {
+  readonly component: string
+  readonly program: string
+  readonly reason: string
+  /** Whether the stack file says where the program lies, by a path or a PATH of its own. */
+  readonly isOfProject: boolean
+  /** Whether it is the first command of `prepare`. */
+  readonly isOfBuild: boolean
 }
 
 export interface LostSetup {

@@ -3,6 +3,7 @@ import { parseOutputs, writtenOutputs } from '@windlass/contract/job-outputs'
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { expectedRelease, latestRelease, readRecentReleases } from '@windlass/rollout/history'
 import { readJobRuns, runsJob } from '@windlass/rollout/job-runs'
+import { refuseMissingPrograms } from '@windlass/rollout/program-rule'
 import type { Release } from '@windlass/rollout/release'
 import type { DeployResult } from '@windlass/rollout/release-context'
 import { withUnverifiedChecks } from '@windlass/rollout/verdict-schema'
@@ -81,6 +82,10 @@ async function deployInStages(options: DeployOptions): Promise<DeployResult> {
         ? planned
         : await deployStack({ ...options, stack: { ...stack, outputs: shown } })
       return { ...result, plan: { ...result.plan, warnings: [...result.plan.warnings, announcement] } }
+    }
+    if (done.size === 0 && target.missingPrograms) {
+      const observation = await target.observe({ isQuick: true, signal })
+      refuseMissingPrograms({ target, plan: planned.plan, stack, observation, releases })
     }
     const held = withTheirJobs(wanted, [...users, ...open.flatMap((job) => waitingFor(wanted, job))], open)
     const first = Object.keys(components).filter((name) => !held.has(name))

@@ -18,6 +18,7 @@ import {
   upgradeIsStillDue,
 } from './halt-rules.ts'
 import { renameRule, sameStackRule } from './name-rules.ts'
+import { programsExist } from './program-rule.ts'
 import type { Occasion, ReleaseFacts, ReleaseRule, StackRule } from './release-facts.ts'
 import { dataFitsPrograms, restoresAreFinished } from './restore-rules.ts'
 import { roleRule } from './role-rule.ts'
@@ -39,6 +40,7 @@ const stackRules: readonly StackRule[] = [
   passwordRule,
   roleRule,
   userManifestRule,
+  programsExist,
 ]
 
 const targetRules: readonly ReleaseRule[] = [

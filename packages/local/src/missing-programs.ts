@@ -1,0 +1,57 @@
+import { CodedError, isCodedError } from '@windlass/errors/coded-error'
+import type { MissingProgram } from '@windlass/target/release-queries'
+import type { Resource } from '@windlass/target/resource'
+import { isDirectory } from './files/file-facts.ts'
+import type { Home } from './files/home.ts'
+import { findOnPath, interpreterOf } from './interpreter.ts'
+import type { CodeOptions } from './prepare-code.ts'
+import { readDesiredSet } from './state/desired-set.ts'
+import { processSetOf } from './state/render-desired.ts'
+import { whyUnusable } from './supervisor/start-failure.ts'
+
+interface ProgramSearch {
+  readonly home: Home
+  /** The PATH of the command. */
+  readonly path: string | undefined
+  readonly code: Pick<CodeOptions, 'clients' | 'changing'> | undefined
+}
+
+/** The system searches these directories if a process has no PATH. */
+const defaultPath = '/usr/bin:/bin'
+
+/** Finds the programs of a resource that could not start now. A program that only a script or a shell line calls is not seen. */
+export function findMissingPrograms(resource: Resource, search: ProgramSearch): readonly MissingProgram[] {
+  const { id, component } = resource
+  const set = processSetOf(resource)
+  if (set.container || set.program.startsWith('builtin:') || set.replicas.some(({ compose }) => compose)) return []
+  const running = readDesiredSet(search.home, id)
+  const path = set.environment['PATH'] ?? interpreterOf(set, running, search.path)?.path ?? search.path ?? defaultPath
+  const directory = set.directory !== undefined && isDirectory(set.directory) ? set.directory : '/'
+  // The first command of a build may supply every later program.
+  const first = set.prepare?.[0]?.[0] ?? set.program
+  const keepsCode = running !== undefined && search.code?.changing?.includes(component) === false
+  return [...new Set([first, ...(search.code?.clients?.[component] ?? [])])].flatMap((program) => {
+    // Node.js runs a script from the working directory, whatever the PATH is.
+    const file = !program.includes('/') && /\.[cm]?[jt]s$/.test(program) ? `./${program}` : program
+    const isPath = file.includes('/')
+    // Variables get their values at the start, and stored code brings its own files.
+    if (file.includes('$(') || (isPath ? keepsCode : path.includes('$(') || findOnPath(file, path))) return []
+    const reason = whyUnusable({ file, directory, path })
+    if (reason === undefined) return []
+    const isOfProject = isPath || 'PATH' in set.environment
+    return { component, program, reason, isOfProject, isOfBuild: set.prepare?.[0] !== undefined }
+  })
+}
+
+/** Adds the other programs that are not installed to the error about a missing container engine, which precedes the plan. */
+export function withMissingPrograms(error: unknown, resources: readonly Resource[], search: ProgramSearch): unknown {
+  if (!isCodedError(error) || error.code !== 'LOCAL_NO_CONTAINERS') return error
+  const names = resources
+    .filter(({ id, component }) => search.code?.changing?.includes(component) ?? !readDesiredSet(search.home, id))
+    .flatMap((resource) => findMissingPrograms(resource, search))
+    .filter(({ isOfProject }) => !isOfProject)
+    .map(({ program, component }) => `\`${program}\` for ${component}`)
+  if (names.length === 0) return error
+  const { code, message, hint, cause } = error
+  return new CodedError(code, `${message} Also not on the PATH: ${names.join(', ')}.`, { hint, cause })
+}

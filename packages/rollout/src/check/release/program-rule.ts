@@ -1,0 +1,112 @@
+import { CodedError } from '@windlass/errors/coded-error'
+import type { Stack } from '@windlass/stack/stack'
+import type { Observation } from '@windlass/target/observation'
+import type { MissingProgram } from '@windlass/target/release-queries'
+import type { Resource } from '@windlass/target/resource'
+import type { Target } from '@windlass/target/target'
+import type { Plan } from '../../plan/plan.ts'
+import { runsJob } from '../../records/job-runs.ts'
+import type { Release } from '../../records/release.ts'
+import type { StackRule } from './release-facts.ts'
+
+interface ProgramFacts {
+  readonly target: Pick<Target, 'missingPrograms' | 'builds'>
+  readonly plan: Plan
+  readonly stack: Stack
+  readonly observation: Observation
+  readonly releases: readonly Release[]
+}
+
+interface SuppliedProgram extends MissingProgram {
+  /** The components whose build or job runs earlier, and could still install the program. */
+  readonly suppliers: readonly string[]
+}
+
+/** Refuses a release that would start programs which this machine lacks. A rollback brings its own files, and is exempt. */
+export const programsExist: StackRule = {
+  exempts: ['rollback', 'halt'],
+  warnsInDryRun: true,
+  riskOf(facts) {
+    const missing = missingPrograms({ ...facts, target: facts.changeContext.target })
+    return refusalOf(missing) ?? (missing.length > 0 ? { unverified: [], warnings: missing.map(describe) } : undefined)
+  },
+}
+
+/** Applies {@link programsExist} to the whole plan of a deploy that takes several releases. Throws `ROLLOUT_PROGRAM_MISSING`. */
+export function refuseMissingPrograms(facts: ProgramFacts): void {
+  const refusal = refusalOf(missingPrograms(facts))
+  if (refusal !== undefined) throw refusal
+}
+
+function refusalOf(missing: readonly SuppliedProgram[]): CodedError | undefined {
+  if (missing.every(({ suppliers }) => suppliers.length > 0)) return undefined
+  const message = ['This machine lacks programs that the release starts:', ...missing.map(describe)].join('\n  ')
+  return new CodedError('ROLLOUT_PROGRAM_MISSING', message, {
+    hint: 'Nothing was changed. Install the programs or correct their names, or leave a component out with `enabled: false`.',
+    details: { programs: missing.map(({ component, program }) => ({ component, program })) },
+  })
+}
+
+function describe({ component, program, reason, suppliers }: SuppliedProgram): string {
+  return suppliers.length === 0
+    ? `${component}: ${reason}.`
+    : `${component}: \`${program}\` is not on the PATH, so it starts only if ${suppliers.join(' or ')} installs it.`
+}
+
+function missingPrograms(facts: ProgramFacts): readonly SuppliedProgram[] {
+  const { target, plan, stack } = facts
+  if (target.missingPrograms === undefined) return []
+  const { resources } = plan.rendered
+  const builds = target.builds?.missing(resources).map(({ component }) => component) ?? []
+  const started = resources.filter((resource) => isStarted(resource, facts))
+  const jobs = started.filter(({ component }) => stack.components[component]?.kind === 'job')
+  return started.flatMap((resource) =>
+    (target.missingPrograms?.(resource) ?? []).flatMap((missing): SuppliedProgram | [] => {
+      const { component, program, isOfBuild, isOfProject } = missing
+      if (isOfBuild && !builds.includes(component)) return []
+      const before = resourcesBefore(plan, resource)
+      // All builds run before the first job.
+      const earlier = isOfBuild
+        ? builds.slice(0, builds.indexOf(component))
+        : [...builds, ...jobs.filter(({ id }) => before.has(id)).map((job) => job.component)]
+      if (stack.components[component]?.kind === 'ingress') {
+        // Nearly every job precedes the entry, so only one whose settings name its program counts.
+        const suppliers = earlier.filter((name) => commandsOf(stack, name).includes(program))
+        return { ...missing, reason: `\`${program}\` is not on the PATH`, suppliers }
+      }
+      // Creating the files of the project is what builds and jobs usually do, so that is not worth a warning.
+      return isOfProject && earlier.length > 0 ? [] : { ...missing, suppliers: [...new Set(earlier)] }
+    }),
+  )
+}
+
+function commandsOf({ components }: Stack, name: string): string {
+  const component = components[name]
+  if (component?.kind !== 'job' && component?.kind !== 'service') return ''
+  return [name, component.run, component.args, component.prepare].flat(2).join(' ')
+}
+
+function isStarted({ id, component }: Resource, { plan, stack, releases, observation }: ProgramFacts): boolean {
+  const settings = stack.components[component]
+  if (settings?.kind === 'job') {
+    const isWatched = Object.values(stack.components).some(({ kind }) => kind === 'watcher')
+    return !(isWatched && settings.schedule !== undefined) && runsJob(plan, component, releases)
+  }
+  const operations = plan.operations.filter(({ resource }) => resource === id)
+  const observed = observation.resources.find((resource) => resource.id === id)
+  const isStopped = observed?.replicas.length === 0 && (observed.stopped ?? []).length > 0
+  if (isStopped && !operations.some((operation) => plan.resuming?.includes(operation.id))) return false
+  return operations.some(({ kind }) => kind === 'apply')
+}
+
+/** Returns the ids of the other resources whose operations a resource waits for, directly or not. */
+function resourcesBefore({ operations }: Plan, { id }: Resource): ReadonlySet<string> {
+  const awaited = new Set<string>()
+  const resources = new Set<string>()
+  for (const operation of operations.toReversed()) {
+    if (operation.resource !== id && !awaited.has(operation.id)) continue
+    for (const earlier of operation.after) awaited.add(earlier)
+    if (operation.resource !== id) resources.add(operation.resource)
+  }
+  return resources
+}

@@ -1,0 +1,83 @@
+import { existsSync, mkdirSync, rmSync, symlinkSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { Place } from './harness/place.ts'
+
+const idle = ['--eval', 'setInterval(() => {}, 1000)']
+
+/** Returns a function that runs a command on a stack, with a PATH that has only Node.js and a shell. */
+function withBarePath(place: Place) {
+  const bin = join(place.directory, 'bin')
+  mkdirSync(bin)
+  symlinkSync(process.execPath, join(bin, 'node'))
+  symlinkSync('/bin/sh', join(bin, 'sh'))
+  return (components: object, ...words: readonly string[]) => {
+    place.write('windlass.yaml', JSON.stringify({ name: 'shop', components }))
+    return place.run(words, { environment: { PATH: bin }, ownProcess: true })
+  }
+}
+
+const service = (program: string) => ({ kind: 'service', run: [program, ...idle], files: [] })
+
+test('all missing programs are named before a job with outputs runs', async () => {
+  await using place = await Place.make()
+  const run = withBarePath(place)
+  const mark = join(place.directory, 'deployed')
+  const components = {
+    contract: { kind: 'job', run: ['sh', '-c', `: >${mark}`], outputs: ['ADDRESS'] },
+    api: { ...service('node'), ports: { http: place.ports.api }, env: { ADDRESS: '$(contract.ADDRESS)' } },
+    entry: {
+      kind: 'ingress',
+      host: 'localhost',
+      listen: { address: '127.0.0.1', http: place.ports.rpc },
+      routes: [{ component: 'api', port: 'http' }],
+    },
+    worker: { ...service('ruby'), needs: ['contract'] },
+  }
+  const { exitCode, stderr } = await run(components, 'up', '--detach')
+  expect(stderr).toContain('entry: `caddy` is not on the PATH')
+  expect(stderr).toContain('worker: `ruby` is not on the PATH')
+  expect(exitCode).toBe(1)
+  expect(existsSync(mark)).toBe(false)
+})
+
+test('a deploy is refused for files, clients and build tools, and its plan only warns', async () => {
+  await using place = await Place.make()
+  const run = withBarePath(place)
+  const components = {
+    api: service('./api'),
+    node: { kind: 'chain', client: 'geth', beacon: { client: 'lodestar' }, network: 'hoodi', replicas: 1 },
+  }
+  const missingIn = async (stack: object) => JSON.parse((await run(stack, 'deploy', '--json')).stdout).error.message
+  expect(await missingIn(components)).toMatch(/`geth`.*`lodestar`.*api does not exist/s)
+  expect(await missingIn({ api: { ...service('./api'), prepare: [['cargo', 'build']] } })).toMatch(
+    /starts:\s+api: `cargo`/,
+  )
+  const planned = await run(components, 'plan')
+  expect(planned.exitCode).toBe(0)
+  expect(planned.stdout + planned.stderr).toContain('would be refused')
+})
+
+test('a missing container engine does not hide the other programs', async () => {
+  await using place = await Place.make()
+  const components = { cache: { kind: 'service', image: 'redis:8' }, worker: service('ruby') }
+  const { stderr } = await withBarePath(place)(components, 'deploy')
+  expect(stderr).toMatch(/docker is not installed.*`ruby` for worker/s)
+})
+
+test('a job may install a program, and a component that does not start needs none', async () => {
+  await using place = await Place.make()
+  const run = withBarePath(place)
+  const tool = join(place.directory, 'bin/tool')
+  const components = {
+    install: { kind: 'job', run: ['node', '--eval', `fs.symlinkSync(process.execPath, '${tool}')`] },
+    worker: { ...service('tool'), needs: ['install'] },
+  }
+  expect(await run(components, 'deploy')).toMatchObject({ exitCode: 0 })
+  rmSync(tool)
+  const more = { ...components, api: service('node'), other: service('ruby') }
+  expect(await run(more, 'deploy', '--component', 'api')).toMatchObject({ exitCode: 0 })
+  // The job has finished, and will not install the program again.
+  const edited = { ...components, worker: { ...components.worker, env: { LEVEL: 'debug' } } }
+  expect((await run(edited, 'deploy')).stderr).toContain('ROLLOUT_PROGRAM_MISSING')
+})
