@@ -3,10 +3,11 @@
 # Anomaly detection on a stream of transactions: consumers read them from Kafka and score them, Redis stores the shared
 # results, and an API behind an ingress serves them.
 #
+#   windlass up FILE                       starts the environment `laptop` on this machine
 #   windlass check FILE                    checks this file
 #   windlass render FILE --env production  prints the Kubernetes objects
 #
-# It needs a cluster. `windlass init --from programs-anomaly` writes the same system for one machine.
+# For Kafka and Redis on one machine, see `windlass init --from programs-anomaly`.
 #
 # To adapt it, change registries, domains, contexts, the addresses of Kafka, and the sources of secrets. Omitted keys have
 # defaults; an editor with YAML support completes and explains every key.
@@ -163,3 +164,22 @@ environments:
         entry: { host: anomalies.test.example.com, form: gateway, basicAuth: null }
         monitoring: { alerts: null }
         watcher: { enabled: true, notify: [], heartbeat: null }
+
+  laptop: # one detector on this machine, which replays a real theft; needs nothing but Windlass
+    target: local
+    tier: test
+    overrides:
+      components:
+        api:
+          role: all # also does the work of the consumers
+          replicas: 1
+          cache: null # uses its embedded store
+          sources:
+            - { kind: blocks, path: mainnet-sample }
+            - { kind: blocks, path: nomad-sample } # the start of the Nomad bridge exploit, bundled with Windlass
+          config: { parallelScoring: null }
+        consumer: { enabled: false }
+        redis: { enabled: false }
+        kafka: { enabled: false }
+        entry: { enabled: false }
+        monitoring: { enabled: false }

@@ -3,6 +3,7 @@
 # The platform of Lucid: databases, a blockchain core, sessions and remote desktops, isolated payments in
 # TRON, and one ingress. It starts in five phases, each ready before the next starts.
 #
+#   windlass up FILE                       starts the environment `laptop` on this machine
 #   windlass check FILE                    checks this file
 #   windlass render FILE --env production  prints the Kubernetes objects
 #
@@ -441,6 +442,40 @@ environments:
         entry: { host: lucid.test.example.com, form: gateway }
         monitoring: { alerts: null }
         watcher: { enabled: true, notify: [], heartbeat: null }
+
+  laptop: # placeholders for Lucid's images as processes on this machine; needs nothing but Windlass and Node.js
+    target: local
+    tier: test
+    overrides:
+      kinds:
+        service: &process
+          replicas: 1
+          secrets: null
+          args: null
+          files: [] # no file in this directory is its code
+          run: # answers every request on the component's ports with its replica's name and version
+            - node
+            - --eval
+            - |
+              const { WINDLASS_DATA_DIR, VERSION = '1' } = process.env
+              const text = `${path.basename(WINDLASS_DATA_DIR)} is a placeholder, version ${VERSION}\n`
+              const respond = (request, response) => response.end(request.url === '/metrics' ? '' : text)
+              for (const [name, port] of Object.entries(process.env))
+                if (/^WINDLASS_.+_PORT$/.test(name)) http.createServer(respond).listen(port, '127.0.0.1')
+              console.log(text.trim())
+        database: *process
+      components:
+        # Each of these three has the port of another service, which only pods can share.
+        rdp-server-manager: { ports: { http: 8190 } }
+        admin-interface: { ports: { http: 8183 } }
+        tron-staking: { ports: { http: 8195 } }
+        # These ports are often taken on a developer's machine.
+        mongodb: { ports: { mongodb: 8117 } }
+        elasticsearch: { ports: { http: 8192 } }
+        rdp-xrdp: { ports: { rdp: 8189 } }
+        redis: { enabled: false }
+        entry: { enabled: false }
+        monitoring: { enabled: false }
 
 # Input of `windlass ci github`: each image is built for two architectures, pushed, and deployed by digest.
 ci:

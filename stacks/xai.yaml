@@ -3,6 +3,7 @@
 # A proof-of-work chain on Kubernetes: three to ten nodes, an ingress with TLS for JSON-RPC and WebSocket, volumes with
 # backups, and monitoring.
 #
+#   windlass up FILE                       starts the environment `laptop` on this machine
 #   windlass check FILE                    checks this file
 #   windlass render FILE --env production  prints the Kubernetes objects
 #
@@ -126,3 +127,20 @@ environments:
         entry: { host: rpc.test.example.com, form: gateway, basicAuth: null }
         monitoring: { alerts: null }
         watcher: { enabled: true, notify: [], heartbeat: null }
+
+  laptop: # three nodes on this machine; needs nothing but Windlass
+    target: local
+    tier: test
+    overrides:
+      components:
+        node:
+          ports: { p2p: 30303, rpc: 8545, ws: 8546 } # tools look for JSON-RPC on 8545
+          config: { mining: { maxHashesPerSecond: 2000 } }
+          consensus:
+            chainId: 92004
+            blockTimeSeconds: 2
+            initialDifficultyHexDigits: 3.4
+            developmentAccounts: 10 # funded accounts with public keys
+          keys: null
+        entry: { enabled: false }
+        monitoring: { enabled: false }

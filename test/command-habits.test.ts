@@ -107,6 +107,7 @@ test('check --strict only notes that a receiver misses the pauses of a monitor',
 test('without --env, a stack that has only clusters names its environments', async () => {
   await using place = await Place.make()
   await place.done(['init', '--from', 'xai', '--force'])
+  place.write('windlass.yaml', place.read('windlass.yaml').replace(/^ {2}laptop:.*/ms, ''))
   for (const words of [['status'], ['health'], ['scale', 'node', '4'], ['deploy']])
     expect(await place.run(words)).toMatchObject({
       exitCode: 64,

@@ -238,6 +238,14 @@ export const suites: readonly Suite[] = [
     place: 'offline',
   },
   {
+    name: 'laptop-guides',
+    minutes: 6,
+    sources: ['docs/systems', 'stacks/{anomaly,lucid,xai}.yaml', 'packages/stack/src/load'],
+    tests: ['test/guides/laptop'],
+    place: 'loopback',
+    command: 'env npm_config_offline=true npx vitest run',
+  },
+  {
     name: 'monitors-guide',
     minutes: 3,
     sources: ['docs/detector/monitors.md', 'packages/detect/src/analyse/monitors', 'packages/windlass/src/watcher'],

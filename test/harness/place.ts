@@ -147,7 +147,8 @@ export class Place implements AsyncDisposable {
   }
 }
 
-function merge(base: Overrides, changes: Overrides): Overrides {
+/** Merges maps by key, and replaces other values. */
+export function merge(base: Overrides, changes: Overrides): Overrides {
   const merged: Record<string, unknown> = { ...base }
   for (const [key, value] of Object.entries(changes)) {
     const present = merged[key]

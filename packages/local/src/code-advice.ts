@@ -47,6 +47,8 @@ export async function deployAdvice(options: {
   const before = running && appliedVersion(running)
   const isChanged = before !== undefined && before.content !== content
   const launch = running?.applied[0]?.launch
+  // A built-in program or a container comes back without stored code.
+  const hadCode = launch?.content !== undefined || launch?.directory !== undefined
   const isStored =
     known ?? (isChanged && launch && (await earlierCode({ home, content: launch.content, rule, program: launch })))
   const turnedData = Object.entries(known?.files ?? {}).filter(([name, { stamp }]) => {
@@ -72,7 +74,10 @@ export async function deployAdvice(options: {
       turnedData.length > 0 &&
       `${component} has data that changed while programs wrote files, and is neither deployed nor rolled back: ${listed(turnedData.map(([name]) => name))}. If it is code, name it under \`files\`.`,
     isChanged && needlessRestartWarning(component, present),
-    isChanged && !isStored && `The running code of ${component} is not stored, so a rollback cannot bring it back.`,
+    isChanged &&
+      hadCode &&
+      !isStored &&
+      `The running code of ${component} is not stored, so a rollback cannot bring it back.`,
     isChanged && known && known.packages !== packages && packagesWarning(component, 'a rollback runs the old code'),
   ]
   return {

@@ -3,6 +3,9 @@ import { kubectl } from '../../cluster/harness/kubectl.ts'
 import { clusterPlaceholders } from './cluster-placeholders.ts'
 import { Reader, readGuide } from './reader.ts'
 
+/** The section with which the guide of each system opens. */
+export const laptopSection = 'Five minutes on a laptop'
+
 const traefik = { YOUR_TRAEFIK_NAMESPACE: 'ingress', YOUR_TRAEFIK_LABEL: 'app: traefik' }
 
 /** Follows the guide of a reference system on the cluster. Prometheus must be quiet before the given section. */
@@ -10,7 +13,9 @@ export async function followSystemGuide(page: string, quietBefore: string): Prom
   const placeholders = await clusterPlaceholders()
   // The test cluster pulls every image from its own registry, and no test may contact another.
   const mirror = { 'windlass preflight': `windlass preflight --mirror '*=http://${process.env['REGISTRY']}'` }
-  const steps = readGuide(page, { ...placeholders, ...traefik, ...mirror })
+  const steps = readGuide(page, { ...placeholders, ...traefik, ...mirror }).filter(
+    ({ section }) => section !== laptopSection,
+  )
   const split = steps.findIndex(({ section }) => section === quietBefore)
   expect(split).toBeGreaterThan(0)
   const reader = new Reader()

@@ -1,11 +1,9 @@
 import { basename } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { describeError } from '@windlass/errors/describe-error'
 import { assetsByChain } from '../analyse/history/assets.ts'
 import type { Watch } from '../analyse/monitors/watches.ts'
 import { namedSuspects, rationedSuspects } from '../analyse/suspects.ts'
-import { includedData } from '../read/included-data.ts'
-import { BlockFiles, sampleName } from '../read/sources/block-files.ts'
+import { BlockFiles, sampleName, theftSampleName } from '../read/sources/block-files.ts'
 import type { ReadBlock, StateReader, Suspects } from '../read/sources/block-reader.ts'
 import type { NodeAccess, OpenNode } from '../read/sources/node-access.ts'
 import { NodeFollower } from '../read/sources/node-follower.ts'
@@ -16,8 +14,6 @@ import { eventSearch } from './event-search.ts'
 import { exportOptionsOf, type FileInput, heightsIn, heightsOf, type NodeInput, rangeOn } from './scan-input.ts'
 import { type ScanNotes, unreadText } from './scan-notes.ts'
 
-/** The special path of the real theft that ships with the detector. */
-export const theftSampleName = 'nomad-sample'
 const pollIntervalMs = 1_000
 
 export interface ScanSource extends Pick<BlockSource, 'name' | 'kind' | 'sentBy' | 'blocks'> {
@@ -29,14 +25,13 @@ export interface ScanSource extends Pick<BlockSource, 'name' | 'kind' | 'sentBy'
 
 export function fileSource(input: FileInput, assets: DetectorSettings['assets'], notes: ScanNotes): BlockFiles {
   const { path } = input
-  const sample = fileURLToPath(new URL(`${theftSampleName}/transactions.jsonl.gz`, includedData))
   return new BlockFiles({
     ...exportOptionsOf(input),
     assets,
     reportsColumns: path !== theftSampleName && path !== sampleName,
     onNote: (text, isIncomplete) => (isIncomplete ? notes.miss(text) : notes.remark(text)),
     name: basename(path),
-    path: path === theftSampleName ? sample : path,
+    path,
     events: {
       onSkippedFiles(_, files) {
         for (const { file, reason } of files) notes.remark(`${file} was skipped: ${reason}`)

@@ -9,7 +9,7 @@ import { summaryCheckMs } from '../analyse/monitors/summaries.ts'
 import { isOnChain, loadWatches, type Watch, watchesCalls } from '../analyse/monitors/watches.ts'
 import { scoreBatch } from '../analyse/score-batch.ts'
 import { trainForest } from '../models/train-model.ts'
-import { sampleName } from '../read/sources/block-files.ts'
+import { sampleName, theftSampleName } from '../read/sources/block-files.ts'
 import { type NodeAccess, openNode, validateAddress } from '../read/sources/node-access.ts'
 import { readSampleRows } from '../read/sources/sample-rows.ts'
 import { batchesOf } from '../read/sources/source.ts'
@@ -21,7 +21,7 @@ import { type Anomaly, isAnomaly, jsonOf, type ScoredTransactionJson } from '../
 import { Deployments } from './deployments.ts'
 import { type FileInput, type NodeInput, scanInputError } from './scan-input.ts'
 import { type ScanNote, ScanNotes } from './scan-notes.ts'
-import { fileSource, nodeSource, type ScanSource, theftSampleName } from './scan-sources.ts'
+import { fileSource, nodeSource, type ScanSource } from './scan-sources.ts'
 
 /** The paths that stand for data which ship with the detector. */
 export const sampleNames: readonly string[] = [theftSampleName, sampleName]

@@ -22,7 +22,7 @@ async function environmentsOf(name: string): Promise<readonly Stack[]> {
     readFile: (path) => readFile(path, 'utf8'),
   })
   if (!loaded.ok) throw invalidStack(loaded.problems)
-  return loaded.stacks
+  return loaded.stacks.filter(({ target }) => target !== 'local')
 }
 
 /** All objects except dashboards, which have a golden file of their panels. */

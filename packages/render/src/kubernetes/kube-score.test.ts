@@ -45,9 +45,11 @@ async function findingsOf(stack: string): Promise<readonly Finding[]> {
     readFile: (path) => readFile(path, 'utf8'),
   })
   if (!loaded.ok) throw invalidStack(loaded.problems)
-  return loaded.stacks.flatMap((environment) =>
-    scored(toYamlDocuments(renderObjects({ stack: environment }).map(({ object }) => object))),
-  )
+  return loaded.stacks
+    .filter(({ target }) => target !== 'local')
+    .flatMap((environment) =>
+      scored(toYamlDocuments(renderObjects({ stack: environment }).map(({ object }) => object))),
+    )
 }
 
 function scored(yaml: string): readonly Finding[] {

@@ -18,7 +18,7 @@ const stacks = join(import.meta.dirname, '../../../../stacks')
 async function environments(path: string): Promise<readonly Stack[]> {
   const loaded = await loadEveryStack({ path, readFile: (file) => readFile(file, 'utf8') })
   if (!loaded.ok) throw invalidStack(loaded.problems)
-  return loaded.stacks
+  return loaded.stacks.filter(({ target }) => target !== 'local')
 }
 
 /** The pods of each workload, and the files that they read; a deploy has named Secrets after their values. */

@@ -14,11 +14,13 @@ export function drillWorkflow(
   steps: readonly { name: string; env?: object }[],
 ) {
   const isBackedUp = (stack: Stack) => [...backupsOf(stack).values()].some(({ method }) => method !== 'archive')
-  const wanted = { drill: stacks.filter(isBackedUp), standby: stacks.filter(({ failover }) => failover) }
+  // A CI runner cannot reach the backups of a local environment.
+  const clusters = stacks.filter(({ target }) => target !== 'local')
+  const wanted = { drill: clusters.filter(isBackedUp), standby: clusters.filter(({ failover }) => failover) }
   const commands = (['drill', 'standby'] as const).filter((command) => wanted[command].length > 0)
   if (commands.length === 0)
     throw new CodedError('RENDER_WORKFLOW_IMPOSSIBLE', 'No environment has backups that a drill can restore.', {
-      hint: 'Add `backup` with the method `snapshot` or `copy` to a component.',
+      hint: 'Add `backup` with the method `snapshot` or `copy` to a component on Kubernetes.',
     })
   const login = steps.slice(0, steps.findIndex(({ name }) => name === 'Write the kubeconfig') + 1)
   const jobOf = (command: keyof typeof crons) => ({

@@ -1,6 +1,7 @@
 import type { ComponentKind } from '../component.ts'
 import { buildContextOf, publishedPorts } from '../components/container.ts'
 import { ownPorts } from '../components/custom-chain.ts'
+import { isBundledSample } from '../components/detector.ts'
 import type { Draft } from '../draft.ts'
 import type { StackFinding } from '../finding.ts'
 import { builtinPrograms, isBuiltinProgram, isProgramFile } from '../program.ts'
@@ -59,7 +60,7 @@ export const checkVariableForms = eachComponent(({ draft, system }) => {
 function checkBlocks(draft: Draft, { exists }: System): Findings {
   if (draft.kind !== 'detector') return []
   return (draft.sources ?? []).map((source, index): Findings => {
-    if (source.kind !== 'blocks' || source.path === 'mainnet-sample' || exists(source.path)) return []
+    if (source.kind !== 'blocks' || isBundledSample(source.path, exists) || exists(source.path)) return []
     const hint = 'Set the path of a file or directory of blocks, relative to the stack file, or mainnet-sample.'
     const message = `the file \`${source.path}\` does not exist`
     return { path: ['sources', index, 'path'], message, hint }

@@ -29,10 +29,17 @@ import {
 
 const ownSecretSchema = secretNameSchema.describe('Name of one of the `secrets` of this component')
 
+/** Whether the path of a source names bundled blocks. A file of the user takes precedence over `nomad-sample`. */
+export function isBundledSample(path: string, exists: (path: string) => boolean): boolean {
+  return path === 'mainnet-sample' || (path === 'nomad-sample' && !exists(path))
+}
+
 const sourceSchema = z.discriminatedUnion('kind', [
   z.strictObject({
     kind: z.literal('blocks'),
-    path: z.string().describe('File or directory of blocks in JSON-RPC form, or the bundled mainnet-sample'),
+    path: z
+      .string()
+      .describe('File or directory of blocks in JSON-RPC form, or the bundled mainnet-sample or nomad-sample'),
   }),
   z.strictObject({
     kind: z.literal('node'),

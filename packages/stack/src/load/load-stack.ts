@@ -8,7 +8,7 @@ import { isComponentKind } from '../component.ts'
 import { nameSchema } from '../components/name.ts'
 import { localPodSchema } from '../components/pod.ts'
 import { composeDescription, isComposeText } from '../compose/compose-description.ts'
-import { defaultEnvironment, descriptionSchema } from '../description.ts'
+import { descriptionSchema } from '../description.ts'
 import { evictionNotes } from '../detector-notes.ts'
 import { tierOf } from '../environment.ts'
 import { lostRecipients, mistypedRecipients, recipientWarning } from '../fee-recipients.ts'
@@ -22,11 +22,12 @@ import type { Stack } from '../stack.ts'
 import { namesRegistry, withBuilds, writtenRegistry } from './builds.ts'
 import { clusterFindings, inCluster, nodesElsewhere } from './clusters.ts'
 import { environmentComponents } from './environment-components.ts'
+import { environmentFindings, environmentNames, impliedEnvironment, omittedComponents } from './environments.ts'
 import { separateExternalChains } from './external-chains.ts'
 import { type ReadJsonFiles, withKeystores } from './keystores.ts'
 import { withSignatures } from './monitors.ts'
 import { withMountedFiles } from './mounted-files.ts'
-import { clustersOf, type EnvironmentChoice, overridePaths, parsePlace, placeOf } from './place.ts'
+import { clustersOf, overridePaths, parsePlace, placeOf } from './place.ts'
 import { resolveComponents } from './resolve.ts'
 import { moduleSource, type Source } from './source.ts'
 import { unusedFindings } from './unused-findings.ts'
@@ -43,8 +44,21 @@ export interface LoadOptions {
   readonly signal?: AbortSignal
 }
 
+/** What other environments of a file have, and the loaded one lacks. */
+export interface Omissions {
+  readonly components: readonly string[]
+  /** Sentences about the settings that have no effect here. */
+  readonly notes: readonly string[]
+}
+
 export type LoadedStack =
-  | { readonly ok: true; readonly stack: Stack; readonly warnings: readonly Problem[]; readonly setsPreflight?: true }
+  | {
+      readonly ok: true
+      readonly stack: Stack
+      readonly warnings: readonly Problem[]
+      readonly omissions: Omissions
+      readonly setsPreflight?: true
+    }
   | { readonly ok: false; readonly problems: readonly Problem[] }
 
 export type LoadedStacks =
@@ -57,8 +71,8 @@ export type LoadedStacks =
   | { readonly ok: false; readonly problems: readonly Problem[] }
 
 /**
- * Loads a description and resolves it for one of its environments. The default is `local`, or with `unnamed: 'first'`,
- * for read-only commands, the first one in the file.
+ * Loads a description and resolves it for one of its environments. The default is `local`, or else the only one on
+ * this machine. With `unnamed: 'first'`, for read-only commands, it is the first one in the file.
  *
  * Problems with the description are returned, all of them at once; `invalidStack` turns them into an error. Warnings
  * are returned too, but do not reject the description. Throws `STACK_UNREADABLE` if the file cannot be read.
@@ -69,10 +83,11 @@ export async function loadStack(
   const source = await readSource(options)
   if (!source.readable) return { ok: false, problems: inFileOrder(source.problems) }
   const unnamed = options.unnamed === 'first' ? environmentNames(source.value)[0] : undefined
-  const environment = options.environment ?? unnamed ?? defaultEnvironment
-  const { stack, problems } = assemble(source, environment, options)
+  const environment = options.environment ?? unnamed ?? impliedEnvironment(source.value)
+  const { stack, problems, unusedNotes } = assemble(source, environment, options)
   if (stack === undefined) return { ok: false, problems }
-  const loaded = { ok: true, stack, warnings: problems } as const
+  const omissions = { components: omittedComponents(source.value, environment), notes: unusedNotes }
+  const loaded = { ok: true, stack, warnings: problems, omissions } as const
   return valueAt(source.value, ['environments', stack.environment, 'preflight'])
     ? { ...loaded, setsPreflight: true }
     : loaded
@@ -270,8 +285,9 @@ function assemble(source: Source, placeName: string, options: LoadOptions) {
       ),
     ].map((finding) => problemOf(finding, source)),
   ])
-  const notes = [...(unused?.notes ?? []), ...(stack ? evictionNotes(stack) : [])]
-  return { stack: problems.some(isError) ? undefined : stack, problems, notes }
+  const unusedNotes = unused?.notes ?? []
+  const notes = [...unusedNotes, ...(stack ? evictionNotes(stack) : [])]
+  return { stack: problems.some(isError) ? undefined : stack, problems, notes, unusedNotes }
 }
 
 /**
@@ -324,47 +340,6 @@ function ciFindings(ci: Ci | undefined, stacks: readonly Stack[]): readonly Stac
       hint: 'Use it as the image of a component, or remove it.',
       ...alternatives(`${ci.registry}/${name}`, others),
     }))
-}
-
-/**
- * Names of the environments in a raw description, or the default one if it lists none. One that spans several clusters
- * has a name for each: `production/eu`.
- */
-function environmentNames(description: unknown): readonly string[] {
-  const environments = valueAt(description, ['environments'])
-  if (!isRecord(environments)) return [defaultEnvironment]
-  return Object.keys(environments).flatMap((environment) => {
-    const clusters = clustersOf(description, environment)
-    return clusters.length === 0 ? [environment] : clusters.map((cluster) => `${environment}/${cluster}`)
-  })
-}
-
-/** Reports an unknown environment, and one without a context. */
-function environmentFindings(description: unknown, environment: string): readonly StackFinding[] {
-  const names = environmentNames(description)
-  const place: EnvironmentChoice = placeOf(environment)
-  if (names.includes(environment)) {
-    const path = ['environments', place.environment, 'target', 'kubernetes']
-    if (place.cluster !== undefined || !isRecord(valueAt(description, path))) return []
-    if (valueAt(description, [...path, 'context']) !== undefined) return []
-    const hint = 'Name a context of the kubeconfig, or list the `clusters` of the environment.'
-    return [{ path: [...path, 'context'], at: 'key', message: 'is missing', hint }]
-  }
-  const clusters = clustersOf(description, environment)
-  if (clusters.length > 0) {
-    const message = 'spans several clusters, and this command works on one'
-    const hint = `Name it: --env ${environment}/${clusters[0]}.`
-    return [{ path: ['environments', environment, 'clusters'], at: 'key', message, hint }]
-  }
-  return [
-    {
-      path: ['environments'],
-      at: 'key',
-      message: `there is no environment named \`${environment}\``,
-      hint: 'Pass one of them with --env.',
-      ...alternatives(environment, names),
-    },
-  ]
 }
 
 /** Reports overrides of unknown components, and overrides of `kind`. */

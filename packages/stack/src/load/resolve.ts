@@ -11,6 +11,7 @@ import {
 } from '../component.ts'
 import { defaultBackupImage } from '../components/backup.ts'
 import { customChainDefaults } from '../components/custom-chain.ts'
+import { isBundledSample } from '../components/detector.ts'
 import { ethereumDefaults } from '../components/ethereum.ts'
 import { type Draft, draftOf } from '../draft.ts'
 import type { StackTarget } from '../environment.ts'
@@ -155,7 +156,7 @@ function settle(name: string, draft: Draft, { disabled, exists, target }: System
   if (target !== 'local' && 'stopSignal' in component) component.stopSignal = undefined
   if (component.kind !== 'detector') return { ...component, ...program }
   const sources = component.sources.map((source) =>
-    source.kind === 'blocks' && source.path !== 'mainnet-sample'
+    source.kind === 'blocks' && !isBundledSample(source.path, exists)
       ? { ...source, path: resolve(directory, source.path) }
       : source,
   )

@@ -7,7 +7,7 @@ import { describeProblem, invalidStack } from '../problem.ts'
 import { bytes, milliCpus } from '../quantity.ts'
 import { referencesOf } from '../references.ts'
 import { mostReplicas } from '../replicas.ts'
-import { checkStack, loadEveryStack } from './load-stack.ts'
+import { checkStack, loadEveryStack, loadStack } from './load-stack.ts'
 
 const directory = join(import.meta.dirname, '../../../../stacks')
 const names = readdirSync(directory)
@@ -45,9 +45,17 @@ it('There is a stack file for each of the three systems', () => {
 })
 
 describe.each(names)('%s', (name) => {
-  it('is valid in production, staging and test', async () => {
+  it('is valid in production, staging, test and laptop', async () => {
     const { stacks } = await load(name)
-    expect(stacks.map(({ environment }) => environment)).toEqual(['production', 'staging', 'test'])
+    expect(stacks.map(({ environment }) => environment)).toEqual(['production', 'staging', 'test', 'laptop'])
+  })
+
+  it('runs laptop by default, without warnings, and names what that leaves out', async () => {
+    expect(await loadStack({ path: join(directory, `${name}.yaml`), readFile: readText })).toMatchObject({
+      stack: { environment: 'laptop', target: 'local' },
+      warnings: [],
+      omissions: { components: expect.arrayContaining(['entry', 'monitoring', 'watcher']) },
+    })
   })
 
   it('has no warnings in production', async () => {
@@ -58,7 +66,7 @@ describe.each(names)('%s', (name) => {
 
   it('uses separate namespaces', async () => {
     const { stacks } = await load(name)
-    const namespaces = stacks.map(({ target }) => (target === 'local' ? '' : target.kubernetes.namespace))
+    const namespaces = stacks.flatMap(({ target }) => (target === 'local' ? [] : target.kubernetes.namespace))
     expect(new Set(namespaces).size).toBe(3)
   })
 

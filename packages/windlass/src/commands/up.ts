@@ -1,6 +1,7 @@
 import { resolve } from 'node:path'
 import type { CodedError } from '@windlass/errors/coded-error'
 import { commandOf } from '@windlass/rollout/command'
+import type { Omissions } from '@windlass/stack/load-stack'
 import { openPorts } from '@windlass/stack/open-ports'
 import type { Stack } from '@windlass/stack/stack'
 import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
@@ -49,7 +50,7 @@ export async function up(flags: UpFlags, context: CommandContext): Promise<Comma
     if (described) await chooseFreePorts(described.stack, openLocal(context), interruption.drain)
   }
   const file = options.file ?? stackFileHere(context)
-  const { stack, warnings } = await loadWanted(options, context)
+  const { stack, warnings, omissions } = await loadWanted(options, context)
   if (stack.target !== 'local') throw notHere(stack)
   await using target = openLocal(context, stack.timeouts)
   const watchCode = async () => (options.watch ? target.watchCode(file && resolve(context.directory, file)) : undefined)
@@ -106,12 +107,22 @@ export async function up(flags: UpFlags, context: CommandContext): Promise<Comma
       ...peerPortLines(stack),
       ...monitorLines(monitors ?? []),
       ...openLines,
+      ...omissionLines(stack, omissions),
       ...(unit ? [`${unit} continues it after a reboot`] : []),
       ...gap,
     ]
     outcome = {
       ...outcome,
-      data: { ...Object(outcome.data), next, monitors, services, outputs, openPorts: open, unit },
+      data: {
+        ...Object(outcome.data),
+        next,
+        monitors,
+        services,
+        outputs,
+        openPorts: open,
+        unit,
+        omitted: omissions?.components,
+      },
       lines,
     }
     if (options.detach) return { ...outcome, lines: [...lines, '`windlass status` shows it, `windlass down` stops it'] }
@@ -139,6 +150,12 @@ export async function up(flags: UpFlags, context: CommandContext): Promise<Comma
     context,
   })
   return drained.exitCode === exitCode.done ? { ...outcome, lines: drained.lines } : drained
+}
+
+/** Describes what an environment lacks if it runs only a part of the system. */
+function omissionLines({ environment }: Stack, omissions: Omissions | undefined): readonly string[] {
+  if (omissions === undefined || omissions.components.length === 0) return []
+  return [`The environment ${environment} leaves out ${omissions.components.join(', ')}.`, ...omissions.notes]
 }
 
 /** Shows the status until Ctrl-C, until another command stops the release, or until `untilChanged` resolves. */

@@ -59,7 +59,7 @@ export function addDescribingCommands(program: Command, run: Run): void {
     .action(run(async () => (await import('../commands/render.ts')).render))
 
   describing(program.command('keys'))
-    .option('--env <name>', 'environment (default: local)')
+    .option('--env <name>', 'environment (default: local, or the only one on this machine)')
     .option('--component <name>', 'name of the chain, if there are several')
     .option('--output <directory>', 'directory for keys that go into a Secret of the cluster')
     .description('create an identity key for each node of a chain')

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs'
 import type { ScanOptions } from '@windlass/detect/scan'
 import type { ComponentOf } from '@windlass/stack/component'
+import { defaultEnvironment } from '@windlass/stack/description'
 import { loadStack } from '@windlass/stack/load-stack'
 import { invalidStack, unknownComponent } from '@windlass/stack/problem'
 import { localPort } from '@windlass/stack/replicas'
@@ -48,7 +49,7 @@ export async function scannedDetector(
 /** A scan starts nothing, so the programs that the file names may be missing. */
 async function readStack(path: string, environment: string | undefined, signal: AbortSignal): Promise<Stack> {
   const options = { path, readFile: stackFiles.readFile, signal, environment }
-  const local = await loadStack(options)
+  const local = await loadStack({ ...options, environment: environment ?? defaultEnvironment })
   const loaded = local.ok ? local : await loadStack({ ...options, unnamed: 'first' })
   if (!loaded.ok) throw invalidStack(loaded.problems)
   return loaded.stack

@@ -32,5 +32,5 @@ export function nextStep({ name, file }: { readonly name: TemplateName; readonly
     return `Try it here with \`windlass up ${shellWord(file)}\`. Or set its context and registry, then deploy it with: windlass deploy ${shellWord(file)} --env cluster`
   return name === 'local' || name === 'cometbft' || name.startsWith('programs')
     ? `Start it with: windlass up ${shellWord(file)}`
-    : `Adapt it, then check it with: windlass check ${shellWord(file)}`
+    : `Try it here with \`windlass up ${shellWord(file)}\`. Or adapt it to your cluster, then check it with: windlass check ${shellWord(file)}`
 }

@@ -1,6 +1,6 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { expectedRelease, latestRelease, readRecentReleases } from '@windlass/rollout/history'
-import { loadStack } from '@windlass/stack/load-stack'
+import { loadStack, type Omissions } from '@windlass/stack/load-stack'
 import { describeProblem, invalidStack, type Problem } from '@windlass/stack/problem'
 import { parseStack, type Stack } from '@windlass/stack/stack'
 import type { RecordStore } from '@windlass/target/target'
@@ -22,6 +22,7 @@ import { stackFiles } from './text-file.ts'
 interface WantedStack {
   readonly stack: Stack
   readonly warnings: readonly Problem[]
+  readonly omissions?: Omissions | undefined
   readonly setsPreflight?: boolean | undefined
 }
 

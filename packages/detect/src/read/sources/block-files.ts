@@ -9,7 +9,12 @@ import type { BlockSource, SourcedBlock, SourceEvents, SourceState } from './sou
 
 /** Special path for the sample of mainnet blocks that ships with the detector. */
 export const sampleName = 'mainnet-sample'
-const sampleDirectory = fileURLToPath(new URL('mainnet-sample', includedData))
+/** Special path for the real theft that ships with the detector. */
+export const theftSampleName = 'nomad-sample'
+const samplePaths = new Map([
+  [sampleName, fileURLToPath(new URL(sampleName, includedData))],
+  [theftSampleName, fileURLToPath(new URL(`${theftSampleName}/transactions.jsonl.gz`, includedData))],
+])
 
 export interface BlockFilesOptions extends ExportOptions {
   readonly path: string
@@ -48,7 +53,7 @@ export class BlockFiles implements BlockSource {
   async *blocks({ signal }: { readonly signal: AbortSignal }): AsyncGenerator<SourcedBlock> {
     const { path, name, events, reportsColumns = false } = this.#options
     this.state = { phase: 'reading' }
-    const { paths, skipped } = await listFiles(path === sampleName ? sampleDirectory : path)
+    const { paths, skipped } = await listFiles(samplePaths.get(path) ?? path)
     if (skipped.length > 0) events?.onSkippedFiles(name, skipped)
     const context = new ExportContext(this.#options)
     const reader = new ExportReader({
