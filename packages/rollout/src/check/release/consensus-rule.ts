@@ -38,8 +38,8 @@ function consensusChange({ component, key, fromHeight }: ConsensusDifference, he
 }
 
 function newChainHint(key: string, { target, environment }: Stack): string {
-  const down = `windlass down --volumes${target === 'local' ? '' : ` --env ${environment}`}`
-  return `${key} is fixed at genesis, so it needs a new chain. Undo the edit, or start over: \`${down}\` deletes ALL DATA of the stack, and the next deploy creates the new chain.`
+  const [start, place] = target === 'local' ? ['up', ''] : ['deploy', ` --env ${environment}`]
+  return `${key} is fixed at genesis, so it needs a new chain. Undo the edit, or start over: \`windlass down --volumes${place}\` deletes ALL DATA of the stack, and \`windlass ${start}${place}\` creates the new chain.`
 }
 
 function headUnknown({ component, key, fromHeight }: ConsensusDifference, stack: Stack): CodedError {

@@ -35,14 +35,16 @@ export const programsExist: StackRule = {
 /** Applies {@link programsExist} to the whole plan of a deploy that takes several releases. Throws `ROLLOUT_PROGRAM_MISSING`. */
 export function refuseMissingPrograms(facts: ProgramFacts): void {
   const refusal = refusalOf(missingPrograms(facts))
-  if (refusal !== undefined) throw refusal
+  if (refusal === undefined) return
+  const { code, message, hint, details } = refusal
+  throw new CodedError(code, `${message} The change was not started.`, { hint, details })
 }
 
 function refusalOf(missing: readonly SuppliedProgram[]): CodedError | undefined {
   if (missing.every(({ suppliers }) => suppliers.length > 0)) return undefined
   const message = ['This machine lacks programs that the release starts:', ...missing.map(describe)].join('\n  ')
   return new CodedError('ROLLOUT_PROGRAM_MISSING', message, {
-    hint: 'Nothing was changed. Install the programs or correct their names, or leave a component out with `enabled: false`.',
+    hint: 'Install the programs or correct their names, or leave a component out with `enabled: false`.',
     details: { programs: missing.map(({ component, program }) => ({ component, program })) },
   })
 }
