@@ -63,6 +63,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     'records',
     'run',
     'traffic',
+    'routes',
     'gates',
     'capacity',
     'plan',

@@ -60,6 +60,7 @@ const actElsewhere: readonly (readonly [RegExp, string])[] = [
   [/^replace$/, 'a service with several replicas'],
   [/ownFiles/, '`resync` and `restore`'],
   [/^loadTest/, '`load-test`'],
+  [/^checks/, 'test requests'],
 ]
 
 /** These settings are part of a rendered process set, but a container does not use them. */

@@ -47,6 +47,14 @@ export const clusterSuites: readonly Suite[] = [
     place: 'cluster',
   },
   {
+    name: 'cluster-test-requests',
+    minutes: 5,
+    sources: ['packages/rollout/src/routes', 'packages/cluster/src/access'],
+    tests: ['test/cluster/test-requests'],
+    needs: ['cluster', 'addons'],
+    place: 'cluster',
+  },
+  {
     name: 'cluster-traffic',
     minutes: 9,
     sources: ['packages/rollout/src/traffic', 'packages/render/src/kubernetes'],

@@ -104,6 +104,14 @@ export const suites: readonly Suite[] = [
     needs: ['services'],
   },
   {
+    name: 'test-requests',
+    minutes: 4,
+    sources: ['packages/rollout/src/{routes,verdict}'],
+    tests: ['test/exhaustive/{good-releases,test-requests}'],
+    needs: ['caddy'],
+    place: 'newest_caddy',
+  },
+  {
     name: 'load',
     minutes: 4,
     sources: ['packages/chain/src/{consensus,ledger,network,node,pool,traffic}', 'test/load'],

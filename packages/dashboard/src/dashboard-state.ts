@@ -124,6 +124,8 @@ export interface Rollout {
   readonly startedAtMs: number
   readonly finishedAtMs?: number | undefined
   readonly assurance?: Assurance | undefined
+  /** What clients got during the change, in one line. */
+  readonly testRequests?: string | undefined
   readonly stages: readonly Stage[]
   /** A step exists while a new version gets a share of the requests, and a person may decide about it. */
   readonly step?: { readonly gate: string; readonly component: string; readonly reason: string } | undefined
@@ -267,6 +269,8 @@ export interface ReleaseRow {
   readonly tookMs?: number | undefined
   readonly unverified?: readonly { readonly what: string; readonly command: string }[]
   readonly assurance?: Assurance | undefined
+  /** What clients got during the change, in one line. */
+  readonly testRequests?: string | undefined
   /** Why it failed, or what it has not verified. */
   readonly paragraph?: string | undefined
 }
@@ -284,6 +288,8 @@ export interface ActionRow {
   /** Why it failed. */
   readonly paragraph?: string | undefined
   readonly steps: readonly { readonly reason: string; readonly state: StepState }[]
+  /** What clients got during the change, in one line. */
+  readonly testRequests?: string | undefined
 }
 
 /** A change or a check that was started from the page. */

@@ -1,3 +1,4 @@
+import type { CallReply, CallRequest } from '@windlass/contract/caller'
 import { jsonIn } from '@windlass/contract/json-text'
 import { configFileVariable } from '@windlass/contract/process-environment'
 import { type EntryRoute, type IssuerError, type RouteAnswer, servedName } from '@windlass/target/entry-route'
@@ -35,7 +36,7 @@ export function caddyRoutes(root: string): readonly EntryRoute[] {
         if (upstreams === undefined || host === undefined || path === undefined) return []
         // An upstream is an address, or a variable whose name ends with the port.
         const ports = upstreams.map(({ dial }) => Number(/(\d+)\}?$/.exec(dial)?.[1]))
-        const request = { path, headers: { host: headers?.request.set.Host[0] ?? servedName(host) } }
+        const sentHost = headers?.request.set.Host[0] ?? servedName(host)
         return [
           {
             resource: set.id,
@@ -46,7 +47,8 @@ export function caddyRoutes(root: string): readonly EntryRoute[] {
             address: addressOf(listen[0]),
             isLocal: true,
             resemblesOwnError,
-            askReplicas: (signal) => askPorts(ports, request, signal),
+            askReplicas: (request, signal) =>
+              askPorts(ports, { ...request, headers: { host: sentHost, ...request.headers } }, signal),
             issuerError: (signal) => issuerError(home, { component: set.component, host }, signal),
           },
         ]
@@ -78,14 +80,12 @@ function addressOf(listen: string): EntryRoute['address'] {
 
 async function askPorts(
   ports: readonly number[],
-  request: { readonly path: string; readonly headers: Readonly<Record<string, string>> },
+  request: CallRequest,
   signal: AbortSignal,
-): Promise<readonly number[]> {
-  const replies = await Promise.allSettled(
-    ports.map((port) => loopbackRequest({ ...request, method: 'GET', port, signal })),
-  )
+): Promise<readonly CallReply[]> {
+  const replies = await Promise.allSettled(ports.map((port) => loopbackRequest({ ...request, port, signal })))
   signal.throwIfAborted()
-  return replies.flatMap((reply) => (reply.status === 'fulfilled' ? reply.value.status : []))
+  return replies.flatMap((reply) => (reply.status === 'fulfilled' ? reply.value : []))
 }
 
 async function issuerError(

@@ -56,6 +56,7 @@ function programDigest(component: Component): string {
     migrates: ______,
     remoteSigner: _______,
     replace: ________,
+    checks: _checks,
     ...program
   } = withoutDefaults(component, defaultsOf(component.kind))
   return digestOf(program).slice(0, 12)

@@ -1,3 +1,5 @@
+import type { CallReply, CallRequest } from '@windlass/contract/caller'
+
 /** A route of an entry as the target runs it now. */
 export interface EntryRoute {
   /** The id of the resource that serves the route. */
@@ -15,8 +17,8 @@ export interface EntryRoute {
   readonly absentClass?: string | undefined
   /** Whether the entry words its own errors like this answer. The application may do so too. */
   resemblesOwnError(answer: RouteAnswer): boolean
-  /** Sends the same request directly to replicas, and returns the statuses of those that answer. */
-  askReplicas(signal: AbortSignal): Promise<readonly number[]>
+  /** Sends a request directly to replicas, and returns the responses of those that answer. */
+  askReplicas(request: CallRequest, signal: AbortSignal): Promise<readonly CallReply[]>
   /** Returns the last complaint of the issuer of the certificate. */
   issuerError(signal: AbortSignal): Promise<IssuerError | undefined>
 }
@@ -27,9 +29,16 @@ export interface IssuerError {
   readonly isPending: boolean
 }
 
+export interface RouteRequest extends CallRequest {
+  /** Such a request goes to another machine over TLS only if this one trusts the certificate. */
+  readonly holdsSecret?: boolean | undefined
+  /** Whether the body of a good response is read too. */
+  readonly needsBody?: boolean | undefined
+}
+
 export interface RouteAnswer {
   readonly status: number
-  /** The beginning of the body, if the status is that of an error. */
+  /** The beginning of the body, if the status is that of an error or the request needs it. */
   readonly body: string
   /** The header `Via`, in which proxies name themselves when they pass an answer on. */
   readonly via?: string | undefined
@@ -38,7 +47,10 @@ export interface RouteAnswer {
 /** A client gets one of these replies. An entry is `silent` if it takes the connection and does not answer in time. */
 export type RouteReply =
   | ({ readonly kind: 'answer' } & RouteAnswer)
-  | { readonly kind: 'unreachable' | 'silent' | 'no-certificate' | 'expired-certificate'; readonly detail: string }
+  | {
+      readonly kind: 'unreachable' | 'silent' | 'no-certificate' | 'expired-certificate' | 'untrusted'
+      readonly detail: string
+    }
 
 /** Returns a host name that a route serves. A wildcard stands for any name. */
 export function servedName(host: string): string {

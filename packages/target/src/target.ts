@@ -2,7 +2,7 @@ import type { Caller } from '@windlass/contract/caller'
 import type { Builds } from './builds.ts'
 import type { Claim, DataState, RunningPod } from './claims/claim.ts'
 import type { FieldOwner } from './difference.ts'
-import type { EntryRoute, RouteReply } from './entry-route.ts'
+import type { EntryRoute, RouteReply, RouteRequest } from './entry-route.ts'
 import type { NodeTask, SignerSearch } from './ethereum-operations.ts'
 import type { Observation } from './observation.ts'
 import type { ReleaseQueries } from './release-queries.ts'
@@ -123,7 +123,11 @@ export interface Target extends Caller, ReleaseQueries {
   /** Lists the routes of the observed entries. Those of adopted manifests and charts are left out. */
   entryRoutes?(observation: Observation, signal: AbortSignal): Promise<readonly EntryRoute[]>
   /** Sends a request through a route, as a client does. Throws only the reason of `signal`. */
-  callRoute?(route: EntryRoute, timeoutMs: number, signal: AbortSignal): Promise<RouteReply>
+  callRoute?(
+    route: EntryRoute,
+    request: RouteRequest,
+    limits: { readonly timeoutMs: number; readonly signal: AbortSignal },
+  ): Promise<RouteReply>
 
   /** Yields the names of replicas that are killed because they do not stop in time, if the target forgets that with them. */
   watchKills?(signal: AbortSignal): AsyncIterable<string>

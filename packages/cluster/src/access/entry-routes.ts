@@ -1,3 +1,4 @@
+import type { CallReply, CallRequest } from '@windlass/contract/caller'
 import type { SafetyAnswer } from '@windlass/contract/safety-answer'
 import { type EntryRoute, type IssuerError, type RouteAnswer, servedName } from '@windlass/target/entry-route'
 import type { Observation } from '@windlass/target/observation'
@@ -57,7 +58,12 @@ export async function entryRoutes(
     address: entryHost === undefined ? undefined : { host: entryHost, port: route.isSecure ? 443 : 80 },
     isLocal: false,
     resemblesOwnError,
-    askReplicas: (limited) => askBackend(scope, { ...route, backend }, limited),
+    askReplicas: (request, limited) =>
+      askBackend(
+        scope,
+        { backend, request: { ...request, headers: { host: servedName(route.host), ...request.headers } } },
+        limited,
+      ),
     issuerError: (limited) => issuerError(scope, route.host, limited),
   }))
 }
@@ -174,9 +180,9 @@ export function resemblesOwnError({ status, body }: RouteAnswer): boolean {
 /** Asks one ready pod behind a Service. Throws if that cannot be reached. */
 async function askBackend(
   scope: NamespaceScope,
-  { host, path, backend }: Pick<FoundRoute, 'host' | 'path' | 'backend'>,
+  { backend, request }: { readonly backend: Backend; readonly request: CallRequest },
   signal: AbortSignal,
-): Promise<readonly number[]> {
+): Promise<readonly CallReply[]> {
   const { connection, namespace } = scope
   const [service, slices] = await Promise.all([
     readObject<Live<IService>>({
@@ -197,8 +203,7 @@ async function askBackend(
     const port = ports?.find(({ name }) => name === portName)?.port
     if (!pod?.name || !pod.uid || !port) continue
     using caller = new PodCaller(scope)
-    const request = { method: 'GET', path, headers: { host: servedName(host) } } as const
-    return [(await caller.callPod({ name: pod.name, uid: pod.uid, ip: addresses?.[0], port, request, signal })).status]
+    return [await caller.callPod({ name: pod.name, uid: pod.uid, ip: addresses?.[0], port, request, signal })]
   }
   return []
 }

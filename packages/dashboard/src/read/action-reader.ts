@@ -1,5 +1,7 @@
 import { type Action, actionRecordName, readActions } from '@windlass/rollout/action-history'
+import { measurementLines } from '@windlass/rollout/measurement'
 import { journalEntrySchema } from '@windlass/rollout/release'
+import { readVerdicts } from '@windlass/rollout/verdicts'
 import type { Target } from '@windlass/target/target'
 import type { ActionRow, StepState } from '../dashboard-state.ts'
 
@@ -26,9 +28,14 @@ export class ActionReader {
     }
     const actions = await readActions({ records, signal }, isWanted)
     const running: ActionRow[] = []
+    const last = actions.findLast(({ status }) => status !== 'running')
+    // A command stores the verdict after the action, while it still holds the lock.
+    const isConcluding = last !== undefined && (await this.#isAlive(last, signal))
+    const verdictOf = last && (await readVerdicts({ records, signal }))
     for (const action of actions) {
-      const row = await this.#rowOf(action, signal)
-      if (action.status === 'running') running.push(row)
+      const [testRequests] = measurementLines(verdictOf?.(action)?.testRequests)
+      const row = { ...(await this.#rowOf(action, signal)), testRequests }
+      if (action.status === 'running' || (action === last && isConcluding)) running.push(row)
       else ended.set(actionRecordName('record', action.number), row)
     }
     this.#ended = ended

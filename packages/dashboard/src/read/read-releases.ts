@@ -2,6 +2,7 @@ import { runbookCommand } from '@windlass/rollout/advice'
 import { describePlan, type PlanDescription } from '@windlass/rollout/describe-plan'
 import { fieldDifference, shortenedChange } from '@windlass/rollout/field-difference'
 import { isHalfway, readRelease, releaseSummary } from '@windlass/rollout/history'
+import { measurementLines } from '@windlass/rollout/measurement'
 import type { Release } from '@windlass/rollout/release'
 import type { ReleaseDetails } from '@windlass/rollout/release-details'
 import { withoutContentHash } from '@windlass/rollout/secrets'
@@ -32,6 +33,7 @@ function rowOf(release: Release, releases: readonly Release[], verdictOf: Verdic
   const row = {
     ...releaseSummary(release, releases, verdictOf(release)),
     paragraph,
+    testRequests: measurementLines(verdictOf(release)?.testRequests)[0],
     assurance: assuranceOf(verdictOf(release)),
   }
   const begun = releases.find(({ number }) => intent.kind === 'deploy' && number === intent.completes)

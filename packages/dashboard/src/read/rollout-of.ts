@@ -1,6 +1,7 @@
 import type { GateState } from '@windlass/facts/gate-state'
 import { type Command, commandText } from '@windlass/rollout/command'
 import { intentText } from '@windlass/rollout/history'
+import { measurementLines } from '@windlass/rollout/measurement'
 import { partsOfFinding } from '@windlass/rollout/paragraph'
 import type { JournalEntry, Release } from '@windlass/rollout/release'
 import { isRisk } from '@windlass/rollout/unverified'
@@ -54,6 +55,7 @@ export function rolloutOf(options: Described & { readonly verdicts?: ReadonlyMap
     state,
     startedAtMs: createdAtMs,
     finishedAtMs,
+    testRequests: measurementLines(options.verdict?.testRequests)[0],
     assurance: assuranceOf(options.verdict),
     stages: [
       { name: 'release', phases: stageProgress({ ...forward, verdicts }) },

@@ -32,18 +32,21 @@ export function askerOf(node: AskedNode): Ask {
   }
 }
 
-/** Turns a described request into an HTTP request. */
-export function callOf({ get, post = '/', rpc, params }: ChainRequest, { height = 0, hash = '' }: Block): CallRequest {
+/** Turns a described request into an HTTP request. Without a `block`, it has no placeholders. */
+export function callOf({ get, post = '/', rpc, params }: ChainRequest, block?: Block): CallRequest {
+  const { height = 0, hash = '' } = block ?? {}
   const fill = (text: string, hashText = hash) =>
-    text
-      .replaceAll('{height}', String(height))
-      .replaceAll('{hexHeight}', `0x${height.toString(16)}`)
-      .replaceAll('{hash}', () => hashText)
+    block === undefined
+      ? text
+      : text
+          .replaceAll('{height}', String(height))
+          .replaceAll('{hexHeight}', `0x${height.toString(16)}`)
+          .replaceAll('{hash}', () => hashText)
   const path = fill(get ?? post, encodeURIComponent(hash))
   if (get !== undefined) return { method: 'GET', path, isRepeatable: true }
   const content = rpc === undefined ? (params ?? {}) : { jsonrpc: '2.0', id: 1, method: rpc, params: params ?? [] }
   const body = JSON.stringify(content, (_, value: unknown) => {
-    if (value === '{height}') return height
+    if (block && value === '{height}') return height
     return typeof value === 'string' ? fill(value) : value
   })
   return { method: 'POST', path, headers: { 'content-type': 'application/json' }, body, isRepeatable: true }

@@ -99,6 +99,7 @@ export const unverifiedKinds = [
   'lost-setup',
   'missing-setting',
   'no-backups',
+  'outage',
   'outside-change',
   'probe',
   'restored-data',

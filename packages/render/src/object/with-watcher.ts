@@ -1,6 +1,7 @@
 import { healthPaths } from '@windlass/contract/health'
 import { loginSource, type ReceiverConfig, type WatcherConfig } from '@windlass/contract/watcher-config'
 import { backupsOf, dumpSettingsIn } from '@windlass/stack/backups'
+import { checkSecretsOf } from '@windlass/stack/checked-workloads'
 import type { Component, ComponentOf } from '@windlass/stack/component'
 import { loginsOfChain } from '@windlass/stack/external-chain'
 import { bytes } from '@windlass/stack/quantity'
@@ -140,17 +141,27 @@ function usedBy(component: Component): string[] {
   return [...new Set([...component.needs, ...('talksTo' in component ? component.talksTo : [])])].toSorted()
 }
 
-/** The secrets that the gates of chains read on the machine of a command. */
+/** The secrets that checks and the gates of chains read on the machine of a command. */
 function loginsOf({ components, externalChains = {} }: Stack): ReadonlyMap<string, SecretSource> {
   const sources = Object.values(components)
     .flatMap(secretsOf)
     .filter(({ path }) => path.includes('reference') || path.at(-1) === 'auth')
     .filter(({ path }) => path[0] !== 'secrets')
     .map(({ source }) => source)
-    .concat(Object.values(externalChains).flatMap(loginsOfChain))
+    .concat(Object.values(externalChains).flatMap(loginsOfChain), deployedCheckSecrets(components))
   return new Map(
     sources.flatMap((source) =>
       source.from === 'env' || source.from === 'file' ? [[loginSource(source), source] as const] : [],
     ),
   )
+}
+
+/** A missing secret of a check must not fail a deploy, so the watcher gets only those that a deploy needs anyway. */
+function deployedCheckSecrets(components: Stack['components']): readonly SecretSource[] {
+  const all = Object.values(components)
+  const checked = all.flatMap(checkSecretsOf).flatMap((one) => (one.from === 'literal' ? [] : loginSource(one)))
+  return all
+    .flatMap(secretsOf)
+    .map(({ source }) => source)
+    .filter((source) => (source.from === 'env' || source.from === 'file') && checked.includes(loginSource(source)))
 }

@@ -48,6 +48,7 @@ export function composeParts(
   const groups = groupsOf(component, compose.chains, names)
   refuseUnknownBackups(component, compose, groups)
   refuseUnknownFollowers(component, compose, groups)
+  refuseUnknownChecks(component, compose, groups)
   return groups.map(({ name, services, chain }) => {
     const own = services.flatMap((service) => containers.filter((container) => container.service === service))
     const needed = new Set(own.flatMap(({ needs }) => needs))
@@ -101,6 +102,16 @@ function routedServices({ component, service = '' }: Route, groups: readonly Gro
 
 function portOfRoute({ port }: Pick<Route, 'port'>): Readonly<Record<string, number>> {
   return { [`port-${port}`]: Number(port) }
+}
+
+function refuseUnknownChecks(component: string, { checks = {} }: Compose, groups: readonly Group[]): void {
+  const names = groups.map(({ name }) => name)
+  const unknown = Object.keys(checks).find((key) => !names.includes(nameFrom(key)))
+  if (unknown !== undefined)
+    throw unrenderable(
+      component,
+      `\`checks\` names \`${unknown}\`, but its services and chains are ${names.join(', ')}`,
+    )
 }
 
 function refuseUnknownFollowers(component: string, { follows = {} }: Compose, groups: readonly Group[]): void {

@@ -18,6 +18,8 @@ export interface RunSettings
   extends Pick<RunPlanOptions, 'stage' | 'journal' | 'migrations' | 'numbers' | 'onFailure' | 'timeoutMs'> {
   /** The release that is being made, or the one that runs. */
   readonly release: Release | undefined
+  /** The description of what runs afterwards, if it is not that of `release`. */
+  readonly description?: unknown
   /** These operations wait until the end of the change is recorded. */
   readonly postponed?: readonly AnyOperation[]
   /** If this is set, the whole target is compared with the plan at the end. */
@@ -54,12 +56,13 @@ export async function traceRun(changeContext: HeldChangeContext, run: TracedRun)
   const sharesKey = ended.state === 'failed' && ended.failure.condition === sharedKeyCondition
   const ran = sharesKey ? { ...ended, failure: { ...ended.failure, hint: await run.onSharedKey(keySharers) } } : ended
   const unverified = withoutRepeats([...(run.unverified ?? []), ...unverifiedChecks])
-  if (ran.state !== 'failed' || run.evidence === undefined) return { ran, unverified, events }
+  const trace = { ran, unverified, events, testRequests: seen.testRequests }
+  if (ran.state !== 'failed' || run.evidence === undefined) return trace
 
   const failed = { plan: run.plan, failure: ran.failure, events, release: run.release?.number ?? 0 }
   const found = await collectEvidence({ ...changeContext, ...failed, file: undefined, ...run.evidence, signal: lost })
   const record = await keepEvidence(changeContext, run.evidence.name, found.evidence)
-  return { ran, unverified, events, explained: { ...found, record } }
+  return { ...trace, explained: { ...found, record } }
 }
 
 /** Returns the name of the record. Evidence that cannot be written must not keep a broken change from being undone. */

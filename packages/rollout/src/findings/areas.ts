@@ -3,6 +3,7 @@ import type { Amounts, Survey } from '@windlass/target/survey'
 import { bytesText } from '../capacity/container-advice.ts'
 import { serves } from '../plan/replica-state.ts'
 import { expectedRelease } from '../records/history.ts'
+import { isFailure } from '../routes/route-history.ts'
 import type { ReleaseSnapshot } from './snapshot.ts'
 import { fullShare } from './usage-findings.ts'
 
@@ -65,13 +66,13 @@ function servicesLine(snapshot: ReleaseSnapshot): Line {
 }
 
 function ingressLine(snapshot: ReleaseSnapshot): Line {
-  const { routes = [] } = snapshot
+  const routes = snapshot.routes?.filter(({ route, state }) => route && state !== 'skipped') ?? []
   const ofObjects = resourcesLine(snapshot, 'ingress')
   if (routes.length === 0 || ofObjects.state === 'bad') return ofObjects
   const others = routes.filter(({ state }) => state !== 'answers')
   const detail = `${routes.length - others.length} of ${routes.length} routes answer`
   if (others.length === 0) return { state: 'good', detail }
-  const isBad = others.some(({ state }) => state === 'fails' || state === 'certificate-missing')
+  const isBad = others.some((one) => isFailure(one) || one.state === 'certificate-missing')
   return { state: isBad ? 'bad' : 'unseen', detail }
 }
 

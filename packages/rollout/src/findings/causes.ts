@@ -116,6 +116,12 @@ export const causes = {
     run('Compare the port of the route with the one that the program listens on.', 'status'),
     run('Or roll back to the previous release.', 'rollback'),
   ),
+  'requests-fail': row(
+    { severity: 'unhealthy', notify: 'if-lasting', runbook: null, effectRank: 9 },
+    'The application, or something that it calls, is broken although its replicas are ready.',
+    run('Read its log.', 'logs', workload),
+    task('If the response is intended, describe the right one under `checks`, and deploy.'),
+  ),
   'certificate-missing': row(
     { severity: 'unhealthy', notify: 'if-lasting', runbook: null },
     'The DNS record of the host leads elsewhere, the ports 80 and 443 are closed, or the issuer is out of reach or not trusted.',

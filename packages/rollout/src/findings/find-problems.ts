@@ -72,7 +72,7 @@ function findingsIn(snapshot: ReleaseSnapshot): readonly Finding[] {
     ...(endpoints ? endpointFindings(endpoints) : []),
     ...(snapshot.services ?? []),
     ...followerFindings(snapshot.followers ?? []),
-    ...routeFindings(snapshot.routes ?? [], snapshot.baseline),
+    ...routeFindings(snapshot),
     ...stopFindings(snapshot),
     ...detectors,
     ...(snapshot.receivers ?? []),

@@ -8,7 +8,6 @@ import type { Observation } from '@windlass/target/observation'
 import type { Survey, SurveyPart } from '@windlass/target/survey'
 import type { LeaseHolder, UnseenVote } from '@windlass/target/target'
 import { type Baseline, readBaseline } from '../gates/baseline-record.ts'
-import { type AskedRoute, askRoutes } from '../gates/entry-routes.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
 import type { OpenChange } from '../plan/open-change.ts'
 import type { TargetContext } from '../plan/target-context.ts'
@@ -17,6 +16,8 @@ import { type Release, watcherIn } from '../records/release.ts'
 import { readAbandonedChange } from '../records/standing-change.ts'
 import type { NodeVersions, Verdict } from '../records/verdict-schema.ts'
 import { readVerdicts } from '../records/verdicts.ts'
+import { askRoutes } from '../routes/ask-routes.ts'
+import type { AskedRoute } from '../routes/send-request.ts'
 import type { Cause } from './causes.ts'
 import { askVersions } from './client-versions.ts'
 import { askDetectors, type SeenMonitor } from './detector-findings.ts'
@@ -40,7 +41,7 @@ export interface ReleaseSnapshot {
   readonly endpoints: EndpointsSeen | undefined
   /** Adopted Services that do not reach their pods. */
   readonly services?: readonly Finding[] | undefined
-  /** The answer that a client gets through each route of the entries. */
+  /** The answer that a client gets through each route of the entries, and to each check. */
   readonly routes?: readonly AskedRoute[] | undefined
   /** Problems that ready detectors report. */
   readonly detectors?: readonly Finding[] | undefined
@@ -163,7 +164,12 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
   const running = ask('the chain', (asked) =>
     observeRunningChains({ ...asked, chains: chainsOf(asked), syncMs: syncMs() }),
   )
-  const routes = options.sparesRoutes ? undefined : ask('the entry', (asked) => askRoutes(asked, asked.observation))
+  const askEntry = async (asked: Required<AskedRelease>) => {
+    const releases = (await history) ?? []
+    const { description } = expectedRelease(releases) ?? {}
+    return askRoutes(asked, asked.observation, { description, canaries: runningCanaries(releases, asked.observation) })
+  }
+  const routes = options.sparesRoutes ? undefined : ask('the entry', askEntry)
   const named = isWhole || options.asksDetectors ? ask('versions', askVersions) : undefined
   const followers = rendered.then((release) =>
     release?.workloads.some(({ follows }) => follows)
@@ -245,6 +251,13 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
   }
   const leftMs = Math.max(1, endMs - clock.nowMs())
   return { ...snapshot, unverified: await options.readChecks?.(snapshot, { ...options, withinMs: leftMs }) }
+}
+
+/** Lists the workloads whose new version a running release is trying. */
+function runningCanaries(releases: readonly Release[], { resources }: Observation): readonly string[] {
+  const newest = releases.at(-1)
+  const workloads = newest?.status === 'running' ? newest.rendered.workloads : []
+  return workloads.filter(({ trial }) => resources.some(({ id }) => id === trial?.resource)).map((one) => one.component)
 }
 
 /** A measurement that takes too long is missing from the survey, like one that fails. */

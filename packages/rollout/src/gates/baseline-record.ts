@@ -23,6 +23,8 @@ export const baselineSchema = z.object({
   uncheckedKeys: z.array(z.object({ replica: z.string(), what: z.string() })).optional(),
   /** The URLs of the routes that have answered, so that their silence is a hang. */
   answeredRoutes: z.array(z.string()).optional(),
+  /** The last good status of each test request, by its id. */
+  workingRoutes: z.record(z.string(), z.int()).optional(),
   /** The URLs of the routes that failed before the last release too, so that it is not to blame. */
   excusedRoutes: z.array(z.string()).optional(),
   /** The URLs of the routes that began to hang with the last release. */

@@ -23,6 +23,7 @@ import type { Release } from '../records/release.ts'
 import { backupsFor } from '../records/release-backups.ts'
 import { readStandingChange } from '../records/standing-change.ts'
 import { withUnverifiedChecks } from '../records/verdict-schema.ts'
+import { sumOfMeasurements } from '../routes/measurement.ts'
 import { chooseBackedUp, volumesOf } from '../run/choose-backups.ts'
 import { isJob } from '../verdict/new-replicas.ts'
 import { type ActionFacts, type ActionResult, actionIntent } from './action-intent.ts'
@@ -83,7 +84,11 @@ export async function rollBackWithData(
     // After an automatic rollback the programs are back already, but no gate has seen them with this data.
     const { verdict } = programs.state === 'unchanged' ? await verifyRelease(held) : programs
     await hold.close()
-    return { data, programs: { ...programs, verdict: withUnverifiedChecks(verdict, await unverifiedChecks()) } }
+    const testRequests = sumOfMeasurements(data.verdict.testRequests, verdict.testRequests)
+    return {
+      data,
+      programs: { ...programs, verdict: withUnverifiedChecks({ ...verdict, testRequests }, await unverifiedChecks()) },
+    }
   })
 }
 

@@ -2,6 +2,7 @@ import { type Unverified, unverifiedKinds } from '@windlass/facts/gate-state'
 import { z } from 'zod'
 import { commandSchema, commandText } from '../plan/command.ts'
 import { unverifiedLine, withoutRepeats } from '../plan/unverified.ts'
+import { measurementSchema } from '../routes/measurement.ts'
 
 const nextStepSchema = z.discriminatedUnion('kind', [
   /** The checker passed this command, with its consents, when the verdict was made. `purpose` follows the word "to". */
@@ -61,6 +62,8 @@ export const verdictSchema = z.object({
     .optional(),
   /** These versions ran at the end of a change that has completed. */
   versions: z.array(nodeVersionsSchema).readonly().optional(),
+  /** What Windlass got as a client during the change. */
+  testRequests: measurementSchema.optional(),
   stays: z.array(lastingEffectSchema).readonly(),
   /** The steps are alternatives, and the first is the usual one. */
   next: z.array(nextStepSchema).readonly(),

@@ -87,6 +87,8 @@ export type RolloutEvent =
   | (Timed & { readonly type: 'rollback-started'; readonly from: number; readonly to?: number | undefined })
   /** A service that follows a chain is waited for, or is catching up. */
   | (Timed & { readonly type: 'follower-progress'; readonly component: string; readonly reason: string })
+  /** A route or a check is waited for. */
+  | (Timed & { readonly type: 'route-progress'; readonly component: string; readonly reason: string })
   /** The rollback leaves a chain as it is. */
   | (Timed & { readonly type: 'chain-kept'; readonly component: string; readonly reason: string })
   | (Timed & { readonly type: 'release-finished'; readonly release: number; readonly status: string })

@@ -1,15 +1,15 @@
 import type { Unverified, UnverifiedKind } from '@windlass/facts/gate-state'
 import { uncheckedKeys } from '../check/unchecked-keys.ts'
 import { unverifiedOutsideChanges } from '../findings/second-instances.ts'
-import { askRoutes } from '../gates/entry-routes.ts'
 import { unverifiedSetups } from '../records/lost-setups.ts'
 import { readAbandonedChange } from '../records/standing-change.ts'
+import { askRoutes } from '../routes/ask-routes.ts'
 import type { CheckContext, CheckRow, CompletedRun } from './check-row.ts'
-import { unverifiedRoutes } from './entry-gate.ts'
 import { unverifiedBuilds } from './in-place-builds.ts'
 import { doubleSigningKeys } from './key-standings.ts'
 import { isJob } from './new-replicas.ts'
 import { remarkRows } from './remark-rows.ts'
+import { unverifiedRoutes } from './route-rules.ts'
 import {
   areFilesSettled,
   canBackUp,
@@ -88,8 +88,8 @@ export const checkTable: Readonly<Record<UnverifiedKind, CheckRow>> = {
   route: {
     lifetime: 'state',
     subject: 'route',
-    meaning: 'A client gets no good answer through a route',
-    next: 'repair the route',
+    meaning: 'A client gets no good answer through a route, or a check fails',
+    next: 'repair the route, or correct its `checks`',
     find: failingRoutes,
   },
   'still-failing': {
@@ -288,7 +288,7 @@ async function failingRoutes(now: CheckContext): Promise<readonly Unverified[] |
   if (snapshot) return snapshot.routes && unverifiedRoutes(snapshot.routes)
   // In the other stages, the gate of the entry has just tested every route.
   const isUntested = run === undefined || run.stage === 'action' || run.stage === 'unchanged'
-  return isUntested ? unverifiedRoutes(await askRoutes(now, observation)) : []
+  return isUntested ? unverifiedRoutes(await askRoutes(now, observation, now.release)) : []
 }
 
 async function unfinishedChange({ target, signal }: CheckContext): Promise<readonly Unverified[]> {

@@ -21,7 +21,7 @@ async function behindEntry(replyOf: (version: number) => RouteReply, differences
     address: { host: '192.0.2.1', port: 443 },
     isLocal: false,
     resemblesOwnError: ({ status }) => status === 404 || status === 502,
-    askReplicas: async () => [200],
+    askReplicas: async () => [{ status: 200, body: '' }],
     issuerError: async () => undefined,
     ...differences,
   }
@@ -37,7 +37,7 @@ async function behindEntry(replyOf: (version: number) => RouteReply, differences
     } as const
     return { resources: [...resources, entry], workloads }
   }
-  const callRoute = async (_route: EntryRoute, _ms: number, signal: AbortSignal) => {
+  const callRoute = async (_route: EntryRoute, _request: unknown, { signal }: { signal: AbortSignal }) => {
     const app = (await target.observe({ signal })).resources.find(({ component }) => component === 'app')
     return replyOf(releaseOf(1).resources.some(({ digest }) => digest === app?.digest) ? 1 : 2)
   }
@@ -56,7 +56,13 @@ const refused = async () => ({ text: 'NXDOMAIN', isPending: false })
 
 test.each<[string, string, string, RouteReply, Partial<EntryRoute>]>([
   ['the 401 of the application', 'verified', 'healthy', answer(401), {}],
-  ['the 404 of the application', 'verified', 'healthy', answer(404), { askReplicas: async () => [404] }],
+  [
+    'the 404 of the application',
+    'verified',
+    'healthy',
+    answer(404),
+    { askReplicas: async () => [{ status: 404, body: '' }] },
+  ],
   ['the 404 of the entry', 'not-verified', 'unhealthy', answer(404), {}],
   ['the 401 of the entry before a replica', 'verified', 'healthy', answer(401), { resemblesOwnError: () => true }],
   [
@@ -80,10 +86,10 @@ test.each<[string, string, string, RouteReply, Partial<EntryRoute>]>([
 test('a slow error of the application does not count as one of the entry', async () => {
   let status = 200
   const { clock, health } = await behindEntry(() => answer(status), {
-    askReplicas: (signal) => clock.sleep({ ms: 6_000, signal }).then(() => [status]),
+    askReplicas: (_, signal) => clock.sleep({ ms: 6_000, signal }).then(() => [{ status, body: '' }]),
   })
   status = 502
-  expect(await health()).toMatchObject({ state: 'healthy' })
+  expect(await health()).toMatchObject({ reasons: [{ reason: 'https://shop.test/ answers 502 instead of 200' }] })
 })
 
 test('a release that breaks a route is rolled back', async () => {

@@ -1,18 +1,38 @@
 import { describeError } from '@windlass/errors/describe-error'
+import { withDeadline } from '@windlass/facts/clock'
 import type { Unverified } from '@windlass/facts/gate-state'
 import type { Observation } from '@windlass/target/observation'
-import { processSetSchema } from '@windlass/target/process-set'
-import type { Rendered } from '@windlass/target/resource'
-import { updateBaseline } from '../gates/baseline-record.ts'
-import { type AskedRoute, askRoutes } from '../gates/entry-routes.ts'
+import { type Baseline, readBaseline, updateBaseline } from '../gates/baseline-record.ts'
 import { unverifiedHiddenEntries } from '../plan/hidden-resources.ts'
 import type { Plan } from '../plan/plan.ts'
-import type { Failure } from '../run/rollout-event.ts'
+import { askOnce, askWithRetries } from '../routes/ask-routes.ts'
+import type { Measurement } from '../routes/measurement.ts'
+import { historyOf, isFailure, type RouteHistory, remember, works } from '../routes/route-history.ts'
+import { Samples } from '../routes/samples.ts'
+import type { AskedRoute } from '../routes/send-request.ts'
+import { hasTestRequests, listTestRequests, type TestRequest, type TestSubject } from '../routes/test-request.ts'
+import type { Failure, RolloutEvent } from '../run/rollout-event.ts'
 import type { RunPlanOptions } from '../run/run-plan.ts'
+import { ChangeReach } from './change-reach.ts'
+import {
+  hasBrokenEntry,
+  hasLastingRegression,
+  hasLostCertificate,
+  patienceMs,
+  prevailingResult,
+  type RouteCourse,
+  unverifiedOutage,
+  unverifiedRoutes,
+} from './route-rules.ts'
+import { leastRoundMs, roundMs, TestClient } from './test-client.ts'
 
-interface EntryRun extends Pick<RunPlanOptions, 'target' | 'clock' | 'signal' | 'stage'> {
+interface EntryRun extends Pick<RunPlanOptions, 'target' | 'clock' | 'signal' | 'stage' | 'emit'> {
   readonly plan: RunPlanOptions['plan'] & Partial<Pick<Plan, 'ends'>>
   readonly before: Observation
+  /** The description of what runs after the plan. */
+  readonly description: unknown
+  /** Whether a verification is the last part of a change, such as a restore. */
+  readonly endsChange?: boolean | undefined
 }
 
 interface EntryOutcome {
@@ -20,134 +40,252 @@ interface EntryOutcome {
   readonly unverified: readonly Unverified[]
 }
 
-/** An entry has this long to follow a change. The controller of a cluster may have to reprogram a load balancer. */
-const patienceMs = { local: 15_000, cluster: 60_000 }
-const retryMs = 1_000
+/** A change that may be a repair waits no longer than this for the first responses. */
+const hurriedMs = 1_000
+/** A route has settled once this many results in a row are no failures. */
+const settlingResults = 3
+/** The first repetitions follow quickly, so that a stray error costs a good release little time. */
+const quickRounds = { count: 8, ms: 150 }
 
-/**
- * Notes which routes answer before a plan runs, and returns the gate that asks them again afterwards. A route fails a
- * verification, and a release that has broken it. Whatever else a client would find wrong is not verified.
- */
-export async function entryGate(run: EntryRun): Promise<() => Promise<EntryOutcome>> {
-  const { stage, plan, before } = run
-  const hasGates = stage === 'action' ? plan.operations.some(({ kind }) => kind === 'gate') : stage !== 'removal'
-  if (!hasEntry(plan.rendered) || !hasGates || plan.ends === 'applied') return async () => ({ unverified: [] })
-  const mayFail = stage === 'release' && plan.intent?.kind !== 'rollback'
-  const earlier = mayFail ? await askRoutes(run, before).catch(() => undefined) : undefined
-  return () =>
-    judgeEntry(run, earlier).catch((error: unknown) => ({
+/** Tests the routes and checks of a stack as a client: before a plan, while it runs, and afterwards. */
+export class EntryGate implements Disposable {
+  readonly #run: EntryRun
+  readonly #reach: ChangeReach
+  readonly #samples = new Samples()
+  readonly #planEnded = new AbortController()
+  readonly #before = new Map<string, AskedRoute>()
+  #history: RouteHistory = {}
+  #client: TestClient | undefined
+  /** Whether the results from before the plan are complete, and the plan is one that a route may fail. */
+  #mayFail = false
+
+  constructor(run: EntryRun) {
+    this.#run = run
+    this.#reach = new ChangeReach(run.plan, run.description)
+  }
+
+  /** Notes what each route answers, and then keeps testing those that the plan affects. */
+  async start(): Promise<void> {
+    if (!this.#isNeeded()) return
+    // A target that cannot be read now must not hold up the change. `finish` reports it if that lasts.
+    const tests = await this.#askBefore().catch(() => [])
+    const isSampled = ({ id, route }: TestRequest) => route && this.#before.get(id)?.state !== 'silent'
+    this.#client = new TestClient({
+      ...this.#run,
+      signal: AbortSignal.any([this.#run.signal, this.#planEnded.signal]),
+      tests: tests.filter((test) => isSampled(test) && this.#isAffected(test) && this.#wasServed(test)),
+      history: this.#history,
+      samples: this.#samples,
+    })
+    this.#client.run().catch(() => undefined)
+  }
+
+  follow(event: RolloutEvent): void {
+    this.#client?.follow(event)
+  }
+
+  /** Judges the routes after the plan has completed. Whatever a client finds wrong and fails no release is not verified. */
+  async finish(mayWait: () => boolean): Promise<EntryOutcome> {
+    this.#planEnded.abort()
+    if (!this.#isNeeded() || !this.#hasGates()) return { unverified: [] }
+    try {
+      return await this.#judge(await this.#settle(mayWait))
+    } catch (error) {
+      const what = `the entry could not be asked: ${describeError(error).message}`
+      return { unverified: [{ what, command: 'windlass verify', kind: 'unobserved' }] }
+    }
+  }
+
+  measurement(): Measurement | undefined {
+    return this.#samples.measurement()
+  }
+
+  [Symbol.dispose](): void {
+    this.#planEnded.abort()
+  }
+
+  #isNeeded(): boolean {
+    const { stage, plan, description } = this.#run
+    if (stage === 'removal' || plan.ends === 'applied') return false
+    return hasTestRequests(plan.rendered, description) && (this.#hasGates() || this.#reach.changesService)
+  }
+
+  /** An action without gates, such as a restore, is judged by the verification that follows it. */
+  #hasGates(): boolean {
+    const { stage, plan } = this.#run
+    return stage !== 'action' || plan.operations.some(({ kind }) => kind === 'gate')
+  }
+
+  #isAffected(test: TestSubject): boolean {
+    return this.#run.endsChange === true || this.#reach.affects(test)
+  }
+
+  /** The time that a stopped stack takes to start is no outage. That of a rollback or restore is. */
+  #wasServed({ id }: TestSubject): boolean {
+    return this.#run.stage === 'rollback' || this.#before.get(id)?.state !== 'unserved'
+  }
+
+  async #askBefore(): Promise<readonly TestRequest[]> {
+    const { target, clock, signal, stage, plan, before: observation, description } = this.#run
+    const [tests, recorded] = await Promise.all([
+      listTestRequests(this.#run, observation, description),
+      readBaseline(target.records, signal),
+    ])
+    // A route that the release creates, as after `down`, has no past.
+    const history = historyOf(recorded, tests)
+    this.#history = history
+    if (stage === 'verification') return tests
+
+    const sentAtMs = clock.nowMs()
+    const ask = async (test: TestRequest, limited: AbortSignal) => {
+      const asked = await askWithRetries({ ...this.#run, signal: limited }, test, { observation, history })
+      limited.throwIfAborted()
+      this.#before.set(test.id, asked)
+      if (this.#isAffected(test) && (works(asked) || stage === 'rollback')) this.#samples.add(asked, sentAtMs)
+    }
+    const task = (limited: AbortSignal) => Promise.all(tests.map((test) => ask(test, limited)))
+    const mayFail = stage === 'release' && plan.intent?.kind !== 'rollback'
+    await (mayFail ? task(signal) : withDeadline({ clock, ms: hurriedMs, signal, task }))
+    this.#mayFail = mayFail
+    const results = [...this.#before.values()]
+    this.#history = remember(history, results)
+    // A rollback and the watcher must know what worked, even if this command is killed.
+    if (results.some(works)) await this.#record((known) => remember(known, results))
+    // The old version need not pass a check that was written for the new one.
+    const isPremature = ({ id }: TestRequest) =>
+      this.#before.get(id)?.state === 'check-fails' && history.workingRoutes?.[id] === undefined
+    return tests.filter((test) => !isPremature(test))
+  }
+
+  /** Repeats each request until its route works, or its time is over. */
+  async #settle(mayWait: () => boolean): Promise<readonly RouteCourse[]> {
+    const { clock, signal, description } = this.#run
+    const startedMs = clock.nowMs()
+    const courses = new Map<string, RouteCourse>()
+    let awaited: AskedRoute[] | undefined
+    for (let round = 1; ; round++) {
+      const results = await this.#askRound(awaited)
+      awaited = []
+      for (const result of results) {
+        const afterwards = this.#samples.conclusive(result.id, startedMs)
+        const last = prevailingResult(result, this.#samples.since(result.id, startedMs))
+        const before = this.#before.get(last.id)
+        const isOpen = this.#isOpen(last)
+        const hasTime = clock.nowMs() - startedMs < patienceMs(last, before, this.#reach)
+        const downSeconds = this.#samples.downSeconds(last.id)
+        courses.set(last.id, { before, last, afterwards, downSeconds, isUnsettled: isOpen && !hasTime })
+        if (isOpen && hasTime && (last.state === 'fails' || mayWait())) awaited.push(last)
+      }
+      if (awaited.length === 0) break
+      if (round === quickRounds.count + 1) for (const asked of awaited) this.#reportWait(asked)
+      const pauseMs = round <= quickRounds.count ? quickRounds.ms : roundMs
+      await clock.sleep({ ms: Math.max(pauseMs, leastRoundMs(awaited, description)), signal })
+    }
+    this.#samples.keepOnly([...courses.keys()])
+    return [...courses.values()]
+  }
+
+  #reportWait(asked: AskedRoute): void {
+    const { emit, clock } = this.#run
+    const seconds = patienceMs(asked, this.#before.get(asked.id), this.#reach) / 1_000
+    const reason = `${asked.facts}; waiting up to ${seconds} s for it to work`
+    emit({ type: 'route-progress', component: asked.backends[0] ?? asked.component, reason, atMs: clock.nowMs() })
+  }
+
+  /** Sends the `awaited` requests, or at first all that the plan answers for. */
+  async #askRound(awaited: readonly TestSubject[] | undefined): Promise<readonly AskedRoute[]> {
+    const { target, clock, signal, plan, stage, description } = this.#run
+    const observation = await target.observe({ isQuick: true, signal })
+    const tests = (await listTestRequests(this.#run, observation, description))
+      // What a release drops is removed only after this gate.
+      .filter(({ route }) => !route || plan.rendered.resources.some(({ id }) => id === route.resource))
+      .filter((test) => awaited?.some(({ id }) => id === test.id) ?? (stage !== 'action' || this.#isAffected(test)))
+    const sentAtMs = clock.nowMs()
+    const facts = { observation, history: this.#history }
+    const isRepeatedAnyway = (test: TestRequest) =>
+      awaited !== undefined || (this.#isAffected(test) && this.#history.workingRoutes?.[test.id] !== undefined)
+    const results = await Promise.all(
+      tests.map((test) => (isRepeatedAnyway(test) ? askOnce : askWithRetries)(this.#run, test, facts)),
+    )
+    for (const asked of results) this.#samples.add(asked, sentAtMs)
+    return results
+  }
+
+  /** Whether a route may still change for the better, or has to show that it has. */
+  #isOpen(asked: AskedRoute): boolean {
+    const before = this.#before.get(asked.id)
+    if (this.#run.stage === 'verification' && asked.state === 'fails') return true
+    if (!this.#isAffected(asked) || asked.state === 'unserved') return false
+    if (this.#isAccepted({ before, last: asked }) || (asked.state === 'hangs' && before?.state === 'hangs'))
+      return false
+    const latest = this.#samples.conclusive(asked.id).slice(-settlingResults)
+    return latest.some(isFailure) || hasLostCertificate(asked, before, this.#reach)
+  }
+
+  /** A page may be gone on purpose, so the next release of its route accepts a 404 that it has found there. */
+  #isAccepted({ before, last }: Pick<RouteCourse, 'before' | 'last'>): boolean {
+    const isGone = [before, last].every((one) => one?.state === 'regressed' && one.status === 404)
+    return isGone && this.#mayFail && this.#isAffected(last)
+  }
+
+  async #judge(all: readonly RouteCourse[]): Promise<EntryOutcome> {
+    const { stage, plan, before, clock } = this.#run
+    const reach = this.#reach
+    const courses = all.filter((course) => !this.#isAccepted(course))
+    const regressions = this.#mayFail ? courses.filter((course) => hasLastingRegression(course, reach)) : []
+    const whyKept = regressions.length > 0 ? reach.whyKept() : undefined
+    const ofEntry = courses.find((course) =>
+      stage === 'verification' ? course.last.state === 'fails' : this.#mayFail && hasBrokenEntry(course, reach),
+    )
+    const broken = (ofEntry ?? (whyKept === undefined ? regressions[0] : undefined))?.last
+    if (broken) {
+      const component = ofEntry ? broken.component : (broken.backends[0] ?? broken.component)
+      const failure = { cause: 'gate-failed', component, detail: broken.facts, atMs: clock.nowMs() } as const
+      return { failure: { ...failure, ordinals: [] }, unverified: [] }
+    }
+
+    await this.#recordEnd(all, regressions)
+    const explained = courses.map((course): AskedRoute => {
+      const { last, before: earlier } = course
+      if (regressions.includes(course))
+        return { ...last, facts: `${last.facts}, but the release was not rolled back, because ${whyKept}` }
+      if (!this.#mayFail || earlier === undefined || !isFailure(last)) return last
+      if (isFailure(earlier)) return { ...last, facts: `${last.facts}, and it did not work before this release either` }
+      return last.state === 'hangs' ? { ...last, facts: `${last.facts}, but it answered before this release` } : last
+    })
+    return {
       unverified: [
-        {
-          what: `the entry could not be asked: ${describeError(error).message}`,
-          command: 'windlass verify',
-          kind: 'unobserved',
-        },
+        ...unverifiedRoutes(explained),
+        ...courses.flatMap((course) => unverifiedOutage(course, reach)),
+        ...unverifiedHiddenEntries(before, plan.rendered.resources),
       ],
+    }
+  }
+
+  /** Records what `health` and the watcher compare with. No workflow may undo the release for a `kept` regression either. */
+  async #recordEnd(courses: readonly RouteCourse[], kept: readonly RouteCourse[]): Promise<void> {
+    const { stage } = this.#run
+    const results = courses.map(({ last }) => last)
+    if (stage === 'verification') return
+    if (stage !== 'release') return this.#record((known) => remember(known, results))
+    const idsOf = (isListed: (course: RouteCourse) => boolean) => courses.filter(isListed).map(({ last }) => last.id)
+    const { answeredRoutes, workingRoutes } = remember(historyOf(this.#history, results), results)
+    const accepted = idsOf((course) => this.#isAccepted(course)).map((id) => [id, 404])
+    await this.#record(() => ({
+      answeredRoutes,
+      workingRoutes: { ...workingRoutes, ...Object.fromEntries(accepted) },
+      excusedRoutes: idsOf(
+        (one) => one.last.state === 'fails' && (one.before?.state === 'fails' || kept.includes(one)),
+      ),
+      silencedRoutes: idsOf(
+        ({ before, last }) =>
+          this.#mayFail && last.state === 'hangs' && before?.state === 'answers' && this.#reach.touches(last),
+      ),
     }))
-}
-
-/** A release without an entry is spared a further observation. */
-function hasEntry({ resources }: Rendered): boolean {
-  return resources.some(({ id, body }) => /\/(Ingress|HTTPRoute)\//.test(id) || Object(body).program === 'caddy')
-}
-
-/** Lists the routes through which a client gets no answer. */
-export function unverifiedRoutes(routes: readonly AskedRoute[]): readonly Unverified[] {
-  return routes
-    .filter(({ state }) => !['answers', 'silent', 'unseen', 'unserved'].includes(state))
-    .map(({ facts }) => ({ what: facts, command: 'windlass verify', kind: 'route' }))
-}
-
-async function judgeEntry(run: EntryRun, earlier: readonly AskedRoute[] | undefined): Promise<EntryOutcome> {
-  const { stage, plan, clock } = run
-  const changed = new Set(plan.operations.filter(({ kind }) => kind !== 'gate').map(({ component }) => component))
-  const isConcerned = ({ component, route }: AskedRoute) =>
-    stage === 'verification' || [component, ...route.backends].some((one) => changed.has(one))
-  const stateBefore = ({ url }: AskedRoute) => earlier?.find((one) => one.url === url)?.state
-  const isToBlame = (asked: AskedRoute) => {
-    if (stage === 'verification') return true
-    if (earlier === undefined || !isConcerned(asked)) return false
-    // Such a program may still be starting, or migrating its data.
-    if (asked.route.backends.some((one) => changed.has(one) && !showsReadiness(plan.rendered, one))) return false
-    // A new load balancer can take many minutes.
-    return stateBefore(asked) === 'answers' || (stateBefore(asked) === undefined && asked.route.isLocal)
   }
 
-  const fellSilent = (asked: AskedRoute) =>
-    ['silent', 'hangs'].includes(asked.state) && stateBefore(asked) === 'answers' && isConcerned(asked)
-  // Caddy keeps the earlier certificate, so a rollback brings it back.
-  const lostCertificate = (asked: AskedRoute) =>
-    asked.state.startsWith('certificate-') &&
-    stateBefore(asked) === 'answers' &&
-    asked.route.isLocal &&
-    changed.has(asked.component)
-
-  const routes = await settledRoutes(
-    run,
-    (asked) => (asked.state === 'fails' && isConcerned(asked)) || fellSilent(asked) || lostCertificate(asked),
-  )
-  const broken = routes.find(
-    (asked) =>
-      isToBlame(asked) &&
-      (asked.state === 'fails' || (asked.state === 'certificate-missing' && lostCertificate(asked))),
-  )
-  if (broken) {
-    const { component, facts: detail } = broken
-    return { failure: { cause: 'gate-failed', component, detail, ordinals: [], atMs: clock.nowMs() }, unverified: [] }
+  async #record(changesOf: (known: Baseline) => Partial<Baseline>): Promise<void> {
+    const { target, signal } = this.#run
+    await updateBaseline(target.records, signal, changesOf).catch(() => signal.throwIfAborted())
   }
-  const isExcused = (asked: AskedRoute) => asked.state === 'fails' && stateBefore(asked) === 'fails'
-  const withExcuse = (asked: AskedRoute) =>
-    isExcused(asked)
-      ? { ...asked, facts: `${asked.facts}, but ${asked.url} did not answer before this release either` }
-      : asked
-  const judged = routes.filter((asked) => !fellSilent(asked) && (stage !== 'action' || isConcerned(asked)))
-  const silences = routes.filter(fellSilent).map(
-    ({ facts }): Unverified => ({
-      what: `${facts}, but it answered before this release`,
-      command: 'windlass health',
-      kind: 'route',
-    }),
-  )
-  const hidden = unverifiedHiddenEntries(run.before, plan.rendered.resources)
-  const unverified = [...unverifiedRoutes(judged.map(withExcuse)), ...silences, ...hidden]
-  if (stage === 'release')
-    await updateBaseline(run.target.records, run.signal, ({ answeredRoutes = [] }) => ({
-      answeredRoutes: urlsOf(routes.filter((asked) => hasAnswered(asked, earlier ?? routes, answeredRoutes))),
-      excusedRoutes: urlsOf(routes.filter(isExcused)),
-      silencedRoutes: urlsOf(routes.filter(fellSilent)),
-    })).catch(() => run.signal.throwIfAborted())
-  return { unverified }
-}
-
-/** A route that the release has created, as after `down`, has no past. */
-function hasAnswered({ url, state }: AskedRoute, earlier: readonly AskedRoute[], recorded: readonly string[]): boolean {
-  return (
-    state === 'answers' || earlier.some((one) => one.url === url && (one.state === 'answers' || recorded.includes(url)))
-  )
-}
-
-function urlsOf(routes: readonly AskedRoute[]): string[] {
-  return routes.map(({ url }) => url)
-}
-
-/** Asks the routes until none is awaited any more, or their time is over. */
-async function settledRoutes(run: EntryRun, isAwaited: (asked: AskedRoute) => boolean): Promise<readonly AskedRoute[]> {
-  const { target, clock, signal, plan } = run
-  const startedMs = clock.nowMs()
-  // What a release drops is removed only after this gate.
-  const isWanted = ({ route }: AskedRoute) => plan.rendered.resources.some(({ id }) => id === route.resource)
-  const hasTime = ({ route }: AskedRoute) => clock.nowMs() - startedMs < patienceMs[route.isLocal ? 'local' : 'cluster']
-  for (;;) {
-    const routes = (await askRoutes(run, await target.observe({ isQuick: true, signal }))).filter(isWanted)
-    if (!routes.some((asked) => isAwaited(asked) && hasTime(asked))) return routes
-    await clock.sleep({ ms: retryMs, signal })
-  }
-}
-
-/** Whether the readiness of a component says more than that its process exists. */
-function showsReadiness({ workloads, resources }: Rendered, name: string): boolean {
-  const workload = workloads.find(({ component }) => component === name)
-  if (workload?.gates.some(({ kind }) => kind !== 'replicas-ready')) return true
-  const set = processSetSchema.safeParse(resources.find(({ id }) => id === workload?.resource)?.body).data
-  return Boolean(set?.probes.command ?? set?.replicas[0]?.compose?.health)
 }

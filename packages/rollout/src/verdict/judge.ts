@@ -7,6 +7,7 @@ import type { Diagnosis, DiagnosisInput } from '../findings/diagnose-failure.ts'
 import { partsOfFinding } from '../findings/paragraph.ts'
 import { serves } from '../plan/replica-state.ts'
 import { type Verdict, verified, withUnverifiedChecks } from '../records/verdict-schema.ts'
+import { type Measurement, sumOfMeasurements } from '../routes/measurement.ts'
 import { logIn } from '../run/replica-log.ts'
 import type { Failure, RolloutEvent } from '../run/rollout-event.ts'
 import type { RunResult } from '../run/run-plan.ts'
@@ -15,6 +16,7 @@ import type { RunResult } from '../run/run-plan.ts'
 export interface Trace {
   readonly ran: RunResult
   readonly unverified: readonly Unverified[]
+  readonly testRequests?: Measurement | undefined
   readonly events: readonly RolloutEvent[]
   /** The diagnosis of a failure. `record` names the stored evidence. */
   readonly explained?: {
@@ -25,7 +27,7 @@ export interface Trace {
 }
 
 /** These facts become known after the run, for example through a rollback. */
-export interface Aftereffects extends Partial<Pick<Verdict, 'left' | 'stays' | 'unverified'>> {
+export interface Aftereffects extends Partial<Pick<Verdict, 'left' | 'stays' | 'unverified' | 'testRequests'>> {
   /** Says why the change has failed although its plan has completed. */
   readonly fault?: string | undefined
 }
@@ -37,7 +39,8 @@ const keptLineLength = 400
 export function judge(trace: Trace, effects: Aftereffects, after: Observation | undefined): Verdict {
   const { fault, stays = [], unverified = [] } = effects
   const { ran } = trace
-  const seen = withUnverifiedChecks({ ...verified, serving: after && servingIn(after), stays }, [
+  const testRequests = sumOfMeasurements(trace.testRequests, effects.testRequests)
+  const seen = withUnverifiedChecks({ ...verified, serving: after && servingIn(after), stays, testRequests }, [
     ...trace.unverified,
     ...unverified,
   ])

@@ -56,6 +56,12 @@ export const remarkRows = {
     meaning: '`start` or `resync` has left a replica stopped',
     next: '`windlass start REPLICA`',
   },
+  outage: {
+    lifetime: 'remark',
+    subject: 'route',
+    meaning: 'A route was down although the plan did not announce it, or failed often after the change',
+    next: 'read `windlass logs`',
+  },
   'restored-data': {
     lifetime: 'remark',
     subject: 'component',

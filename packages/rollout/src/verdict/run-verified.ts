@@ -8,8 +8,9 @@ import { chainGateOf } from '../plan/chain-gate.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { Release } from '../records/release.ts'
 import { type RunPlanOptions, type RunResult, runPlan } from '../run/run-plan.ts'
-import { entryGate } from './entry-gate.ts'
+import { EntryGate } from './entry-gate.ts'
 import { FollowerGate } from './follower-gate.ts'
+import type { Trace } from './judge.ts'
 import { KilledReplicas } from './killed-replicas.ts'
 import { lastProbes, serviceProbes } from './last-probes.ts'
 import { isJob, NewReplicas, ranAt } from './new-replicas.ts'
@@ -36,6 +37,10 @@ interface VerifiedRunOptions extends RunPlanOptions {
   /** The release that is being made, or the one that runs. */
   readonly release: Release | undefined
   readonly plan: RunPlanOptions['plan'] & Partial<Pick<Plan, 'ends'>>
+  /** The description of what runs afterwards, if it is not that of `release`. */
+  readonly description?: unknown
+  /** Whether a verification is the last part of a change, such as a restore. */
+  readonly endsChange?: boolean | undefined
   /** The state before the plan. */
   readonly before: Observation
   readonly observe?: ObserveSettings | undefined
@@ -51,12 +56,25 @@ const describedSchema = z.object({ timeouts: z.object({ observeSeconds: z.number
  */
 export async function runVerified(
   options: VerifiedRunOptions,
+): Promise<Pick<Trace, 'ran' | 'unverified' | 'testRequests'>> {
+  using entry = new EntryGate({ ...options, description: options.description ?? options.release?.description })
+  await entry.start()
+  const emit: RunPlanOptions['emit'] = (event) => {
+    entry.follow(event)
+    options.emit(event)
+  }
+  const seen = await runGated({ ...options, emit }, entry)
+  return { ...seen, testRequests: entry.measurement() }
+}
+
+async function runGated(
+  options: VerifiedRunOptions,
+  entry: EntryGate,
 ): Promise<{ readonly ran: RunResult; readonly unverified: readonly Unverified[] }> {
   const found: Unverified[] = []
   const onUnverified = (one: Unverified, operation?: AnyOperation) => {
     if (!operation || !isReconnecting(operation, options)) found.push(one)
   }
-  const askEntry = await entryGate(options)
   using followers = new FollowerGate(options)
   await followers.start()
   using killed = new KilledReplicas(options)
@@ -66,8 +84,8 @@ export async function runVerified(
     : await runPlan({ ...options, onUnverified })
   if (ran.state !== 'completed') return { ran, unverified: [] }
   const mayWait = () => options.observe?.urgent === undefined && !observed.cutShort?.aborted
-  for (const lastGate of [() => followers.finish(mayWait), askEntry]) {
-    const { failure, unverified } = await lastGate()
+  for (const lastGate of [followers, entry]) {
+    const { failure, unverified } = await lastGate.finish(mayWait)
     if (failure) return { ran: { state: 'failed', failure }, unverified: [] }
     found.push(...unverified)
   }

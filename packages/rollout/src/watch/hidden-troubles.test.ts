@@ -2,7 +2,7 @@ import type { ObservedResource } from '@windlass/target/observation'
 import { expect, test } from 'vitest'
 import { watched } from '../../testing/watched-release.ts'
 import type { ReleaseSnapshot } from '../findings/snapshot.ts'
-import type { AskedRoute } from '../gates/entry-routes.ts'
+import type { AskedRoute } from '../routes/send-request.ts'
 import { Watch } from './watch.ts'
 import { watchStateSchema } from './watch-state.ts'
 
@@ -50,7 +50,20 @@ test.each(['silent', 'unserved'] as const)('the alarm of a route is not over whi
   const show = watcherFrom(well)
   const route = { host: 'shop.test', backends: ['app'] } as unknown as AskedRoute['route']
   const showRoute = (state: AskedRoute['state']) =>
-    show({ ...well, routes: [{ state, route, url: 'http://shop.test/', component: 'entry', facts: `entry ${state}` }] })
+    show({
+      ...well,
+      routes: [
+        {
+          state,
+          route,
+          id: 'http://shop.test/',
+          name: 'shop.test',
+          backends: ['app'],
+          component: 'entry',
+          facts: `entry ${state}`,
+        },
+      ],
+    })
   expect(showRoute('answers')).toEqual([])
   expect(showRoute('fails')).toHaveLength(1)
   expect(showRoute(next)).toEqual([])

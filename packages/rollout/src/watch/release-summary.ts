@@ -4,6 +4,7 @@ import { unverifiedIn, withUnverified } from '../plan/unverified.ts'
 import type { Action } from '../records/action-history.ts'
 import { readUsableReleases } from '../records/history.ts'
 import { type Release, recordName, recordPrefixes, watcherIn } from '../records/release.ts'
+import { checksIn } from '../routes/test-request.ts'
 import { isConfined } from './troubles.ts'
 
 /** The records that commands and a watcher exchange where the watcher must not read the history. */
@@ -104,9 +105,10 @@ function union(some: readonly string[], others: readonly string[]): readonly str
 /** Objects that a watcher cannot read, so that it needs nothing but their ids. */
 const unread = /\/(Secret|CustomResourceDefinition)\//
 
-/** A release without its description, its plan, its evidence and the content of its Secrets. */
+/** A release without its plan, its evidence and the content of its Secrets. Of its description, only the checks remain. */
 function summaryOf(release: Release): Release {
   const { number, status, intent, environment, by, createdAtMs, finishedAtMs, rendered, paragraph, rollback } = release
+  const checkedWorkloads = checksIn(release.description)
   const resources = rendered.resources.map((one) => (unread.test(one.id) ? { ...one, body: null } : one))
   return {
     number,
@@ -116,7 +118,7 @@ function summaryOf(release: Release): Release {
     by,
     createdAtMs,
     finishedAtMs,
-    description: null,
+    description: checkedWorkloads.length > 0 ? { checkedWorkloads } : null,
     rendered: { ...rendered, resources },
     operations: [],
     paragraph: paragraph && withUnverified(firstLine(paragraph), unverifiedIn(paragraph)),

@@ -1,7 +1,7 @@
 import { diskBaselines, nodeBaselines } from '../findings/baseline.ts'
 import type { ReleaseSnapshot } from '../findings/snapshot.ts'
-import { withHangs } from '../gates/entry-routes.ts'
 import { expectedRelease } from '../records/history.ts'
+import { historyOf, remember, withHistory } from '../routes/route-history.ts'
 import type { WatchState } from './watch-state.ts'
 
 /**
@@ -20,17 +20,17 @@ export function withRemembered(state: WatchState, snapshot: ReleaseSnapshot): Re
     const isNewRelease = state.baselineReleaseAtMs !== undefined && state.baselineReleaseAtMs !== releaseAtMs
     const known = { ...recorded?.nodes, ...baseline.nodes }
     baseline.nodes = nodeBaselines(known, { chains, observation }, isNewRelease ? 'release' : 'look')
-    if (isNewRelease) baseline.answeredRoutes = undefined
+    if (isNewRelease) Object.assign(baseline, historyOf(baseline, []))
     state.baselineReleaseAtMs = releaseAtMs
   }
-  if (routes !== undefined)
-    baseline.answeredRoutes = routes
-      .filter(({ url, state }) => state === 'answers' || baseline.answeredRoutes?.includes(url))
-      .map(({ url }) => url)
+  if (routes !== undefined) {
+    const known = { ...baseline, workingRoutes: { ...baseline.workingRoutes, ...recorded?.workingRoutes } }
+    Object.assign(baseline, remember(historyOf(known, routes), routes))
+  }
   // The growth of a disk is measured from its lowest use, so that pruning does not hide it.
   for (const [name, now] of Object.entries(survey ? diskBaselines(survey) : {})) {
     const before = baseline.disks[name] ?? recorded?.disks[name] ?? now
     baseline.disks[name] = before.usedBytes < now.usedBytes ? before : now
   }
-  return { ...snapshot, baseline, routes: routes && withHangs(routes, baseline.answeredRoutes) }
+  return { ...snapshot, baseline, routes: routes?.map((asked) => withHistory(asked, baseline)) }
 }

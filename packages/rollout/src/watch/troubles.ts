@@ -110,11 +110,13 @@ export function hiddenTroubles(snapshot: ReleaseSnapshot, troubles: readonly Tro
   const isStoppedOnPurpose = (name: string) =>
     resources.some((one) => one.component === name && isAllStopped(one) && outsideStops([one]).length === 0)
   const unserved = routes.filter(
-    ({ state, component, route }) => state === 'unserved' && ![component, ...route.backends].some(isStoppedOnPurpose),
+    ({ state, component, backends }) => state === 'unserved' && ![component, ...backends].some(isStoppedOnPurpose),
   )
   return new Set([
     ...unsettledChains(snapshot, troubles).map((component) => keyOf(component, 'reference-differs', undefined, false)),
-    ...unserved.map(({ component, url }) => keyOf(component, 'serving', url, true)),
+    ...unserved.flatMap(({ component, backends, id }) =>
+      [component, ...backends].map((name) => keyOf(name, 'serving', id, true)),
+    ),
     ...outsideStops(resources).flatMap(({ component, name }) =>
       [true, false].map((isCritical) => keyOf(component, 'serving', name, isCritical)),
     ),

@@ -124,6 +124,7 @@ export const checkPortNames = eachComponent(({ draft, system }) => {
     'metrics' in draft ? checkPort(['metrics', 'port'], draft.metrics?.port, draft) : [],
     draft.kind === 'service' ? checkPort(['follows', 'port'], draft.follows?.port, draft) : [],
     checkHealthPath(draft),
+    checkRequestPorts(draft),
   ]
 })
 
@@ -143,6 +144,13 @@ function checkRoutedPort(
     message: `is for a compose project, and \`${component}\` is none`,
     hint: 'Remove it.',
   }
+}
+
+function checkRequestPorts(draft: Draft): Findings {
+  if (draft.kind === 'compose' || !('checks' in draft) || !draft.checks) return []
+  if (draft.ports !== undefined && Object.keys(draft.ports).length === 0)
+    return { path: ['checks'], at: 'key', message: 'are requests, but the component has no port', hint: 'Add `ports`.' }
+  return draft.checks.map(({ port }, index) => checkPort(['checks', index, 'port'], port, draft))
 }
 
 function checkHealthPath(draft: Draft): Findings {

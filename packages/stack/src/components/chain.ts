@@ -11,6 +11,7 @@ import { describedSettings } from './described-settings.ts'
 import { checkClients, ethereumFields, publicNetworks } from './ethereum.ts'
 import { nameSchema, portNameSchema } from './name.ts'
 import { placementFields } from './placement.ts'
+import { checksSchema } from './request-check.ts'
 import { secretSourceSchema } from './secret.ts'
 import {
   imageSchema,
@@ -89,6 +90,7 @@ export const chainSchema = z
     autoscaling: chainAutoscalingSchema.optional(),
     backup: backupSchema.optional(),
     ...workloadFields,
+    checks: checksSchema,
     resources: resourcesDefault({ cpu: '1', memory: '2Gi' }, { cpu: '2', memory: '4Gi' }),
     storage: storageSchema.prefault({ size: '100Gi' }),
     probes: probesSchema.default({

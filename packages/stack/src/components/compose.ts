@@ -5,6 +5,7 @@ import { z } from 'zod'
 import { adoptedChainSchema, adoptedMigratesSchema, adoptedSignsSchema, adoptedVoteSchema } from './adopted-chain.ts'
 import { serviceBackupsSchema } from './backup.ts'
 import { placementFields } from './placement.ts'
+import { composeChecksSchema } from './request-check.ts'
 
 const pathsSchema = z.array(z.string().min(1))
 
@@ -38,6 +39,7 @@ export const composeSchema = z
       .record(z.string().min(1), followsSchema(tcpPortSchema.describe('Port in the container')))
       .optional()
       .describe('By service: the chain that it indexes, and how to query its height'),
+    checks: composeChecksSchema,
     backups: serviceBackupsSchema,
     containers: z
       .array(composeContainerSchema)

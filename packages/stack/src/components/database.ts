@@ -4,6 +4,7 @@ import { backupSchema } from './backup.ts'
 import { servingProgramFields } from './container.ts'
 import { containerPathSchema, portNameSchema } from './name.ts'
 import { placementFields } from './placement.ts'
+import { checksSchema } from './request-check.ts'
 import {
   healthPathSchema,
   metricsSchema,
@@ -27,6 +28,7 @@ export const databaseSchema = z
     metrics: metricsSchema.optional(),
     backup: backupSchema.optional(),
     ...workloadFields,
+    checks: checksSchema,
     ...servingProgramFields,
     resources: resourcesDefault({ cpu: '500m', memory: '1Gi' }, { cpu: '2', memory: '4Gi' }),
     storage: storageSchema.prefault({ size: '20Gi' }),

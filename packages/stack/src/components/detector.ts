@@ -16,6 +16,7 @@ import { backupSchema } from './backup.ts'
 import { describedSettings } from './described-settings.ts'
 import { secretNameSchema } from './name.ts'
 import { placementFields } from './placement.ts'
+import { checksSchema } from './request-check.ts'
 import { strategySchema } from './strategy.ts'
 import {
   frontSchema,
@@ -139,6 +140,7 @@ export const detectorSchema = z
     autoscaling: detectorAutoscalingSchema.optional(),
     rollout: strategySchema.optional(),
     ...workloadFields,
+    checks: checksSchema,
     resources: resourcesDefault({ cpu: '250m', memory: '512Mi' }, { cpu: '1', memory: '2Gi' }),
     storage: storageSchema.optional(),
     backup: backupSchema.optional(),

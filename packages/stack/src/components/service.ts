@@ -7,6 +7,7 @@ import { servingProgramFields } from './container.ts'
 import { portNameSchema } from './name.ts'
 import { placementFields } from './placement.ts'
 import { releaseDirectoryFields } from './release-directory.ts'
+import { checksSchema } from './request-check.ts'
 import { strategySchema } from './strategy.ts'
 import {
   frontSchema,
@@ -44,6 +45,7 @@ export const serviceSchema = z
     autoscaling: autoscalingSchema.optional(),
     rollout: strategySchema.optional(),
     ...workloadFields,
+    checks: checksSchema,
     ...servingProgramFields,
     resources: resourcesDefault({ cpu: '100m', memory: '128Mi' }, { cpu: '500m', memory: '512Mi' }),
     storage: storageSchema.optional(),

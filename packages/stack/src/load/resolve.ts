@@ -1,5 +1,6 @@
 import { resolve } from 'node:path'
 import { backupsIn, copiesIn } from '../backups.ts'
+import { checkSecretsOf } from '../checked-workloads.ts'
 import { checkSystem } from '../checks/check-system.ts'
 import type { System } from '../checks/system.ts'
 import {
@@ -123,6 +124,8 @@ function settle(name: string, draft: Draft, { disabled, exists, target }: System
     needs: [...new Set(needs)].filter(isEnabled),
     ...callees,
   })
+  for (const source of checkSecretsOf(component))
+    if (source.from === 'file') source.path = resolve(directory, source.path)
   for (const copies of backupsIn(component).flatMap(({ backup }) => copiesIn(backup) ?? []))
     for (const source of [copies.password, ...Object.values(copies.secrets)])
       if (source.from === 'file') source.path = resolve(directory, source.path)

@@ -7,13 +7,14 @@ import { expectedRelease, readHistory } from '@windlass/rollout/history'
 import type { Release } from '@windlass/rollout/release'
 import { ruleRecommendations } from '@windlass/stack/namespace-rules'
 import type { Stack } from '@windlass/stack/stack'
+import { uncheckedRouteAdvice } from '@windlass/stack/unchecked-services'
 import { type Drill, isGoodDrill } from '@windlass/target/drill'
 import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
 import { withImages } from '../images/with-images.ts'
 import { readSourcesAt } from '../release/adopt/read-sources.ts'
 import { drillText, readDrills } from '../release/drills.ts'
 import { currentUser } from '../release/procedure.ts'
-import { loadWanted } from '../release/wanted-stack.ts'
+import { loadWanted, releasedStack } from '../release/wanted-stack.ts'
 import { checkLines } from '../reporters/check-lines.ts'
 import { goLiveReport } from '../reporters/go-live-report.ts'
 import { openClusterOf, secretPlaces } from '../target/open-kubernetes.ts'
@@ -70,7 +71,7 @@ async function onCluster(described: Stack, options: GoLiveFlags, context: Comman
     const title = `${stack.name} in ${stack.environment}, release ${release}`
     await writeFile(report, goLiveReport({ title, atMs, checks, results, objects: renderObjects({ stack }) }))
   }
-  return resultOf(target, results, ruleRecommendations(stack))
+  return resultOf(target, results, [...ruleRecommendations(stack), ...uncheckedRouteAdvice(stack)])
 }
 
 async function onServer(stack: Stack, options: GoLiveFlags, context: CommandContext): Promise<CommandResult> {
@@ -82,7 +83,10 @@ async function onServer(stack: Stack, options: GoLiveFlags, context: CommandCont
   sayTarget(target, context, 'go-live', options.file)
   const seen = await serverGoLive(stack, target, signal)
   refuseUnknown(options, seen)
-  return resultOf(target, (await withRecords(seen, { target, options, atMs: Date.now(), signal })).results, [])
+  const { results } = await withRecords(seen, { target, options, atMs: Date.now(), signal })
+  // Only a release lists the containers of its compose files.
+  const released = await releasedStack(target.records, signal).catch(() => stack)
+  return resultOf(target, results, uncheckedRouteAdvice(released))
 }
 
 function refuseUnknown({ confirmed = [] }: GoLiveFlags, checks: readonly { readonly id: string }[]): void {

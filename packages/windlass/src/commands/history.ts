@@ -11,6 +11,7 @@ import {
   shownStatus,
 } from '@windlass/rollout/history'
 import { readJobRuns } from '@windlass/rollout/job-runs'
+import { measurementLines } from '@windlass/rollout/measurement'
 import { readPublicOutputs } from '@windlass/rollout/public-outputs'
 import type { Release } from '@windlass/rollout/release'
 import { readReleaseDetails } from '@windlass/rollout/release-details'
@@ -25,7 +26,7 @@ import { openRunningTarget, type RunningFlags } from '../release/running-release
 import { outputLines } from '../release/shown-outputs.ts'
 import { briefHistoryLines, commitLines } from '../reporters/brief-history.ts'
 import { durationText } from '../reporters/duration-text.ts'
-import { tableLines, tableWithNotes } from '../reporters/text-layout.ts'
+import { tableWithNotes } from '../reporters/text-layout.ts'
 
 type ActionSummary = Omit<Action, 'operations'> & { readonly verdict: Verdict | undefined }
 
@@ -62,7 +63,8 @@ async function historyOfTarget(
   const verdictOf = await readVerdicts({ records, signal })
   if (options.action !== undefined) {
     const found = await readAction({ records, signal }, options.action)
-    return done({ ...found, verdict: verdictOf(found.action) }, actionLines(found.action))
+    const verdict = verdictOf(found.action)
+    return done({ ...found, verdict }, [...actionLines(found.action), ...measurementLines(verdict?.testRequests)])
   }
   const detailsOf = await readReleaseDetails({ records, signal })
   if (options.release !== undefined) {
@@ -79,7 +81,8 @@ async function historyOfTarget(
     }
     // Later commands update the open checks only in the verdict.
     const paragraph = withUnverified(found.release.paragraph, data.verdict?.unverified ?? [])
-    return done(data, releaseLines({ ...found.release, paragraph }, status, [...commitLines(details), ...changes]))
+    const notes = [...commitLines(details), ...changes, ...measurementLines(data.verdict?.testRequests)]
+    return done(data, releaseLines({ ...found.release, paragraph }, status, notes))
   }
   const { releases, damaged } = await readHistory({ records, signal })
   const rows = releases.map((release) => {
@@ -124,7 +127,12 @@ function releaseTable(releases: readonly (ReleaseSummary & Pick<ActionSummary, '
         what,
         by,
       ],
-      notes: [...commitLines({ commit }), ...changes, ...versionLines(verdict?.versions)],
+      notes: [
+        ...commitLines({ commit }),
+        ...changes,
+        ...versionLines(verdict?.versions),
+        ...measurementLines(verdict?.testRequests),
+      ],
     }),
   )
   return tableWithNotes(['RELEASE', 'STATUS', 'WHEN', 'TOOK', 'WHAT', 'BY'], rows)
@@ -132,15 +140,18 @@ function releaseTable(releases: readonly (ReleaseSummary & Pick<ActionSummary, '
 
 function actionTable(actions: readonly ActionSummary[], heading = 'ACTION'): readonly string[] {
   if (actions.length === 0) return []
-  const rows = actions.map(({ number, status, createdAtMs, finishedAtMs, what, by, verdict }) => [
-    String(number),
-    actionStatusText(status, verdict),
-    new Date(createdAtMs).toISOString(),
-    finishedAtMs === undefined ? '-' : durationText(finishedAtMs - createdAtMs),
-    what,
-    by,
-  ])
-  return ['', ...tableLines([[heading, 'STATUS', 'WHEN', 'TOOK', 'WHAT', 'BY'], ...rows])]
+  const rows = actions.map(({ number, status, createdAtMs, finishedAtMs, what, by, verdict }) => ({
+    cells: [
+      String(number),
+      actionStatusText(status, verdict),
+      new Date(createdAtMs).toISOString(),
+      finishedAtMs === undefined ? '-' : durationText(finishedAtMs - createdAtMs),
+      what,
+      by,
+    ],
+    notes: measurementLines(verdict?.testRequests),
+  }))
+  return ['', ...tableWithNotes([heading, 'STATUS', 'WHEN', 'TOOK', 'WHAT', 'BY'], rows)]
 }
 
 function actionLines({ number, status, what, by, createdAtMs, paragraph, operations }: Action): readonly string[] {

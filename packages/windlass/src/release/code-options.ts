@@ -2,6 +2,7 @@ import { dirname } from 'node:path'
 import { maySign, signingOf } from '@windlass/contract/signing'
 import type { CodeOptions } from '@windlass/local/prepare-code'
 import { backupSecretsOf } from '@windlass/stack/backups'
+import { checkSecretsOf } from '@windlass/stack/checked-workloads'
 import { secretsOf } from '@windlass/stack/references'
 import type { Stack } from '@windlass/stack/stack'
 
@@ -12,8 +13,8 @@ export function codeOptionsOf(
   changing: readonly string[] | undefined,
 ): CodeOptions {
   const secretFiles = Object.values(components)
-    .flatMap(secretsOf)
-    .flatMap(({ source }) => (source.from === 'file' ? [source.path] : []))
+    .flatMap((component) => [...secretsOf(component).map(({ source }) => source), ...checkSecretsOf(component)])
+    .flatMap((source) => (source.from === 'file' ? [source.path] : []))
   return {
     services: Object.keys(components).filter((name) => components[name]?.kind === 'service'),
     signers: Object.entries(components).flatMap(([name, component]) => (maySign(signingOf(component)) ? name : [])),

@@ -1,6 +1,7 @@
 import { stat } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { backupSecretsOf } from '@windlass/stack/backups'
+import { checkSecretsOf } from '@windlass/stack/checked-workloads'
 import {
   type ComposeChoice,
   composeDescription,
@@ -66,7 +67,8 @@ export function hasSecretVariables(stack: Pick<Stack, 'components'>): boolean {
   const ofComponents = Object.values(stack.components)
     .flatMap(secretsOf)
     .map(({ source }) => source)
-  return [...ofComponents, ...backupSecretsOf(stack)].some(({ from }) => from === 'env')
+  const ofChecks = Object.values(stack.components).flatMap(checkSecretsOf)
+  return [...ofComponents, ...ofChecks, ...backupSecretsOf(stack)].some(({ from }) => from === 'env')
 }
 
 /** A pipe can be read only once, so it is left to the loader of stack files. */

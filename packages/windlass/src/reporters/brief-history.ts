@@ -1,4 +1,5 @@
 import type { ReleaseSummary } from '@windlass/rollout/history'
+import { measurementLines } from '@windlass/rollout/measurement'
 import { commitText, type ReleaseDetails } from '@windlass/rollout/release-details'
 import { isRisk } from '@windlass/rollout/unverified'
 import { type Verdict, versionLines } from '@windlass/rollout/verdict-schema'
@@ -33,7 +34,12 @@ function entryTable(heading: string, entries: readonly Entry[], nowMs: number): 
       what,
       by.replace(/^windlass \S+ by (.*) \(process \d+\)$/, '$1'),
     ],
-    notes: [...commitLines({ commit }), ...changes, ...newVersions(verdict, entries.slice(0, index))],
+    notes: [
+      ...commitLines({ commit }),
+      ...changes,
+      ...newVersions(verdict, entries.slice(0, index)),
+      ...measurementLines(verdict?.testRequests),
+    ],
   }))
   return tableWithNotes([heading, 'STATUS', 'WHEN', 'WHAT', 'BY'], rows)
 }

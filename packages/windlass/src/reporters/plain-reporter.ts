@@ -172,6 +172,7 @@ export function eventLine(event: RolloutEvent): string | undefined {
     case 'release-taken-over':
       return `release ${event.release} was interrupted; continuing from the running state`
     case 'follower-progress':
+    case 'route-progress':
     case 'plan-delayed':
       return event.reason
     case 'plan-started':

@@ -62,6 +62,7 @@ function linesOf(event: RolloutEvent, omitted: readonly string[]): readonly stri
     case 'plan-started':
       return event.warnings.filter((warning) => !omitted.includes(warning)).map((warning) => `warning: ${warning}`)
     case 'follower-progress':
+    case 'route-progress':
     case 'plan-delayed':
     case 'operation-started':
       return [event.reason]

@@ -1,3 +1,4 @@
+import { measurementLines } from '@windlass/rollout/measurement'
 import { isRisk } from '@windlass/rollout/unverified'
 import { nextStepLine, verdictLines } from '@windlass/rollout/verdict-schema'
 import { type CommandResult, exitCode } from '../command.ts'
@@ -22,6 +23,7 @@ export function withVerdictShown(
     data: { ...Object(result.data), outcome, unverified, verdict },
     lines: [
       ...result.lines,
+      ...measurementLines(verdict.testRequests),
       ...verdictLines({ ...shown, next: [] }, windlass),
       ...(more.length > 0 ? [`details: ${more.join('; ')}`] : []),
       ...verdict.next.map((step, index) => `${brief && index > 0 ? 'or, ' : ''}${nextStepLine(step, windlass)}`),

@@ -9,5 +9,8 @@ test('an answer with large headers is an answer', async ({ signal }) => {
   await once(server.listen(0, '127.0.0.1'), 'listening')
   const address = { host: '127.0.0.1', port: Object(server.address()).port }
   const route = { host: 'shop.test', path: '/', isSecure: false, isLocal: true, address } as EntryRoute
-  expect(await callRoute(route, 60_000, signal)).toMatchObject({ kind: 'answer', status: 200 })
+  expect(await callRoute(route, { method: 'GET', path: '/' }, { timeoutMs: 60_000, signal })).toMatchObject({
+    kind: 'answer',
+    status: 200,
+  })
 })

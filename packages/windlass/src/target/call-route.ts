@@ -3,11 +3,12 @@ import type { IncomingMessage } from 'node:http'
 import { connect, type Socket } from 'node:net'
 import type { SecureContext, TLSSocket } from 'node:tls'
 import { describeError, systemCode } from '@windlass/errors/describe-error'
-import { type EntryRoute, type RouteReply, servedName } from '@windlass/target/entry-route'
+import { type EntryRoute, type RouteReply, type RouteRequest, servedName } from '@windlass/target/entry-route'
 
 /** A firewall may drop the packets for the address of a cluster, and no command should wait long for that. */
 const connectMs = 2_000
-const keptBodyLength = 1_000
+const keptErrorLength = 1_000
+const keptBodyLength = 4_000_000
 /** Browsers accept far more than the 16 KiB of Node.js, and cookies or a security policy can need it. */
 const maxHeaderBytes = 256 * 1_024
 /** Servers end a handshake with these alerts if they have no certificate for a name. */
@@ -15,8 +16,12 @@ const lacksCertificate = /ALERT_INTERNAL_ERROR|UNRECOGNIZED_NAME/
 
 let secureContext: SecureContext | undefined
 
-/** Sends `GET` through a route. It connects to the address of the entry, so it needs no DNS record for the host. */
-export async function callRoute(route: EntryRoute, timeoutMs: number, outer: AbortSignal): Promise<RouteReply> {
+/** Sends a request through a route, and follows no redirect. It connects to the address of the entry, so it needs no DNS record for the host. */
+export async function callRoute(
+  route: EntryRoute,
+  request: RouteRequest,
+  { timeoutMs, signal: outer }: { readonly timeoutMs: number; readonly signal: AbortSignal },
+): Promise<RouteReply> {
   if (route.address === undefined) return { kind: 'unreachable', detail: 'it has no address' }
   const signal = AbortSignal.any([outer, AbortSignal.timeout(timeoutMs)])
   // Each wait below rejects with the error of its socket.
@@ -27,9 +32,16 @@ export async function callRoute(route: EntryRoute, timeoutMs: number, outer: Abo
       signal: route.isLocal ? signal : AbortSignal.any([signal, AbortSignal.timeout(connectMs)]),
     })
     isConnected = true
-    if (!route.isSecure) return await get(plain, route, signal)
-    const secure = await shakeHands(plain, servedName(route.host), signal)
-    return certificateFault(secure, servedName(route.host)) ?? (await get(secure, route, signal))
+    const servername = servedName(route.host)
+    const sent = { ...request, headers: { host: servername, 'user-agent': 'windlass', ...request.headers } }
+    if (!route.isSecure) return await send(plain, sent, signal)
+    const needsTrust = request.holdsSecret === true && !route.isLocal
+    const secure = await shakeHands(plain, { servername, needsTrust }, signal)
+    const fault = certificateFault(secure, servername)
+    if (fault) return fault
+    if (needsTrust && !secure.authorized)
+      return { kind: 'untrusted', detail: `the certificate of ${route.host} is not trusted with a secret` }
+    return await send(secure, sent, signal)
   } catch (error) {
     outer.throwIfAborted()
     if (isConnected && signal.aborted) return { kind: 'silent', detail: `no answer within ${timeoutMs / 1_000} s` }
@@ -42,11 +54,20 @@ export async function callRoute(route: EntryRoute, timeoutMs: number, outer: Abo
   }
 }
 
-/** Clients may trust a private authority that this machine does not know, and the request holds no secret. */
-async function shakeHands(socket: Socket, servername: string, signal: AbortSignal): Promise<TLSSocket> {
+/** Clients may trust a private authority that this machine does not know, so the handshake accepts any. */
+async function shakeHands(
+  socket: Socket,
+  { servername, needsTrust }: { readonly servername: string; readonly needsTrust: boolean },
+  signal: AbortSignal,
+): Promise<TLSSocket> {
   const tls = process.getBuiltinModule('node:tls')
   secureContext ??= tls.createSecureContext({ ca: [] })
-  const secure = tls.connect({ socket, servername, secureContext, rejectUnauthorized: false })
+  const secure = tls.connect({
+    socket,
+    servername,
+    secureContext: needsTrust ? undefined : secureContext,
+    rejectUnauthorized: false,
+  })
   await once(
     secure.on('error', () => undefined),
     'secureConnect',
@@ -64,22 +85,22 @@ function certificateFault(socket: TLSSocket, name: string): RouteReply | undefin
   return { kind: 'expired-certificate', detail: `it expired on ${validToDate.toISOString().slice(0, 10)}` }
 }
 
-async function get(socket: Socket, { host, path }: EntryRoute, signal: AbortSignal): Promise<RouteReply> {
+async function send(socket: Socket, sent: RouteRequest, signal: AbortSignal): Promise<RouteReply> {
   // An `import` would also evaluate all of `fetch`.
   const { request } = process.getBuiltinModule('node:http')
-  const headers = { host: servedName(host), 'user-agent': 'windlass' }
+  const { method, path, headers, needsBody } = sent
   const reply = await new Promise<IncomingMessage>((resolve, reject) => {
-    request({ createConnection: () => socket, path, headers, maxHeaderSize: maxHeaderBytes, signal }, resolve)
+    request({ createConnection: () => socket, method, path, headers, maxHeaderSize: maxHeaderBytes, signal }, resolve)
       .on('error', reject)
-      .end()
+      .end(sent.body)
   })
   const status = reply.statusCode ?? 0
   let body = ''
   // A good answer may be a stream without an end.
-  if (status < 400) return { kind: 'answer', status, body }
-  for await (const chunk of reply) {
+  if (status < 400 && !needsBody) return { kind: 'answer', status, body }
+  for await (const chunk of reply.setEncoding('utf8')) {
     body += chunk
-    if (body.length >= keptBodyLength) break
+    if (body.length >= (needsBody ? keptBodyLength : keptErrorLength)) break
   }
   return { kind: 'answer', status, body, via: reply.headers.via }
 }

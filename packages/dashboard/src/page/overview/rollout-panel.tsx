@@ -27,6 +27,7 @@ export function RolloutPanel({ rollout }: { readonly rollout: Rollout }) {
       aside={<RolloutSummary rollout={rollout} />}
     >
       {isRunning && <p class="about">Started by {by}. Each phase must work before the next begins.</p>}
+      {rollout.testRequests !== undefined && <p class="text">{rollout.testRequests}</p>}
       {step !== undefined && <StepNotice key={step.gate} release={release} step={step} />}
 
       {isRunning ? (

@@ -40,6 +40,7 @@ function ActionItem({ action }: { readonly action: ActionRow }) {
             {tookMs !== undefined && ` · took ${durationText(tookMs)}`}
           </span>
         </p>
+        {action.testRequests !== undefined && <p class="text">{action.testRequests}</p>}
         <p class="faint text">{by}</p>
         {paragraph !== undefined && <p class="text">{paragraph}</p>}
         <details open={status === 'running'}>

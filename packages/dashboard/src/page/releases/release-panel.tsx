@@ -35,6 +35,7 @@ function Detail(options: {
       <p>
         <RolloutSummary rollout={now} />
       </p>
+      {now.testRequests !== undefined && <p class="text">{now.testRequests}</p>}
       <p class="faint text">{now.by}</p>
       {now.failure !== undefined && (
         // Its evidence follows. What to do next depends on what runs now.

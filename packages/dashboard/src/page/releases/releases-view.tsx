@@ -118,6 +118,7 @@ function ReleaseItem({ release, isRunning }: { readonly release: ReleaseRow; rea
             {change}
           </p>
         ))}
+        {release.testRequests !== undefined && <p class="text">{release.testRequests}</p>}
         <p class="faint text">{by.replace(/ \(process \d+\)$/, '')}</p>
         {paragraph !== undefined && (
           <details>

@@ -1,3 +1,4 @@
+import { checkedWorkloads } from '@windlass/stack/checked-workloads'
 import type { Component, ComponentOf } from '@windlass/stack/component'
 import { addressesOf } from '@windlass/stack/external-chain'
 import type { Stack } from '@windlass/stack/stack'
@@ -37,7 +38,7 @@ export function watcherEdges(stack: Stack, name: string, component: Component): 
   const hasAdopted = others.some(([, one]) => 'chains' in one && one.chains !== undefined)
   return [
     ...others.flatMap(([other, one]) => {
-      const ports = tcp(...askedPorts(one))
+      const ports = tcp(...new Set([...askedPorts(one), ...checkedPorts(other, described)]))
       return ports.length === 0 ? [] : { from, to: podsOf(stack, other), ports, why: 'checks its health' }
     }),
     ...(hasAdopted ? [{ from, to: neighbours, ports: [], why: 'checks their health' }] : []),
@@ -60,6 +61,14 @@ export function watcherEntryEdges(
   return Object.entries(stack.components)
     .filter(([, component]) => watcherOf(component))
     .map(([name]) => ({ from: podsOf(stack, name), to: controller, ports, why: 'checks its routes' }))
+}
+
+/** The watcher also queries a replica for a routed check, if the entry asks for a password. */
+function checkedPorts(name: string, components: Stack['components']): readonly number[] {
+  const component = components[name]
+  const checks = checkedWorkloads(components).find((one) => one.name === name)?.checks || []
+  const ports = component ? portsOf(component) : []
+  return ports.filter((one) => checks.some(({ port }) => port === one.name)).map(({ port }) => port)
 }
 
 /** A database without a probe, a cache and a broker are never called. */

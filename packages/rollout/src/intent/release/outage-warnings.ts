@@ -1,10 +1,36 @@
+import { routedWorkload } from '@windlass/stack/checked-workloads'
+import type { Component } from '@windlass/stack/component'
 import type { Observation } from '@windlass/target/observation'
 import type { Plan } from '../../plan/plan.ts'
 import { serves } from '../../plan/replica-state.ts'
 import { componentChanges } from '../../run/component-changes.ts'
+import { ChangeReach } from '../../verdict/change-reach.ts'
+
+/** Announces the outages that a plan cannot avoid. Any other outage leaves the release not verified. */
+export function outageWarnings(plan: Plan, description: unknown, observation: Observation): readonly string[] {
+  return [...serviceWarnings(plan, description, observation), ...routeWarnings(plan, description, observation)]
+}
+
+function routeWarnings(plan: Plan, description: unknown, { resources }: Observation): readonly string[] {
+  const reach = new ChangeReach(plan, description)
+  const components: Readonly<Record<string, Component>> = Object(description).components ?? {}
+  const isServing = (name: string) => resources.some((one) => one.component === name && one.replicas.some(serves))
+  const outages = Object.entries(components).flatMap(([component, entry]) => {
+    if (entry.kind !== 'ingress') return []
+    return entry.routes.flatMap((route) =>
+      reach
+        .interrupted({ component, backends: [routedWorkload(route)] })
+        .filter(isServing)
+        .map((name) => ({ name, url: `${entry.host}${route.path}` })),
+    )
+  })
+  if (outages.length === 0) return []
+  const [urls, names] = [new Set(outages.map(({ url }) => url)), new Set(outages.map(({ name }) => name))]
+  return [`Requests to ${[...urls].join(', ')} may fail during the replacement of ${[...names].join(', ')}.`]
+}
 
 /** Names the services on one machine whose ports will not answer for a while. */
-export function outageWarnings(plan: Plan, description: unknown, { resources }: Observation): readonly string[] {
+function serviceWarnings(plan: Plan, description: unknown, { resources }: Observation): readonly string[] {
   return componentChanges(plan).flatMap(({ component, hasOutage }) => {
     const replicas = resources.filter((one) => one.component === component).flatMap((one) => one.replicas)
     const isServing = replicas.some((replica) => serves(replica) && Object.keys(replica.addresses).length > 0)

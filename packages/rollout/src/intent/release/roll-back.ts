@@ -21,6 +21,7 @@ import { withUnverified } from '../../plan/unverified.ts'
 import { adoptedIn, writeRelease } from '../../records/history.ts'
 import type { Journal } from '../../records/journal.ts'
 import { changedBy, keptReason, type Release } from '../../records/release.ts'
+import type { Measurement } from '../../routes/measurement.ts'
 import type { RolloutEvent } from '../../run/rollout-event.ts'
 import type { Trace } from '../../verdict/judge.ts'
 import { keptProgramCheck, withKeptPrograms } from './kept-programs.ts'
@@ -35,6 +36,8 @@ export interface FailureEnd {
   readonly status: 'failed' | 'rolled-back' | 'rollback-failed' | 'interrupted'
   readonly release: Release
   readonly aftermath: Aftermath
+  /** What clients got during the rollback. */
+  readonly testRequests?: Measurement | undefined
 }
 
 /** A failed release, with its events and journal. */
@@ -86,7 +89,7 @@ async function tryRollBack(run: FailedRun): Promise<Attempt> {
   try {
     const changeContext = { target, clock, signal, emit, holder, deadlines, observe, hold }
     const result = await change(changeContext, { what: 'rollback', draft: () => draftRollBack(run) }, { consents })
-    return result.attempt
+    return { ...result.attempt, testRequests: result.verdict.testRequests }
   } catch (error) {
     run.lost.throwIfAborted()
     const isErroneous = !(error instanceof CodedError && error.code.startsWith('ROLLOUT_'))
@@ -125,7 +128,14 @@ async function draftRollBack(run: FailedRun): Promise<Draft<Plan, { readonly att
       const confirms =
         plan.obstacles.length > 0 ? undefined : ({ ...plan, left: existedBefore(run), owned: 'yield' } as const)
       return {
-        settings: { stage: 'rollback', onFailure: 'go-on', release, journal, confirms },
+        settings: {
+          stage: 'rollback',
+          onFailure: 'go-on',
+          release,
+          description: restorable?.release.description ?? {},
+          journal,
+          confirms,
+        },
         end: async (trace) => ({
           result: { attempt: await endRollBack({ ...run, release, plan }, restorable, trace) },
         }),

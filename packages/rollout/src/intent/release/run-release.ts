@@ -16,6 +16,7 @@ import type { Verdict } from '../../records/verdict-schema.ts'
 import { Migrations } from '../../run/migrations.ts'
 import { type RunPlanOptions, runPlan } from '../../run/run-plan.ts'
 import { isTouched, type Trace } from '../../verdict/judge.ts'
+import { routesAfterRemovals } from '../../verdict/routes-after-removals.ts'
 import { completeAdoption } from './complete-adoption.ts'
 import { lastingEffects, withAttempts } from './lasting-effects.ts'
 import { outlastMigrations } from './outlast-migrations.ts'
@@ -88,10 +89,10 @@ async function succeeded(
 ): Promise<Ending<ReleaseEnd>> {
   const { target, clock, lost, plan } = run
   const status = plan.ends === 'applied' ? 'applied' : 'deployed'
-  const ended = (remark: string | undefined): Release => ({
+  const ended = (remark: string | undefined, later: Trace['unverified'] = []): Release => ({
     ...run.release,
     status,
-    paragraph: withUnverified(remark, seen.unverified),
+    paragraph: withUnverified(remark, [...seen.unverified, ...later]),
   })
   if (removals.plan.operations.length > 0)
     await writeRelease({
@@ -101,13 +102,15 @@ async function succeeded(
     })
   const remark = (await removeLast(removals)).paragraph ?? seen.paragraph
   lost.throwIfAborted()
-  const entry = await finishRelease(run, ended(remark))
+  const unverified =
+    status === 'deployed' ? await routesAfterRemovals(run, removals.plan.operations, seen.unverified) : []
+  const entry = await finishRelease(run, ended(remark, unverified))
   // The adoption is completed last, because the release must be able to restore adopted objects until its success is
   // recorded.
   const incomplete = status === 'deployed' ? await completeAdoption(target, entry, lost) : undefined
   const remarks = [remark ?? [], incomplete ?? []].flat()
   const stays = plan.intent.kind === 'rollback' ? await lastingEffects(run, plan.intent.to) : []
-  return { result: { state: status, release: entry, remarks }, entry, stays }
+  return { result: { state: status, release: entry, remarks }, entry, stays, unverified }
 }
 
 /** Removes what is no longer wanted. What remains is only a remark, because the next release tries again. */
@@ -189,7 +192,7 @@ async function recover(
   const mayRetry = plan.intent.kind === 'rollback' && aftermath.kind !== 'migrating' && !run.signal.aborted
   const reruns = mayRetry ? await jobsToRerun(run, rollback, { ...run, failure }) : []
   const result = { state: end.status, release: entry, remarks: [summary], evidence, aftermath, reruns }
-  return { result, entry, left: leftBy[aftermath.kind], stays, unverified }
+  return { result, entry, left: leftBy[aftermath.kind], stays, unverified, testRequests: end.testRequests }
 }
 
 /** Rolls back, unless nothing was changed, a replica may be migrating its data, or that is disabled. */

@@ -28,6 +28,7 @@ import type { Release } from '../../records/release.ts'
 import { type Verdict, verified, withUnverifiedChecks } from '../../records/verdict-schema.ts'
 import { readVerdicts, writeVerdict } from '../../records/verdicts.ts'
 import { withLock } from '../../records/with-lock.ts'
+import { sumOfMeasurements } from '../../routes/measurement.ts'
 import type { Failure } from '../../run/rollout-event.ts'
 import type { RunResult } from '../../run/run-plan.ts'
 import { judge } from '../../verdict/judge.ts'
@@ -56,8 +57,12 @@ export async function verifyRelease(
   const failure = standingFailure(releases, release, before)
   const stored = await readStoredChecks(options, release)
   if (options.checked?.length) await closeByHand({ ...options, release, observation: before }, options.checked)
-  const { ran: result, unverified: found } = failure
-    ? { ran: { state: 'failed', failure } as const, unverified: [] }
+  const {
+    ran: result,
+    unverified: found,
+    testRequests,
+  } = failure
+    ? { ran: { state: 'failed', failure } as const, unverified: [], testRequests: undefined }
     : await runGates(options, release, { before, stored })
   const run = { stage: 'verification', operations: [], found } as const
   const now =
@@ -67,7 +72,14 @@ export async function verifyRelease(
   // Other commands may have opened or closed checks while the gates ran.
   const latest = await readStoredChecks(options, release)
   const unverified = await openChecks({ ...options, release, ...now }, latest)
-  const verdict = judge({ ran: result, unverified, events: [] }, {}, before)
+  const ofAction = options.after && (await readVerdicts({ records: target.records, signal }))(options.after)
+  const trace = {
+    ran: result,
+    unverified,
+    events: [],
+    testRequests: sumOfMeasurements(ofAction?.testRequests, testRequests),
+  }
+  const verdict = judge(trace, {}, before)
   if (options.after) await recordForAction(options, options.after, verdict).catch(() => undefined)
   if (result.state !== 'completed') return { release, result, verdict }
   const judged = { ...release, paragraph: withUnverified(release.paragraph, unverified) }
@@ -87,7 +99,17 @@ async function runGates(
   const plan = onlyGates(planVerification(release.rendered, before))
   const migrations = await restoredMigrations(options, release, before)
   const findsUnusedChanges = release.status === 'applied' || stored.some(({ kind }) => kind === 'unknown')
-  return runVerified({ ...options, plan, release, before, migrations, findsUnusedChanges, stage: 'verification' })
+  const endsChange = (options.after ?? options.hold) !== undefined
+  return runVerified({
+    ...options,
+    endsChange,
+    plan,
+    release,
+    before,
+    migrations,
+    findsUnusedChanges,
+    stage: 'verification',
+  })
 }
 
 /** Returns the failure of a later release that is still applied. No gate of the expected release can pass meanwhile. */
@@ -113,9 +135,9 @@ function recordOutcome(options: VerifyOptions, release: Release, verdict: Verdic
     const stored = { records: options.target.records, signal }
     const running = expectedRelease(await readRecentReleases(stored))
     if (running?.createdAtMs !== release.createdAtMs) return
-    const stays = (await readVerdicts(stored))(running)?.stays ?? []
+    const { stays = [], testRequests } = (await readVerdicts(stored))(running) ?? {}
     await writeRelease({ ...stored, release })
-    await writeVerdict(stored, release, { ...verdict, stays })
+    await writeVerdict(stored, release, { ...verdict, stays, testRequests })
   }
   return options.hold ? task(options.hold.lost) : withLock({ ...options, task })
 }

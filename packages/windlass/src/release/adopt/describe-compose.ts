@@ -4,6 +4,7 @@ import { composeFileNames, isComposeText } from '@windlass/stack/compose-descrip
 import { recogniseNode } from '@windlass/stack/known-nodes'
 import { nameFrom } from '@windlass/stack/name'
 import { imageRepository } from '@windlass/stack/references'
+import { uncheckedContainerAdvice } from '@windlass/stack/unchecked-services'
 import type { CommandContext } from '../../command.ts'
 import { composeBackupHints } from '../backup-hints.ts'
 import { composeStack, namedComposeSource } from '../compose-flags.ts'
@@ -56,6 +57,7 @@ export async function describeCompose(
         ([name, { services }]) =>
           `The gates of the chain ${name} check ${services.join(', ')}. Check its \`port\`, and set its \`blockSeconds\`.`,
       ),
+      ...uncheckedContainerAdvice(serving.filter(({ image }) => recogniseNode(imageRepository(image)) === undefined)),
       ...composeBackupHints(containers),
       ...(stack ? composeMigrationHints(stack) : []),
     ],

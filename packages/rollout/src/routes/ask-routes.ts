@@ -1,0 +1,64 @@
+import type { Observation } from '@windlass/target/observation'
+import { readBaseline } from '../gates/baseline-record.ts'
+import { serves } from '../plan/replica-state.ts'
+import { isFailure, type RouteHistory, withHistory, works } from './route-history.ts'
+import { type AskedRoute, type RouteContext, sendRequest } from './send-request.ts'
+import { listTestRequests, type TestRequest } from './test-request.ts'
+
+/** A test request is judged with these facts. */
+export interface RouteFacts {
+  readonly observation: Observation
+  readonly history: RouteHistory
+}
+
+const mostAttempts = 3
+const retryMs = 200
+/** A slow failure is not repeated, because a command has little time. */
+const retryWithinMs = 2_000
+
+/**
+ * Tests every route and runs every check of a description at the same time. `health` and the watcher judge by this. The
+ * workloads in `canaries` get no request, because it would count as their traffic.
+ */
+export async function askRoutes(
+  context: RouteContext,
+  observation: Observation,
+  { description, canaries = [] }: { readonly description?: unknown; readonly canaries?: readonly string[] },
+): Promise<readonly AskedRoute[]> {
+  const tests = await listTestRequests(context, observation, description)
+  if (tests.length === 0) return []
+  const history = await readBaseline(context.target.records, context.signal)
+  const spared = (test: TestRequest): TestRequest =>
+    test.backends.some((name) => canaries.includes(name))
+      ? { ...test, request: { whySkipped: 'a canary is counting its requests' } }
+      : test
+  return Promise.all(tests.map((test) => askWithRetries(context, spared(test), { observation, history })))
+}
+
+/** Repeats a request that gets an error, so that a single one decides nothing. */
+export async function askWithRetries(context: RouteContext, test: TestRequest, facts: RouteFacts): Promise<AskedRoute> {
+  const { clock, signal } = context
+  const startedMs = clock.nowMs()
+  for (let attempt = 1; ; attempt++) {
+    const asked = await askOnce(context, test, facts)
+    const isError = isFailure(asked) || (asked.state === 'answers' && !works(asked))
+    if (!isError || attempt === mostAttempts || clock.nowMs() - startedMs > retryWithinMs) return asked
+    await clock.sleep({ ms: retryMs, signal })
+  }
+}
+
+/** Sends a test request, unless its entry or its backend is known to be down. */
+export async function askOnce(
+  context: RouteContext,
+  test: TestRequest,
+  { observation, history }: RouteFacts,
+): Promise<AskedRoute> {
+  const { request: _, ...subject } = test
+  const { resources } = observation
+  const entry = resources.find(({ id }) => id === test.route?.resource)
+  const isEntryDown = entry !== undefined && (entry.readiness.state !== 'ready' || entry.stopped)
+  const isServing = (name: string) => resources.some((one) => one.component === name && one.replicas.some(serves))
+  if (isEntryDown || !test.backends.every(isServing))
+    return { ...subject, state: 'unserved', facts: `nothing serves ${test.name}` }
+  return withHistory(await sendRequest(context, test, observation), history)
+}

@@ -1,0 +1,66 @@
+import type { CallReply } from '@windlass/contract/caller'
+import { valuesAt } from '@windlass/facts/answer-values'
+import { jsonBody } from '@windlass/facts/replica-call'
+import type { RequestCheck } from '@windlass/stack/request-check'
+import type { TestSubject } from './test-request.ts'
+
+/** The result of one test request. It never holds a header or a body. */
+export interface Judgement {
+  readonly state:
+    | 'answers'
+    /** The entry itself gives clients an error. */
+    | 'fails'
+    | 'check-fails'
+    /** The application answers with a server error although the route used to work, or with 404 instead of 2xx. */
+    | 'regressed'
+    | 'certificate-ordered'
+    | 'certificate-missing'
+    /** No controller has said that it serves the route. */
+    | 'untaken'
+    /** The request stays open, which the application may intend. */
+    | 'silent'
+    /** The request stays open, although the route used to answer. */
+    | 'hangs'
+    /** The route cannot be judged from here. */
+    | 'unseen'
+    /** The request was not sent. */
+    | 'skipped'
+    /** The entry or all replicas behind it are stopped or down, which has findings of its own. */
+    | 'unserved'
+  /** A sentence without its full stop. */
+  readonly facts: string
+  readonly status?: number | undefined
+  /** Says why a replica was queried instead of the entry. */
+  readonly detour?: string | undefined
+}
+
+/** Judges a response of the application, without regard to its earlier ones. */
+export function judgeResponse({ name, check }: TestSubject, response: CallReply): Judgement {
+  const { status } = response
+  const mismatch = check && mismatchOf(check.request, response)
+  if (status === 429 && check?.request.expect?.status !== 429)
+    return { state: 'unseen', facts: `${name} limits the requests (429)` }
+  // A detector may get its keys or its allowed hosts in ways that the description does not show.
+  const isRefused = check?.isBuiltIn && status >= 300 && status < 500
+  if (mismatch === undefined || isRefused) return { state: 'answers', status, facts: `${name} answers ${status}` }
+  return { state: 'check-fails', status, facts: `${name} fails its check: ${mismatch}` }
+}
+
+function mismatchOf({ rpc, expect = {} }: RequestCheck, response: CallReply): string | undefined {
+  const { status, text, field = rpc && expect.status === undefined ? 'result' : undefined, equals } = expect
+  if (status === undefined ? response.status >= 300 : response.status !== status)
+    return `it answers ${response.status} instead of ${status ?? '2xx'}`
+  if (text !== undefined && !response.body.includes(text)) return `the response lacks the text ${JSON.stringify(text)}`
+  if (field === undefined) return undefined
+  const path = typeof field === 'string' ? field : field.path
+  const values = valuesAt(jsonBody(response), field).filter((value) => value !== undefined)
+  if (values.length === 0) return `the response has no JSON field ${path}`
+  if (equals === undefined || values.some((value) => isEqual(value, equals))) return undefined
+  return `the field ${path} is not ${JSON.stringify(equals)}`
+}
+
+/** YAML reads an unquoted `0x539` as a number, and JSON-RPC answers with that text. */
+function isEqual(value: unknown, expected: string | number | boolean): boolean {
+  if (typeof value === 'object') return false
+  return String(value) === String(expected) || (/^0x[0-9a-f]+$/i.test(String(value)) && Number(value) === expected)
+}

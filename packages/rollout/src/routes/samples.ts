@@ -1,0 +1,79 @@
+import type { Measurement } from './measurement.ts'
+import { isFailure, works } from './route-history.ts'
+import type { AskedRoute } from './send-request.ts'
+
+export interface Sample {
+  readonly sentAtMs: number
+  readonly asked: AskedRoute
+}
+
+/** Fewer or briefer failures in a row may be chance. */
+const leastOutage = { failures: 3, ms: 3_500 }
+
+/** Holds the results of the test requests of one change. */
+export class Samples {
+  readonly #byId = new Map<string, Sample[]>()
+
+  add(asked: AskedRoute, sentAtMs: number): void {
+    const samples = this.#byId.get(asked.id) ?? []
+    // A slow response arrives after those to later requests.
+    samples.splice(samples.findLastIndex((one) => one.sentAtMs <= sentAtMs) + 1, 0, { asked, sentAtMs })
+    this.#byId.set(asked.id, samples)
+  }
+
+  /** Forgets the requests to routes that the change has removed. */
+  keepOnly(ids: readonly string[]): void {
+    for (const id of this.#byId.keys()) if (!ids.includes(id)) this.#byId.delete(id)
+  }
+
+  /** Returns the results from a time on, oldest first. */
+  since(id: string, fromMs: number): readonly AskedRoute[] {
+    return (this.#byId.get(id) ?? []).filter(({ sentAtMs }) => sentAtMs >= fromMs).map(({ asked }) => asked)
+  }
+
+  /** Returns the results that prove something. */
+  conclusive(id: string, fromMs = 0): readonly AskedRoute[] {
+    return this.since(id, fromMs).filter((asked) => works(asked) || isFailure(asked))
+  }
+
+  /** Returns the total length of a route's outages. Each lasts from its first failure until the next other result. */
+  downSeconds(id: string): number {
+    const samples = this.#byId.get(id) ?? []
+    let downMs = 0
+    let failures: Sample[] = []
+    for (const sample of samples) {
+      if (isFailure(sample.asked)) failures.push(sample)
+      if (isFailure(sample.asked) && sample !== samples.at(-1)) continue
+      const ms = sample.sentAtMs - (failures[0] ?? sample).sentAtMs
+      if (failures.length >= leastOutage.failures && ms >= leastOutage.ms) downMs += ms
+      failures = []
+    }
+    return Math.round(downMs / 1_000)
+  }
+
+  /** Returns `undefined` if there was neither a route nor a check of the user to test. */
+  measurement(): Measurement | undefined {
+    const latest = [...this.#byId.values()].flatMap((samples) => samples.at(-1)?.asked ?? [])
+    if (!latest.some(({ route, check, state }) => state !== 'unserved' && (route || !check?.isBuiltIn)))
+      return undefined
+    const counted = latest.flatMap(({ id }) => this.conclusive(id))
+    const notes = [...this.#byId].flatMap(([id, samples]) => {
+      const isUnproven = this.conclusive(id).length === 0
+      return samples.flatMap(({ asked }, index) => notesOn(asked, isUnproven && index === samples.length - 1))
+    })
+    return {
+      total: counted.length,
+      failed: counted.filter(isFailure).length,
+      outages: latest
+        .map(({ id, name }) => ({ route: name, seconds: this.downSeconds(id) }))
+        .filter(({ seconds }) => seconds > 0),
+      notes: [...new Set(notes)],
+    }
+  }
+}
+
+function notesOn({ state, facts, detour }: AskedRoute, isUnproven: boolean): readonly string[] {
+  if (state === 'skipped' || (isUnproven && (state === 'unseen' || state === 'silent'))) return [facts]
+  if (isUnproven && state === 'answers') return [`${facts}, and was never seen to work`]
+  return detour === undefined ? [] : [detour]
+}

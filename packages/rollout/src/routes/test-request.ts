@@ -1,0 +1,119 @@
+import type { CallRequest } from '@windlass/contract/caller'
+import { callOf } from '@windlass/facts/described-request'
+import { type CheckedWorkload, checkedWorkloads, type ResolvedCheck } from '@windlass/stack/checked-workloads'
+import type { RequestCheck } from '@windlass/stack/request-check'
+import { digestOf } from '@windlass/target/canonical-json'
+import type { EntryRoute, RouteRequest } from '@windlass/target/entry-route'
+import type { Observation } from '@windlass/target/observation'
+import type { Rendered } from '@windlass/target/resource'
+import type { TargetContext } from '../plan/target-context.ts'
+
+/** What a test request is about. It holds no secret. */
+export interface TestSubject {
+  /** Identifies the request across releases: its URL, with a digest if it is a check. */
+  readonly id: string
+  /** Its name in messages: a URL, or `/items of api` if it goes directly to replicas. */
+  readonly name: string
+  /** The component of the entry, or the checked one if there is no route. */
+  readonly component: string
+  readonly backends: readonly string[]
+  readonly route?: EntryRoute | undefined
+  readonly check?: ResolvedCheck | undefined
+}
+
+/** A request that Windlass sends as a client: a check, or a plain `GET` for a route that has none. */
+export interface TestRequest extends TestSubject {
+  readonly request: RouteRequest | { readonly whySkipped: string }
+}
+
+/** Returns the checks in the description of a release. A watcher's summary has them instead of the components. */
+export function checksIn(description: unknown): readonly CheckedWorkload[] {
+  return Object(description).checkedWorkloads ?? checkedWorkloads(Object(description).components ?? {})
+}
+
+/** Whether a release has an entry or a check. One without is spared further observations. */
+export function hasTestRequests({ resources }: Rendered, description: unknown): boolean {
+  const hasEntry = resources.some(
+    ({ id, body }) => /\/(Ingress|HTTPRoute)\//.test(id) || Object(body).program === 'caddy',
+  )
+  return hasEntry || checksIn(description).length > 0
+}
+
+/** Lists the test requests for the routes that run now, and for the checks of a description. */
+export async function listTestRequests(
+  context: TargetContext,
+  observation: Observation,
+  description: unknown,
+): Promise<readonly TestRequest[]> {
+  const workloads = checksIn(description)
+  const isOff = (name: string) => workloads.some((one) => one.name === name && one.checks === false)
+  const routes = (await context.target.entryRoutes?.(observation, context.signal)) ?? []
+  const plain = routes.flatMap((route) => {
+    const { resource, backends, path } = route
+    const component = observation.resources.find(({ id }) => id === resource)?.component
+    if (component === undefined || backends.some(isOff)) return []
+    const url = urlOf(route, path)
+    return { id: url, name: url, component, backends, route, request: { method: 'GET', path } as const }
+  })
+
+  const checked: TestRequest[] = []
+  for (const { name: workload, checks } of workloads)
+    for (const check of checks || []) {
+      const request = await requestOf(context, check.request)
+      const { get, post = '/', rpc } = check.request
+      const path = rpc === undefined ? (get ?? post) : `/ (${rpc})`
+      const ways = plain
+        .filter(({ route }) => check.routes.some((one) => isSameRoute(one, route)))
+        .map((one) => ({ ...one, name: urlOf(one.route, path) }))
+      const direct = { name: `${rpc ?? path} of ${workload}`, component: workload, backends: [workload] }
+      // The path of a secret's file differs between checkouts.
+      const digest = digestOf({ ...check.request, headers: plainHeaders(check.request) }).slice(0, 8)
+      for (const way of ways.length > 0 ? ways : [direct])
+        checked.push({ ...way, id: `${way.name} #${digest}`, check, request })
+    }
+  const isReplaced = (route: EntryRoute) => checked.some((one) => one.route === route && !('whySkipped' in one.request))
+  return [...plain.filter(({ route }) => !isReplaced(route)), ...checked]
+}
+
+function urlOf({ isSecure, host }: EntryRoute, path: string): string {
+  return `${isSecure ? 'https' : 'http'}://${host}${path}`
+}
+
+function isSameRoute(one: ResolvedCheck['routes'][number], other: EntryRoute): boolean {
+  return one.host === other.host && one.path.replace(/\/$/, '') === other.path.replace(/\/$/, '')
+}
+
+function plainHeaders({ headers = {} }: RequestCheck): readonly string[] {
+  return Object.entries(headers)
+    .map(([name, value]) => (typeof value === 'string' ? `${name}: ${value}` : name))
+    .toSorted()
+}
+
+async function requestOf({ target }: TargetContext, check: RequestCheck): Promise<TestRequest['request']> {
+  const { port: _, body, expect, ...described } = check
+  const call: CallRequest =
+    body === undefined ? callOf(described) : { ...callOf(described), body, headers: { 'content-type': 'text/plain' } }
+  const headers = { ...call.headers }
+  let holdsSecret = false
+  for (const [name, value] of Object.entries(check.headers ?? {})) {
+    if (typeof value === 'string') {
+      headers[name.toLowerCase()] = value
+      continue
+    }
+    const secret = await target.readSecret?.(value).catch(() => undefined)
+    const text = `${value.prefix ?? ''}${secret}`
+    if (secret === undefined || /[^ -~]/.test(text)) {
+      const source =
+        value.from === 'env'
+          ? `the variable ${value.variable}`
+          : value.from === 'file'
+            ? `the file ${value.path}`
+            : name
+      return { whySkipped: `${source} is missing, or is not one line of text` }
+    }
+    headers[name.toLowerCase()] = text
+    holdsSecret = true
+  }
+  const needsBody = (expect?.text ?? expect?.field ?? check.rpc) !== undefined
+  return { ...call, headers, isRepeatable: false, holdsSecret, needsBody }
+}

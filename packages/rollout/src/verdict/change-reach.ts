@@ -1,0 +1,144 @@
+import { maySign } from '@windlass/contract/signing'
+import type { Component } from '@windlass/stack/component'
+import { holdersOf } from '@windlass/target/holders-of'
+import { choosesProgram } from '@windlass/target/object-fields'
+import { processSetSchema } from '@windlass/target/process-set'
+import { isJobWorkload, type Rendered } from '@windlass/target/resource'
+import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
+import { chainGateOf } from '../plan/chain-gate.ts'
+import { migratorsOf } from '../plan/may-migrate.ts'
+import { hasEffect } from '../plan/operation-effect.ts'
+import type { TestSubject } from '../routes/test-request.ts'
+import { componentChanges } from '../run/component-changes.ts'
+
+type Route = Pick<TestSubject, 'component' | 'backends'>
+
+const stoppingKinds: readonly AnyOperation['kind'][] = ['stop-replicas', 'exchange-volumes', 'reset-directory']
+const changingKinds: readonly AnyOperation['kind'][] = [
+  ...stoppingKinds,
+  'apply',
+  'remove',
+  'replace-replica',
+  'restart-replica',
+  'start-replicas',
+]
+
+/** Says which routes a plan can affect, and whether it may be undone for their sake. Pure. */
+export class ChangeReach {
+  readonly #plan: RunnablePlan
+  readonly #description: unknown
+  readonly #components: Readonly<Record<string, Component>>
+  readonly #changes: readonly AnyOperation[]
+
+  constructor(plan: RunnablePlan, description: unknown) {
+    this.#plan = plan
+    this.#description = description
+    this.#components = Object(description).components ?? {}
+    this.#changes = plan.operations.filter(
+      (one) => changingKinds.includes(one.kind) && !('hasRun' in one && one.hasRun),
+    )
+  }
+
+  /** Whether the plan does more to what runs than to stop it. */
+  get changesService(): boolean {
+    return this.#changes.some(({ kind }) => kind !== 'stop-replicas')
+  }
+
+  changes(component: string): boolean {
+    return this.#changes.some((one) => one.component === component)
+  }
+
+  /** Whether the plan changes the entry or a backend of a route. */
+  touches({ component, backends }: Route): boolean {
+    return [component, ...backends].some((name) => this.changes(name))
+  }
+
+  /** Whether the plan changes anything that a route depends on. */
+  affects(route: Route): boolean {
+    return (
+      this.#changes.some(({ resource }) => resource.includes('/NetworkPolicy/')) ||
+      this.#dependenciesOf(route).some((name) => this.changes(name))
+    )
+  }
+
+  /** Lists the changed dependencies of a route that count as ready as soon as their process exists. */
+  unprobed(route: Route): readonly string[] {
+    const programs = this.#dependenciesOf(route).filter((name) => this.#components[name]?.kind !== 'ingress')
+    return programs.filter((name) => this.changes(name) && !showsReadiness(this.#plan.rendered, name))
+  }
+
+  /** Lists the dependencies of a route that the plan leaves without a replica for a while. */
+  interrupted(route: Route): readonly string[] {
+    const down = [
+      ...componentChanges(this.#plan).filter(({ hasOutage }) => hasOutage),
+      ...this.#changes.filter((one) => stoppingKinds.includes(one.kind) || stopsAllPods(one, this.#plan.rendered)),
+    ]
+    return this.#dependenciesOf(route).filter((name) => down.some(({ component }) => component === name))
+  }
+
+  /** Says why the plan is too risky to undo for a failing route. A rollback takes back the whole release. */
+  whyKept(): string | undefined {
+    const { rendered } = this.#plan
+    const release = { rendered, description: this.#description }
+    const migrators = migratorsOf(release)
+    const holders = holdersOf(release)
+    for (const { resource, component, difference } of this.#changes) {
+      const migrator = migrators.get(resource)?.kind
+      const isDatabase = migrator === 'store' || this.#components[component]?.kind === 'database'
+      if (chainGateOf(rendered.workloads.find((one) => one.resource === resource)))
+        return `it has changed the nodes of ${component}`
+      if (holders.some((one) => one.resource === resource && maySign(one.signs)))
+        return `it has changed the signer ${component}`
+      if (isDatabase && difference.some(({ path }) => choosesProgram(path, { countsVariables: false })))
+        return `it has changed the image of ${component}, which keeps data`
+      if (migrator === 'job' || migrator === 'declared') return `${component} may have migrated data`
+    }
+    return undefined
+  }
+
+  /** The entry needs the backends of all its routes, so its own needs are not followed. */
+  #dependenciesOf({ component, backends }: Route): readonly string[] {
+    const reached = new Set(backends)
+    for (const name of reached) for (const used of this.#usedBy(name)) reached.add(used)
+    return [...reached.add(component)]
+  }
+
+  #usedBy(name: string): readonly string[] {
+    const { resources } = this.#plan.rendered
+    const own = resources.filter(({ component }) => component === name)
+    const needed = new Set(own.flatMap(({ needs }) => needs))
+    // The services of a compose project call each other without declaring it.
+    const projects = own.flatMap(({ body }) => composeProjectOf(body) ?? [])
+    const { needs = [], talksTo = [] }: Record<string, readonly string[]> = Object(this.#components[name])
+    const used = resources.filter(({ id, body }) => needed.has(id) || projects.includes(composeProjectOf(body) ?? ''))
+    return [...needs, ...talksTo, ...used.map(({ component }) => component)]
+  }
+}
+
+function composeProjectOf(body: unknown): string | undefined {
+  return Object(body).replicas?.[0]?.compose?.project
+}
+
+/** Whether an operation ends all pods of a workload before it starts new ones. */
+function stopsAllPods(operation: AnyOperation, { resources, workloads }: Rendered): boolean {
+  const { kind, spec } = Object(resources.find(({ id }) => id === operation.resource)?.body)
+  if (kind !== 'StatefulSet' && kind !== 'Deployment') return false
+  if (operation.kind === 'remove') return operation.replicas !== 'keep'
+  const replacesPod = operation.kind === 'replace-replica' || operation.kind === 'restart-replica'
+  const changesPods =
+    hasEffect(operation, 'restart') || operation.difference.some(({ path }) => path.startsWith('spec.template'))
+  if (!replacesPod && !changesPods) return false
+  const replicas = workloads.find(({ resource }) => resource === operation.resource)?.replicas ?? spec?.replicas ?? 1
+  const overlaps = kind === 'Deployment' && spec?.strategy?.rollingUpdate?.maxSurge !== 0
+  return spec?.strategy?.type === 'Recreate' || (replicas === 1 && !overlaps)
+}
+
+/** Whether the readiness of a component says more than that its process exists. */
+function showsReadiness(rendered: Rendered, name: string): boolean {
+  const workload = rendered.workloads.find(({ component }) => component === name)
+  if (workload === undefined) return false
+  if (isJobWorkload(rendered, workload.resource) || workload.gates.some(({ kind }) => kind !== 'replicas-ready'))
+    return true
+  const set = processSetSchema.safeParse(rendered.resources.find(({ id }) => id === workload.resource)?.body).data
+  return Boolean(set?.probes.command ?? set?.replicas[0]?.compose?.health)
+}

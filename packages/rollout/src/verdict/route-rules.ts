@@ -1,0 +1,100 @@
+import type { Unverified } from '@windlass/facts/gate-state'
+import { isFailure, works } from '../routes/route-history.ts'
+import type { AskedRoute } from '../routes/send-request.ts'
+import type { ChangeReach } from './change-reach.ts'
+
+/** Everything that a change has seen of one route or check. */
+export interface RouteCourse {
+  /** There is no result from before the change if the route is new. */
+  readonly before: AskedRoute | undefined
+  readonly last: AskedRoute
+  /** The conclusive results since the plan has completed. */
+  readonly afterwards: readonly AskedRoute[]
+  readonly downSeconds: number
+  /** Whether the route has failed too often to settle within its time. */
+  readonly isUnsettled: boolean
+}
+
+/** A 503 is missing here, because it may be a maintenance page. */
+const faultStatuses = [500, 502, 504]
+const leastLastingFailures = 3
+const comparedResults = 7
+
+/** Replaces an error by the most common one of the latest results, so that a stray error of another kind decides nothing. */
+export function prevailingResult(result: AskedRoute, results: readonly AskedRoute[]): AskedRoute {
+  const isError = (asked: AskedRoute) => isFailure(asked) || asked.state === 'unseen'
+  if (!isError(result)) return result
+  const errors = results.slice(-comparedResults).filter(isError).toReversed()
+  const kinds = Map.groupBy(errors, ({ state, status }) => `${state} ${status}`)
+  return [...kinds.values()].toSorted((a, b) => b.length - a.length)[0]?.[0] ?? result
+}
+
+/** Returns how long a route may take to work after a plan has completed. */
+export function patienceMs(asked: AskedRoute, before: AskedRoute | undefined, reach: ChangeReach): number {
+  // The controller of a cluster may have to reprogram a load balancer.
+  if (asked.route?.isLocal === false) return 60_000
+  if (!isFault(asked, before)) return 15_000
+  if (reach.unprobed(asked).length > 0) return 60_000
+  return asked.state === 'fails' ? 15_000 : 30_000
+}
+
+/** Whether the change has cost Caddy a certificate. Caddy keeps the earlier one, so a rollback brings it back. */
+export function hasLostCertificate(asked: AskedRoute, before: AskedRoute | undefined, reach: ChangeReach): boolean {
+  const isOfCaddy = asked.route?.isLocal === true && reach.changes(asked.component)
+  return asked.state.startsWith('certificate-') && hasReachedApplication(before) && isOfCaddy
+}
+
+/** Whether a release has made the entry itself fail a route. */
+export function hasBrokenEntry({ before, last, afterwards }: RouteCourse, reach: ChangeReach): boolean {
+  if (!reach.touches(last)) return false
+  // Such a program may still be starting, or migrating its data.
+  if (reach.unprobed(last).some((name) => last.backends.includes(name))) return false
+  if (last.state === 'certificate-missing') return hasLostCertificate(last, before, reach)
+  if (last.state !== 'fails' || afterwards.slice(-leastLastingFailures).some(works)) return false
+  // A new load balancer can take many minutes.
+  return before === undefined ? last.route?.isLocal === true : hasReachedApplication(before)
+}
+
+/** Whether a route worked before the change, depends on it, and has not worked once in its time since. */
+export function hasLastingRegression(
+  { before, last, afterwards, isUnsettled }: RouteCourse,
+  reach: ChangeReach,
+): boolean {
+  const keepsFailing = afterwards.length >= leastLastingFailures && isFault(last, before)
+  // An old replica may have answered the first requests.
+  const hasWorked = afterwards.slice(Math.floor(afterwards.length / 4)).some(works)
+  return isUnsettled && keepsFailing && !hasWorked && reach.affects(last)
+}
+
+function hasReachedApplication(asked: AskedRoute | undefined): boolean {
+  return asked?.status !== undefined && asked.state !== 'fails'
+}
+
+/** Whether a result is so much worse than the one from before the change that it justifies a rollback, if it lasts. */
+function isFault(asked: AskedRoute, before: AskedRoute | undefined): boolean {
+  const { status = 0, state, check } = asked
+  if (before === undefined || !isFailure(asked)) return false
+  // The old version need not pass a check that was written for the new one.
+  if (faultStatuses.includes(status)) return hasReachedApplication(before) && (before.status ?? 0) < 500
+  return state === 'check-fails' && status !== 503 && !check?.isBuiltIn && works(before)
+}
+
+/** Lists the routes and checks that do not work for a client. */
+export function unverifiedRoutes(routes: readonly AskedRoute[]): readonly Unverified[] {
+  return routes
+    .filter(({ state }) => !['answers', 'silent', 'unseen', 'skipped', 'unserved'].includes(state))
+    .map(({ facts }) => ({ what: facts, command: 'windlass verify', kind: 'route' }))
+}
+
+/** Reports a route that works now, but has let clients down in a way that the plan did not announce. */
+export function unverifiedOutage(course: RouteCourse, reach: ChangeReach): readonly Unverified[] {
+  const { before, last, afterwards, downSeconds, isUnsettled } = course
+  if (isFailure(last) || before === undefined || !works(before)) return []
+  const command = `windlass logs ${last.backends[0] ?? last.component}`
+  const report = (what: string): readonly Unverified[] => [{ what, command, kind: 'outage' }]
+  const failed = afterwards.filter(isFailure).length
+  if (isUnsettled && failed >= leastLastingFailures)
+    return report(`${last.name} failed ${failed} of ${afterwards.length} test requests after the change`)
+  if (downSeconds === 0 || last.route === undefined || reach.interrupted(last).length > 0) return []
+  return report(`${last.name} was down for ${downSeconds} s, which the plan did not announce`)
+}

@@ -1,0 +1,158 @@
+import type { RouteReply } from '@windlass/target/entry-route'
+import { expect, test } from 'vitest'
+import { goodBody, simulatedResource } from '../../testing/simulated-body.ts'
+import { chainRelease, nodesOf } from '../../testing/simulated-release.ts'
+import { type SiteState, simulatedSite } from '../../testing/simulated-site.ts'
+import { verifyRelease } from '../intent/release/verify-release.ts'
+
+const becomes =
+  (reply: number | RouteReply, before: number | RouteReply = 200) =>
+  ({ version }: SiteState) =>
+    version === 1 ? before : reply
+const page = (body: string, status = 200): RouteReply => ({ kind: 'answer', status, body })
+const withChecks = (checks: unknown) => ({ settings: { web: { checks } } })
+const notVerified = (what: string) => ({
+  state: 'deployed',
+  verdict: { outcome: 'not-verified', unverified: [{ what: expect.stringContaining(what) }] },
+})
+
+test.each([
+  [200, 500, 'failed', 'healthy'],
+  [200, 502, 'failed', 'healthy'],
+  [404, 504, 'failed', 'healthy'],
+  [200, 503, 'not-verified', 'unhealthy'],
+  [200, 404, 'not-verified', 'degraded'],
+  [200, 429, 'verified', 'healthy'],
+  [200, 302, 'verified', 'healthy'],
+  [500, 500, 'verified', 'healthy'],
+  [404, 404, 'verified', 'healthy'],
+])('a release that turns %i into %i is %s, and leaves the stack %s', async (before, after, outcome, state) => {
+  const { deploy, health } = await simulatedSite(becomes(after, before))
+  expect(await deploy(2)).toMatchObject({ verdict: { outcome } })
+  expect(await health()).toMatchObject({ state })
+})
+
+test('a lost connection to a cluster proves nothing', async () => {
+  const lost = becomes({ kind: 'unreachable', detail: 'no connection' })
+  const { deploy } = await simulatedSite(lost, { route: { isLocal: false } })
+  expect(await deploy(2)).toMatchObject({ verdict: { outcome: 'verified', testRequests: { failed: 0 } } })
+})
+
+test.each([
+  ['the nodes of node', { beside: (version: number) => nodesOf(chainRelease({ node: { version } })) }],
+  ['api may have migrated', { settings: { api: { migrates: true } } }],
+])('a regression is kept and unhealthy: %s', async (reason, options) => {
+  const { deploy, health } = await simulatedSite(becomes(500), options)
+  expect(await deploy(2)).toMatchObject(notVerified(reason))
+  expect(await health()).toMatchObject({ state: 'unhealthy', reasons: [{ isExternal: true }] })
+})
+
+test('a rollback to a version that no longer works completes', async () => {
+  let broken = 0
+  const { deploy, context } = await simulatedSite(({ version }) => (version === broken ? 500 : 200))
+  await deploy(2)
+  broken = 1
+  expect(await deploy(1, { intent: { kind: 'rollback', to: 1 } })).toMatchObject(notVerified('500 instead of 200'))
+  expect(await verifyRelease(context)).toMatchObject({ verdict: { outcome: 'not-verified' } })
+})
+
+test('a route that broke earlier rolls nothing back, and stays unhealthy', async () => {
+  let status = 200
+  const { deploy, health } = await simulatedSite(() => status)
+  status = 500
+  expect(await deploy(2)).toMatchObject(notVerified('did not work before this release either'))
+  expect(await health()).toMatchObject({ state: 'unhealthy' })
+})
+
+test('the next release accepts a page that is gone', async () => {
+  const { deploy, health } = await simulatedSite(becomes(404))
+  await deploy(2)
+  expect(await deploy(3)).toMatchObject({ verdict: { outcome: 'verified' } })
+  expect(await health()).toMatchObject({ state: 'healthy' })
+})
+
+test.each([404, 502])('an unannounced outage with %i is not verified', async (status) => {
+  const { deploy } = await simulatedSite(({ version, ageMs }) => (version === 2 && ageMs < 14_000 ? status : 200))
+  const result = await deploy(2)
+  expect(result).toMatchObject(notVerified('http://shop.test/ was down for 14 s'))
+  expect(result).toMatchObject({ verdict: { testRequests: { failed: 14, outages: [{ seconds: 14 }] } } })
+})
+
+test('a route that fails every second request is not verified', async () => {
+  let count = 0
+  const { deploy } = await simulatedSite(({ version }) => (version === 2 && count++ % 2 === 0 ? 500 : 200))
+  expect(await deploy(2)).toMatchObject(notVerified('http://shop.test/'))
+})
+
+test.each([
+  [1, 100, 1],
+  [40, 100, 10],
+  [3, 2, 0.5],
+])('%i routes with a rate limit of %i get %d requests a second', async (length, rateLimitPerSecond, rate) => {
+  const paths = Array.from({ length }, (_, index) => `/${index}`)
+  const site = await simulatedSite(() => 200, { paths, settings: { entry: { rateLimitPerSecond } } })
+  const fromMs = site.clock.nowMs() + 5_050
+  await site.deploy(2)
+  expect(site.requestTimesMs.filter((atMs) => atMs >= fromMs && atMs < fromMs + 10_000)).toHaveLength(10 * rate)
+})
+
+test('behind a password, a replica decides, and the result says so', async () => {
+  let status = 200
+  const respond = ({ version }: SiteState) => {
+    status = version === 3 ? 500 : 200
+    return page('entry', 401)
+  }
+  const { deploy } = await simulatedSite(respond, { route: { askReplicas: async () => [{ status, body: '' }] } })
+  const notes = ['the entry asks for a password, so a replica was queried directly']
+  expect(await deploy(2)).toMatchObject({ verdict: { outcome: 'verified', testRequests: { notes } } })
+  expect(await deploy(3)).toMatchObject({ state: 'rolled-back' })
+})
+
+test.each([
+  [{ get: '/items', expect: { text: 'apple' } }, page('apple'), page('private')],
+  [{ get: '/items', expect: { field: 'items.0' } }, page('{"items":[1]}'), page('{"items":[]}')],
+  [{ get: '/items', expect: { field: 'id', equals: 1337 } }, page('{"id":"0x539"}'), page('{"id":"private"}')],
+  [{ get: '/items', expect: { status: 401 } }, 401, 200],
+  [{ get: '/items' }, 204, 302],
+  [{ rpc: 'eth_chainId', harmless: true }, page('{"result":"0x1"}'), page('{"error":"private"}')],
+])('a release that fails %j is rolled back, and keeps no body', async (check, before, after) => {
+  const { deploy } = await simulatedSite(becomes(after, before), withChecks([check]))
+  const result = await deploy(2)
+  expect(result).toMatchObject({ state: 'rolled-back', verdict: { cause: { component: 'web' } } })
+  expect(JSON.stringify(result)).not.toContain('private')
+})
+
+test('a check replaces the default request, and only the new version has to pass it', async () => {
+  const respond = ({ version, request }: SiteState) => ((request.path === '/new') === (version === 2) ? 200 : 500)
+  const { deploy } = await simulatedSite(respond, withChecks([{ get: '/new' }]))
+  expect(await deploy(2)).toMatchObject({ verdict: { outcome: 'verified', testRequests: { failed: 0 } } })
+})
+
+test('a check that has never passed rolls nothing back', async () => {
+  const { deploy, health } = await simulatedSite(() => 404, withChecks([{ get: '/typo' }]))
+  expect(await deploy(2)).toMatchObject(notVerified('/typo fails its check'))
+  expect(await health()).toMatchObject({ state: 'degraded' })
+})
+
+test('`checks: false` sends nothing', async () => {
+  const { deploy, health, requestTimesMs } = await simulatedSite(becomes(500), withChecks(false))
+  expect(await deploy(2)).toMatchObject({ verdict: { outcome: 'verified' } })
+  await health()
+  expect(requestTimesMs).toEqual([])
+})
+
+test('a missing secret skips its check with a note, and the default request takes over', async () => {
+  const checks = [{ get: '/me', headers: { authorization: { from: 'env', variable: 'TOKEN' } } }]
+  const { deploy, health } = await simulatedSite(({ version }) => (version === 3 ? 500 : 200), withChecks(checks))
+  const notes = [expect.stringContaining('the variable TOKEN is missing')]
+  expect(await deploy(2)).toMatchObject({ verdict: { outcome: 'verified', testRequests: { notes } } })
+  expect(await health()).toMatchObject({ state: 'healthy', notes })
+  expect(await deploy(3)).toMatchObject({ state: 'rolled-back' })
+})
+
+test('a route that needed a dropped component is not verified', async () => {
+  const resource = simulatedResource({ id: 'sim/prices', body: goodBody })
+  const beside = (version: number) => ({ resources: version === 1 ? [resource] : [], workloads: [] })
+  const { deploy } = await simulatedSite(({ components }) => (components.includes('prices') ? 200 : 500), { beside })
+  expect(await deploy(2)).toMatchObject(notVerified('500 instead of 200'))
+})

@@ -1,0 +1,63 @@
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { ordersCheck, shopClient, shopProgram } from '../fixtures/shop-site.ts'
+import { CommandPlace } from './harness/command-place.ts'
+import { askVersion, gatewayTo, traefikAddress, versionedApi } from './harness/versioned-api.ts'
+
+const api = { ...versionedApi, replicas: 1, args: ['node', '--eval', shopProgram], healthPath: '/ready' }
+
+async function deploy(place: CommandPlace) {
+  return JSON.parse((await place.run('deploy', '--json', '--observe', '5')).stdout).verdict
+}
+
+test('behind Traefik, an outage is not verified, and a lasting 500 is rolled back', async () => {
+  const host = 'outage.requests.test'
+  const entry = { ...gatewayTo(host), form: 'ingress' }
+  await using place = await CommandPlace.make({ stack: { components: { api, entry } } })
+  const client = shopClient(`http://${await traefikAddress()}`, host)
+  await place.ends(0, 'deploy')
+  await expect.poll(client.status).toBe(200)
+
+  place.write({ api: { env: { GAP_MS: '25000' } } })
+  const { result, downSeconds } = await client.during(() => deploy(place))
+  expect(result).toMatchObject({ outcome: 'not-verified', unverified: [{ kind: 'outage' }] })
+  expect(result.testRequests.outages[0].seconds / downSeconds).toBeCloseTo(1, 0)
+
+  place.write({ api: { env: { STATUS: '500' } } })
+  expect(await deploy(place)).toMatchObject({ left: 'rolled-back', cause: { component: 'api' } })
+  expect(await client.status()).toBe(200)
+})
+
+test('a secret goes to a replica instead of an entry whose certificate is not trusted', async () => {
+  const entry = { ...gatewayTo('secret.requests.test'), form: 'ingress', tls: { issuer: 'letsencrypt' } }
+  await using place = await CommandPlace.make({
+    stack: { components: { api: { ...api, checks: [ordersCheck] }, entry } },
+  })
+  const token = join(place.directory, 'token')
+  const health = async () => (await place.run('health')).stdout
+  writeFileSync(token, 'sesame')
+  await place.ends(0, 'deploy')
+  await expect.poll(health).toContain('a replica was queried directly')
+  writeFileSync(token, 'wrong')
+  expect(await health()).toContain('it answers 403 instead of 2xx')
+})
+
+test('a canary gets no test request while its traffic is counted', async () => {
+  const host = 'canary.requests.test'
+  const rollout = { strategy: 'canary', steps: [90] }
+  await using place = await CommandPlace.make({
+    stack: { components: { api: { ...api, rollout }, entry: gatewayTo(host) } },
+  })
+  const origin = `http://${await traefikAddress()}`
+  await place.ends(0, 'deploy')
+  await expect.poll(shopClient(origin, host).status).toBe(200)
+
+  place.write({ api: { env: { ORDERS: '4' } } })
+  const command = place.start(['deploy'])
+  await command.line(/90 % of requests go to release 2/)
+  for (let count = 0; count < 3; count++) await place.run('health')
+  expect(await askVersion(`${origin}/count`, { host, 'x-release': 'new' })).toMatchObject({ version: '0' })
+  await place.run('abort')
+  expect((await command.ended).stdout).toContain('none went to api while its canary counted')
+})
