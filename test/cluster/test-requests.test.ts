@@ -1,8 +1,11 @@
+import { hash } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { ordersCheck, shopClient, shopProgram } from '../fixtures/shop-site.ts'
+import { writeCertificate } from './harness/certificate.ts'
 import { CommandPlace } from './harness/command-place.ts'
+import { kubectl } from './harness/kubectl.ts'
 import { askVersion, gatewayTo, traefikAddress, versionedApi } from './harness/versioned-api.ts'
 
 const api = { ...versionedApi, replicas: 1, args: ['node', '--eval', shopProgram], healthPath: '/ready' }
@@ -29,17 +32,25 @@ test('behind Traefik, an outage is not verified, and a lasting 500 is rolled bac
   expect(await client.status()).toBe(200)
 })
 
-test('a secret goes to a replica instead of an entry whose certificate is not trusted', async () => {
-  const entry = { ...gatewayTo('secret.requests.test'), form: 'ingress', tls: { issuer: 'letsencrypt' } }
+test('a check goes to a replica if the entry is not trusted with its secret, or asks for a password', async () => {
+  const host = 'secret.requests.test'
+  const basicAuth = { from: 'file', path: 'users' }
+  const entry = { ...gatewayTo(host), form: 'ingress', tls: { secret: 'certificate' }, basicAuth }
   await using place = await CommandPlace.make({
     stack: { components: { api: { ...api, checks: [ordersCheck] }, entry } },
   })
-  const token = join(place.directory, 'token')
-  const health = async () => (await place.run('health')).stdout
-  writeFileSync(token, 'sesame')
+  const path = (name: string) => join(place.directory, name)
+  writeFileSync(path('token'), 'sesame')
+  writeFileSync(path('users'), `user:{SHA}${hash('sha1', 'password', 'base64')}`)
+  writeFileSync(path('key'), await writeCertificate({ host, days: 90, file: path('cert') }))
+  await kubectl(place.namespace, 'create', 'namespace', place.namespace)
+  await kubectl(place.namespace, 'create', 'secret', 'tls', 'certificate', '--cert', path('cert'), '--key', path('key'))
   await place.ends(0, 'deploy')
-  await expect.poll(health).toContain('a replica was queried directly')
-  writeFileSync(token, 'wrong')
+
+  const health = async (environment = {}) => (await place.start(['health'], { environment }).ended).stdout
+  await expect.poll(() => health()).toContain('is not trusted with a secret, so a replica was queried')
+  await expect.poll(() => health({ NODE_EXTRA_CA_CERTS: path('cert') })).toContain('asks for a password, so a replica')
+  writeFileSync(path('token'), 'wrong')
   expect(await health()).toContain('it answers 403 instead of 2xx')
 })
 

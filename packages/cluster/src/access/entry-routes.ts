@@ -29,7 +29,11 @@ interface HttpRoute extends LiveObject {
     readonly parentRefs: readonly { readonly name: string; readonly sectionName?: string }[]
     readonly hostnames?: readonly string[]
     readonly rules: readonly {
-      readonly matches?: readonly { readonly path?: { readonly value: string }; readonly headers?: unknown }[]
+      readonly matches?: readonly {
+        readonly path?: { readonly value: string }
+        readonly headers?: unknown
+        readonly method?: string
+      }[]
       readonly backendRefs?: readonly Backend[]
     }[]
   }
@@ -146,9 +150,9 @@ async function gatewayRoutes(scope: NamespaceScope, signal: AbortSignal): Promis
         entryHost: gateway?.status?.addresses?.[0]?.value,
         absentClass: await absentClassOf(scope, gateway, signal),
       }
-      // A rule with headers serves only the testers of a new version.
+      // A rule with headers serves only the testers of a new version, and one with a method only the probe of its canary.
       return rules.flatMap(({ matches: [match] = [], backendRefs: [backend] = [] }) =>
-        host && backend && !match?.headers
+        host && backend && !match?.headers && !match?.method
           ? { ...entry, host, path: match?.path?.value ?? '/', backend: serviceOf(backend, parent?.name) }
           : [],
       )
@@ -157,9 +161,13 @@ async function gatewayRoutes(scope: NamespaceScope, signal: AbortSignal): Promis
   return (await Promise.all(found)).flat()
 }
 
-/** The balancer of Traefik in front of a Service is named after its Gateway, that Service and its port. */
+/**
+ * The balancer of Traefik in front of a Service is named after its Gateway, that Service and its port. During a canary, it is named
+ * after the Service, the share of the new version and the port.
+ */
 function serviceOf(backend: Backend, gateway = ''): Backend {
-  const [, name, port] = /^-(.+)-(\d+)$/.exec(backend.name.slice(gateway.length)) ?? []
+  const [, name, port] =
+    /^(.+)-next-\d+-(\d+)$/.exec(backend.name) ?? /^-(.+)-(\d+)$/.exec(backend.name.slice(gateway.length)) ?? []
   return backend.kind === 'TraefikService' && name ? { name, port: Number(port) } : backend
 }
 
