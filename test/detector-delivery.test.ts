@@ -35,7 +35,7 @@ const lastingFaults: Fault = ({ method, params: [first] }, result) => {
 }
 
 /** Starts a detector behind such a provider, which also has only the latest state, and two webhooks. */
-async function setUp(running: AsyncDisposableStack) {
+async function setUp(running: AsyncDisposableStack, monitors: Settings['monitors'] = config.monitors) {
   const { path } = running.use(await temporaryDirectory())
   const chain = new VaultChain()
   chain.isLatestOnly = true
@@ -54,13 +54,14 @@ async function setUp(running: AsyncDisposableStack) {
   writeFileSync(training, JSON.stringify(rpcBlock({ height: 1, parentHash: hashOf('parent'), transactions: 8 })))
   const settings: Settings = {
     ...config,
+    monitors,
     training: { minTransactions: 8, everyHours: 0 },
     sources: [
       { kind: 'blocks', path: training },
       { kind: 'node', urls: [provider.url], pollIntervalMs: 50 },
     ],
     webhooks: [
-      { url: `${url}/all`, secretFile, only: [{ monitors: 'all' }] },
+      { url: `${url}/all`, secretFile, withdrawals: true, only: [{ monitors: 'all' }] },
       { url: `${url}/early`, secretFile, only: [{ monitors: ['early'] }] },
     ],
   }
@@ -181,4 +182,16 @@ test('a monitor shows what it sees, and its test alert reaches the webhooks that
   await expect
     .poll(async () => (await detector().status()).problems)
     .toContainEqual(expect.stringMatching(/^monitor payouts cannot match: .* no code/))
+})
+
+test('a recovered balance reaches the webhooks that have asked for the ends of alerts', async () => {
+  await using running = new AsyncDisposableStack()
+  const { chain, deliveries } = await setUp(running, [{ name: 'early', address: shop, balance: { below: 5 } }])
+  await expect.poll(() => deliveries).toHaveLength(2)
+  chain.fault = ({ method }) => (method === 'eth_getBalance' ? { result: '0x9' } : undefined)
+  chain.mine({ to: shop })
+  const recovery = { condition: deliveries[0]?.data.conditions?.[0], severity: 'high' }
+  await expect
+    .poll(() => deliveries.slice(2))
+    .toMatchObject([{ route: '/all', type: 'alert.recovered', data: { recovery } }])
 })

@@ -107,7 +107,7 @@ test.runIf(hasGeth)(`monitors see what a real Safe does inside its transactions$
     { monitor: 'fee', position: 5, arguments: { fee: '2' } },
   ])
   expect(await matchesOf(setFee(3), [0, vault, '0xdeadbeef'])).toMatchObject([
-    { monitor: 'failures', caller: safe, arguments: { selector: '0xdeadbeef' } },
+    { monitor: 'failures', caller: safe, reason: 'a revert without a reason', arguments: { selector: '0xdeadbeef' } },
   ])
   expect(await matchesOf([1, overwriter, pad(vault)])).toMatchObject([
     { monitor: 'safe', kind: 'implementation', arguments: { implementation: vault } },

@@ -34,6 +34,7 @@ function choiceSchema(types: readonly [string, ...string[]]) {
       .union([z.literal('all'), z.array(z.string()).min(1)], { error: 'expected `all`, or a list of names' })
       .optional()
       .describe('Alerts of these monitors'),
+    own: z.literal(true).optional().describe('Alerts about your `ownAddresses` and monitored addresses'),
     types: z.array(z.enum(types)).min(1).optional().describe('Messages of these types'),
     minSeverity: severitySchema.optional().describe('Messages of at least this severity'),
   })
@@ -62,6 +63,7 @@ export interface Choosable {
   readonly type?: string
   readonly detector?: string | undefined
   readonly monitors?: readonly string[] | undefined
+  readonly own?: readonly string[] | undefined
   readonly severity: Severity
 }
 
@@ -69,12 +71,16 @@ export function isAtLeast(severity: Severity, least: Severity = 'low'): boolean 
   return severitySchema.options.indexOf(severity) >= severitySchema.options.indexOf(least)
 }
 
-export function isChosen(choice: Choice, { type = 'alert', detector, monitors = [], severity }: Choosable): boolean {
+export function isChosen(
+  choice: Choice,
+  { type = 'alert', detector, monitors = [], own = monitors, severity }: Choosable,
+): boolean {
   // A match of a monitor is named after an attack if that is more severe.
   const types = [type, detector?.replace(/^model-.*/, 'model'), ...(monitors.length > 0 ? ['monitor'] : [])]
   return choice.some(
     (rule) =>
       isAtLeast(severity, rule.minSeverity) &&
+      (rule.own === undefined || own.length > 0) &&
       (rule.types === undefined || rule.types.some((one) => types.includes(one))) &&
       (rule.monitors === undefined ||
         monitors.some((name) => rule.monitors === 'all' || rule.monitors?.includes(name))),

@@ -17,6 +17,14 @@ export const alertSummarySchema = z.object({
   blocks: z.object({ from: z.int(), to: z.int() }).optional(),
 })
 
+/** The end of one of the `conditions` of earlier alerts, with the severity of those alerts. */
+export const recoverySchema = z.object({ condition: z.string(), severity: severitySchema })
+
+/** A GET of this path with `?hashes=A,B` returns those of the blocks that a reorganisation has undone. */
+export const undoneBlocksPath = '/api/v1/blocks/undone'
+export const maxAskedBlocks = 50
+export const undoneBlocksSchema = z.object({ undone: z.array(z.string()) })
+
 /** Names one match of a summary. */
 export function matchLine({ hash, explanation }: z.infer<typeof matchSchema>): string {
   return explanation === undefined ? hash : `${hash}: ${explanation}`

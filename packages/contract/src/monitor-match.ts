@@ -15,6 +15,10 @@ export const monitorMatchSchema = z.object({
   caller: z.string().optional(),
   /** Decoded values by name. Integers are decimal strings, and addresses are in lower case. */
   arguments: z.record(z.string(), z.unknown()).optional(),
+  /** In words, the call that failed, or the calls that a timelock or a governor schedules or executes. */
+  calls: z.array(z.string()).readonly().optional(),
+  /** Why a call failed. */
+  reason: z.string().optional(),
   /** Why the arguments are uncertain or incomplete. */
   warning: z.string().optional(),
 })
@@ -44,9 +48,10 @@ export function decodedLines(alert: {
   const unlisted = Math.max(0, decoded.length - maxListedMatches) + (alert.omittedMatches ?? 0)
   const lines = decoded
     .slice(0, maxListedMatches)
-    .map(({ monitor, signature = '', arguments: values = {}, caller }) => {
+    .map(({ monitor, signature = '', arguments: values = {}, caller, calls }) => {
       const fields = Object.entries(values).map(([name, value]) => `${name} ${argumentText(value)}`)
-      return `${monitor}: ${signature.split('(')[0]}(${fields.join(', ')})${caller ? ` by ${caller}` : ''}`
+      const purpose = calls ? `, for ${calls.join(' and ')}` : ''
+      return `${monitor}: ${signature.split('(')[0]}(${fields.join(', ')})${caller ? ` by ${caller}` : ''}${purpose}`
     })
   if (lines.length === 1 && alert.explanation?.includes(lines.join().replace(/^.*?: /, ''))) return []
   return unlisted > 0 ? [...lines, `and ${unlisted} more matches`] : lines

@@ -22,7 +22,7 @@ export const watchEventSchema = z.object({
   /** The ID is the same in every attempt to deliver it. */
   id: z.string(),
   atMs: z.number(),
-  /** `problem`, `worse` and `over` belong to an incident; `alert` comes from a detector. */
+  /** `problem`, `worse` and `over` belong to an incident; `alert` comes from a detector, and may be `over` too. */
   type: z.enum(['problem', 'worse', 'over', 'release', 'action', 'restart', 'watcher', 'alert', 'test']),
   severity: z.enum(['info', 'warning', 'critical']),
   /** One line. */
@@ -35,7 +35,9 @@ export const watchEventSchema = z.object({
       component: z.string(),
       detector: z.string().optional(),
       monitors: z.array(z.string()).readonly().optional(),
+      own: z.array(z.string()).readonly().optional(),
       severity: severitySchema,
+      isWorse: z.boolean().optional(),
       matches: z.int(),
     })
     .optional(),

@@ -12,6 +12,7 @@ import { assetsByChain } from './analyse/history/assets.ts'
 import { ChainReadings } from './analyse/monitors/chain-readings.ts'
 import { MonitorSight } from './analyse/monitors/monitor-sight.ts'
 import { loadWatches } from './analyse/monitors/watches.ts'
+import { recordJudge } from './analyse/record-verdict.ts'
 import { rationedSuspects } from './analyse/suspects.ts'
 import { createSources } from './create-sources.ts'
 import { countLookUps, exportState, reportSources, startCounters } from './exported-metrics.ts'
@@ -206,6 +207,7 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
   const predictions = new PredictionCache({
     anomalyThreshold: config.anomalyThreshold ?? predictedAnomalyThreshold,
     onLookUp: countLookUps(metrics, 'predictions'),
+    judge: recordJudge(config, watches),
     cache: stores.predictions,
   })
   addRoutes({

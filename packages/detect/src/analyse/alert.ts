@@ -28,5 +28,5 @@ export interface Outcome {
   readonly assumedNew?: { readonly address: string; readonly harm: number } | undefined
   readonly withheld?: Withheld | undefined
   /** The alert of monitors that goes into a summary instead, with the chain time at which that is due. */
-  readonly folded?: { readonly alert: Alert; readonly untilSeconds: number } | undefined
+  readonly folded?: { readonly alert: Alert; readonly untilSeconds: number; readonly weight: number } | undefined
 }

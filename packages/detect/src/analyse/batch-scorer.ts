@@ -91,12 +91,14 @@ export class BatchScorer {
     const startedMs = performance.now()
     const dropped = new Set(batch.dropped)
     this.droppedBlocks.add(batch.dropped)
+    this.droppedBlocks.restore(batch.block?.hash ?? batch.subjects.at(-1)?.blockHash ?? '')
     const raisesAlerts = this.#options.isForTraining?.(source) !== true
     const {
       scored: results,
       withheld,
       folded,
       summaries,
+      recoveries,
     } = await scoreBatch(options, { ...this.#options, raisesAlerts })
     for (const match of withheld.values()) this.#countWithheld(source, match)
     const found = results.filter(isAnomaly)
@@ -111,7 +113,7 @@ export class BatchScorer {
     const isUndone = ({ source: name, blockHash, blockNumber }: ScoredTransactionJson) =>
       name === source.name && (dropped.has(blockHash ?? '') || (Number(blockNumber) === height && blockHash !== hash))
     await retryUntilDone({ action: () => publish({ scored: results, alerts, isUndone }), onFailure, signal })
-    await this.publishSummaries(summaries, signal)
+    await this.publishSummaries([...summaries, ...recoveries], signal)
     // The scoring group counts every transaction, and those that it lists.
     const isUncounted = ({ score }: Anomaly) => score < (this.#options.anomalyThreshold ?? Number.POSITIVE_INFINITY)
     if (workOf(source) === 'rules') this.#count(source, batch, 0, found.filter(isUncounted))
@@ -142,7 +144,7 @@ export class BatchScorer {
     return true
   }
 
-  /** Delivers summaries, and lists them at the next {@link storeAnomalies}. The metrics have already counted their matches. */
+  /** Delivers summaries or recoveries, and lists them at the next {@link storeAnomalies}. No metric counts them. */
   async publishSummaries(alerts: readonly Anomaly[], signal: AbortSignal): Promise<void> {
     if (alerts.length === 0) return
     const { onFailure, publish } = this.#options

@@ -5,7 +5,6 @@ import type { Model } from '../models/model.ts'
 import type { Source, SourcedBatch, SourcePosition } from '../read/sources/source.ts'
 import { invalidSnapshot } from '../store/snapshot.ts'
 import type { SnapshotStore } from '../store/snapshot-store.ts'
-import type { Outcome } from './alert.ts'
 import { Summaries } from './monitors/summaries.ts'
 import { Pipeline, type PipelineOptions } from './pipeline.ts'
 
@@ -84,7 +83,7 @@ export class ChainAnalysis {
   }
 
   /** Returns the alert about the block of the batch that was just analysed. */
-  analyzeBlock({ blockSubject }: SourcedBatch): Outcome | undefined {
+  analyzeBlock({ blockSubject }: SourcedBatch): ReturnType<Pipeline['analyzeBlock']> | undefined {
     return blockSubject && this.#pipeline?.analyzeBlock(blockSubject)
   }
 

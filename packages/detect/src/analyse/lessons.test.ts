@@ -137,3 +137,34 @@ test('a theft of tokens with a stolen key names their recipient, and never the v
   expect(lessonOf(analysis?.beneficiary)).toContain(`Payments from and to ${addressOf(500)}`)
   expect(lessonOf(undefined)).toBe('An example of an attack for the next model.')
 })
+
+test("a label on a monitor's alert tracks who gained, never the caller or the contract, and says what it does", () => {
+  const [vault, recipient] = [addressOf(2), addressOf(3)]
+  const alert = {
+    ...scoredJson(subjectOf({ from: 1, to: 2, afterHours: 0 }, 0), 0),
+    detector: 'monitor',
+    monitors: ['vault'],
+    matches: [{ monitor: 'vault', address: vault, kind: 'outflow' }],
+  }
+  const labelOf = (label: Label['label'], fields: Partial<Label['transaction']>): Label => ({
+    hash: alert.hash,
+    label,
+    labelledAtMs: 0,
+    transaction: { ...alert, ...fields },
+  })
+  const outflow = { addresses: [{ address: recipient, role: 'recipient' }] }
+  const trackedBy = (label: Label) => {
+    const pipeline = new Pipeline({ alertsPerDay: 50, models, accounts: 1_024, labels: () => [label] })
+    const payments = [1, 2, 3].map((from) => subjectOf({ from, to: 9, coins: 100, afterHours: 0 }, from))
+    return pipeline.analyze(payments).map((analysis) => analysis?.alert?.detector === 'known-attacker')
+  }
+  const labels = [labelOf('attack', outflow), labelOf('attack', { beneficiary: vault }), labelOf('benign', outflow)]
+  expect(labels.map(trackedBy)).toEqual([
+    [false, false, true],
+    [false, false, false],
+    [false, false, false],
+  ])
+  expect(lessonsOf(labels).map(({ text }) => text)).toEqual(
+    [recipient, 'none is tracked', 'never mutes a monitor'].map((text) => expect.stringContaining(text)),
+  )
+})

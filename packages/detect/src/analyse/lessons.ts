@@ -16,9 +16,8 @@ const minDismissed = 3
 const dismissedForConfirmed = 3
 
 const attackerRoles: ReadonlySet<string> = new Set(['thief', 'look-alike', 'attacker', 'borrower'])
-/** These name bots, mixers and their users, whose other payments are no thefts. Forecasts and monitors name no attacker. */
+/** These name bots, mixers and their users, whose other payments are no thefts. Forecasts name no attacker. */
 const nuisances: ReadonlySet<string | undefined> = new Set([
-  'monitor',
   'sandwich',
   'dusting',
   'wash-trading',
@@ -26,6 +25,8 @@ const nuisances: ReadonlySet<string | undefined> = new Set([
   'mixer-withdrawal',
   ...forecastSeriesSchema.options,
 ])
+
+const monitorsStay = 'A label never mutes a monitor: change its condition or its `expectedRecipients`.'
 
 /** How labels change the alerts of one kind about one address. */
 interface Verdict {
@@ -75,11 +76,10 @@ export class Lessons {
         continue
       }
       kind.confirmed++
-      const address = attackerOf(transaction)
-      const attacker = address === undefined ? undefined : parseAddress(address)
-      if (attacker !== undefined) this.#attackers.set(attacker.tail, attacker)
+      const attackers = attackersOf(transaction).map((address) => parseAddress(address))
+      for (const attacker of attackers) this.#attackers.set(attacker.tail, attacker)
       const { selector, calldata_bytes: length } = features
-      if (attacker === undefined || selector === undefined || length === undefined) continue
+      if (attackers.length === 0 || selector === undefined || length === undefined) continue
       const contracts = this.#calls.get(selector)?.contracts ?? new Set()
       this.#calls.set(selector, { length, contracts: contracts.add(to) })
     }
@@ -154,12 +154,14 @@ export class Lessons {
 export function lessonsOf(labels: readonly Label[], all = labels): { readonly hash: string; readonly text: string }[] {
   const lessons = Lessons.from(all)
   return labels.map(({ hash, label, transaction }) => {
-    const { detector, from } = transaction
+    const { detector, from, isBlock, monitors } = transaction
+    if (isBlock) return { hash, text: `The alert names no transaction, so no address is tracked. ${monitorsStay}` }
     const kind = detector === undefined ? undefined : lessons.verdictOn(detector, parseAddress(from))
     if (label === 'attack') {
-      const attacker = attackerOf(transaction)
+      const attackers = attackersOf(transaction).join(' or ')
       const facts = [
-        attacker && `Payments from and to ${attacker} and similar calls raise alerts.`,
+        attackers && `Payments from and to ${attackers} and similar calls raise alerts.`,
+        !attackers && monitors && 'No other address gained anything, so none is tracked.',
         kind?.isConfirmed &&
           detector !== 'monitor' &&
           !detector?.startsWith('model-') &&
@@ -168,9 +170,22 @@ export function lessonsOf(labels: readonly Label[], all = labels): { readonly ha
       return { hash, text: facts.filter(Boolean).join(' ') || 'An example of an attack for the next model.' }
     }
     if (detector === undefined) return { hash, text: 'An example of an ordinary transaction for the next model.' }
+    if (detector === 'monitor') return { hash, text: `Only this alert is dismissed. ${monitorsStay}` }
     const rarely = kind?.isOrdinary === true ? ` Alerts of this kind are raised only if others leave room.` : ''
-    return { hash, text: `${from} and its recipient raise no ${detector} alerts.${rarely}` }
+    return {
+      hash,
+      text: `${from} and its recipient raise no ${detector} alerts.${rarely}${monitors ? ` ${monitorsStay}` : ''}`,
+    }
   })
+}
+
+/** Returns the addresses that a confirmed attack puts under watch. The caller of a monitored contract may be its owner. */
+function attackersOf(transaction: Label['transaction']): string[] {
+  const { detector, monitors, beneficiary, matches = [], addresses = [] } = transaction
+  if (monitors === undefined && detector !== 'monitor') return [attackerOf(transaction) ?? []].flat()
+  const named = addresses.filter(isInFull).filter(({ role }) => role === 'recipient' || attackerRoles.has(role))
+  const gainers = named.length > 0 ? named.map(({ address }) => address) : [beneficiary ?? []].flat()
+  return [...new Set(gainers)].filter((gainer) => !matches.some(({ address }) => address === gainer))
 }
 
 /** Victims pay a thief; a thief calls a contract. Returns `undefined` if the alert names a victim only. */

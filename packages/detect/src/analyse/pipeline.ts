@@ -1,9 +1,8 @@
 import type { Forecast } from '@windlass/contract/stream-status'
-import { contributionWords, explain } from '../models/explain.ts'
-import { type Model, type Scored, scoreTransactions } from '../models/model.ts'
+import { type Model, scoreTransactions } from '../models/model.ts'
 import type { BlockSubject, FeatureSubject } from '../read/features/feature-subject.ts'
 import { typedShare } from '../read/features/typed-payment.ts'
-import { isBookkeeping, isSystemType } from '../read/transactions/system-transactions.ts'
+import { isBookkeeping } from '../read/transactions/system-transactions.ts'
 import type { Label } from '../store/label.ts'
 import { severities } from '../store/severity.ts'
 import { State } from '../store/state.ts'
@@ -14,8 +13,9 @@ import { ChainForecast } from './chain-forecast.ts'
 import { type Evidence, isLarge, type Surroundings, weightOf } from './detectors/detector.ts'
 import { detectors } from './detectors/detectors.ts'
 import { amountText } from './detectors/words.ts'
+import { type Finding, forecastKind, lessonKinds, modelFinding, modelKind, type ScoredByModel } from './finding.ts'
 import { isService } from './history/account.ts'
-import { type Address, fullAddress, isSameAddress, parseAddress } from './history/address.ts'
+import { fullAddress } from './history/address.ts'
 import { type Assets, type AssetsOfChain, assetsByChain, type Token } from './history/assets.ts'
 import { type ChainEvent, chainEventOf } from './history/chain-event.ts'
 import { History } from './history/history.ts'
@@ -27,9 +27,10 @@ import { SeenTransactions } from './history/seen-transactions.ts'
 import { type Theft, Thefts } from './history/thefts.ts'
 import { beneficiaryOf, Lessons } from './lessons.ts'
 import { withMatches } from './monitors/monitor-alert.ts'
-import { Monitors } from './monitors/monitors.ts'
+import { type Match, Monitors, type Recovery } from './monitors/monitors.ts'
 import type { Watch } from './monitors/watches.ts'
 import { nextStepOf } from './next-steps.ts'
+import { type NamedAddress, OwnAddresses } from './own-addresses.ts'
 import { RankSketch } from './rank-sketch.ts'
 
 export interface Analysis extends Outcome {
@@ -54,7 +55,7 @@ export interface PipelineOptions {
   /** Returns the present labels, and the same array as long as nothing changed. */
   readonly labels?: (() => readonly Label[]) | undefined
   /** Addresses of the user, whose alerts come first. */
-  readonly ownAddresses?: readonly { readonly address: string; readonly name: string }[] | undefined
+  readonly ownAddresses?: readonly NamedAddress[] | undefined
   /** Tokens that alerts name and value, besides the common ones. */
   readonly tokens?: readonly Token[] | undefined
   /** The monitors of the user's contracts. */
@@ -80,24 +81,6 @@ const maxScoredSuspicion = 20
 /** If this many other addresses did the same, the alert says so. */
 const routineAddresses = 10
 
-/** The strongest evidence for an alert in one transaction. */
-interface Finding extends Evidence {
-  readonly detector: string
-  readonly attackKind: number | undefined
-  /** Whether the sender only repeats a call, which may be rare on the chain but is nothing new. */
-  readonly isHabit?: boolean
-}
-
-/** Kinds of findings after those of the detectors: of models, three forecasts, and what labels taught. */
-const modelKind = detectors.length
-const forecastKind = modelKind + 1
-const lessonKinds = { 'known-attacker': forecastKind + 3, 'similar-attack': forecastKind + 4 }
-
-interface ScoredByModel extends Scored {
-  readonly model: Model
-  readonly ranks: RankSketch
-}
-
 /**
  * Analyses the transactions of a chain in order, based on the history of each address.
  *
@@ -118,11 +101,12 @@ export class Pipeline {
   readonly #seen: SeenTransactions
   readonly #scoreRanks: RankSketch
   readonly #labels: PipelineOptions['labels']
-  readonly #ownAddresses: ReadonlyMap<number, readonly (Address & { readonly name: string })[]>
+  readonly #ownAddresses: OwnAddresses
   readonly #assetsOf: AssetsOfChain
   /** The assets of the chain of the current transaction. */
   #assets: Assets
   readonly #monitors: Monitors | undefined
+  readonly #multiSends: ReadonlySet<string>
   readonly #hasOnlyMonitors: boolean
   #lessons = Lessons.from([])
   #models: readonly Model[] = []
@@ -130,14 +114,13 @@ export class Pipeline {
   #atSeconds = 0
 
   constructor(options: PipelineOptions) {
-    const { alertsPerDay, models, accounts = defaultAccounts, labels, ownAddresses = [] } = options
+    const { alertsPerDay, models, accounts = defaultAccounts, labels } = options
     const state = new State({ isFinal: options.isFinal ?? false })
     this.#state = state
     this.useModels(models)
     this.#labels = labels
     this.#hasOnlyMonitors = options.hasOnlyMonitors ?? false
-    const own = ownAddresses.map(({ address, name }) => ({ ...parseAddress(address), name }))
-    this.#ownAddresses = Map.groupBy(own, ({ tail }) => tail)
+    this.#ownAddresses = new OwnAddresses(options.ownAddresses, options.watches)
     this.#assetsOf = assetsByChain(options.tokens)
     this.#assets = this.#assetsOf(undefined)
     // Relations, holdings and counts take most of the memory. Beyond the default they grow with the square root.
@@ -153,12 +136,16 @@ export class Pipeline {
     this.#holdings = new Holdings({ state, records: active })
     this.#scoreRanks = new RankSketch(state, 'score-ranks', maxScoredSuspicion)
     this.#monitors = options.watches?.length ? new Monitors(state, options.watches) : undefined
+    this.#multiSends = new Set(
+      options.watches?.flatMap(({ multiSend = [] }) => multiSend.map((one) => one.toLowerCase())),
+    )
     this.#thefts = new Thefts(state)
     this.#surroundings = detectors.map((_, topic) => ({
       history: this.#history,
       holdings: this.#holdings,
       thefts: this.#thefts,
       assets: this.#assets,
+      hasOwnLoss: (event) => this.#ownAddresses.hasLoss(event),
       observedSeconds: () => this.#budget.observedSeconds,
       repeat: (address, kind = 0) => repetitions.add({ address, topic, kind, atSeconds: this.#atSeconds }),
     }))
@@ -184,17 +171,15 @@ export class Pipeline {
       ...scoreTransactions(model, subjects),
     }))
     return subjects.map((subject, row) => {
-      this.#useAssets(this.#assetsOf(subject.transaction.chainId))
-      const event = chainEventOf(subject, this.#assets)
+      const event = this.#eventOf(subject)
       this.#state.enter(event.block)
-      this.#atSeconds = event.atSeconds
       if (!this.#seen.add(subject.transaction)) return undefined
       const unusual = this.#forecast.add(event)
       const deviation = unusual && { ...unusual, attackKind: forecastKind + unusual.kind }
       const attack = isBookkeeping(subject.transaction) ? undefined : this.#findAttack(event)
       const typed = this.#isFirstPayment(event) ? typedShare(subject.transaction) : 0
       const modelScore = scored[0]?.scores[row] as number
-      const finding = attack ?? deviation ?? this.#findAnomaly(event, scored, row)
+      const finding = attack ?? deviation ?? modelFinding(event, this.#history, { scored, row })
       const matches = this.#monitors?.inspect(event, this.#surroundings[0] as Surroundings) ?? []
       this.#history.add(event)
       this.#holdings.add(event)
@@ -207,13 +192,35 @@ export class Pipeline {
     })
   }
 
+  /** Applies the rules and monitors to a transaction, and leaves no trace of it. The pipeline must have analysed no block. */
+  preview(subject: FeatureSubject): Pick<Outcome, 'alert'> & { readonly matches: readonly Match[] } {
+    const event = this.#eventOf(subject)
+    try {
+      const attack = isBookkeeping(subject.transaction) ? undefined : this.#findAttack(event)
+      const matches = this.#monitors?.inspect(event, this.#surroundings[0] as Surroundings) ?? []
+      return { alert: attack && this.#decide(attack, event).alert, matches }
+    } finally {
+      this.#state.discardChanges()
+    }
+  }
+
   /** Returns the alert of monitors about a block as a whole. Must follow the analysis of its transactions. */
-  analyzeBlock(subject: BlockSubject): Outcome {
-    this.#useAssets(this.#assetsOf(subject.transaction.chainId))
-    const event = chainEventOf(subject, this.#assets)
+  analyzeBlock(subject: BlockSubject): Outcome & { readonly recoveries: readonly Recovery[] } {
+    const event = this.#eventOf(subject)
     this.#state.enter(event.block)
     const matches = this.#monitors?.inspectBlock(event, this.#surroundings[0] as Surroundings, subject.isComplete)
-    return withMatches(noAlert, matches ?? [], this.#assets)
+    return {
+      ...withMatches(noAlert, matches ?? [], this.#assets),
+      recoveries: this.#monitors?.recoveriesIn(subject) ?? [],
+    }
+  }
+
+  /** Makes a transaction the current one, and returns its effects. */
+  #eventOf(subject: FeatureSubject): ChainEvent {
+    this.#useAssets(this.#assetsOf(subject.transaction.chainId))
+    const event = chainEventOf(subject, this.#assets, this.#multiSends)
+    this.#atSeconds = event.atSeconds
+    return event
   }
 
   #useAssets(assets: Assets): void {
@@ -246,48 +253,11 @@ export class Pipeline {
     return found && { ...found, detector: detectors[kind]?.name ?? '', attackKind: kind }
   }
 
-  /** Returns the finding of the model that ranks the transaction as most unusual. */
-  #findAnomaly(
-    { sender, target, selector, subject }: ChainEvent,
-    scored: readonly ScoredByModel[],
-    row: number,
-  ): Finding {
-    let lowestTail = Number.POSITIVE_INFINITY
-    let best = scored[0] as ScoredByModel
-    for (let index = 0; index < scored.length; index++) {
-      const { scores, ranks } = scored[index] as ScoredByModel
-      const score = scores[row] as number
-      if (Number.isNaN(score)) continue
-      const tail = ranks.add(score)
-      if (tail >= lowestTail) continue
-      lowestTail = tail
-      best = scored[index] as ScoredByModel
-    }
-    const { model, rows } = best
-    // The model learned from labels what an attack is.
-    const isLearned = model.kind === 'boosted-trees' && (best.scores[row] as number) > 0.5
-    const isCall = target !== undefined && selector !== '0x' && subject.transaction.valueWei === 0n
-    return {
-      detector: model.id,
-      actor: sender,
-      suspicion: -Math.log10(lowestTail),
-      attackKind: isLearned ? modelKind : undefined,
-      isHabit:
-        isSystemType(subject.transaction.type) ||
-        (!isLearned && isCall && this.#history.relationOf(sender, target) !== undefined),
-      roles: selector === '0x' ? { payer: sender, recipient: target } : { caller: sender, recipient: target },
-      explain() {
-        const reason = contributionWords(explain({ model, rows, row }))
-        return `One in ${Math.round(1 / lowestTail)} transactions is as unusual, mostly because of ${reason}.`
-      },
-    }
-  }
-
   #decide(finding: Finding, event: ChainEvent): Outcome & { readonly tail: number } {
     const { actor, detector, suspicion, attackKind, explain } = finding
     const { atSeconds } = event
     const { isMuted, isConfirmed, isOrdinary } = this.#lessons.verdictOn(detector, actor)
-    const own = this.#ownAddresses.size === 0 ? [] : this.#ownNames(finding, event)
+    const own = this.#ownAddresses.involvedNames(finding, event)
     // Every transaction has a finding of a model, and most of them mean nothing.
     const isUrgent = attackKind !== undefined && (isConfirmed || own.length > 0)
     const harm = Math.min(severities.length - 1, (finding.harm ?? 0) + Number(own.length > 0))
@@ -325,27 +295,18 @@ export class Pipeline {
     else if (attackKind !== undefined) this.#incidents.addAlert(attackKind, harm)
     const facts = [explain((amount) => amountText(amount, this.#assets)).replace(/\.$/, '')]
     if (addresses > routineAddresses) facts.push(`${addresses - 1} other addresses raised the same suspicion before`)
-    for (const name of own) facts.push(`this concerns your ${name}`)
+    const concerned = own.length > 0 ? own : this.#ownAddresses.monitoredNames(finding)
+    for (const name of concerned) facts.push(`this concerns your ${name}`)
     const alert = {
       severity,
       detector,
       explanation: `${facts.join('; ')}.`,
       nextStep: nextStepOf(detector),
-      own: own.length > 0 ? own : undefined,
+      own: concerned.length > 0 ? concerned : undefined,
       ...detailsOf(finding, this.#assets),
     }
     const { address, harm: harmIfNew = 0 } = finding.assumedNew ?? {}
     return { tail, alert, assumedNew: address && { address: fullAddress(address), harm: harmIfNew } }
-  }
-
-  /** Returns the names of the user's addresses that have a role, or whose money moves: roles name one victim only. */
-  #ownNames({ roles }: Finding, { movements }: ChainEvent): string[] {
-    // A forecast has no roles, and is not about its transaction.
-    const involved = roles ? [...Object.values(roles), ...movements.flatMap(({ from, to }) => [from, to])] : []
-    const own = involved.flatMap(
-      (address) => this.#ownAddresses.get(address?.tail ?? 0)?.find((one) => isSameAddress(one, address)) ?? [],
-    )
-    return [...new Set(own.map(({ name }) => name))]
   }
 
   /** Latest forecasts and values for the whole chain. */

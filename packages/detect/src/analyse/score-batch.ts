@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto'
 import { explain } from '../models/explain.ts'
 import { type Model, scoreTransactions } from '../models/model.ts'
 import { encodeRows, knownFeatures } from '../read/features/encode-rows.ts'
@@ -11,6 +12,7 @@ import type { ChainAnalysis } from './chain-analysis.ts'
 import { type AssetsOfChain, assetsByChain } from './history/assets.ts'
 import { chainEventOf } from './history/chain-event.ts'
 import { beneficiaryOf } from './lessons.ts'
+import type { Recovery } from './monitors/monitors.ts'
 import { withSentCount } from './new-address.ts'
 import type { Analysis } from './pipeline.ts'
 
@@ -44,6 +46,8 @@ interface ScoredBatch {
   readonly folded: readonly Anomaly[]
   /** The summaries whose period has ended with this batch. */
   readonly summaries: readonly Anomaly[]
+  /** The notices that the condition of a view or a balance has ended. */
+  readonly recoveries: readonly Anomaly[]
 }
 
 /** Analyses a batch, for the running detector and for a scan alike. It sends and stores nothing. */
@@ -86,6 +90,7 @@ export async function scoreBatch(
       logs: _logs,
       internalTransfers: _transfers,
       innerCalls: _calls,
+      failure: _failure,
       ...transaction
     } = subject.transaction
     const anomaly: Anomaly = {
@@ -101,15 +106,14 @@ export async function scoreBatch(
     else if (!isRulesOnly) scored.push(result)
     if (outcome?.folded === undefined) continue
     folded.push(anomaly)
-    analysis.summaries.add(anomaly, outcome.folded.untilSeconds)
+    analysis.summaries.add(anomaly, outcome.folded.untilSeconds, outcome.folded.weight)
   }
   const ofBlock = analysis.analyzeBlock(batch)
-  const blockAlert = ofBlock?.alert ?? ofBlock?.folded?.alert
-  if (blockAlert !== undefined && batch.blockSubject !== undefined) {
+  const recoveries: Anomaly[] = []
+  if (ofBlock !== undefined && batch.blockSubject !== undefined) {
     const { transaction } = batch.blockSubject
-    const anomaly: Anomaly = {
+    const about = {
       ...common,
-      ...blockAlert,
       ...placeOf(transaction, explorer, `block/${transaction.blockNumber}`),
       transaction,
       blockHash: transaction.hash,
@@ -118,15 +122,36 @@ export async function scoreBatch(
       isLive: true,
       isBlock: true,
     }
-    if (ofBlock?.folded === undefined) scored.push(anomaly)
-    else {
+    if (ofBlock.alert !== undefined) scored.push({ ...about, ...ofBlock.alert })
+    if (ofBlock.folded !== undefined) {
+      const anomaly = { ...about, ...ofBlock.folded.alert }
       folded.push(anomaly)
-      analysis.summaries.add(anomaly, ofBlock.folded.untilSeconds)
+      analysis.summaries.add(anomaly, ofBlock.folded.untilSeconds, ofBlock.folded.weight)
     }
+    recoveries.push(...ofBlock.recoveries.map((recovery) => noticeOf(recovery, about)))
   }
   const atSeconds = block?.atSeconds ?? Number(subjects.at(-1)?.transaction.timestampSeconds ?? 0)
   const summaries = analysis.summaries.takeDue(batch.isLast ? Number.POSITIVE_INFINITY : atSeconds, now())
-  return { scored, withheld, folded, summaries }
+  return { scored, withheld, folded, summaries, recoveries }
+}
+
+/** Turns a recovery into an entry of the list of alerts. It needs a hash of its own, because its block may have an alert too. */
+function noticeOf(
+  { monitor, address, condition, severity, text }: Recovery,
+  block: Omit<Anomaly, 'severity'>,
+): Anomaly {
+  const hash = `0x${createHash('sha256').update(`${block.blockHash} ${condition}`).digest('hex')}`
+  return {
+    ...block,
+    transaction: { ...block.transaction, hash },
+    severity: 'low',
+    detector: 'monitor',
+    explanation: `${text}.`,
+    monitors: [monitor],
+    own: [monitor],
+    addresses: [{ address, role: 'contract' }],
+    recovery: { condition, severity },
+  }
 }
 
 /** Scores transactions with the model alone, which needs neither their order nor a history. */

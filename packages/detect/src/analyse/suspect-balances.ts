@@ -8,7 +8,7 @@ import { type Address, addressZero, fullAddress, isSameAddress } from './history
 import type { Amount, AssetsOfChain } from './history/assets.ts'
 import { isTokenCall } from './history/calls.ts'
 import { balanceKey, chainEventOf } from './history/chain-event.ts'
-import { isVoid, partyIn } from './history/ledger.ts'
+import { isVoid, netOf, partyIn } from './history/ledger.ts'
 import { balanceQuery } from './monitors/contract-facts.ts'
 import { type Query, StateQueries } from './monitors/state-queries.ts'
 
@@ -40,6 +40,18 @@ export function pricedLosses(transaction: Transaction, assetsOf: AssetsOfChain):
     .filter(({ usd }) => usd >= leastUsd)
     .sort((one, other) => other.usd - one.usd)
     .slice(0, maxLossesOfSuspect)
+}
+
+/** Returns whether a contract unwraps much of its ether. Only a trace shows whether the coins then leave it. */
+export function hasUnwrappedLoss(transaction: Transaction, assetsOf: AssetsOfChain): boolean {
+  const assets = assetsOf(transaction.chainId)
+  if (!transaction.logs?.some(({ address }) => address === assets.wrapper)) return false
+  const { wraps, ledger, sender } = chainEventOf({ transaction }, assets)
+  return wraps.some(({ from, token, amount }) => {
+    const party = isSameAddress(from, sender) ? undefined : partyIn(ledger, from)
+    if (party === undefined || party.changes.some((change) => change.amount > 0)) return false
+    return (assets.usdOf({ token, amount: Math.min(amount, -netOf(party, token)) }) ?? 0) >= lossLevels.theft
+  })
 }
 
 /** Returns the tokens without a price that a young address takes or mints without paying, the largest amounts first. */

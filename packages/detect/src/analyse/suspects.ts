@@ -3,7 +3,7 @@ import type { Suspects } from '../read/sources/block-reader.ts'
 import type { Transaction } from '../read/transactions/transaction.ts'
 import { createdDigits, isSuspect } from './detectors/own-program.ts'
 import type { AssetsOfChain } from './history/assets.ts'
-import { pricedLosses, unpricedLosses, withBalances } from './suspect-balances.ts'
+import { hasUnwrappedLoss, pricedLosses, unpricedLosses, withBalances } from './suspect-balances.ts'
 
 const suspectShare = 0.01
 /** Unused questions are saved up to this number. A start has a few, so that its first blocks are no exception. */
@@ -42,6 +42,7 @@ export function rationedSuspects(assetsOf: AssetsOfChain): Suspects {
         if (kind === 'firstCall') tracedCallers.set(program.from, true)
       }
     for (const one of transactions) if (mayAsk('loss') && pricedLosses(one, assetsOf).length > 0) chosen.add(one.hash)
+    for (const one of transactions) if (mayAsk('loss') && hasUnwrappedLoss(one, assetsOf)) chosen.add(one.hash)
     return chosen
   }
   return {

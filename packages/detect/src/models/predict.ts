@@ -7,31 +7,27 @@ import { severities, severityOf } from '../store/severity.ts'
 import { explain } from './explain.ts'
 import { type Model, scoreTransactions } from './model.ts'
 
-export const predictionSchema = z.object({
+export const modelPredictionSchema = z.object({
   hash: hashSchema,
   score: z.number().gt(0).lt(1),
   isAnomaly: z.boolean(),
   /** `null` if the transaction is not an anomaly. */
   severity: z.enum(severities).nullable(),
   model: z.string(),
-  /** The list is empty if the transaction is not an anomaly. */
+  /** The list is empty if the score is below the threshold. */
   contributions: z.array(contributionSchema),
   /** Features without a value in the request; the model used their medians. */
   unknownFeatures: z.array(z.string()),
-  /** The note says what has not judged the transaction. Predictions that an earlier version has cached lack it. */
-  note: z.string().optional(),
 })
 
-const note = 'Only the model judged. `windlass scan` also applies the rules for thefts and your monitors.'
+export type ModelPrediction = z.output<typeof modelPredictionSchema>
 
-export type Prediction = z.output<typeof predictionSchema>
-
-/** Returns a prediction for each transaction of a request, in order. */
+/** Returns the model's prediction for each transaction of a request, in order. */
 export function predict(options: {
   readonly model: Model
   readonly anomalyThreshold: number
   readonly transactions: readonly TransactionJson[]
-}): Prediction[] {
+}): ModelPrediction[] {
   const { model, anomalyThreshold, transactions } = options
   const { scores, rows } = scoreTransactions(model, transactions.map(subjectOf))
   return transactions.map(({ hash }, row) => {
@@ -46,7 +42,6 @@ export function predict(options: {
       model: model.id,
       // Explain only anomalies, because an explanation takes ten times as long as the score.
       contributions: isAnomaly ? explain({ model, rows, row }) : [],
-      note,
       unknownFeatures: model.features.filter((_, column) => Number.isNaN(values[column])),
     }
   })

@@ -9,7 +9,7 @@ import type { LabelStore } from '../store/label-store.ts'
 import type { RedisState } from '../store/redis/redis-connection.ts'
 import type { Webhooks } from '../store/webhooks.ts'
 import { addAlertStreamRoute, addWebhookRoutes } from './alert-routes.ts'
-import { addAnomalyRoutes, type ScoredStores } from './anomaly-routes.ts'
+import { addAnomalyRoutes, addUndoneBlocksRoute, type ScoredStores } from './anomaly-routes.ts'
 import { readyChecks, startupChecks } from './health-checks.ts'
 import { addLabelRoutes } from './label-routes.ts'
 import { addModelRoutes } from './model-routes.ts'
@@ -65,6 +65,7 @@ export function addRoutes(options: AddRoutesOptions): void {
   const { anomalies } = scorer
   addPredictRoutes(app, model, predictions)
   addAnomalyRoutes(app, { anomalies, labels, find })
+  addUndoneBlocksRoute(app, scorer.droppedBlocks)
   addModelRoutes(app, model, now)
   addLabelRoutes(app, { anomalies, labels, find }, { apiKeys, now })
   addTestAlertRoute(app, { monitors: config.monitors ?? [], anomalies, webhooks, now })

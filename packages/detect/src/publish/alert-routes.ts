@@ -34,7 +34,8 @@ async function* eventsOf(options: Parameters<typeof newAnomalies>[0]): AsyncGene
   for await (const anomaly of newAnomalies(options)) {
     // A comment as a keep-alive for proxies and clients.
     if (anomaly === undefined) yield ':\n\n'
-    else yield `id: ${anomaly.transaction.hash}\nevent: alert\ndata: ${JSON.stringify(jsonOf(anomaly))}\n\n`
+    else
+      yield `id: ${anomaly.transaction.hash}\nevent: ${anomaly.recovery ? 'recovery' : 'alert'}\ndata: ${JSON.stringify(jsonOf(anomaly))}\n\n`
   }
 }
 

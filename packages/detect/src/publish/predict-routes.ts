@@ -1,7 +1,7 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { z } from 'zod'
+import { predictionSchema } from '../analyse/record-verdict.ts'
 import type { ActiveModel } from '../models/active-model.ts'
-import { predictionSchema } from '../models/predict.ts'
 import { readTransaction } from '../read/transactions/read-transaction.ts'
 import { type TransactionJson, transactionJsonSchema } from '../read/transactions/transaction-json.ts'
 import type { PredictionCache } from './prediction-cache.ts'
@@ -20,13 +20,16 @@ export function addPredictRoutes(app: ServerApp, model: ActiveModel, predictions
       })
     return predictions.predict(current, transactions)
   }
-  const one = route('reader', 'Scores one transaction', { body: transactionJsonSchema, answer: predictionSchema })
+  const one = route('reader', 'Judges one transaction by the model, the rules and the monitors', {
+    body: transactionJsonSchema,
+    answer: predictionSchema,
+  })
   app.post('/api/v1/predict', one, ({ body }) => {
     const found = answer([parseTransaction(body)])
     return Array.isArray(found) ? found[0] : found.then(([prediction]) => prediction)
   })
   const schemas = { body: batchRequestSchema, answer: predictBatchResponseSchema }
-  app.post('/api/v1/predict/batch', route('reader', 'Scores up to 1,000 transactions', schemas), async ({ body }) => {
+  app.post('/api/v1/predict/batch', route('reader', 'Judges up to 1,000 transactions', schemas), async ({ body }) => {
     const { transactions } = parseRequest(batchSchema, body)
     const parsed = transactions.map((json, index) => parseTransaction(json, `transactions.${index}`))
     return { predictions: await answer(parsed) }

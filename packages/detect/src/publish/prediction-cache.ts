@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto'
+import type { JudgeRecord, Prediction } from '../analyse/record-verdict.ts'
 import type { Model } from '../models/model.ts'
-import { type Prediction, predict } from '../models/predict.ts'
+import { type ModelPrediction, predict } from '../models/predict.ts'
 import { RecentEntries } from '../models/recent-entries.ts'
 import type { TransactionJson } from '../read/transactions/transaction-json.ts'
 import type { AnomalyStore } from '../store/anomaly-store.ts'
@@ -15,7 +16,8 @@ type LookUpResult = 'hit' | 'miss' | 'error'
 export interface PredictionCacheOptions {
   readonly anomalyThreshold: number
   readonly onLookUp: (result: LookUpResult, count: number) => void
-  /** What other replicas predicted, if they share it. */
+  readonly judge: JudgeRecord
+  /** The predictions of models alone. Rules and monitors may differ between replicas and releases, so their verdict is never shared. */
   readonly cache?: SharedCache | undefined
 }
 
@@ -31,34 +33,38 @@ export class PredictionCache {
 
   /** Returns a prediction for each transaction, in order; at once unless the shared cache has to be asked. */
   predict(model: Model, transactions: readonly TransactionJson[]): Prediction[] | Promise<Prediction[]> {
-    const { anomalyThreshold, onLookUp, cache } = this.#options
+    const { anomalyThreshold, onLookUp, cache, judge } = this.#options
     const keys = transactions.map((transaction) => keyOf(model, transaction))
     const known = keys.map((key) => this.#latest.get(key))
-    const complete = (failure: LookUpResult) => {
+    const remember = (index: number, ofModel: ModelPrediction) => {
+      const prediction = judge(ofModel, transactions[index] as TransactionJson)
+      this.#latest.set(keys[index] as string, prediction)
+      return prediction
+    }
+    const complete = (failure: LookUpResult, onComputed?: (index: number, ofModel: ModelPrediction) => void) => {
       const unknown = transactions.filter((_, index) => known[index] === undefined)
       if (unknown.length < known.length) onLookUp('hit', known.length - unknown.length)
       if (unknown.length === 0) return known as Prediction[]
       onLookUp(failure, unknown.length)
       const computed = predict({ model, anomalyThreshold, transactions: unknown }).values()
-      return keys.map((key, index) => known[index] ?? this.#remember(key, computed.next().value as Prediction))
+      return known.map((prediction, index) => {
+        if (prediction !== undefined) return prediction
+        const ofModel = computed.next().value as ModelPrediction
+        onComputed?.(index, ofModel)
+        return remember(index, ofModel)
+      })
     }
     if (cache === undefined || !known.includes(undefined)) return complete('miss')
     const sharedKeys = keys.map((key) => digestOf(`${anomalyThreshold};${key}`))
     return cache.get(sharedKeys).then((shared) => {
-      for (const [index, key] of keys.entries())
-        if (shared?.[index]) known[index] ??= this.#remember(key, JSON.parse(shared[index]))
-      const predictions = complete(shared === undefined ? 'error' : 'miss')
-      const added = sharedKeys.flatMap((key, index) =>
-        known[index] === undefined ? [[key, JSON.stringify(predictions[index])] as const] : [],
+      for (const [index, text] of shared?.entries() ?? []) if (text) known[index] ??= remember(index, JSON.parse(text))
+      const added = new Map<string, string>()
+      const predictions = complete(shared === undefined ? 'error' : 'miss', (index, ofModel) =>
+        added.set(sharedKeys[index] as string, JSON.stringify(ofModel)),
       )
-      if (added.length > 0) cache.set(new Map(added))
+      if (added.size > 0) cache.set(added)
       return predictions
     })
-  }
-
-  #remember(key: string, prediction: Prediction): Prediction {
-    this.#latest.set(key, prediction)
-    return prediction
   }
 
   /** Caches predictions for the listed anomalies, which clients request first. Rejects if these cannot be read. */
@@ -78,9 +84,13 @@ function keyOf({ id, trainedAtMs }: Model, transaction: TransactionJson): string
   let key = `${id};${trainedAtMs}`
   for (const name in transaction) {
     const value = transaction[name as keyof TransactionJson]
-    key += `;${name}=${typeof value === 'object' ? JSON.stringify(value) : value}`
+    key += `;${name}=${typeof value === 'object' ? JSON.stringify(value, name === 'internalTransfers' ? bigintAsText : undefined) : value}`
   }
   return key.length > maxKeyLength ? digestOf(key) : key
+}
+
+function bigintAsText(_name: string, value: unknown): unknown {
+  return typeof value === 'bigint' ? String(value) : value
 }
 
 function digestOf(text: string): string {

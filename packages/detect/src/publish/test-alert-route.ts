@@ -61,7 +61,7 @@ function testAlert(monitor: Monitor | undefined, severity: Severity, nowMs: numb
     severity,
     detector: monitor ? 'monitor' : 'test',
     monitors,
-    own: monitors,
+    own: monitors ?? ['test'],
     addresses: monitor && [{ address, role: 'contract' }],
     explanation: `This is a test of ${monitor ? `the monitor ${monitor.name}` : 'the detector'}; nothing has happened on the chain.`,
   }

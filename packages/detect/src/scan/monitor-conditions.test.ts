@@ -1,6 +1,9 @@
+import * as AbiFunction from 'ox/AbiFunction'
+import * as Hash from 'ox/Hash'
+import * as Hex from 'ox/Hex'
 import { expect, test } from 'vitest'
 import { hex } from '../../testing/rpc-blocks.ts'
-import { shop, stranger, word } from '../../testing/small-chain.ts'
+import { call, shop, stranger, word } from '../../testing/small-chain.ts'
 import { VaultChain, withdrawn } from '../../testing/vault-chain.ts'
 import { MonitorSight } from '../analyse/monitors/monitor-sight.ts'
 import { loadWatches } from '../analyse/monitors/watches.ts'
@@ -121,4 +124,82 @@ test('the status has one entry for each address, and names missing traces and a 
     { warning: expect.stringContaining('no event Puased') },
     { warning: undefined, recent: { matches: 1 } },
   ])
+})
+
+const setFee = 'setFee(uint256 fee)'
+const calldata = (signature: string, ...values: unknown[]) =>
+  AbiFunction.encodeData(AbiFunction.from(`function ${signature}` as string) as AbiFunction.AbiFunction, values)
+
+async function feeAlerts(fees: readonly number[], when?: Monitor['when']) {
+  const chain = new VaultChain()
+  for (const fee of fees) chain.mine({ from: stranger('4'), to: shop, input: calldata(setFee, fee) })
+  const alerts = await alertsOn(chain, { function: setFee, when })
+  return alerts
+    .map(({ summary, matches }) => `${summary ? 'summary ' : ''}${matches?.[0]?.arguments?.['fee']}`)
+    .slice(3)
+}
+
+test('a much worse number never waits, and a summary links the worst of the others', async () => {
+  const fees = [100, 100, 100, 60, 200, 50, 390, 30, 0, 110]
+  expect(await feeAlerts(fees)).toEqual(['200', '50', '0', 'summary 390'])
+  expect(await feeAlerts(fees, { fee: { below: 1_000 } })).toEqual(['50', '0', 'summary 30'])
+  expect(await feeAlerts(fees, { fee: { above: 10 } })).toEqual(['200', 'summary 390'])
+})
+
+test('the crash of a price does not wait behind small changes', async () => {
+  const prices = answering(10_000, 10_600, 10_000, 10_600, 10_000, 8_000, 1)
+  const alerts = await alertsOn(prices, { view, when: { result: { changePercent: 5 } } })
+  expect(alerts.slice(3)).toMatchObject([
+    { blockNumber: '105', isWorse: true },
+    { blockNumber: '106', isWorse: true },
+    { blockNumber: '104', summary: { matches: 1 } },
+  ])
+})
+
+test.each([
+  [calldata('Error(string)', 'see https://example.com'), '"see https[:]//example[.]com"'],
+  [calldata('Panic(uint256)', 0x12), 'a division by zero'],
+  [calldata('TooHigh(uint256)', 5), 'TooHigh(most 5)'],
+  ['0x12345678', 'the unknown error 0x12345678'],
+  ['0x', 'a revert without a reason'],
+])('a failed call is named with its reason, case %#', async (data, reason) => {
+  const chain = new VaultChain()
+  const transactionHash = chain.mine({ to: shop, input: calldata(setFee, 7) })
+  chain.fault = ({ method }) => {
+    if (method === 'eth_getBlockReceipts') return { result: [{ transactionHash, logs: [], status: '0x0' }] }
+    return method === 'eth_call' ? { error: { ...revert.error, data } } : undefined
+  }
+  const [alert] = await alertsOn(chain, { failed: true, abi: [`function ${setFee}`, 'error TooHigh(uint256 most)'] })
+  expect(alert?.explanation).toContain(`had a failed call of setFee(fee 7); the reason: ${reason}, when replayed`)
+})
+
+test('an alert names roles, and the calls that a timelock schedules', async () => {
+  const schedule = 'scheduleBatch(address[] targets, bytes[] payloads)'
+  const role = Hash.keccak256(Hex.fromString('HARVESTER_ROLE'))
+  const payloads = [
+    calldata('upgradeToAndCall(address, bytes)', stranger('3'), calldata(setFee, 7)),
+    call('2f2ff15d', role, shop),
+  ]
+  const chain = new VaultChain()
+  chain.mine({ to: shop, input: calldata(schedule, [shop, shop], payloads) })
+  const decodeWith = [`function ${setFee}`, 'function HARVESTER_ROLE() view returns (bytes32)']
+  const [alert] = await alertsOn(chain, { function: schedule, decodeWith })
+  expect(alert?.explanation).toContain(
+    `upgradeToAndCall(implementation ${stranger('3')}, data setFee(fee 7)) on ${shop} and grantRole(role HARVESTER_ROLE,`,
+  )
+})
+
+test("only Safe's published contracts and the listed ones count as a batch", async () => {
+  const execute = 'execTransaction(address, uint256, bytes, uint8, uint256, uint256, uint256, address, address, bytes)'
+  const alertsFor = (target: string, multiSend?: string[]) => {
+    const chain = new VaultChain()
+    chain.mine({
+      to: shop,
+      input: calldata(execute, target, 0, calldata('multiSend(bytes)', '0x'), 1, 0, 0, 0, shop, shop, '0x'),
+    })
+    return alertsOn(chain, { multiSend })
+  }
+  expect(await alertsFor(stranger('c'))).toMatchObject([{ severity: 'high', matches: [{ kind: 'delegatecall' }] }])
+  expect(await alertsFor(stranger('c'), [stranger('C')])).toEqual([])
+  expect(await alertsFor('0x40a2accbd92bca938b02010e17a5b8929b49130d')).toEqual([])
 })

@@ -113,7 +113,7 @@ export const minSeveritySchema = severitySchema.optional().describe('Lowest seve
 export const withdrawalsSchema = z
   .boolean()
   .optional()
-  .describe('Whether the receiver is told when a reorganisation undoes an alert')
+  .describe('Whether the receiver hears when a reorganisation undoes an alert, or a balance or view recovers')
 
 export const detectorSettingsSchema = z.strictObject({
   forest: z
@@ -179,6 +179,10 @@ export const detectorSettingsSchema = z.strictObject({
     .max(1)
     .optional()
     .describe('Model score from which a transaction is listed, even without an alert'),
+  modelOnlyPredictions: z
+    .boolean()
+    .optional()
+    .describe('Whether `/predict` asks only the model, without the rules and monitors'),
   parallelScoring: z
     .boolean()
     .optional()

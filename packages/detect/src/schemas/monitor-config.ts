@@ -43,6 +43,12 @@ export const monitorSchema = z.strictObject({
     })
     .optional()
     .describe('Artifact of Foundry or Hardhat, an ABI file, or the ABI itself; alone, it means every event'),
+  decodeWith: z
+    .array(z.union([z.string().min(1), z.looseObject({ type: z.string() })]), {
+      error: 'expected a list of files or signatures',
+    })
+    .optional()
+    .describe('Artifacts, ABI files or signatures whose functions, errors and roles the alerts of all monitors name'),
   event: itemsSchema.optional().describe('Events to watch: names in `abi`, or signatures'),
   function: itemsSchema.optional().describe('Functions to watch: names or signatures; inner calls need `callTraces`'),
   view: z.string().min(1).optional().describe('View that is read from the node after each block: name or signature'),
@@ -70,6 +76,10 @@ export const monitorSchema = z.strictObject({
     .array(addressSchema)
     .optional()
     .describe('Addresses whose payments from the contract are no outflow, such as its own strategy'),
+  multiSend: z
+    .array(addressSchema)
+    .optional()
+    .describe("Contracts that a Safe may run as a batch, besides Safe's published MultiSend contracts"),
 })
 
 export type Monitor = z.infer<typeof monitorSchema>
@@ -83,6 +93,11 @@ export function isAddressMonitor(monitor: Monitor): boolean {
 /** Returns whether a monitor watches every event of its ABI. */
 export function watchesWholeAbi(monitor: Monitor): boolean {
   return monitor.abi !== undefined && !(monitor.event || monitor.function || monitor.view || monitor.failed)
+}
+
+/** Returns whether a monitor matches the failures of all functions. Its ABI then only serves to name them. */
+export function watchesAllFailures(monitor: Monitor): boolean {
+  return monitor.failed === true && monitor.function === undefined
 }
 
 /** Returns the key of a monitor that works only with a node as the source, if it has one. */

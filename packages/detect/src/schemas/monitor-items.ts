@@ -1,5 +1,5 @@
 import { abiItemsOf, type MonitorProblem, resolveMonitor, valueAs, type Watched } from './monitor-abi.ts'
-import { type Monitor, watchesWholeAbi } from './monitor-config.ts'
+import { type Monitor, watchesAllFailures, watchesWholeAbi } from './monitor-config.ts'
 
 /** Each pair of an address and an event or function is compared with every transaction. */
 const maxPairs = 2_000
@@ -37,7 +37,11 @@ export function resolveItems(
     const hint = 'Name an artifact or an ABI in JSON; for a proxy, that of its implementation.'
     return { items: [], problem: { path: ['abi'], message: 'is no ABI with events', hint } }
   }
-  if (resolved.length === 0) return { items: [], problem: resolveMonitor(common).problem }
+  if (resolved.length === 0)
+    return {
+      items: [],
+      problem: resolveMonitor(watchesAllFailures(monitor) ? { ...common, abi: undefined } : common).problem,
+    }
   const items = new Map(resolved.flatMap(({ watched }) => (watched ? [[watched.kind + watched.hash, watched]] : [])))
   if (items.size * [monitor.address].flat().length > maxPairs) {
     const message = `makes more than ${maxPairs} pairs of an address and an event or function`

@@ -66,6 +66,7 @@ export class BlockJournal {
 
   /** Restores the old numbers in their regions, latest change first. */
   undo(regions: readonly { readonly numbers: Float64Array }[]): void {
+    if (this.#length === 0) return
     const { numbers } = this
     const starts: number[] = []
     for (let at = 0; at < numbers.length; at += 3 + (numbers[at + 2] as number)) starts.push(at)

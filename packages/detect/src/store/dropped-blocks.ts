@@ -24,12 +24,22 @@ export class DroppedBlocks {
     this.#shared?.set(new Map(hashes.map((hash) => [hash, '1'])))
   }
 
+  /** Notes that a block is on the chain, to which a second reorganisation may have returned it. */
+  restore(hash: string): void {
+    if (this.#hashes.delete(hash)) this.#shared?.set(new Map([[hash, '0']]))
+  }
+
+  /** Returns those of some blocks that any process has seen leave the chain. */
+  async among(hashes: readonly string[]): Promise<string[]> {
+    const marks = await this.#shared?.get(hashes)
+    return hashes.filter((hash, index) => this.has(hash) || marks?.[index] === '1')
+  }
+
   /** Returns the anomalies whose blocks no process has seen leave the chain. */
   async remaining(anomalies: readonly Anomaly[]): Promise<readonly Anomaly[]> {
     const hashes = [...new Set(anomalies.flatMap(({ blockHash }) => blockHash ?? []))]
     if (hashes.length === 0) return anomalies
-    const marks = await this.#shared?.get(hashes)
-    const dropped = new Set(hashes.filter((hash, index) => this.has(hash) || typeof marks?.[index] === 'string'))
+    const dropped = new Set(await this.among(hashes))
     return anomalies.filter(({ blockHash }) => !dropped.has(blockHash ?? ''))
   }
 }

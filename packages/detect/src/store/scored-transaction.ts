@@ -1,4 +1,4 @@
-import { alertSummarySchema } from '@windlass/contract/alert-text'
+import { alertSummarySchema, recoverySchema } from '@windlass/contract/alert-text'
 import { monitorMatchSchema } from '@windlass/contract/monitor-match'
 import { z } from 'zod'
 import { digitsSchema } from '../read/transactions/quantity.ts'
@@ -69,10 +69,16 @@ export const scoredTransactionSchema = z.object({
   /** Whether the alert is about a block, because no transaction is its known cause. `hash` is then that of the block. */
   isBlock: z.boolean().optional(),
   /**
-   * A summary is present if the alert stands for several matches, of which this transaction is the first. It lists up
+   * A summary is present if the alert stands for several matches, of which this transaction is the worst. It lists up
    * to 100 hashes.
    */
   summary: alertSummarySchema.optional(),
+  /** Whether a match is much worse than the recent alerts of its monitor. */
+  isWorse: z.boolean().optional(),
+  /** The IDs of the conditions of views and balances that have begun to hold. */
+  conditions: z.array(z.string()).readonly().optional(),
+  /** Present if this is no alert, but the end of a condition. `hash` is then only an ID. */
+  recovery: recoverySchema.optional(),
   chainId: z.int().optional(),
   /** The chain in words. */
   chain: z.string().optional(),
@@ -88,13 +94,17 @@ export type ScoredTransactionJson = z.output<typeof scoredTransactionSchema>
 
 /** The details that a reader of an alert needs in order to act. */
 export type AlertDetails = Readonly<
-  Pick<ScoredTransactionJson, 'addresses' | 'amounts' | 'nextStep' | 'own' | 'monitors' | 'matches' | 'omittedMatches'>
+  Pick<
+    ScoredTransactionJson,
+    'addresses' | 'amounts' | 'nextStep' | 'own' | 'monitors' | 'matches' | 'omittedMatches' | 'isWorse' | 'conditions'
+  >
 >
 
 type AnomalyFields =
   | 'detector'
   | 'explanation'
   | 'summary'
+  | 'recovery'
   | 'chainId'
   | 'chain'
   | 'link'

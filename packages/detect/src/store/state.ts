@@ -99,6 +99,13 @@ export class State {
     this.#journal++
   }
 
+  /** Undoes the changes of the current block, or all changes if no block has started. */
+  discardChanges(): void {
+    this.#current.undo(this.#regions)
+    this.#current.reuseFor(this.#current.block)
+    this.#journal++
+  }
+
   /** Returns the complete state, compressed. */
   snapshot(): Uint8Array {
     return writeSnapshot({ settledBlock: this.#settledBlock, regions: this.#regions, journals: this.#journals })

@@ -20,7 +20,7 @@ export function suggestLabels(anomalies: readonly Anomaly[], labels: readonly La
   // Forecast alerts concern the whole chain, not the transaction that they are listed with.
   return anomalies
     .filter(({ detector }) => !forecastSeriesSchema.safeParse(detector).success)
-    .filter(({ transaction }) => !labelled.has(transaction.hash))
+    .filter(({ transaction, recovery }) => recovery === undefined && !labelled.has(transaction.hash))
     .map((anomaly) => ({ anomaly, priority: count(anomaly.detector) }))
     .sort((left, right) => left.priority - right.priority)
     .slice(0, limit)

@@ -30,7 +30,7 @@ interface Webhook {
   /** Alerts of a lower severity are not sent. */
   readonly minSeverity?: Severity | undefined
   readonly only?: Choice | undefined
-  /** Whether it is told when a reorganisation undoes an alert. */
+  /** Whether it hears when a reorganisation undoes an alert, or a condition ends. */
   readonly withdrawals?: boolean | undefined
 }
 
@@ -285,8 +285,11 @@ function nameOf({ url }: Webhook, index: number): string {
   return `webhook ${index + 1} at ${new URL(url).host}`
 }
 
-function wants({ minSeverity, only }: Webhook, alert: Anomaly): boolean {
-  return isAtLeast(alert.severity, minSeverity) && (only === undefined || isChosen(only, alert))
+/** Returns whether a webhook gets an alert. It gets a recovery if it has asked for these, and chose the alerts that it ends. */
+function wants({ minSeverity, only, withdrawals }: Webhook, alert: Anomaly): boolean {
+  if (alert.recovery !== undefined && !withdrawals) return false
+  const { severity } = alert.recovery ?? alert
+  return isAtLeast(severity, minSeverity) && (only === undefined || isChosen(only, { ...alert, severity }))
 }
 
 function reasonOf(error: unknown): string {
@@ -301,8 +304,9 @@ async function send(
 ): Promise<void> {
   const timestamp = new Date(atSeconds * 1000).toISOString()
   const { withdraws, alert: data } = delivery
+  const type = data.recovery === undefined ? 'alert' : 'alert.recovered'
   const body = JSON.stringify({
-    type: withdraws === undefined ? 'alert' : 'alert.withdrawn',
+    type: withdraws === undefined ? type : 'alert.withdrawn',
     timestamp,
     withdraws,
     data,

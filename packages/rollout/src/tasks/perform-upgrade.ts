@@ -114,7 +114,8 @@ async function reportEnd(
   const subject = `The upgrade at height ${height}`
   if (release.status !== 'deployed') {
     const text = `${firstLine(release.paragraph ?? '')}\nNext: ${words.windlass(`history ${release.number}`)}`
-    return watch.announce({ type: 'release', severity: 'critical', title: `${subject} has failed.`, text })
+    watch.announce({ type: 'release', severity: 'critical', title: `${subject} has failed.`, text })
+    return
   }
   const context = { target, clock, signal }
   const chains = await observeChains({ ...context, rendered, observation: await target.observe({ signal }) })

@@ -13,6 +13,23 @@ const acknowledgementSchema = z.object({
   isUntold: z.boolean().optional(),
 })
 
+/** An alert of a detector that was sent, and that a recovery or a reorganisation can still end. */
+const followedAlertSchema = z.object({
+  message: watchEventSchema.pick({ id: true, atMs: true, severity: true, title: true, alert: true }),
+  hash: z.string(),
+  source: z.string().optional(),
+  blockHash: z.string(),
+  height: z.number(),
+  /** Each condition of a view or a balance, with the block of its recovery. */
+  conditions: z.record(z.string(), z.object({ blockHash: z.string(), atMs: z.number() }).nullable()),
+  /** Whether the alert reports nothing but these conditions. */
+  isOnlyConditions: z.boolean(),
+  /** Whether the message stands for no other transaction. */
+  isAlone: z.boolean(),
+})
+
+export type FollowedAlert = z.infer<typeof followedAlertSchema>
+
 /** A watcher remembers this state across restarts, besides its figures. */
 export const watchStateSchema = z.object({
   version: z.literal(1).default(1),
@@ -52,6 +69,8 @@ export const watchStateSchema = z.object({
   alerts: z.array(z.string()).default([]),
   /** The sent alerts that each detector still lists, which may be more than `alerts` holds. */
   listedAlerts: z.record(z.string(), z.array(z.string())).default({}),
+  /** The followed alerts of each detector, oldest first. */
+  followedAlerts: z.record(z.string(), z.array(followedAlertSchema)).default({}),
 })
 
 export type WatchState = z.infer<typeof watchStateSchema>

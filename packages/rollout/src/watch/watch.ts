@@ -51,7 +51,7 @@ export interface WatchOptions {
 
 const minuteMs = 60_000
 const mostEvents = 1_000
-const longestTitle = 300
+export const longestTitle = 300
 const longestText = 2_600
 const namedTroubles = 4
 /** A watcher that was away for longer has missed a heartbeat. */
@@ -115,8 +115,10 @@ export class Watch {
   }
 
   /** Keeps an event and sends it. */
-  announce(event: NewEvent): void {
-    this.#options.send(this.record(event))
+  announce(event: NewEvent): WatchEvent {
+    const message = this.record(event)
+    this.#options.send(message)
+    return message
   }
 
   /** Sends a message whose reason lasts, unless the same one was sent within a day or is acknowledged. */

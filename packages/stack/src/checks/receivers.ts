@@ -74,9 +74,9 @@ function checkRules(receiver: Path, rules: Choice | undefined, detectors: readon
   // A detector that is invalid, or that this environment omits, may have any monitor.
   if (configs.includes(undefined)) return []
   const known = configs.flatMap((config) => config?.monitors ?? []).map(({ name }) => name)
-  return (rules ?? []).map(({ monitors, types = [] }, index): Findings => {
+  return (rules ?? []).map(({ monitors, own, types = [] }, index): Findings => {
     const path = [...receiver, 'only', index]
-    const wantsAlerts = monitors !== undefined || ['alert', ...alertKinds].some((kind) => types.includes(kind))
+    const wantsAlerts = own || monitors !== undefined || ['alert', ...alertKinds].some((kind) => types.includes(kind))
     if (wantsAlerts && detectors.length === 0)
       return {
         path,

@@ -40,7 +40,19 @@ test('a release has the events of an ABI that stands alone', async () => {
   ])
 })
 
+test.each([{ abi: 'out/Vault.json', failed: true }, { decodeWith: ['out/Vault.json'] }])(
+  'a release has the functions that %j names in alerts',
+  async (monitor) => {
+    const loaded = await load(monitor)
+    expect(loaded.ok && loaded.stack.components['detector']).toHaveProperty('config.monitors.0.decodeWith', [
+      { type: 'function', name: 'pay', inputs: [amount] },
+      { type: 'function', name: 'pay', inputs: [] },
+    ])
+  },
+)
+
 test.each([
+  [{ decodeWith: ['Vault.sol'] }, 'decodeWith', 'cannot read an ABI from the file Vault.sol'],
   [{ abi: 'Vault.sol' }, 'abi', 'no ABI with events'],
   [{ address: '0x12' }, 'address', '40 hex digits'],
   [{ abi: 'out/Vault.json', event: ['Paid', 'Payed'] }, 'event', 'has no event'],

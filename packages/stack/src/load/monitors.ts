@@ -16,6 +16,7 @@ export async function withSignatures(
   if (paths.length === 0) return { value: description, findings: [] }
   // Most descriptions have no monitor, and need not load the ABI library.
   const { resolveItems } = await import('@windlass/detect/schemas/monitor-items')
+  const { decodingItems } = await import('@windlass/detect/schemas/decoding-items')
   // Unlike a clone, this separates the monitors that share an anchor of YAML.
   const value: unknown = JSON.parse(JSON.stringify(description))
   const findings: StackFinding[] = []
@@ -34,6 +35,9 @@ export async function withSignatures(
     const { items, problem } = resolveItems(monitor, abiText)
     if (problem !== undefined) findings.push({ ...problem, path: [...path, ...problem.path] })
     if (problem !== undefined) continue
+    const decoding = await decodingItems(monitor, (file) => files.read(resolve(files.directory, file)))
+    if (decoding.problem) findings.push({ ...decoding.problem, path: [...path, ...decoding.problem.path] })
+    else if (monitor.decodeWith !== undefined || decoding.items.length > 0) written['decodeWith'] = decoding.items
     if (watchesWholeAbi(monitor)) {
       written['abi'] = items.map(({ signature }) =>
         signature.startsWith('{') ? JSON.parse(signature) : `event ${signature}`,

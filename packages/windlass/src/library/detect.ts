@@ -50,6 +50,10 @@ export interface Monitor {
   readonly outflowShare?: number | undefined
   readonly tokens?: readonly string[] | undefined
   readonly expectedRecipients?: readonly string[] | undefined
+  /** Contracts that a Safe may run as a batch, besides the published ones. */
+  readonly multiSend?: readonly string[] | undefined
+  /** Paths of ABI files, signatures or ABI items whose functions, errors and roles alerts name. */
+  readonly decodeWith?: readonly (string | { readonly type: string })[] | undefined
 }
 
 /** One event, call or reading that a monitor matched. */
@@ -65,6 +69,10 @@ export interface Match {
   readonly arguments?: Readonly<Record<string, unknown>> | undefined
   /** Why the arguments are uncertain or incomplete. */
   readonly warning?: string | undefined
+  /** In words, the call that failed, or the calls of a timelock or a governor. */
+  readonly calls?: readonly string[] | undefined
+  /** Why a call failed. */
+  readonly reason?: string | undefined
 }
 
 export interface Alert {

@@ -3,17 +3,24 @@ import {
   evidenceLines,
   matchLine,
   namedMatches,
+  recoverySchema,
   shownAlertSchema,
 } from '@windlass/contract/alert-text'
 import { decodedLines } from '@windlass/contract/monitor-match'
 import type { WatchEvent } from '@windlass/contract/watcher-report'
-import { cut, type NewEvent } from '@windlass/rollout/watch'
+import { cut, longestTitle, type NewEvent } from '@windlass/rollout/watch'
 import { z } from 'zod'
 
 export const listedAlertSchema = shownAlertSchema.extend({
   /** The time of the block that the alert is about, in seconds. */
   timestamp: z.coerce.number(),
-  own: z.array(z.string()).optional(),
+  own: z.array(z.string()).readonly().optional(),
+  source: z.string().optional(),
+  blockHash: z.string().nullish(),
+  blockNumber: z.string().nullish(),
+  isWorse: z.boolean().optional(),
+  conditions: z.array(z.string()).optional(),
+  recovery: recoverySchema.optional(),
   summary: alertSummarySchema.optional(),
   isLive: z.boolean().optional(),
   isTest: z.boolean().optional(),
@@ -24,43 +31,69 @@ export type ListedAlert = z.infer<typeof listedAlertSchema>
 /** In one interval, the alerts of a monitor get this many messages. The last one counts the rest. */
 const messagesOfMonitor = 10
 const longestMatchLine = 350
+const longestExplanation = 900
 
 /** Alerts share a message only if every receiver wants all of them or none. */
 export function groupOf({
   detector,
   monitors,
+  own,
   severity,
-}: Pick<ListedAlert, 'detector' | 'monitors' | 'severity'>): string {
-  return JSON.stringify([detector, monitors, severity])
+}: Pick<ListedAlert, 'detector' | 'own' | 'monitors' | 'severity'>): string {
+  return JSON.stringify([detector, monitors, severity, own !== undefined])
 }
 
 /** Limits the messages that each group of alerts gets in one interval. */
 export class MessageBudget {
   readonly #sent = new Map<string, number>()
 
-  /** Returns how many more messages the group of an alert may get. */
-  leftFor(alert: ListedAlert): number {
+  /** Returns whether an alert must wait for the next interval. A much worse match never does. */
+  defers(alert: ListedAlert): boolean {
+    return !alert.isWorse && this.#leftFor(alert) === 0
+  }
+
+  #leftFor(alert: ListedAlert): number {
     return (alert.monitors === undefined ? 1 : messagesOfMonitor) - (this.#sent.get(groupOf(alert)) ?? 0)
   }
 
-  /** Returns the messages for alerts whose groups have some left. Each alert is in exactly one of them. */
-  spend(component: string, alerts: readonly ListedAlert[]): NewEvent[] {
-    return [...Map.groupBy(alerts, groupOf)].flatMap(([key, group]) => {
-      const most = Math.min(group.length, this.leftFor(group[0] as ListedAlert))
-      this.#sent.set(key, (this.#sent.get(key) ?? 0) + most)
-      return group
-        .slice(0, most)
-        .map((alert, index) => messageOf(component, alert, index === most - 1 ? group.slice(most) : []))
-    })
+  /** Divides alerts that are not deferred into messages. Each alert is in exactly one of them. */
+  spend(alerts: readonly ListedAlert[]): [first: ListedAlert, ...others: ListedAlert[]][] {
+    const messages: [ListedAlert, ...ListedAlert[]][] = []
+    const lastOfGroup = new Map<string, ListedAlert[]>()
+    for (const alert of alerts) {
+      const key = groupOf(alert)
+      if (this.defers(alert)) {
+        lastOfGroup.get(key)?.push(alert)
+        continue
+      }
+      const message: [ListedAlert] = [alert]
+      messages.push(message)
+      if (alert.isWorse) continue
+      lastOfGroup.set(key, message)
+      this.#sent.set(key, (this.#sent.get(key) ?? 0) + 1)
+    }
+    return messages
   }
 }
 
 export function messageOf(component: string, first: ListedAlert, others: readonly ListedAlert[]): NewEvent {
-  const { hash, severity, detector, monitors, explanation = 'A transaction is unusual.', nextStep } = first
+  const {
+    hash,
+    severity,
+    detector,
+    monitors,
+    own,
+    isWorse,
+    explanation = 'A transaction is unusual.',
+    nextStep,
+  } = first
   const countOf = (alerts: readonly ListedAlert[]) => alerts.reduce((sum, one) => sum + (one.summary?.matches ?? 1), 0)
+  const title = `${component}: ${explanation}`
   const text = [
     `${first.isBlock ? 'Block' : 'Transaction'} ${hash}, severity ${severity}.`,
     ...(others.length > 0 ? [`And ${countOf(others)} more of this kind.`] : []),
+    // The end of a long explanation, such as the reason of a failure, is cut from the title.
+    ...(title.length > longestTitle ? [cut(explanation, longestExplanation)] : []),
     ...evidenceLines(first),
     ...matchLines(first, others),
     ...(nextStep ? [`Next: ${nextStep}`] : []),
@@ -69,9 +102,9 @@ export function messageOf(component: string, first: ListedAlert, others: readonl
   return {
     type: 'alert',
     severity: severity === 'critical' ? 'critical' : 'warning',
-    title: `${component}: ${explanation}`,
+    title,
     text: text.join('\n'),
-    alert: { component, detector, monitors, severity, matches: countOf([first, ...others]) },
+    alert: { component, detector, monitors, own, severity, isWorse, matches: countOf([first, ...others]) },
     matches: first.matches,
     omittedMatches: first.omittedMatches,
   }

@@ -157,10 +157,103 @@ test('a message has the chain, the link and whole addresses', () => {
   expect(text).toContain(`chain: Base\nlink: https://explorer.example.com/tx/0x1\nrecipient: ${address}`)
 })
 
+test('a message repeats an explanation that is too long for its title', () => {
+  expect(eventOf({ explanation: `${'call '.repeat(70)}; the reason: late.` }).text).toContain('the reason: late.')
+})
+
 test('a message for many matches names the last five, and says where all are', () => {
   const burst = Array.from({ length: 30 }, (_, fee) => ({ ...match, hash: `0x${fee}`, explanation: `fee ${fee}` }))
   const named = [29, 28, 27, 26, 25].map((fee) => `0x${fee}: fee ${fee}`).join('\n')
   expect(messageOf('detector', match, burst).text).toContain(`windlass dashboard\nThe latest, newest first:\n${named}`)
   const summary = { matches: 30, hashes: [], latest: burst.slice(-5), blocks: { from: 7, to: 9 } }
   expect(eventOf({ summary }).text).toContain(`windlass scan 7..9\nThe latest, newest first:\n${named}`)
+})
+
+/** Returns a function that polls a detector with the given list and undone blocks, and returns the new messages. */
+function followedDetector() {
+  const detector = { listed: [] as ListedAlert[], undone: [] as string[] }
+  const call = async ({ request: { path } }: { request: CallRequest }) => {
+    const anomalies = detector.listed.filter(({ severity }) => path.includes('newest') || path.includes(severity))
+    return {
+      status: 200,
+      body: JSON.stringify({ anomalies, undone: detector.undone.filter((hash) => path.includes(hash)) }),
+    }
+  }
+  const messages: WatchEvent[] = []
+  const resources = [{ component: 'detector', replicas: [{ ordinal: 0, readiness: { state: 'ready' } }] }]
+  const state = watchStateSchema.parse({ sinceMs: 0 })
+  const announce = (event: NewEvent) => {
+    messages.push({ ...event, id: `${++state.lastId}`, atMs: 0 })
+    return messages.at(-1)
+  }
+  const watch = { everyMs: 15_000, state, latest: { observation: { resources } }, setFound() {}, announce }
+  const watching = {
+    watch,
+    clock: { ...clock, nowMs: () => 0 },
+    target: { call },
+    config: { receivers: [] },
+    save() {},
+  }
+  const task = detectorAlerts(watching as unknown as Watching, source)
+  return async (listed: ListedAlert[], undone: string[] = []) => {
+    Object.assign(detector, { listed, undone })
+    await task.run(new AbortController().signal)
+    return messages.splice(0)
+  }
+}
+
+const mined: ListedAlert = { ...match, severity: 'critical', blockHash: '0xa', blockNumber: '1' }
+
+test('an undone alert is resolved and pages again in its next block, and an expired one stays open', async () => {
+  const poll = followedDetector()
+  await poll([mined])
+  expect(await poll([], ['0xa'])).toMatchObject([{ type: 'over', incident: '1' }])
+  expect(await poll([{ ...mined, blockHash: '0xb' }])).toMatchObject([{ type: 'alert', id: '3' }])
+  expect(await poll([{ ...mined, blockHash: '0xc' }])).toMatchObject([
+    { type: 'over', incident: '3' },
+    { type: 'alert' },
+  ])
+  expect(await poll([])).toEqual([])
+})
+
+test('an alert is resolved when all its balances have recovered, unless a reorganisation undoes that', async () => {
+  const poll = followedDetector()
+  const recovered = (condition: string): ListedAlert => ({
+    ...match,
+    hash: condition,
+    severity: 'low',
+    blockHash: condition,
+    blockNumber: '2',
+    recovery: { condition, severity: 'critical' },
+  })
+  const alerts = await poll([{ ...mined, conditions: ['0xb', '0xc'] }])
+  expect(await poll([recovered('0xb')])).toMatchObject([{ type: 'over', incident: undefined }])
+  const ends = await poll([recovered('0xc'), recovered('0xb')])
+  expect(ends).toMatchObject([{ type: 'over', incident: '1' }])
+  expect(await poll([recovered('0xb')], ['0xc'])).toMatchObject([{ type: 'alert', incident: '1' }])
+
+  const undelivered = { pager: [] }
+  const outbox = new Outbox({
+    receivers: [{ name: 'pager', fingerprint: '', pauseMs: 0, request: () => ({ url: '', body: {} }) }],
+    isChosen: (_, message) =>
+      isForReceiver([{ own: true, minSeverity: 'critical' }], message, { alerts: [], events: [] }),
+    undelivered,
+    clock,
+    save: async () => {},
+    onProblem: expect.fail,
+  })
+  const ofStranger = eventOf({ severity: 'critical', monitors: undefined, own: undefined })
+  for (const message of [ofStranger, ...alerts, ...ends]) outbox.add(message)
+  expect(undelivered.pager).toEqual([...alerts, ...ends])
+})
+
+test('a much worse match gets its own message although the budget is spent', async () => {
+  const poll = followedDetector()
+  const burst = Array.from({ length: 15 }, (_, index) => ({ ...mined, hash: `0x${index}` }))
+  expect(await poll(burst)).toHaveLength(10)
+  const later = [
+    { ...mined, hash: '0xe' },
+    { ...mined, hash: '0xf', isWorse: true },
+  ]
+  expect(await poll([...later, ...burst])).toMatchObject([{ text: expect.stringContaining('Transaction 0xf,') }])
 })

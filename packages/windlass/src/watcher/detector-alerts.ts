@@ -1,4 +1,5 @@
 import { isAtLeast, isChosen } from '@windlass/contract/alert-choice'
+import { maxAskedBlocks, undoneBlocksPath, undoneBlocksSchema } from '@windlass/contract/alert-text'
 import { jsonIn } from '@windlass/contract/json-text'
 import { severitySchema } from '@windlass/contract/severity'
 import type { WatcherConfig } from '@windlass/contract/watcher-config'
@@ -8,6 +9,7 @@ import { serves } from '@windlass/rollout/replica-state'
 import type { WatcherTask, Watching } from '@windlass/rollout/watcher-task'
 import { z } from 'zod'
 import { type ListedAlert, listedAlertSchema, MessageBudget, messageOf } from './alert-messages.ts'
+import { FollowedAlerts } from './followed-alerts.ts'
 
 const pageSchema = z.object({ total: z.number().optional(), anomalies: z.array(listedAlertSchema) })
 
@@ -33,6 +35,7 @@ export function detectorAlerts(watching: Watching, source: AlertSource): Watcher
   const name = `alerts of ${component}`
   const rules = [{ minSeverity }, ...config.receivers.flatMap(({ only = [] }) => only)]
   const severities = severitySchema.options.filter((one) => rules.some((rule) => isAtLeast(one, rule.minSeverity)))
+  const followed = new FollowedAlerts(watch, component)
   let budget = new MessageBudget()
   let intervalStartMs = Number.NEGATIVE_INFINITY
   let restsUntilMs = 0
@@ -56,18 +59,32 @@ export function detectorAlerts(watching: Watching, source: AlertSource): Watcher
       lastNewest = typeof read === 'string' ? undefined : newest
       watch.setFound(name, [], typeof read === 'string' ? [`not seen: the ${name}: ${read}`] : [])
       if (typeof read === 'string') return
+      // A recovery is listed as `low`, whatever the severity of its alert.
+      const needsLow =
+        !severities.includes('low') && (followed.awaitsRecovery || read.some(({ conditions }) => conditions))
+      const low = needsLow ? await readAlerts(watching, { ...source, severities: ['low'] }, signal) : []
+      const listed = typeof low === 'string' ? read : [...read, ...low]
+      const hashes = followed.doubtfulBlocks(listed, clock.nowMs())
+      const undoneBlocks = await readUndoneBlocks(watching, { ...source, hashes }, signal)
+      const { lastId } = state
+      const withdrawn = followed.withdraw(new Set([...undoneBlocks, ...followed.replacedBlocks(listed)]))
+      const isValid = (mark: string) => !withdrawn.some((hash) => mark.startsWith(hash))
+      state.alerts = state.alerts.filter(isValid)
+      followed.recover(listed, clock.nowMs())
       const fromMs = Math.max(state.sinceMs, clock.nowMs() - oldestMs)
       const isNews = (alert: ListedAlert) => !alert.isTest && (alert.isLive || alert.timestamp * 1_000 >= fromMs)
-      const wanted = read.filter((alert) => isNews(alert) && isChosen(rules, alert))
-      const sent = new Set([...state.alerts, ...(state.listedAlerts[component] ?? [])])
+      const wanted = read.filter((alert) => alert.recovery === undefined && isNews(alert) && isChosen(rules, alert))
+      const sent = new Set([...state.alerts, ...(state.listedAlerts[component] ?? []).filter(isValid)])
       const unsent = wanted.filter((alert) => ![alert.hash, keyOf(alert), markOf(alert)].some((key) => sent.has(key)))
-      const deferred = new Set(unsent.filter((alert) => budget.leftFor(alert) === 0))
+      const deferred = new Set(unsent.filter((alert) => budget.defers(alert)))
       const fresh = unsent.filter((alert) => !deferred.has(alert))
-      for (const message of budget.spend(component, fresh)) watch.announce(message)
+      for (const [first, ...others] of budget.spend(fresh))
+        followed.add(watch.announce(messageOf(component, first, others)), [first, ...others])
+      followed.recover(listed, clock.nowMs())
       state.alerts = [...state.alerts, ...fresh.map(markOf)].slice(-rememberedAlerts)
       state.listedAlerts[component] = wanted.filter((alert) => !deferred.has(alert)).map(markOf)
       // The messages and these marks are stored together, so that a crash neither loses one nor gives it a new ID.
-      if (fresh.length > 0) await watching.save()
+      if (state.lastId !== lastId) await watching.save()
     },
   }
 }
@@ -115,18 +132,42 @@ async function readAlerts(
   return [...alerts.values()].reverse()
 }
 
-/** Returns one page of a detector's alerts, or why it cannot be read. */
-async function readPage(
+/** Returns those of some blocks that have left the chain. A detector that does not answer is asked again at the next read. */
+async function readUndoneBlocks(
   watching: Watching,
-  { component, key, query }: AlertSource & { readonly query: string },
+  { hashes, ...source }: AlertSource & { readonly hashes: readonly string[] },
+  signal: AbortSignal,
+): Promise<string[]> {
+  const undone: string[] = []
+  for (let start = 0; start < hashes.length; start += maxAskedBlocks) {
+    const path = `${undoneBlocksPath}?hashes=${hashes.slice(start, start + maxAskedBlocks).join()}`
+    const response = await readJson(watching, { ...source, path, schema: undoneBlocksSchema }, signal)
+    if (typeof response === 'string') break
+    undone.push(...response.undone)
+  }
+  return undone
+}
+
+/** Returns one page of a detector's alerts, or why it cannot be read. */
+function readPage(
+  watching: Watching,
+  { query, ...source }: AlertSource & { readonly query: string },
   signal: AbortSignal,
 ): Promise<z.infer<typeof pageSchema> | string> {
+  return readJson(watching, { ...source, path: `/api/v1/anomalies?${query}`, schema: pageSchema }, signal)
+}
+
+async function readJson<Body>(
+  watching: Watching,
+  { component, key, path, schema }: AlertSource & { readonly path: string; readonly schema: z.ZodType<Body> },
+  signal: AbortSignal,
+): Promise<Body | string> {
   const resources = watching.watch.latest?.observation?.resources ?? []
   const replica = resources.flatMap((one) => (one.component === component ? one.replicas : [])).find(serves)
   if (replica === undefined) return 'no replica serves'
   const headers = key === undefined ? {} : { authorization: `Bearer ${key}` }
-  const request = { method: 'GET', path: `/api/v1/anomalies?${query}`, headers } as const
+  const request = { method: 'GET', path, headers } as const
   const answer = await callReplica({ ...watching, signal, component, ordinal: replica.ordinal, port: 'api', request })
   if (answer.state === 'silent') return answer.reason
-  return pageSchema.safeParse(jsonIn(answer.reply.body)).data ?? `it answers with status ${answer.reply.status}`
+  return schema.safeParse(jsonIn(answer.reply.body)).data ?? `it answers with status ${answer.reply.status}`
 }

@@ -53,7 +53,7 @@ export class Outbox {
     for (const { name } of receivers.filter((one) => isChosen?.(one, message) !== false && one.request(message))) {
       const queue = withMessage(undelivered[name] ?? [], message)
       undelivered[name] = queue
-      const others = queue.filter(({ type }) => type !== 'alert')
+      const others = queue.filter((other) => !isOfDetector(other))
       if (others.length <= mostQueued) continue
       const minor = others.findIndex(({ severity, type }) => severity !== 'critical' && type !== 'over')
       const [dropped] = queue.splice(Math.max(0, minor), 1)
@@ -177,15 +177,21 @@ export class Outbox {
 
 /** Returns a queue with one more message in its place. No alert is ever dropped from it. */
 function withMessage(queue: readonly WatchEvent[], message: WatchEvent): WatchEvent[] {
-  const keyOf = ({ alert }: WatchEvent) => alert && `${alert.component} ${groupOf(alert)}`
-  const ofGroup = message.alert === undefined ? [] : queue.filter((other) => keyOf(other) === keyOf(message))
+  const keyOf = ({ type, alert }: WatchEvent) =>
+    type === 'alert' && alert && !alert.isWorse && `${alert.component} ${groupOf(alert)}`
+  const ofGroup = keyOf(message) ? queue.filter((other) => keyOf(other) === keyOf(message)) : []
   const [earlier, later] = ofGroup.length < mostAlertsOfGroup ? [] : ofGroup.slice(-namedMatches - 1)
   const kept =
     earlier && later
       ? queue.with(queue.indexOf(later), withEarlierMatches(later, earlier)).filter((one) => one !== earlier)
       : queue
-  const turnOf = ({ type, severity }: WatchEvent) => (type === 'alert' ? 1 + Number(severity !== 'critical') : 0)
+  // The end of an alert has the same turn as that alert, so it never arrives first.
+  const turnOf = (one: WatchEvent) => (isOfDetector(one) ? 1 + Number((one.alert ?? one).severity !== 'critical') : 0)
   return [...kept, message].sort((one, other) => turnOf(one) - turnOf(other))
+}
+
+function isOfDetector({ type, alert }: WatchEvent): boolean {
+  return type === 'alert' || alert !== undefined
 }
 
 /** A message without anything that a receiver could object to: its length, or a special character. */

@@ -105,7 +105,7 @@ function worstFirst(kind: FigureKind, figures: WatchReport['figures']): WatchRep
 function backdropOf({ events, timesMs, toMs }: WatchReport, rows: readonly ReleaseRow[]): Backdrop {
   const fromMs = Math.min(timesMs[0] ?? toMs, events[0]?.atMs ?? toMs) - 60_000
   const incidents = Map.groupBy(
-    events.filter(({ incident }) => incident !== undefined),
+    events.filter(({ incident, alert }) => incident !== undefined && alert === undefined),
     ({ incident }) => incident,
   )
   const timeOf = (those: readonly WatchEvent[], type: WatchEvent['type']) =>

@@ -39,7 +39,7 @@ export const contractTakeover: Detector = {
     const isRich = history.shareOfLarger(balance) <= maxShareOfLarger
     const hasMoney = senders >= minPayers - 0.5 || isRich || (isDelegated && received >= minPayers - 0.5)
     if (isWallet || !hasMoney || (!isDelegated && isService(history.accountOf(sender)))) return undefined
-    const money = balance > 0 ? coinsText(balance, assets) : 'money'
+    const money = balance > 0 ? `an observed balance of ${coinsText(balance, assets)}` : 'money'
     return {
       actor: sender,
       suspicion: balance > 0 ? 4.5 : 4,

@@ -37,6 +37,8 @@ export interface Surroundings {
   readonly holdings: Holdings
   readonly thefts: Thefts
   readonly assets: Assets
+  /** Returns whether an address of the user loses anything. Signs of ordinary business then excuse nothing. */
+  readonly hasOwnLoss: (event: ChainEvent) => boolean
   /** Returns for how long the chain has been observed. */
   readonly observedSeconds: () => number
   /** Counts another action of `address`, separately for each detector and kind. */

@@ -21,9 +21,9 @@ import {
 } from './detector.ts'
 import { inspectFurtherTheft } from './further-theft.ts'
 import { inspectLostShare } from './lost-share.ts'
+import { isFairPrice, unlessOrdinary } from './ordinary-business.ts'
 import { inspectOwnProgram } from './own-program.ts'
 import {
-  leastPriceShare,
   maxCallsOfProgram,
   maxSentByStranger,
   maxSentByThrowaway,
@@ -32,7 +32,7 @@ import {
   partyText,
 } from './profit.ts'
 import { inspectProfit } from './unearned-profit.ts'
-import { minutesText, percentText } from './words.ts'
+import { minutesText, percentText, shareText } from './words.ts'
 
 /** Minimum number of addresses that paid into the contract. */
 const minPayers = 3
@@ -50,8 +50,6 @@ const minPayouts = 10
 /** Tolerated difference between the amounts of repeated withdrawals. */
 const tolerance = 0.02
 const minCalls = 3
-/** A smaller share of what a contract holds of a token pays for nothing. */
-const negligibleShare = 1e-6
 /** Withdrawing in a loop takes more gas than a withdrawal. */
 const minGasOfLoop = 500_000n
 /** From this loss on, a payment in tokens that may be forged does not explain it. */
@@ -66,23 +64,23 @@ export const drainedContract: Detector = {
     if (isFailed) return undefined
     if (logs === undefined && internalTransfers === undefined && mayTrade(event))
       return repeatedCalls(event, surroundings)
-    const found = [inspectProfit(event, surroundings)]
+    const vetted = (evidence: Evidence | undefined) => unlessOrdinary(evidence, event, surroundings)
+    const found = [vetted(inspectProfit(event, surroundings))]
     let emptied: Evidence | undefined
     for (const party of event.ledger)
       if (isSenderAssumed || !isSameAddress(party.address, event.sender))
         for (const change of party.changes)
           if (change.amount < 0) {
-            found.push(inspectLoss(party, change, event, surroundings))
-            emptied ??= inspectEmptied(party, change, event, surroundings)
+            found.push(vetted(inspectLoss(party, change, event, surroundings)))
+            emptied ??= vetted(inspectEmptied(party, change, event, surroundings))
           }
     const best = largestOf(found, (one) => (one === undefined ? 0 : weightOf(one) + Math.log10(1 + (one.lossUsd ?? 0))))
     // The rules above describe a theft in more detail.
     if ((best?.harm ?? 0) >= 2) return best
     return (
       inspectFurtherTheft(event, surroundings) ??
-      inspectOwnProgram(event, surroundings) ??
-      emptied ??
-      inspectLostShare(event, surroundings) ??
+      vetted(inspectOwnProgram(event, surroundings)) ??
+      largestOf([emptied, inspectLostShare(event, surroundings)], (one) => one?.harm ?? 0) ??
       best
     )
   },
@@ -170,16 +168,16 @@ function inspectLoss(
   return {
     actor: copies > 0.5 ? contract : sender,
     suspicion: 4,
-    harm: Math.min(harm, mostHarm, harmByEvidence),
+    harm: Math.min(harm, mostHarm, harmByEvidence, mostHarmOf(movement, event, surroundings)),
     lossUsd: lossUsd ?? (change.usd && -change.usd),
-    roles: { victim: contract, thief: isSenderAssumed ? undefined : sender, recipient: to, token },
+    roles: { victim: contract, thief: isSenderAssumed ? undefined : sender, [recipientRole(movement)]: to, token },
     movement: { amount, token },
     explain(amountText) {
       const size =
         isEmptied || !isSuspect
-          ? `${copies > 0.5 ? `with ${Math.round(copies)} more of that size ` : ''}${percentText(share)} of its balance`
+          ? `${copies > 0.5 ? `with ${Math.round(copies)} more of that size ` : ''}${shareText(share, realBalance)}`
           : `over ${isExcess ? excessPayout : unusualWithdrawal} times as much as it had paid or been seen to hold`
-      return `${shortAddress(contract)} lost ${amountText({ amount, token })}, ${size}, to ${partyText(to, event)}${isPaid ? ', for far more tokens without a price than it had dealt in' : ''}${isShared ? `; ${Math.round(users)} addresses use it` : ''}${isChanged ? '; its owner or program changed within a day' : ''}.`
+      return `${shortAddress(contract)} lost ${amountText({ amount, token })}, ${size}, ${recipientText(movement, event)}${isPaid ? ', for far more tokens without a price than it had dealt in' : ''}${isShared ? `; ${Math.round(users)} addresses use it` : ''}${isChanged ? '; its owner or program changed within a day' : ''}.`
     },
   }
 }
@@ -207,17 +205,37 @@ function inspectEmptied(
     actor: sender,
     suspicion: 3,
     // The owner of a vesting contract does the same, so this must not page.
-    harm: 2,
+    harm: Math.min(2, mostHarmOf(movement, event, surroundings)),
     lossUsd: -usd,
-    roles: { victim: contract, thief: sender, recipient: to, token },
+    roles: { victim: contract, thief: sender, [recipientRole(movement)]: to, token },
     movement,
     explain: (amountText) =>
-      `${shortAddress(contract)} lost ${amountText(movement)}, ${percentText(share)} of its balance, to ${partyText(to, event)}; the sender had hardly been used, and gave nothing of that value.`,
+      `${shortAddress(contract)} lost ${amountText(movement)}, ${percentText(share)} of its balance, ${recipientText(movement, event)}; the sender had hardly been used, and gave nothing of that value.`,
   }
 }
 
+interface Payout extends Movement {
+  /** Whether nothing shows the recipient. The coins may even have stayed in the contract. */
+  readonly isGuessed?: boolean
+}
+
+/** Limits a payout with a guessed recipient to a suspicion, unless the user's money is at stake. */
+function mostHarmOf({ isGuessed }: Payout, event: ChainEvent, { hasOwnLoss }: Surroundings): number {
+  return isGuessed && !hasOwnLoss(event) ? 1 : 3
+}
+
+function recipientRole({ isGuessed }: Payout): string {
+  return isGuessed ? 'guessed recipient' : 'recipient'
+}
+
+function recipientText({ to, isGuessed }: Payout, event: ChainEvent): string {
+  return isGuessed
+    ? `by unwrapping; the recipient ${shortAddress(to)} is a guess, because only a trace shows whether the coins left`
+    : `to ${partyText(to, event)}`
+}
+
 /** Returns a net loss as one payment to its main recipient; `undefined` if the tokens were destroyed or wrapped. */
-function payoutOf({ address: from }: Party, { token, amount }: Change, event: ChainEvent): Movement | undefined {
+function payoutOf({ address: from }: Party, { token, amount }: Change, event: ChainEvent): Payout | undefined {
   const paid = [...event.movements, ...event.wraps].filter(
     (one) => isSameAddress(one.from, from) && isSameAddress(one.token, token),
   )
@@ -228,7 +246,7 @@ function payoutOf({ address: from }: Party, { token, amount }: Change, event: Ch
   const isUnwrapped = event.wraps.includes(largest)
   const { internalTransfers } = event.subject.transaction
   if (!isUnwrapped) return undefined
-  if (internalTransfers === undefined) return { from, to: event.sender, token, amount: -amount }
+  if (internalTransfers === undefined) return { from, to: event.sender, token, amount: -amount, isGuessed: true }
   const coins = event.movements.filter((one) => one.token === undefined && isSameAddress(one.from, from))
   const to = largestOf(coins, (one) => one.amount)?.to
   return to && { from, to, token, amount: -amount }
@@ -253,14 +271,7 @@ function takenBefore({ from, to, token, amount }: Movement, { history, holdings 
 
 /** Returns whether the contract gets something in return, or the sender gives something or had paid in before. */
 function isPaidFor(contract: Party, loss: Change, event: ChainEvent, { history, holdings }: Surroundings): boolean {
-  const isFair = ({ token, amount, usd }: Change) => {
-    if (isSameAddress(token, loss.token)) return false
-    if (usd !== undefined && loss.usd !== undefined) return Math.abs(usd) >= leastPriceShare * -loss.usd
-    if (token === undefined) return true
-    // A vault holds none of its own shares, so these are compared with their largest transfer.
-    const shares = isSameAddress(token, contract.address) ? holdings.holdingOf(token, addressZero).largestSent : 0
-    return Math.abs(amount) >= negligibleShare * Math.max(shares, holdings.holdingOf(contract.address, token).balance)
-  }
+  const isFair = (payment: Change) => isFairPrice(payment, { victim: contract, change: loss }, holdings)
   // Shares in a pool are tokens of the pool itself.
   if (contract.changes.some((one) => one.amount > 0 && !isSameAddress(one.token, contract.address) && isFair(one)))
     return true

@@ -13,9 +13,10 @@ import {
   lossLevels,
   manyVictims,
   type Surroundings,
+  sentBefore,
 } from './detector.ts'
 import { maxShareOfBalance } from './profit.ts'
-import { coinsText, unseenAddress } from './words.ts'
+import { coinsText, shareText, unseenAddress } from './words.ts'
 
 const passThroughSeconds = 86_400
 const minPauseSeconds = 300
@@ -52,9 +53,25 @@ export const drainedWallet: Detector = {
     const { movements, selector } = event
     const [movement] = movements
     if (movement === undefined || isVoid(event.sender)) return undefined
-    if (movement.token !== undefined) return inspectTokens(event, movement, surroundings)
-    return selector === '0x' ? inspectCoins(event, movement, surroundings) : undefined
+    if (movement.token === undefined && selector !== '0x') return undefined
+    const evidence = (movement.token === undefined ? inspectCoins : inspectTokens)(event, movement, surroundings)
+    return evidence && limitedForExchanges(evidence, event, surroundings)
   },
+}
+
+/** Limits the severity for an exchange or an issuer, whose few observed payments show neither its habits nor its balance. */
+function limitedForExchanges(evidence: Evidence, event: ChainEvent, { history, hasOwnLoss }: Surroundings): Evidence {
+  const { payments } = history.accountOf(event.sender)
+  if (!isBarelyKnownExchange({ payments, earlierSent: sentBefore(event, history) }) || hasOwnLoss(event))
+    return evidence
+  const { harm = 0, lossUsd = 0, movement } = evidence
+  const isBalanceKnown = realBalanceOf(event, event.sender, movement?.token) !== undefined
+  if (lossUsd >= (isBalanceKnown ? 1 : 10) * lossLevels.fortune) return evidence
+  return { ...evidence, harm: Math.min(harm, lossUsd < lossLevels.fortune ? 1 : 2) }
+}
+
+function isBarelyKnownExchange({ earlierSent, payments }: Pick<Account, 'earlierSent' | 'payments'>): boolean {
+  return earlierSent > sentByExchange && payments < payoutsOfExchange
 }
 
 /** Detects an unusually large payment, or several that follow one another, to one or two new addresses. */
@@ -112,7 +129,7 @@ function inspectCoins(
       assumedNew: { address: to },
       movement: { amount, token: undefined },
       explain: () =>
-        `${shortAddress(sender)} sent ${coinsText(amount, assets)} to ${shortAddress(to)}, ${unseenAddress}, and had paid at most ${coinsText(largest, assets)} before.`,
+        `${shortAddress(sender)} sent ${coinsText(amount, assets)} to ${shortAddress(to)}, ${unseenAddress}, and was seen to pay at most ${coinsText(largest, assets)} before.`,
     }
   }
   return undefined
@@ -146,7 +163,7 @@ function harmOfPayout(
   if (!isService(wallet) && wallet.sentWithoutNonce === 0) return most
   // The largest of the few payments that were seen says little about an exchange, which pays millions every day.
   if (usd === undefined) return isEmptied ? most : Number(!isService(wallet))
-  const isBarelyKnown = wallet.earlierSent > sentByExchange && wallet.payments < payoutsOfExchange
+  const isBarelyKnown = isBarelyKnownExchange(wallet)
   if (usd < lossLevels.fortune / 10) return isEmptied && isLargeLoss && !isBarelyKnown ? 2 : Number(!isService(wallet))
   const isFortune = usd >= lossLevels.fortune && (isEmptied || !isBarelyKnown)
   const isGlimpsed = wallet.payments < Math.min(payoutsOfExchange, minSeenShare * wallet.earlierSent)
@@ -185,7 +202,8 @@ function inspectTokens(
   const { sender, movements, atSeconds } = event
   if (token === undefined || movements.length > 1 || !isSameAddress(from, sender)) return undefined
   const { balance: observed, largestSent, receivedAt } = holdings.holdingOf(sender, token)
-  const balance = realBalanceOf(event, sender, token) ?? observed
+  const realBalance = realBalanceOf(event, sender, token)
+  const balance = realBalance ?? observed
   // Without the word of a node or an observed receipt of this token, the balance is unknown.
   const isAll = balance > 0 && amount >= minShareOfBalance * balance
   // Non-fungible tokens move one by one.
@@ -224,7 +242,7 @@ function inspectTokens(
     assumedNew: { address: to },
     movement: { amount, token },
     explain: (amountText) =>
-      `${shortAddress(sender)} sent ${isAll ? 'nearly all its ' : ''}${amountText({ amount, token })} to ${shortAddress(to)}, ${unseenAddress}, ${isLarge ? `and had never sent ${amount >= unusualLoss * largestSent ? 'a fifth' : 'half'} as many before` : 'as it did with other tokens before'}.`,
+      `${shortAddress(sender)} sent ${amountText({ amount, token })}${isAll ? `, ${shareText(amount / balance, realBalance)},` : ''} to ${shortAddress(to)}, ${unseenAddress}, ${isLarge ? `and was never seen to send ${amount >= unusualLoss * largestSent ? 'a fifth' : 'half'} as many before` : 'as it did with other tokens before'}.`,
   }
 }
 

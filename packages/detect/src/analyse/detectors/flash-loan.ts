@@ -4,6 +4,7 @@ import { largestOf } from '../history/ledger.ts'
 import type { Movement } from '../history/movement.ts'
 import { hashOf } from '../history/record-table.ts'
 import { type Detector, type Evidence, harmOfUsd, lossLevels, type Surroundings, sentBefore } from './detector.ts'
+import { unlessOrdinary } from './ordinary-business.ts'
 import { describeProfit, maxSentByThrowaway, profitOf } from './profit.ts'
 
 /** Selectors of functions that lend without collateral and require repayment in the same transaction. */
@@ -34,7 +35,7 @@ export const flashLoan: Detector = {
   inspect(event, surroundings) {
     const { sender, target, subject } = event
     const { gas, input, logs, isFailed } = subject.transaction
-    if (logs !== undefined) return inspectLoan(event, surroundings)
+    if (logs !== undefined) return unlessOrdinary(inspectLoan(event, surroundings), event, surroundings)
     if (gas < minGas || isFailed || target === undefined || !lendingFunctions.some((name) => input?.includes(name)))
       return undefined
     return {

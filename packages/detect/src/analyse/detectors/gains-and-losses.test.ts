@@ -90,9 +90,9 @@ test('mints, spent allowances and failed calls are no thefts', () => {
 })
 
 test('a multisig that runs an unknown program is a theft, even if an owner sends it; a batch is not', () => {
-  const execute = (operation: number, selector: string) => ({
+  const execute = (operation: number, selector: string, target = program) => ({
     ...use(wallet, shop, { address: shop, topics: [], data: '0x' }),
-    input: `${call('6a761202', program, 0, 320, operation, 0, 0, 0, 0, 0, 480, 4)}${selector.padEnd(64, '0')}`,
+    input: `${call('6a761202', target, 0, 320, operation, 0, 0, 0, 0, 0, 480, 4)}${selector.padEnd(64, '0')}`,
   })
   const before = [
     { from: party(0), to: shop, wei: 5_000n * coin },
@@ -107,7 +107,10 @@ test('a multisig that runs an unknown program is a theft, even if an owner sends
     detector: 'contract-takeover',
     severity: expect.stringMatching(/high|critical/),
   })
-  expect(found([...before, execute(1, '8d80ff0a')]).map(({ detector }) => detector)).not.toContain('contract-takeover')
+  const kindsFor = (target: string) =>
+    found([...before, execute(1, '8d80ff0a', target)]).map(({ detector }) => detector)
+  expect(kindsFor('0x40a2accbd92bca938b02010e17a5b8929b49130d')).not.toContain('contract-takeover')
+  expect(kindsFor(program)).toContain('contract-takeover')
 })
 
 test('the victim is the owner of stolen tokens, not the pool that buys them', () => {
@@ -224,13 +227,15 @@ const filled = [2e6, 3e6, 5e6].map((amount, user) =>
 
 test('the share of a loss is that of the balance before it', () => {
   const theft = [dollars(lender, program, 5e7), dollars(shop, program, 4e6), dollars(program, lender, 5e7)]
-  expect(found([...filled, use(thief, program, ...theft)]).at(-1)?.explanation).toContain('40 % of its balance')
+  expect(found([...filled, use(thief, program, ...theft)]).at(-1)?.explanation).toContain(
+    '40 % of its observed balance',
+  )
 })
 
 test('a new address that takes a fortune is a thief, even if most of the balance remains', () => {
   const withdrawal = use(thief, shop, dollars(shop, thief, 4e6))
   expect(found([...filled, withdrawal])).toMatchObject([
-    { severity: 'high', explanation: expect.stringContaining('4 million USDC, 40 % of its balance') },
+    { severity: 'high', explanation: expect.stringContaining('4 million USDC, 40 % of its observed balance') },
   ])
   expect(found([...filled, { ...withdrawal, nonce: 80n }])).toEqual([])
   expect(found([...filled, use(party(2), shop, dollars(shop, party(2), 4e6))])).toEqual([])

@@ -2,10 +2,11 @@ import * as Hash from 'ox/Hash'
 import * as Hex from 'ox/Hex'
 import * as Rlp from 'ox/Rlp'
 import type { Transaction } from '../../read/transactions/transaction.ts'
-import { isSameAddress, shortAddress } from '../history/address.ts'
+import { fullAddress, isSameAddress, shortAddress } from '../history/address.ts'
 import { isTokenCall } from '../history/calls.ts'
 import type { ChainEvent } from '../history/chain-event.ts'
 import { type Change, largestOf, netOf, onlyGains, type Party, partyIn } from '../history/ledger.ts'
+import type { Movement } from '../history/movement.ts'
 import { type Evidence, harmOfUsd, lossLevels, type Surroundings, sentBefore } from './detector.ts'
 import { maxCallsOfProgram, maxSentByStranger, maxSentByThrowaway, minTransfersOfExploit } from './profit.ts'
 import { dollarsText } from './words.ts'
@@ -28,7 +29,7 @@ interface Loss {
 }
 
 /** Detects, without any history, that a contract which the sender created takes the money of others. */
-export function inspectOwnProgram(event: ChainEvent, { history }: Surroundings): Evidence | undefined {
+export function inspectOwnProgram(event: ChainEvent, { history, hasOwnLoss }: Surroundings): Evidence | undefined {
   const { sender, target, selector, movements, ledger, subject } = event
   const { logs = [], to, nonce } = subject.transaction
   if (target !== undefined && (isTokenCall(selector) || history.accountOf(target).calls > maxCallsOfProgram))
@@ -41,7 +42,8 @@ export function inspectOwnProgram(event: ChainEvent, { history }: Surroundings):
   const losers = ledger.filter((party) => !isOwn(party) && party.changes.some(({ amount }) => amount < 0))
   if (losers.length === 0) return undefined
   const side = ledger.filter((party) => isOwn(party) || onlyGains(party))
-  const gained = isPublished ? undefined : lossOf(event, losers, side)
+  const isTaken = (token: Change['token']) => hasOwnLoss(event) || !isSpam(token, event)
+  const gained = isPublished ? undefined : lossOf(event, { losers, side }, isTaken)
   const loss = gained ?? (isThrowaway ? unpaidLoss(losers, ledger.filter(isOwn)) : undefined)
   if (loss === undefined) return undefined
   const { victim, change, lossUsd, isProfit } = loss
@@ -68,7 +70,11 @@ export function inspectOwnProgram(event: ChainEvent, { history }: Surroundings):
 }
 
 /** Returns the largest loss behind a profit of the sender's side, or else tokens without a price that it got for nothing. */
-function lossOf(event: ChainEvent, losers: readonly Party[], side: readonly Party[]): Loss | undefined {
+function lossOf(
+  event: ChainEvent,
+  { losers, side }: Readonly<Record<'losers' | 'side', readonly Party[]>>,
+  isTaken: (token: Change['token']) => boolean,
+): Loss | undefined {
   const { sender, target, ledger, movements } = event
   const gainedUsd = side.reduce((sum, party) => sum + party.gainedUsd, 0)
   const givenUsd = side.reduce((sum, party) => sum + party.lostUsd, 0)
@@ -85,7 +91,8 @@ function lossOf(event: ChainEvent, losers: readonly Party[], side: readonly Part
     -amount > minUnitsOfLoot &&
     !isSameAddress(token, target) &&
     side.some((party) => netOf(party, token) > 0) &&
-    !isNewToken(token, event)
+    !isNewToken(token, event) &&
+    isTaken(token)
   for (const victim of losers) {
     const change = victim.changes.every(({ amount }) => amount < 0) ? victim.changes.find(isLoot) : undefined
     if (change !== undefined) return { victim, change }
@@ -104,6 +111,20 @@ function unpaidLoss(losers: readonly Party[], own: readonly Party[]): Loss | und
   const lossUsd = victim.lostUsd - victim.gainedUsd
   const givenUsd = own.reduce((sum, party) => sum + party.lostUsd, 0)
   return lossUsd >= lossLevels.large && lossUsd > 3 * givenUsd ? { victim, change, lossUsd } : undefined
+}
+
+/**
+ * Returns whether a token only logs transfers between strangers, while the sender's side gets no tokens. A single recipient
+ * counts as the sender's second address if the sender is new, and has not created the token.
+ */
+function isSpam(token: Change['token'], { sender, target, movements, subject }: ChainEvent): boolean {
+  const { from, nonce = 0n } = subject.transaction
+  const isReceived = (one: Movement) =>
+    one.token !== undefined && (isSameAddress(one.to, sender) || isSameAddress(one.to, target))
+  if (token === undefined || movements.some(isReceived)) return false
+  const recipients = movements.filter((one) => isSameAddress(one.token, token)).map(({ to }) => to)
+  const isCollected = recipients.every((to) => isSameAddress(to, recipients[0]))
+  return !isCollected || nonce > maxSentByThrowaway || hasCreated(from, fullAddress(token), Number(nonce))
 }
 
 /** The constructor of a token may log its first transfers in the name of any address. */

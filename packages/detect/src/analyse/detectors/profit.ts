@@ -5,7 +5,7 @@ import { type ChainEvent, realBalanceOf } from '../history/chain-event.ts'
 import type { History } from '../history/history.ts'
 import { isVoid, largestOf, netOf, onlyGains, type Party, partyIn } from '../history/ledger.ts'
 import { type Evidence, type Surroundings, sentBefore } from './detector.ts'
-import { dollarsText, percentText } from './words.ts'
+import { dollarsText, shareText } from './words.ts'
 
 /** A contract with more calls is a public one. Programs of thieves are called a few times. */
 export const maxCallsOfProgram = 30
@@ -77,8 +77,10 @@ export function profitOf(event: ChainEvent, { history, assets }: Surroundings): 
     gainedUsd -= program?.changes.find(({ token }) => token === undefined)?.usd ?? 0
     for (const wrap of wraps) wrappedUsd += (isVoid(wrap.from) ? 1 : -1) * (assets.usdOf(wrap) ?? 0)
     const cashedUsd = cashedOut(event, assets, program)
-    // What was unwrapped before may have been spent.
-    const stillHeld = Math.min(cashedUsd, givenUsd)
+    // What was unwrapped before may have been spent. Tokens that the sender has sold for the ether stay a payment.
+    const sold = signer?.changes.filter(({ token, amount }) => token !== undefined && amount < 0) ?? []
+    const soldUsd = sold.reduce((sum, { usd = 0 }) => sum - usd, 0)
+    const stillHeld = Math.min(cashedUsd, givenUsd - soldUsd)
     givenUsd -= stillHeld
     gainedUsd += cashedUsd - stillHeld
   }
@@ -117,7 +119,7 @@ function isRegular({ subject, sender, target, ledger, atSeconds }: ChainEvent, h
 }
 
 /** Returns the dollars of tokens that a transaction destroyed, beyond those that it created. */
-function destroyedUsd({ movements }: ChainEvent, assets: Assets): number {
+export function destroyedUsd({ movements }: ChainEvent, assets: Assets): number {
   let usd = 0
   for (const movement of movements) {
     const sign = Number(isVoid(movement.to)) - Number(isVoid(movement.from))
@@ -151,11 +153,10 @@ export function describeProfit(
   const change = sale?.loot ?? largestOf((victim ?? winner)?.changes ?? [], ({ usd = 0 }) => (victim ? -usd : usd))
   const movement = change && { token: change.token, amount: Math.abs(change.amount) }
   // The sentence is written later, when the balances already contain the loss.
+  const realBalance = victim && movement && realBalanceOf(event, victim.address, movement.token)
   const share =
     victim && movement
-      ? movement.amount /
-        (realBalanceOf(event, victim.address, movement.token) ??
-          balanceOf(victim.address, movement.token, surroundings))
+      ? movement.amount / (realBalance ?? balanceOf(victim.address, movement.token, surroundings))
       : Infinity
   return {
     roles: {
@@ -171,7 +172,7 @@ export function describeProfit(
       if (victim === undefined || movement === undefined)
         return `${partyText(thief, event)} gained ${profit} for nothing in return; ${how(amountText)}.`
       const { address } = victim
-      const part = share <= maxShareOfBalance ? `, ${percentText(share)} of its balance,` : ''
+      const part = share <= maxShareOfBalance ? `, ${shareText(share, realBalance)},` : ''
       const isSplit = winner !== undefined && winner.gainedUsd < (2 / 3) * gainedUsd
       const takers = `${partyText(thief, event)}${isSplit ? ' and others' : ''}`
       const gain = gainedUsd > givenUsd ? `, which gained ${profit} in all` : ''

@@ -19,6 +19,11 @@ export function percentText(share: number): string {
   return `${Math.round(100 * Math.min(1, share))} %`
 }
 
+/** Formats a share of a balance. Unless a node has reported the balance, it is only the sum of the observed transfers. */
+export function shareText(share: number, realBalance: number | undefined): string {
+  return `${percentText(share)} of its ${realBalance === undefined ? 'observed ' : ''}balance`
+}
+
 export function coinsText(amount: number, assets: Assets): string {
   return amountText({ amount, token: undefined }, assets)
 }

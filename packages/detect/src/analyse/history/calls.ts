@@ -1,4 +1,4 @@
-import { type Address, addressInWord, addressZero, isSameAddress } from './address.ts'
+import { type Address, addressInWord, addressZero, fullAddress, isSameAddress } from './address.ts'
 import { amountInWord, wordDigits } from './amount-in-word.ts'
 import type { Approval, Movement } from './movement.ts'
 
@@ -11,6 +11,7 @@ interface Call {
   readonly input: string
   readonly sender: Address
   readonly target: Address
+  readonly isMultiSend: (address: string) => boolean
   readonly movements: Movement[]
   readonly approvals: Approval[]
 }
@@ -125,9 +126,12 @@ const execute: ReadArguments = (call) => {
     approvals.push({ owner: target, spender: sender, token: addressOf(call, 0), amount: 1, control: 'delegate' })
 }
 
-/** Wallets run multiSend(transactions) in this way for every batch of calls. */
+/** Wallets run multiSend(transactions) in this way for every batch of calls. Any contract can have a function of that name. */
 function isBatch(call: Call): boolean {
-  return call.input.startsWith('8d80ff0a', wordStart(Math.floor(amountOf(call, 2) / 32) + 1))
+  return (
+    call.isMultiSend(fullAddress(addressOf(call, 0))) &&
+    call.input.startsWith('8d80ff0a', wordStart(Math.floor(amountOf(call, 2) / 32) + 1))
+  )
 }
 
 /** The arguments are (to, amount). The tokens are those of the sender, unless the call creates them. */

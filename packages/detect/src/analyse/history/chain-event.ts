@@ -7,6 +7,7 @@ import { isTokenCall, readCall } from './calls.ts'
 import { ledgerOf, type Party } from './ledger.ts'
 import { type Logged, readLogs, withoutCoinLogs } from './logs.ts'
 import type { Approval, Movement } from './movement.ts'
+import { isPublishedMultiSend } from './multi-send.ts'
 
 /** The effects of a transaction, from its calldata, logs and call trace. One that failed has none. */
 export interface ChainEvent {
@@ -24,6 +25,8 @@ export interface ChainEvent {
   readonly wraps: readonly Movement[]
   /** The gains and losses of all parties. */
   readonly ledger: readonly Party[]
+  /** Returns whether a Safe's delegate call of a contract only runs a batch of calls. */
+  readonly isMultiSend: (address: string) => boolean
   /** Fee in coins of a plain payment at this gas price. */
   readonly paymentFee: number
 }
@@ -34,15 +37,23 @@ export const gasOfPayment = 21_000
 
 const commonAssets = new Assets()
 
-export function chainEventOf(read: FeatureSubject, assets = commonAssets): ChainEvent {
+/** Returns the effects of a transaction. `multiSends` are the batch contracts that the user has listed. */
+export function chainEventOf(
+  read: FeatureSubject,
+  assets = commonAssets,
+  multiSends?: ReadonlySet<string>,
+): ChainEvent {
   const transaction = withoutCoinLogs(read.transaction)
   const subject = transaction === read.transaction ? read : { ...read, transaction }
   const { from, to, input = '0x', gasPriceWei, blockNumber, timestampSeconds, isFailed } = subject.transaction
   const sender = parseAddress(from)
   const target = to === null ? undefined : parseAddress(to)
   const selector = input.length < 10 ? '0x' : input.slice(0, 10).toLowerCase()
+  const isMultiSend = (address: string) =>
+    Boolean(isPublishedMultiSend(address) || multiSends?.has(address) || read.readings?.multiSends.has(address))
   const effects: Logged = { movements: [], approvals: [], wraps: [] }
-  if (isFailed !== true) addEffects(subject.transaction, { sender, target, selector, wrapper: assets.wrapper }, effects)
+  if (isFailed !== true)
+    addEffects(subject.transaction, { sender, target, selector, isMultiSend, wrapper: assets.wrapper }, effects)
   const { movements, approvals, wraps } = effects
   // The coins of wrapped ether belong to its holders.
   const isNoWrapper = ({ address }: Party) => !isSameAddress(address, assets.parsedWrapper)
@@ -57,13 +68,20 @@ export function chainEventOf(read: FeatureSubject, assets = commonAssets): Chain
     approvals,
     wraps,
     ledger: ledgerOf(wraps.length === 0 ? movements : [...movements, ...wraps], assets).filter(isNoWrapper),
+    isMultiSend,
     paymentFee: (Number(gasPriceWei) * gasOfPayment) / weiPerCoin,
   }
 }
 
 function addEffects(
   { type, valueWei, input, logs, internalTransfers }: Transaction,
-  { sender, target, selector, wrapper }: Pick<ChainEvent, 'sender' | 'target' | 'selector'> & Pick<Assets, 'wrapper'>,
+  {
+    sender,
+    target,
+    selector,
+    isMultiSend,
+    wrapper,
+  }: Pick<ChainEvent, 'isMultiSend' | 'sender' | 'target' | 'selector'> & Pick<Assets, 'wrapper'>,
   effects: Logged,
 ): void {
   const { movements, approvals } = effects
@@ -77,7 +95,7 @@ function addEffects(
   // Some signed approvals emit no log. Ignore calls with an empty list of logs, which may have failed.
   if (target !== undefined && input !== undefined && selector !== '0x' && logs?.length !== 0) {
     const requested: Movement[] = []
-    readCall(selector, { input, sender, target, movements: requested, approvals })
+    readCall(selector, { input, sender, target, isMultiSend, movements: requested, approvals })
     for (const movement of requested)
       if ((movement.token === undefined ? internalTransfers : logs) === undefined) movements.push(movement)
   }

@@ -10,8 +10,9 @@ import type { AssetsOfChain } from '../history/assets.ts'
 import { chainEventOf } from '../history/chain-event.ts'
 import { netOf, type Party, partyIn } from '../history/ledger.ts'
 import { causeOfLoss, involves } from './causes.ts'
+import { replayRequests } from './failure-replays.ts'
 import { balanceKey } from './monitors.ts'
-import { implementationRequests } from './safe-wallet.ts'
+import { implementationRequests, multiSendRequests } from './safe-wallet.ts'
 import { StateQueries } from './state-queries.ts'
 import { type Block, type Memory, noReadings, type Request } from './state-request.ts'
 import { revertsBeforeAlert, viewRequest } from './view-readings.ts'
@@ -125,6 +126,7 @@ export class ChainReadings implements StateReader {
   #requestsOf(watch: Watch, block: Block): Request[] {
     const { watched, address } = watch
     if (watched?.kind === 'view') return [viewRequest(watch, watched, block)]
+    if (watch.failed) return replayRequests(watch, block)
     if (!isAddressMonitor(watch)) return []
     const contract = parseAddress(address)
     const steps = block.subjects
@@ -133,6 +135,7 @@ export class ChainReadings implements StateReader {
     return [
       this.#coinRequest(watch, steps, block),
       ...tokenRequests(watch, steps, block),
+      ...multiSendRequests(watch, block),
       ...implementationRequests(watch, block),
     ]
   }

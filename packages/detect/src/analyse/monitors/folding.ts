@@ -1,5 +1,9 @@
+import { hash } from 'node:crypto'
+import type { Measured } from '../../read/features/feature-subject.ts'
 import type { State } from '../../store/state.ts'
+import { parseHex } from '../history/address.ts'
 import { firstField, hashOf, RecordTable, seenAtField } from '../history/record-table.ts'
+import { isMuchWorse } from './match-sizes.ts'
 
 /** Each rule of a monitor raises this many alerts in a period. Further matches go into a summary. */
 const alertsInPeriod = 20
@@ -12,34 +16,50 @@ const outflowHalfLifeSeconds = 3_600
 const startedAt = firstField
 const alerts = firstField + 1
 // The next field is unused. It keeps the layout of stored snapshots.
-/** The largest size that raised an alert in the period, the recent outflow, or the sum of overdrafts. */
+/** The recent outflow, or the sum of overdrafts. */
 const amount = firstField + 3
 const fields = firstField + 4
+
+/** The fields of a size, after the start of its period: the first value that raised an alert, and the worst one. */
+const firstSent = firstField + 1
+const worstSent = firstField + 2
 
 const purposes = { rule: 0, outflow: 1, repeats: 2, overdraft: 3 } as const
 
 /** Identifies a monitor, and one of its rules or tokens. Both stay the same if other monitors are added. */
 export type RuleKey = readonly [monitor: number, rule: number]
 
+/** How a match compares with the earlier ones of its rule. */
+export interface Ranking {
+  /** The end of the period, if the match goes into its summary. */
+  readonly foldedUntilSeconds: number | undefined
+  /** Whether it is much worse than all alerts of the period, so that nothing may delay it. */
+  readonly isWorse: boolean
+  /** A summary links the match with the highest weight. */
+  readonly weight: number
+}
+
+/** Turns a text into a number for the key of a record. */
+export function keyOf(text: string): number {
+  return parseHex(hash('sha256', text), 0, 12)
+}
+
 /** The memory of monitors: their recent alerts, and what left their contracts. */
 export class Folding {
   readonly #table: RecordTable
+  readonly #sizes: RecordTable
 
   constructor(state: State) {
     this.#table = new RecordTable({ state, name: 'monitors', records: 16_384, fields })
+    this.#sizes = new RecordTable({ state, name: 'monitor-sizes', records: 16_384, fields: worstSent + 1 })
   }
 
   /**
-   * Returns the end of the period if a match goes into its summary, or `undefined` if it raises an alert. One of twice the
-   * size of all before it is never folded.
+   * Decides whether a match raises an alert or goes into a summary. One that is much worse than those sent is never folded.
    *
    * @param match `identity` is the same for matches that repeat each other.
    */
-  foldedUntil(
-    key: RuleKey,
-    atSeconds: number,
-    match: { readonly identity: number; readonly size: number },
-  ): number | undefined {
+  rank(key: RuleKey, atSeconds: number, match: Measured & { readonly identity: number }): Ranking {
     const { numbers } = this.#table
     const ofRule = this.#open(key, purposes.rule, atSeconds)
     numbers[ofRule + seenAtField] = atSeconds
@@ -51,16 +71,45 @@ export class Folding {
       if (numbers[at + startedAt] === start) continue
       numbers[at + startedAt] = start
       numbers[at + alerts] = 0
-      numbers[at + amount] = 0
     }
-    const isFull = (at: number, most: number) =>
-      (numbers[at + alerts] as number) >= most && match.size <= 2 * (numbers[at + amount] as number)
-    if (isFull(ofRule, alertsInPeriod) || isFull(ofRepeats, repeatsInPeriod)) return start + periodSeconds
-    for (const at of [ofRule, ofRepeats]) {
-      numbers[at + alerts] = (numbers[at + alerts] as number) + 1
-      numbers[at + amount] = Math.max(match.size, numbers[at + amount] as number)
-    }
-    return undefined
+    const sizes = [...(match.sizes ?? [])].map(([name, size]) => ({ id: keyOf(name), size }))
+    const repeatsKey: RuleKey = [key[0], match.identity]
+    const exceeds = (scope: RuleKey) =>
+      sizes.some(({ id, size }) => isMuchWorse(size, this.#sentSize(scope, id, start)?.worst ?? -Infinity))
+    const sent = numbers[ofRule + alerts] as number
+    const isWorse = sent > 0 && exceeds(key)
+    // The difference of two such values is about the logarithm of their ratio, also across zero.
+    const growths = sizes.map(
+      ({ id, size }) => Math.asinh(size) - Math.asinh(this.#sentSize(key, id, start)?.first ?? size),
+    )
+    const weight = match.weight ?? (growths.length === 0 ? 0 : Math.max(...growths))
+    const isRepeat = (numbers[ofRepeats + alerts] as number) >= repeatsInPeriod && !exceeds(repeatsKey)
+    if (!isWorse && (sent >= alertsInPeriod || isRepeat))
+      return { foldedUntilSeconds: start + periodSeconds, isWorse, weight }
+    for (const at of [ofRule, ofRepeats]) numbers[at + alerts] = (numbers[at + alerts] as number) + 1
+    for (const scope of [repeatsKey, key]) for (const size of sizes) this.#addSentSize(scope, size, start)
+    return { foldedUntilSeconds: undefined, isWorse, weight }
+  }
+
+  #sentSize(
+    [monitor, rule]: RuleKey,
+    id: number,
+    start: number,
+  ): { readonly first: number; readonly worst: number } | undefined {
+    const { numbers } = this.#sizes
+    const at = this.#sizes.find(hashOf(monitor, rule, id), monitor, rule, id, 0)
+    if (at < 0 || numbers[at + startedAt] !== start) return undefined
+    return { first: numbers[at + firstSent] as number, worst: numbers[at + worstSent] as number }
+  }
+
+  #addSentSize(key: RuleKey, { id, size }: { readonly id: number; readonly size: number }, start: number): void {
+    const { numbers } = this.#sizes
+    const { first = size, worst = size } = this.#sentSize(key, id, start) ?? {}
+    const at = this.#sizes.open(hashOf(...key, id), start, ...key, id, 0)
+    numbers[at + seenAtField] = start + periodSeconds
+    numbers[at + startedAt] = start
+    numbers[at + firstSent] = first
+    numbers[at + worstSent] = Math.max(worst, size)
   }
 
   /** Adds a loss, or a negative one for a deposit, and returns the recent net outflow. */

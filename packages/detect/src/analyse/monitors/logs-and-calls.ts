@@ -1,4 +1,4 @@
-import type { MatchDetail } from '../../read/features/feature-subject.ts'
+import type { FeatureSubject, MatchDetail } from '../../read/features/feature-subject.ts'
 import type { Call, Transaction, TransactionLog } from '../../read/transactions/transaction.ts'
 import type { Fields } from '../../schemas/abi-data.ts'
 import type { Watched } from '../../schemas/monitor-abi.ts'
@@ -6,9 +6,11 @@ import { type Address, parseAddress, shortAddress } from '../history/address.ts'
 import type { Assets } from '../history/assets.ts'
 import type { ChainEvent } from '../history/chain-event.ts'
 import { decodingsOf } from './event-layouts.ts'
+import { fieldsText, unitOf } from './fields-text.ts'
 import { argumentsOf, type Seen } from './match-details.ts'
+import { sizesOf } from './match-sizes.ts'
 import { canonicalSignature } from './similar-events.ts'
-import { decodeFields, fieldsText, holds, unitOf, type Watch } from './watches.ts'
+import { decodeFields, holds, type Watch } from './watches.ts'
 
 /** A log or a call that meets the condition of a monitor. */
 interface Hit {
@@ -16,30 +18,50 @@ interface Hit {
   readonly detail: MatchDetail
 }
 
+const unknownReason = 'the reason is unknown without a call trace'
+const maxNamedCalls = 5
 const ambiguous = 'the layout of the log is ambiguous, so mark the `indexed` parameters or name an `abi`'
 const undecodable = 'the arguments cannot be decoded with this signature'
 
-/** Returns the logs or calls of a transaction that a monitor matches. The sentence names the largest. */
+/** Returns the logs or calls of a transaction that a monitor matches. The sentence names the worst. */
 export function matchLogsAndCalls(watch: Watch, { subject, movements }: ChainEvent, assets: Assets): Seen[] {
   const { transaction } = subject
-  const { watched } = watch
-  if (watched === undefined) return failedCalls(watch, transaction)
-  const hits = (watched.kind === 'event' ? matchingLogs : matchingCalls)(watch, watched, transaction)
-  const [first] = hits.toSorted((one, other) => sizeOf(watch, other.fields) - sizeOf(watch, one.fields))
+  const { watched, decoder } = watch
+  if (watched === undefined) return failedCalls(watch, subject)
+  const hits = (watched.kind === 'event' ? matchingLogs : matchingCalls)(watch, watched, subject)
+  const sizeOf = ({ fields }: Hit) => Math.max(-Number.MAX_VALUE, ...sizesOf(watch, [fields]).values())
+  const [first] = hits.toSorted((one, other) => sizeOf(other) - sizeOf(one))
   if (first === undefined) return []
-  const { caller = transaction.from, warning } = first.detail
+  const { caller = transaction.from, warning, reason } = first.detail
   const roles = innerCallRoles(caller, transaction)
   const action = watched.kind === 'event' ? 'logged' : watch.failed ? 'had a failed call of' : 'was called with'
+  const details = hits.map(({ detail, fields }) => {
+    const calls = decoder.forwardedCalls(fields)
+    return calls.length > 0 ? { ...detail, calls } : detail
+  })
+  const calls = details.flatMap((detail) => detail.calls ?? [])
+  const unit = unitOf(watch, assets, movements)
+  // The calls of a timelock say more than its IDs and encoded data, and a title may be cut.
+  const shown = calls.length === 0 ? first.fields : first.fields.filter(({ type }) => /int\d*$/.test(type))
   const text = [
-    `${action} ${watched.name}(${fieldsText(first.fields, unitOf(watch, assets, movements))})`,
+    `${action} ${watched.name}(${fieldsText(shown, (field) => decoder.roleOf(field) ?? unit(field, first.fields))})`,
     roles ? ` by ${shortAddress(roles.caller)}` : '',
     hits.length > 1 ? ` and ${hits.length - 1} more` : '',
+    calls.length > 0 ? `, for ${calls.slice(0, maxNamedCalls).join(' and ')}` : '',
+    calls.length > maxNamedCalls ? ' and further calls' : '',
+    watch.failed ? reasonClause(reason) : '',
     warning ? `; ${warning}` : '',
   ].join('')
   const addresses = hits.flatMap(({ fields }) => fields).filter(({ type }) => type.startsWith('address'))
-  const particulars = [...new Set(addresses.map(({ value }) => String(value)))].join()
-  const details = hits.map(({ detail }) => detail)
-  return [{ rule: 0, severity: 'high', text, roles, size: sizeOf(watch, first.fields), particulars, details }]
+  const particulars = [...new Set([...addresses.map(({ value }) => String(value)), ...calls])].join()
+  const context = transactionFields(transaction).filter(
+    ({ name }) => watch.when?.[name] || (watched.kind === 'function' && transaction.valueWei > 0n),
+  )
+  const sizes = sizesOf(
+    watch,
+    hits.map(({ fields }) => [...fields, ...context]),
+  )
+  return [{ rule: 0, severity: 'high', text, roles, sizes, particulars, details }]
 }
 
 /** Decodes a log, and returns it if any plausible decoding meets a condition, or if it has no decoding. */
@@ -56,7 +78,7 @@ export function matchLog(
   return fields && { fields, detail: { ...detail, arguments: argumentsOf(fields), warning } }
 }
 
-function matchingLogs(watch: Watch, watched: Watched, transaction: Transaction): Hit[] {
+function matchingLogs(watch: Watch, watched: Watched, { transaction }: FeatureSubject): Hit[] {
   return (transaction.logs ?? []).flatMap((log, position) => {
     if (log.address !== watch.address || log.topics[0] !== watched.hash) return []
     const context = transactionFields(transaction)
@@ -68,15 +90,23 @@ function matchingLogs(watch: Watch, watched: Watched, transaction: Transaction):
   })
 }
 
-function matchingCalls(watch: Watch, watched: Watched, transaction: Transaction): Hit[] {
+function matchingCalls(watch: Watch, watched: Watched, subject: FeatureSubject): Hit[] {
+  const { transaction } = subject
   const kind = watch.failed ? 'failed' : 'function'
-  return callsOf(transaction, watch.address).flatMap(({ from: caller, input, isFailed, position }) => {
+  return callsOf(transaction, watch.address).flatMap((call) => {
+    const { from: caller, input, isFailed, position } = call
     if (isFailed !== (kind === 'failed') || input.slice(0, 10).toLowerCase() !== watched.hash.slice(0, 10)) return []
     const decoded = decodeFields(watched, `0x${input.slice(10)}`)
     const fields = decoded ?? []
     const context = [...transactionFields(transaction), { name: 'caller', type: 'address', value: caller }]
     if (!holds(watch, [...fields, ...context])) return []
-    const detail = { kind, signature: canonicalSignature(watched), position, caller }
+    const detail = {
+      kind,
+      signature: canonicalSignature(watched),
+      position,
+      caller,
+      reason: reasonOf(call, watch, subject),
+    }
     return {
       fields,
       detail: decoded ? { ...detail, arguments: argumentsOf(fields) } : { ...detail, warning: undecodable },
@@ -85,28 +115,42 @@ function matchingCalls(watch: Watch, watched: Watched, transaction: Transaction)
 }
 
 /** Matches every failed call of an address, and every failed transaction that it sent. */
-function failedCalls({ address }: Watch, transaction: Transaction): Seen[] {
+function failedCalls(watch: Watch, subject: FeatureSubject): Seen[] {
+  const { address, decoder } = watch
+  const { transaction } = subject
   const isSender = transaction.from === address && transaction.isFailed
   const failed = isSender ? [rootCall(transaction)] : callsOf(transaction, address).filter(({ isFailed }) => isFailed)
   const [first] = failed
   if (first === undefined) return []
   const roles = innerCallRoles(first.from, transaction)
   const by = roles ? ` by ${shortAddress(roles.caller)}` : ''
-  const details = failed.map(({ from: caller, input, position }) => ({
+  const details = failed.map((call) => ({
     kind: 'failed',
-    position,
-    caller,
-    arguments: { selector: input.slice(0, 10) },
+    position: call.position,
+    caller: call.from,
+    arguments: { selector: call.input.slice(0, 10) },
+    calls:
+      transaction.input === undefined || call.to === null
+        ? undefined
+        : [`${decoder.callText(call.input)} on ${call.to}`],
+    reason: reasonOf(call, watch, subject),
   }))
-  return [
-    {
-      rule: 0,
-      severity: 'high',
-      text: isSender ? 'sent a transaction that failed' : `had a failed call${by}`,
-      roles,
-      details,
-    },
-  ]
+  const [called] = details[0]?.calls ?? []
+  const action = isSender
+    ? `sent a transaction that failed${called ? `: ${called}` : ''}`
+    : `had a failed call${called ? ` of ${decoder.callText(first.input)}` : ''}${by}`
+  const text = `${action}${reasonClause(details[0]?.reason)}`
+  return [{ rule: 0, severity: 'high', text, roles, details, particulars: first.input.slice(0, 10) }]
+}
+
+function reasonOf({ failure, position }: Call, { decoder }: Watch, { readings }: FeatureSubject): string | undefined {
+  if (failure !== undefined) return decoder.reasonText(failure)
+  const replayed = position === 0 ? readings?.replayedFailure : undefined
+  return replayed && `${decoder.reasonText(replayed)}, when replayed on the block before`
+}
+
+function reasonClause(reason: string | undefined): string {
+  return `; ${reason === undefined ? unknownReason : `the reason: ${reason}`}`
 }
 
 /** Returns the caller and the sender of the transaction, if they differ. */
@@ -120,8 +164,8 @@ export function callsOf(transaction: Transaction, address: string): Call[] {
   return transaction.to === address ? [rootCall(transaction), ...inner] : inner
 }
 
-function rootCall({ from, to, input = '0x', isFailed = false }: Transaction): Call {
-  return { from, to, input, isFailed, position: 0 }
+function rootCall({ from, to, input = '0x', isFailed = false, failure }: Transaction): Call {
+  return { from, to, input, isFailed, failure, position: 0 }
 }
 
 function transactionFields({ from, valueWei }: Transaction): Fields {
@@ -129,11 +173,4 @@ function transactionFields({ from, valueWei }: Transaction): Fields {
     { name: 'tx.from', type: 'address', value: from },
     { name: 'tx.value', type: 'uint256', value: valueWei },
   ]
-}
-
-/** Returns the largest number among the fields that must be `above` a bound, or else among all. */
-function sizeOf({ when = {} }: Watch, fields: Fields): number {
-  const bounded = fields.filter(({ name }) => when[name]?.above !== undefined)
-  const numbers = (bounded.length > 0 ? bounded : fields).filter(({ type }) => /^u?int\d*$/.test(type))
-  return Math.max(0, ...numbers.map(({ value }) => Math.abs(Number(value))))
 }

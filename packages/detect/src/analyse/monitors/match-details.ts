@@ -1,18 +1,16 @@
 import type { MonitorMatch } from '@windlass/contract/monitor-match'
-import type { MatchDetail } from '../../read/features/feature-subject.ts'
+import type { MatchDetail, Measured } from '../../read/features/feature-subject.ts'
 import type { Fields } from '../../schemas/abi-data.ts'
 import type { Severity } from '../../store/severity.ts'
 import type { Evidence } from '../detectors/detector.ts'
 
 /** What one rule of a monitor saw in a transaction or a block. */
-export interface Seen extends Pick<Evidence, 'roles' | 'movement'> {
+export interface Seen extends Measured, Pick<Evidence, 'roles' | 'movement'> {
   readonly severity: Severity
   /** Each rule has its own rate of alerts, so that frequent matches delay none of another kind. */
   readonly rule: number
   /** Continues the name of the contract. */
   readonly text: string
-  /** A match of twice the size of the earlier ones is not folded. */
-  readonly size?: number
   /** The details that distinguish a match from others, besides the addresses in its roles. */
   readonly particulars?: string
   /** Absent for an outflow, which `movement` describes. */
@@ -43,7 +41,7 @@ export function limitMatches(all: readonly MonitorMatch[]): {
 } {
   let room = maxJsonLength
   const matches = all.slice(0, maxMatches).map((match) => {
-    const kept = JSON.stringify(match).length <= room ? match : withShortArguments(match)
+    const kept = JSON.stringify(match).length <= room ? match : withShortArguments({ ...match, calls: undefined })
     room -= JSON.stringify(kept).length
     return kept
   })

@@ -8,7 +8,7 @@ import type { Match } from './monitors.ts'
 const detector = 'monitor'
 const nextSteps: Readonly<Record<string, string>> = {
   balance: 'Check whether this balance is expected, and fund the address if it is too low.',
-  failed: 'Open the transaction, and find out why the call reverted.',
+  failed: 'Check whether the caller is yours, and remove the cause before it tries again.',
   revert: 'Find out why the view reverts: the monitor cannot check its result until it works again.',
   silence: 'Check the keeper or service that should have acted.',
 }
@@ -38,14 +38,17 @@ export function withMatches({ alert, withheld }: Outcome, all: readonly Match[],
   const callers = new Set(matches.flatMap((match) => match.details).flatMap(({ caller }) => caller ?? []))
   const indirectSender =
     callers.size > 0 ? addresses.find(({ address, role }) => role === 'sender' && !callers.has(address)) : undefined
-  const isWorse = found !== undefined && rankOf(found) > rankOf(worst)
+  const conditions = matches.flatMap(({ condition }) => condition ?? [])
+  const isAttackWorse = found !== undefined && rankOf(found) > rankOf(worst)
   const joined = {
-    severity: isWorse ? found.severity : worst.severity,
-    detector: isWorse ? found.detector : detector,
+    severity: isAttackWorse ? found.severity : worst.severity,
+    detector: isAttackWorse ? found.detector : detector,
     explanation: [...sentences, ...(found ? [found.explanation] : [])].join(' '),
-    nextStep: isWorse ? found.nextStep : nextStepOf(worst),
+    nextStep: isAttackWorse ? found.nextStep : nextStepOf(worst),
     own: [...new Set([...monitors, ...(alert?.own ?? [])])],
     monitors,
+    isWorse: matches.some((match) => match.isWorse) || undefined,
+    conditions: conditions.length > 0 ? conditions : undefined,
     ...limitMatches(matches.flatMap((match) => match.details)),
     addresses: distinct(
       addresses.filter(({ address, role }) => role !== 'caller' || address !== indirectSender?.address),
@@ -58,7 +61,11 @@ export function withMatches({ alert, withheld }: Outcome, all: readonly Match[],
   return {
     alert: undefined,
     withheld: { detector, severity: worst.severity, reason: 'repeat' },
-    folded: { alert: joined, untilSeconds: Math.min(...ends) },
+    folded: {
+      alert: joined,
+      untilSeconds: Math.min(...ends),
+      weight: Math.max(...matches.map(({ weight }) => weight)),
+    },
   }
 }
 

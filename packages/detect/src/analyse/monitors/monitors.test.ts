@@ -94,7 +94,7 @@ test('a signature may be copied from Solidity', async () => {
 
 test('harmless matches fold neither a larger amount nor another change of control', async () => {
   const paid = (...amounts: number[]) => use(...amounts.map((one) => log('Paid(uint256)', [], `0x${one.toString(16)}`)))
-  const found = await alerts({ event: 'Paid(uint256 amount)' }, paid(1), paid(1), paid(1), paid(2), paid(1, 900))
+  const found = await alerts({ event: 'Paid(uint256 amount)' }, paid(2), paid(2), paid(2), paid(3), paid(2, 900))
   expect(found.map(({ index }) => index)).toEqual([0, 1, 2, 4])
   expect(found.at(-1)?.explanation).toContain('Paid(amount 900) and 1 more')
   const owners = [...'11112'].map((digit) => use(log('AddedOwner(address)', [stranger(digit)])))

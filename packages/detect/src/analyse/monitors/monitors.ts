@@ -1,5 +1,6 @@
-import { hash } from 'node:crypto'
 import type { MonitorMatch } from '@windlass/contract/monitor-match'
+import type { BlockSubject } from '../../read/features/feature-subject.ts'
+import type { Fields } from '../../schemas/abi-data.ts'
 import { isAddressMonitor } from '../../schemas/monitor-config.ts'
 import type { Severity } from '../../store/severity.ts'
 import type { State } from '../../store/state.ts'
@@ -7,37 +8,48 @@ import { detailsOf } from '../alert-details.ts'
 import type { Evidence, Surroundings } from '../detectors/detector.ts'
 import { maxShareOfBalance } from '../detectors/profit.ts'
 import { amountText, percentText } from '../detectors/words.ts'
-import { type Address, fullAddress, isSameAddress, parseAddress, parseHex, shortAddress } from '../history/address.ts'
+import { type Address, fullAddress, isSameAddress, parseAddress, shortAddress } from '../history/address.ts'
 import type { Amount, Assets } from '../history/assets.ts'
 import type { ChainEvent } from '../history/chain-event.ts'
 import { isVoid, largestOf, netOf, partyIn } from '../history/ledger.ts'
 import { involves } from './causes.ts'
 import { controlEvents } from './control-events.ts'
-import { Folding, type RuleKey } from './folding.ts'
+import { fieldsText } from './fields-text.ts'
+import { Folding, keyOf, type Ranking, type RuleKey } from './folding.ts'
 import { callsOf, matchLog, matchLogsAndCalls } from './logs-and-calls.ts'
 import type { Seen } from './match-details.ts'
+import { sizesOf } from './match-sizes.ts'
 import { limitOfObserved, limitOfOverdraft } from './observed-balance.ts'
+import { OpenConditions } from './open-conditions.ts'
 import { delegatedPrograms } from './safe-wallet.ts'
 import { Silences } from './silences.ts'
-import { fieldsText, isOnChain, readingKey, type Watch } from './watches.ts'
+import { hasLastingCondition, isOnChain, readingKey, type Watch } from './watches.ts'
 
 const defaultOutflowShare = 0.2
 const criticalOutflowShare = 0.5
-/** A critical outflow counts as so much larger than the ones before it that it is not folded with them. */
-const weightOfCritical = 1_000
+/** Amounts are doubles: a smaller remainder of a balance is a rounding error. */
+const emptiedShare = 1 - 1e-12
 /** Prices are rough: a contract that gets this share of what it pays has probably traded. */
 const tradedShare = 0.5
 const unknownTokensRule = 1
+/** A monitor keeps its stored state if these fields change. */
+const notInKeys = { monitorIndex: undefined, decoder: undefined, decodeWith: undefined }
 
 /** An event that a monitor saw in a transaction. */
-export interface Match extends Pick<Evidence, 'roles' | 'movement'> {
+export interface Match extends Ranking, Pick<Evidence, 'roles' | 'movement'> {
   readonly monitor: string
   readonly severity: Severity
   /** A sentence without its full stop. */
   readonly text: string
-  /** The end of the period, if its rule has raised enough alerts in it. */
-  readonly foldedUntilSeconds: number | undefined
+  /** Identifies the condition of a view or a balance, which a recovery ends. */
+  readonly condition: string | undefined
   readonly details: readonly MonitorMatch[]
+}
+
+/** The end of a condition that has raised an alert. */
+export interface Recovery extends Pick<Match, 'monitor' | 'severity' | 'text'> {
+  readonly address: string
+  readonly condition: string
 }
 
 interface Prepared extends Watch {
@@ -54,17 +66,19 @@ type Known = Pick<Surroundings, 'history' | 'holdings' | 'assets'>
 export class Monitors {
   readonly #watches: readonly Prepared[]
   readonly #folding: Folding
+  readonly #conditions: OpenConditions
   readonly #silences: Silences | undefined
   readonly #controlEvents = controlEvents()
 
   constructor(state: State, watches: readonly Watch[]) {
     this.#folding = new Folding(state)
+    this.#conditions = new OpenConditions(state)
     this.#silences = watches.some(({ silentSeconds }) => silentSeconds) ? new Silences(state) : undefined
     this.#watches = watches.map((watch) => ({
       ...watch,
       contract: parseAddress(watch.address),
-      key: keyOf(JSON.stringify({ ...watch, monitorIndex: undefined })),
-      addressKey: keyOf(JSON.stringify({ ...watch, monitorIndex: undefined, watched: undefined })),
+      key: keyOf(JSON.stringify({ ...watch, ...notInKeys })),
+      addressKey: keyOf(JSON.stringify({ ...watch, ...notInKeys, watched: undefined })),
       isAddressOnly: isAddressMonitor(watch),
     }))
   }
@@ -103,22 +117,39 @@ export class Monitors {
     })
   }
 
+  /** Returns the conditions that have ended by a block. Must follow {@link inspectBlock}. */
+  recoveriesIn({ readings, transaction }: BlockSubject): Recovery[] {
+    const { chainId, blockNumber, timestampSeconds } = transaction
+    return this.#watches.flatMap((watch) => {
+      if (!hasLastingCondition(watch) || !isOnChain(watch, chainId)) return []
+      const { name: monitor, address, contract, key, severity = 'high' } = watch
+      const result = readings?.recoveries.get(readingKey(watch))
+      if (!this.#conditions.takeRecovery(key, Number(timestampSeconds), result !== undefined)) return []
+      const text = `${monitor} ${shortAddress(contract)} has recovered: it ${result ?? 'no longer meets the condition'} after block ${blockNumber}`
+      return { monitor, address, severity, text, condition: key.toString(16) }
+    })
+  }
+
   #matchOf(
     watch: Prepared,
     seen: Seen,
     { atSeconds, assets }: { readonly atSeconds: number; readonly assets: Assets },
   ): Match {
     const { name: monitor, contract, address } = watch
-    const { rule, size = 0, text, severity, movement, particulars } = seen
+    const { rule, sizes, weight, text, severity, movement, particulars } = seen
     const roles = { contract, ...seen.roles }
     const addresses = Object.values(roles).map((one) => one && fullAddress(one))
     const identity = keyOf(JSON.stringify([rule, addresses, particulars]))
     const details = seen.details ?? [{ kind: 'outflow', arguments: detailsOf(seen, assets).amounts?.[0] }]
+    const ranking = this.#folding.rank([watch.key, rule], atSeconds, { identity, sizes, weight })
+    const isLasting = hasLastingCondition(watch) && details[0]?.kind !== 'revert'
+    if (isLasting) this.#conditions.open(watch.key, atSeconds, ranking.foldedUntilSeconds)
     return {
+      ...ranking,
       monitor,
       severity: watch.severity ?? severity,
       text: `${monitor} ${shortAddress(contract)} ${text}`,
-      foldedUntilSeconds: this.#folding.foldedUntil([watch.key, rule], atSeconds, { identity, size }),
+      condition: isLasting ? watch.key.toString(16) : undefined,
       roles,
       movement,
       details: details.map((detail) => ({ monitor, address, ...detail })),
@@ -140,22 +171,25 @@ export class Monitors {
     return [{ rule: 0, severity: 'high', text, details: [{ kind: 'silence', arguments: { seconds } }] }]
   }
 
-  #changesOfControl({ address }: Prepared, { subject: { transaction } }: ChainEvent): Seen[] {
-    const seen = new Map<string, Omit<Seen, 'rule'>>()
+  #changesOfControl({ address, decoder }: Prepared, { subject: { transaction }, isMultiSend }: ChainEvent): Seen[] {
+    const seen = new Map<string, Omit<Seen, 'rule'> & { readonly decodings?: readonly Fields[] }>()
     for (const [position, log] of (transaction.logs ?? []).entries()) {
       const known = log.address === address ? this.#controlEvents.get(log.topics[0]) : undefined
       const hit = known && matchLog(known.watched, log)
       if (known === undefined || hit === undefined) continue
       const { watched, severity } = known
-      const { text = known.text, details = [] } = seen.get(watched.hash) ?? {}
+      const { text = known.text, details = [], decodings = [] } = seen.get(watched.hash) ?? {}
       const concern = hit.detail.warning === undefined ? '' : ' with uncertain arguments'
       seen.set(watched.hash, {
         severity,
-        text: shortened(`${text}: ${watched.name}(${fieldsText(hit.fields)})${concern}`),
+        text: shortened(
+          `${text}: ${watched.name}(${fieldsText(hit.fields, (field) => decoder.roleOf(field))})${concern}`,
+        ),
         details: [...details, { ...hit.detail, position }],
+        decodings: [...decodings, hit.fields],
       })
     }
-    const programs = [...new Set(delegatedPrograms(transaction, address))]
+    const programs = [...new Set(delegatedPrograms(transaction, address, isMultiSend))]
     if (programs.length > 0)
       seen.set('delegate', {
         severity: 'high',
@@ -163,7 +197,12 @@ export class Monitors {
         details: programs.map((target) => ({ kind: 'delegatecall', arguments: { target } })),
       })
     // Only the same change is a repeat: harmless ones must not hide the next.
-    return [...seen].map(([kind, one]) => ({ ...one, rule: keyOf(kind), particulars: one.text }))
+    return [...seen].map(([kind, { decodings = [], ...one }]) => ({
+      ...one,
+      sizes: sizesOf({}, decodings),
+      rule: keyOf(kind),
+      particulars: one.text,
+    }))
   }
 
   #outflows(watch: Prepared, event: ChainEvent, { history, holdings, assets }: Known): Seen[] {
@@ -230,11 +269,19 @@ export class Monitors {
         isUncertain && read === undefined
           ? 'of a balance that the node did not return'
           : `${excess > 0 ? 'more than' : `${percentText(-amount / balance)} of`} its ${basis}balance`
+      const sizes = {
+        amount: -amount,
+        outflow,
+        share,
+        critical: Number(isCritical),
+        emptied: Number(share >= emptiedShare),
+      }
       return [
         {
           // Anyone can log transfers of ever new tokens, so the unknown ones share one rate.
           rule: tokens !== undefined || assets.named(movement).name !== null ? rule : unknownTokensRule,
-          size: isCritical ? weightOfCritical * outflow : outflow,
+          sizes: new Map(Object.entries(sizes)),
+          weight: assets.usdOf(movement) ?? Math.min(1, -amount / balance),
           severity: isCritical ? 'critical' : 'high',
           text: `lost ${ownerAmountText(movement, assets)}, ${part}, ${place}${inReturn}${inAll}`,
           roles: { recipient: isUnseen ? undefined : recipient, token },
@@ -243,10 +290,6 @@ export class Monitors {
       ]
     })
   }
-}
-
-function keyOf(text: string): number {
-  return parseHex(hash('sha256', text), 0, 12)
 }
 
 /** Identifies the balance of a contract in a token, or in the coin. */
@@ -271,7 +314,7 @@ function shortened(text: string): string {
 function changesOfState(watch: Watch, { subject }: ChainEvent): Seen[] {
   const change = subject.readings?.changes.get(readingKey(watch))
   if (change === undefined) return []
-  const { text, detail } = change
+  const { text, detail, sizes, weight } = change
   const particulars = `${text.match(/0x[0-9a-f]{40}/g)}`
-  return [{ rule: keyOf(detail.kind), severity: 'high', text, particulars, details: [detail] }]
+  return [{ rule: keyOf(detail.kind), severity: 'high', text, sizes, weight, particulars, details: [detail] }]
 }

@@ -2,6 +2,7 @@ import * as AbiEvent from 'ox/AbiEvent'
 import type { Transaction } from '../../read/transactions/transaction.ts'
 import { decodeParameters } from '../../schemas/abi-data.ts'
 import { execTransaction } from '../history/calls.ts'
+import { hasMultiSendCode, isPublishedMultiSend } from '../history/multi-send.ts'
 import { soleCaller } from './causes.ts'
 import { callsOf } from './logs-and-calls.ts'
 import type { Block, Request } from './state-request.ts'
@@ -22,16 +23,26 @@ const executionTopics: readonly unknown[] = [
 ]
 
 /** Returns the contracts whose code the owners of a Safe run with its rights, also inside `multiSend`. */
-export function delegatedPrograms(transaction: Transaction, safe: string): string[] {
+export function delegatedPrograms(
+  transaction: Transaction,
+  safe: string,
+  isMultiSend: (address: string) => boolean,
+): string[] {
   return callsOf(transaction, safe).flatMap(({ input, isFailed }) => {
     if (isFailed || !input.startsWith(execTransaction)) return []
     const [to, , data, operation] = decodeParameters(executionParameters, `0x${input.slice(10)}`) ?? []
-    return operation?.value === delegateCall ? programsIn(String(to?.value), String(data?.value), 0) : []
+    return operation?.value === delegateCall
+      ? programsIn(String(to?.value), String(data?.value), { depth: 0, isMultiSend })
+      : []
   })
 }
 
-function programsIn(target: string, data: string, depth: number): string[] {
-  const isBatch = data.startsWith(multiSend) && depth < maxBatchDepth
+function programsIn(
+  target: string,
+  data: string,
+  { depth, isMultiSend }: { readonly depth: number; readonly isMultiSend: (address: string) => boolean },
+): string[] {
+  const isBatch = data.startsWith(multiSend) && depth < maxBatchDepth && isMultiSend(target)
   const [batch] = (isBatch && decodeParameters([{ type: 'bytes' }], `0x${data.slice(10)}`)) || []
   if (batch === undefined) return [target]
   const programs: string[] = []
@@ -41,10 +52,29 @@ function programsIn(target: string, data: string, depth: number): string[] {
     const end = packed.data + 2 * Number(`0x${rest.slice(packed.length, packed.data).padEnd(64, '0')}`)
     const to = `0x${rest.slice(packed.to, packed.value).padEnd(40, '0')}`
     if (Number(`0x${rest.slice(0, packed.to)}`) === delegateCall)
-      programs.push(...programsIn(to, `0x${rest.slice(packed.data, end)}`, depth + 1))
+      programs.push(...programsIn(to, `0x${rest.slice(packed.data, end)}`, { depth: depth + 1, isMultiSend }))
     rest = rest.slice(end)
   }
   return programs
+}
+
+/** Reads the code of the unknown contracts on which a Safe runs `multiSend`, to recognise copies of the published ones. */
+export function multiSendRequests({ address }: Watch, { subjects, height, state, readingsOf }: Block): Request[] {
+  return subjects.flatMap((subject) => {
+    const candidates = new Set<string>()
+    delegatedPrograms(subject.transaction, address, (target) => {
+      if (!isPublishedMultiSend(target)) candidates.add(target)
+      return true
+    })
+    return [...candidates].map((target): Request => {
+      const query = { method: 'eth_getCode', params: [target] }
+      const apply = () => {
+        const code = state.dataOf(query, height) ?? state.dataOf(query, 'latest')
+        if (code !== undefined && hasMultiSendCode(target, code)) readingsOf(subject).multiSends.add(target)
+      }
+      return { queries: [[query, height]], isDecisive: () => true, apply }
+    })
+  })
 }
 
 /** Compares the first storage slot of a Safe, which holds its implementation, around a block in which it executes something. */

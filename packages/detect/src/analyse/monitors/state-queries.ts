@@ -1,5 +1,6 @@
 import type { AskNode } from '../../read/sources/block-reader.ts'
 import type { RpcCall } from '../../read/sources/json-rpc-client.ts'
+import type { CallFailure } from '../../read/transactions/transaction.ts'
 
 /** A call without its last parameter, the block. */
 export interface Query extends RpcCall {
@@ -12,7 +13,7 @@ type Height = number | 'latest'
 export class StateQueries {
   readonly #ask: AskNode
   readonly #answers = new Map<string, { readonly data?: string | undefined; readonly problem?: string | undefined }>()
-  readonly #reverted = new Set<string>()
+  readonly #reverted = new Map<string, CallFailure | undefined>()
 
   constructor(ask: AskNode) {
     this.#ask = ask
@@ -24,8 +25,8 @@ export class StateQueries {
     const needData = new Set(queries.flatMap(([query, at]) => (query.needsData ? keyOf(query, at) : [])))
     const answers = await this.#ask([...calls.values()])
     for (const [index, [key, { method }]] of [...calls].entries()) {
-      const { result, failure } = answers[index] ?? {}
-      if (failure?.kind === 'reverted') this.#reverted.add(key)
+      const { result, failure, revert } = answers[index] ?? {}
+      if (failure?.kind === 'reverted') this.#reverted.set(key, revert)
       const pattern = method === 'eth_getBalance' ? /^0x[0-9a-f]{1,64}$/i : /^0x[0-9a-f]*$/i
       if (typeof result === 'string' && pattern.test(result) && !(result === '0x' && needData.has(key)))
         this.#answers.set(key, { data: result })
@@ -54,6 +55,10 @@ export class StateQueries {
 
   hasReverted(query: Query, at: Height): boolean {
     return this.#reverted.has(keyOf(query, at))
+  }
+
+  revertOf(query: Query, at: Height): CallFailure | undefined {
+    return this.#reverted.get(keyOf(query, at))
   }
 
   dataOf(query: Query, at: Height): string | undefined {

@@ -1,4 +1,5 @@
 import type { FeatureSubject, StateChange } from '../../read/features/feature-subject.ts'
+import type { CallFailure } from '../../read/transactions/transaction.ts'
 import type { Assets } from '../history/assets.ts'
 import type { Query, StateQueries } from './state-queries.ts'
 import type { Watch } from './watches.ts'
@@ -8,6 +9,9 @@ export const noReadings = () => ({
   unread: new Set<string>(),
   unseenLosses: new Map<string, { readonly coins: number; readonly when: string }>(),
   changes: new Map<string, StateChange>(),
+  recoveries: new Map<string, string>(),
+  multiSends: new Set<string>(),
+  replayedFailure: undefined as CallFailure | undefined,
 })
 
 /** The readings that are known after a block. */

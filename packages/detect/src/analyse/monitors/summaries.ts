@@ -7,6 +7,8 @@ export const summaryCheckMs = 1_000
 const listedHashes = 100
 /** This many more matches keep their explanation, in case a reorganisation undoes the latest ones. */
 const spareExplanations = 20
+/** The worst matches of this many earlier blocks are kept for the same reason. */
+const spareWorst = 5
 /** A block ends a period. On a chain without further blocks the clock does, this much later. */
 const graceMs = 15_000
 
@@ -15,6 +17,9 @@ const summarySchema = z.object({
   key: z.string(),
   first: scoredTransactionSchema,
   matches: z.array(z.object({ hash: z.string(), height: z.number(), explanation: z.string().optional() })),
+  /** Each was the worst match when it arrived. Summaries of earlier versions have none. */
+  worst: z.array(z.object({ alert: scoredTransactionSchema, weight: z.number() })).default([]),
+  conditions: z.array(z.string()).default([]),
   untilSeconds: z.number(),
   dueAtMs: z.number(),
 })
@@ -40,21 +45,32 @@ export class Summaries {
     return this.#open.length === 0 ? undefined : { version: 1, open: this.#open }
   }
 
-  add(alert: Anomaly, untilSeconds: number): void {
+  add(alert: Anomaly, untilSeconds: number, weight = 0): void {
     const { hash, blockNumber, timestampSeconds } = alert.transaction
     const key = JSON.stringify([alert.monitors, alert.severity, untilSeconds])
     const match = { hash, height: Number(blockNumber), explanation: alert.explanation }
     const dueAtMs = alert.scoredAtMs + 1_000 * (untilSeconds - Number(timestampSeconds)) + graceMs
-    const summary = this.#open.find((one) => one.key === key)
-    if (summary !== undefined) summary.matches.push(match)
-    else this.#open.push({ key, first: jsonOf(alert), matches: [match], untilSeconds, dueAtMs })
-    const older = summary?.matches.at(-1 - this.#named - spareExplanations)
+    let summary = this.#open.find((one) => one.key === key)
+    if (summary === undefined) {
+      summary = { key, first: jsonOf(alert), matches: [], worst: [], conditions: [], untilSeconds, dueAtMs }
+      this.#open.push(summary)
+    }
+    summary.matches.push(match)
+    summary.conditions = [...new Set([...summary.conditions, ...(alert.conditions ?? [])])]
+    if (weight > (summary.worst.at(-1)?.weight ?? -Infinity)) {
+      const ofEarlierBlocks = summary.worst.filter((one) => Number(one.alert.blockNumber) !== match.height)
+      summary.worst = [...ofEarlierBlocks.slice(-spareWorst), { alert: jsonOf(alert), weight }]
+    }
+    const older = summary.matches.at(-1 - this.#named - spareExplanations)
     if (older !== undefined) older.explanation = undefined
   }
 
   /** Forgets the matches above a block, after a reorganisation. */
   revertTo(height: number): void {
-    for (const summary of this.#open) summary.matches = summary.matches.filter((match) => match.height <= height)
+    for (const summary of this.#open) {
+      summary.matches = summary.matches.filter((match) => match.height <= height)
+      summary.worst = summary.worst.filter(({ alert }) => Number(alert.blockNumber) <= height)
+    }
     this.#open = this.#open.filter(({ matches }) => matches.length > 0)
   }
 
@@ -66,17 +82,20 @@ export class Summaries {
   }
 }
 
-/** A summary is the alert of its first transaction, which has no other. */
-function alertOf({ first, matches }: Summary, named: number, nowMs: number): Anomaly {
+/** A summary is the alert of its worst transaction, which has no other. */
+function alertOf({ first, matches, worst, conditions }: Summary, named: number, nowMs: number): Anomaly {
   const [from = 0, to = 0] = [matches[0]?.height, matches.at(-1)?.height]
   const blocks = from === to ? `block ${from}` : `blocks ${from} to ${to}`
   const count = matches.length === 1 ? 'once more' : `${matches.length} more times`
   const latest = matches.slice(-named).map(({ hash, explanation }) => ({ hash, explanation }))
-  // The last match comes first, because it has the present value of a view and a title may be cut.
-  const last = latest.at(-1)?.explanation ?? `${latest.at(-1)?.hash}.`
-  const quoted = matches.length === 1 ? `: ${first.explanation}` : `. The last: ${last} The first: ${first.explanation}`
+  const linked = worst.at(-1)?.alert ?? first
+  // The last match has the present value of a view.
+  const last =
+    latest.at(-1)?.hash === linked.hash ? '' : ` The last: ${latest.at(-1)?.explanation ?? `${latest.at(-1)?.hash}.`}`
+  const quoted = matches.length === 1 ? `: ${linked.explanation}` : `. The worst: ${linked.explanation}${last}`
   return {
-    ...anomalyOf(first),
+    ...anomalyOf(linked),
+    conditions: conditions.length > 0 ? conditions : undefined,
     scoredAtMs: nowMs,
     explanation: `${first.monitors?.join(' and ')} matched ${count} in ${blocks}${quoted}`,
     summary: {

@@ -4,11 +4,13 @@ import type { Watched } from '../../schemas/monitor-abi.ts'
 import { parseAddress } from '../history/address.ts'
 import { involves, soleCaller } from './causes.ts'
 import { balanceQuery } from './contract-facts.ts'
+import { fieldsText, unitOf } from './fields-text.ts'
 import { argumentsOf } from './match-details.ts'
+import { sizesOf } from './match-sizes.ts'
 import { ownerAmountText } from './monitors.ts'
 import { canonicalSignature } from './similar-events.ts'
 import type { Block, Request } from './state-request.ts'
-import { callOfView, decodeFields, fieldsText, holds, readingKey, unitOf, type Watch } from './watches.ts'
+import { callOfView, decodeFields, hasLastingCondition, holds, readingKey, type Watch } from './watches.ts'
 
 /** A view is reported once it has reverted in this many consecutive blocks. */
 export const revertsBeforeAlert = 3
@@ -24,7 +26,7 @@ export function viewRequest(watch: Watch, watched: Watched, block: Block): Reque
     const data = state.dataOf(query, at)
     return data && query.method === 'eth_getBalance' ? `0x${data.slice(2).padStart(64, '0')}` : data
   }
-  const watchesChange = watch.when === undefined || Object.values(watch.when).some((one) => one.changePercent)
+  const watchesChange = !hasLastingCondition(watch)
   const heights = watchesChange && !next.results.has(watch) ? [height, height - 1] : [height]
   const apply = () => {
     const isRefused = state.problemOf(query, height) !== undefined
@@ -42,37 +44,58 @@ export function viewRequest(watch: Watch, watched: Watched, block: Block): Reque
     }
     next.results.set(watch, now)
     next.reverts.delete(watch)
+    const action = watch.balance ? 'holds' : `answers ${watched.name} with`
+    // Before the first reading, the condition may have held for an earlier process.
+    if (!watchesChange && !holds(watch, fields) && (before === undefined || holds(watch, before)))
+      readingsOf(undefined).recoveries.set(readingKey(watch), `${action} ${resultText(watch, fields, block)}`)
     const isNew = watchesChange
       ? before !== undefined && now !== earlier
       : before === undefined || !holds(watch, before)
     if (!isNew || !holds(watch, fields, before)) return
+    const changes = before === undefined ? [] : percentChanges(watch, before, fields)
+    const sizes = sizesOf(watch, [fields])
+    for (const { name, direction, percent } of changes) sizes.set(`${name} percent ${direction}`, percent)
     const was =
       before === undefined
         ? ''
-        : `, and before ${resultText(watch, before, block)}${percentChangeText(watch, before, fields)}`
-    const action = watch.balance ? 'holds' : `answers ${watched.name} with`
+        : `, and before ${resultText(watch, before, block)}${percentChangeText(changes, fields)}`
     const detail = watch.balance ? { kind: 'balance' } : { kind: 'view', signature: canonicalSignature(watched) }
     // A condition that holds at the first reading may have held for long.
     readingsOf(before && causeOf(watch, block)).changes.set(readingKey(watch), {
       text: `${action} ${resultText(watch, fields, block)} after block ${height}${was}`,
       detail: { ...detail, arguments: argumentsOf(fields) },
+      sizes,
+      weight: changes.length === 0 ? undefined : Math.max(...changes.map(({ percent }) => percent)),
     })
   }
   const isDecisive = () => dataAt(height) !== next.results.get(watch)
   return { queries: heights.map((at) => [query, at]), isDecisive, apply }
 }
 
-/** Formats the change of each field with a `changePercent`: ` (down 12.5 %)`. A change from zero has no percentage. */
-function percentChangeText({ when = {} }: Watch, before: Fields, after: Fields): string {
-  const changes = after.flatMap(({ name, value }, index) => {
+interface PercentChange {
+  readonly name: string
+  readonly direction: 'up' | 'down'
+  readonly percent: number
+}
+
+/** Returns the change of each field with a `changePercent`. A change from zero has no percentage. */
+function percentChanges({ when = {} }: Watch, before: Fields, after: Fields): PercentChange[] {
+  return after.flatMap(({ name, value }, index) => {
     if (!when[name]?.changePercent) return []
     const from = BigInt(String(before[index]?.value))
     if (from === 0n) return []
     const change = Number(BigInt(String(value)) - from)
-    const percent = Math.abs((100 * change) / Number(from)).toLocaleString('en', { maximumSignificantDigits: 4 })
-    return `${after.length > 1 ? `${name} ` : ''}${change > 0 ? 'up' : 'down'} ${percent} %`
+    return { name, direction: change > 0 ? 'up' : 'down', percent: Math.abs((100 * change) / Number(from)) }
   })
-  return changes.length === 0 ? '' : ` (${changes.join(', ')})`
+}
+
+/** Formats changes: ` (down 12.5 %)`. */
+function percentChangeText(changes: readonly PercentChange[], fields: Fields): string {
+  const texts = changes.map(
+    ({ name, direction, percent }) =>
+      `${fields.length > 1 ? `${name} ` : ''}${direction} ${percent.toLocaleString('en', { maximumSignificantDigits: 4 })} %`,
+  )
+  return texts.length === 0 ? '' : ` (${texts.join(', ')})`
 }
 
 function countRevert(watch: Watch, watched: Watched, { height, next, readingsOf }: Block): void {

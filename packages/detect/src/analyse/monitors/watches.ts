@@ -1,13 +1,12 @@
 import { readFile } from 'node:fs/promises'
-import { quoted } from '@windlass/contract/monitor-match'
 import { CodedError } from '@windlass/errors/coded-error'
 import * as AbiParameters from 'ox/AbiParameters'
 import { decodeParameters, type Fields } from '../../schemas/abi-data.ts'
+import { decodingItems } from '../../schemas/decoding-items.ts'
 import { comparedParameters, valueAs, type Watched } from '../../schemas/monitor-abi.ts'
 import type { Monitor, MonitorValue } from '../../schemas/monitor-config.ts'
 import { resolveItems } from '../../schemas/monitor-items.ts'
-import { parseAddress } from '../history/address.ts'
-import type { Amount, Assets } from '../history/assets.ts'
+import { Decoder } from './decoder.ts'
 
 /** One address of a monitor, with one of its events, functions or views. */
 export interface Watch extends Monitor {
@@ -16,6 +15,8 @@ export interface Watch extends Monitor {
   readonly watched: Watched | undefined
   /** The index of the monitor, whose name need not be unique. */
   readonly monitorIndex: number
+  /** The decoder knows the functions, errors and roles of all monitors. */
+  readonly decoder: Decoder
 }
 
 /** A balance is compared like the result of a view. */
@@ -35,6 +36,7 @@ const balanceView: Watched = {
  */
 export async function loadWatches(monitors: readonly Monitor[]): Promise<Watch[]> {
   const watches: Watch[] = []
+  const decoder = new Decoder()
   for (const [monitorIndex, monitor] of monitors.entries()) {
     const invalid = (problem: string, hint: string, cause?: unknown) =>
       new CodedError('DETECT_MONITOR_INVALID', `the monitor ${monitor.name} is invalid: ${problem}`, { hint, cause })
@@ -46,11 +48,19 @@ export async function loadWatches(monitors: readonly Monitor[]): Promise<Watch[]
       }))
     const { items, problem } = resolveItems(monitor, abiText)
     if (problem !== undefined) throw invalid(`${problem.path.join('.')}: ${problem.message}`, problem.hint)
+    const decoding = await decodingItems(monitor, (path) => readFile(path, 'utf8'))
+    if (decoding.problem)
+      throw invalid(`${decoding.problem.path.join('.')}: ${decoding.problem.message}`, decoding.problem.hint)
+    decoder.learn(decoding.items)
+    decoder.learn(
+      items.filter(({ kind }) => kind !== 'event').map(({ name, inputs }) => ({ type: 'function', name, inputs })),
+    )
     const common = {
       ...monitor,
       tokens: monitor.tokens?.map((token) => token.toLowerCase()),
       expectedRecipients: monitor.expectedRecipients?.map((recipient) => recipient.toLowerCase()),
       monitorIndex,
+      decoder,
     }
     for (const address of new Set([monitor.address].flat().map((one) => one.toLowerCase()))) {
       if (monitor.balance) watches.push({ ...common, address, when: { result: monitor.balance }, watched: balanceView })
@@ -69,6 +79,11 @@ export function isOnChain(watch: Watch, chainId: number | undefined): boolean {
 /** Returns whether a monitor matches calls, of which only a trace shows all. */
 export function watchesCalls({ watched, failed }: Watch): boolean {
   return watched?.kind === 'function' || failed === true
+}
+
+/** Returns whether a monitor watches a state that holds for a while, such as a low balance, rather than a change. */
+export function hasLastingCondition({ watched, when }: Watch): boolean {
+  return watched?.kind === 'view' && when !== undefined && !Object.values(when).some((one) => one.changePercent)
 }
 
 /** Identifies one address of a monitor, as the readings of a block do. */
@@ -109,55 +124,6 @@ function hasChanged(from: bigint, to: bigint, percent: number): boolean {
   const magnitude = (value: bigint) => (value < 0n ? -value : value)
   const threshold = magnitude(from) * BigInt(Math.round(percent * percentScale))
   return from !== to && magnitude(to - from) * BigInt(100 * percentScale) >= threshold
-}
-
-const maxValueLength = 80
-const maxShownFields = 8
-
-/** Formats a field as whole tokens; `undefined` if it is no amount of a token with a name. */
-type Unit = (field: Fields[number], all: Fields) => string | undefined
-
-const amountNames = /amount|value|wad|balance|supply|allowance/i
-
-/**
- * An ABI has no units. A number counts as tokens if the transaction moved as many, or if it is named like an amount and
- * one token is at hand: among the fields and arguments, or else the contract itself.
- */
-export function unitOf({ address, args = [], watched }: Watch, assets: Assets, moved: readonly Amount[] = []): Unit {
-  return ({ name, type, value }, all) => {
-    if (!type.startsWith('uint') || Array.isArray(value)) return undefined
-    const amount = Number(value)
-    const namedAmong = (values: readonly unknown[]) =>
-      values
-        .filter((one) => typeof one === 'string' && /^0x(?!0{40})[0-9a-f]{40}$/i.test(one))
-        .map((one) => parseAddress(String(one)))
-        .filter((token) => assets.named({ amount, token }).name !== null)
-    const mentioned = namedAmong([...all.map((field) => field.value), ...args])
-    const atHand = mentioned.length > 0 ? mentioned : namedAmong([address])
-    const isAmount = amountNames.test(name === 'result' ? (watched?.name ?? '') : name)
-    const token =
-      moved.find((one) => one.token !== undefined && Math.abs(one.amount / amount - 1) < 1e-12)?.token ??
-      (isAmount && atHand.length === 1 ? atHand[0] : undefined)
-    const whole = token && assets.named({ amount, token })
-    return whole?.name
-      ? `${whole.units.toLocaleString('en', { maximumSignificantDigits: 15 })} ${whole.name}`
-      : undefined
-  }
-}
-
-/** Formats fields for a sentence: `to 0x…, amount 5`. */
-export function fieldsText(fields: Fields, unit?: Unit): string {
-  const shown = fields
-    .slice(0, maxShownFields)
-    .map((field) => `${field.name} ${unit?.(field, fields) ?? valueText(field)}`)
-  return (fields.length > maxShownFields ? [...shown, '…'] : shown).join(', ')
-}
-
-function valueText({ type, value }: Fields[number]): string {
-  if (Array.isArray(value)) return `of ${value.length} items`
-  const text = type === 'address' ? String(value).toLowerCase() : String(value)
-  const shown = text.length > maxValueLength ? `${text.slice(0, maxValueLength)}…` : text
-  return type === 'string' ? quoted(shown) : shown
 }
 
 /** Returns the calldata that asks a token for the balance of an address. */

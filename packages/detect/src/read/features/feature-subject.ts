@@ -1,5 +1,5 @@
 import type { MonitorMatch } from '@windlass/contract/monitor-match'
-import type { Block, ChainBlock, Transaction } from '../transactions/transaction.ts'
+import type { Block, CallFailure, ChainBlock, Transaction } from '../transactions/transaction.ts'
 import { type TransactionJson, transactionOf } from '../transactions/transaction-json.ts'
 
 /** A transaction with context from its block; fields are `undefined` if the source does not provide them. */
@@ -29,8 +29,16 @@ export interface BlockSubject extends FeatureSubject {
 
 export type MatchDetail = Omit<MonitorMatch, 'monitor' | 'address'>
 
+/** The numbers by which a match is compared with the others of its rule. */
+export interface Measured {
+  /** Each size is worse the larger it is, so a number whose fall is watched is negated. */
+  readonly sizes?: ReadonlyMap<string, number> | undefined
+  /** Orders the matches in a summary. By default, the worst is the one whose sizes have grown most. */
+  readonly weight?: number | undefined
+}
+
 /** A change of state that a monitor reports. */
-export interface StateChange {
+export interface StateChange extends Measured {
   /** Continues the name of the contract. */
   readonly text: string
   readonly detail: MatchDetail
@@ -45,6 +53,12 @@ export interface Readings {
   readonly unseenLosses: ReadonlyMap<string, { readonly coins: number; readonly when: string }>
   /** The changes of views, balances and implementations, by their monitor. */
   readonly changes: ReadonlyMap<string, StateChange>
+  /** The results in words of the views and balances whose condition may just have ended, by their monitor. */
+  readonly recoveries: ReadonlyMap<string, string>
+  /** The contracts that a Safe runs and that have the code of a published MultiSend. */
+  readonly multiSends: ReadonlySet<string>
+  /** Why a failed transaction also fails when it is replayed on the block before. */
+  readonly replayedFailure?: CallFailure | undefined
 }
 
 /** Creates the stand-in for a block. It has the hash of the block, and the zero address as its sender. */

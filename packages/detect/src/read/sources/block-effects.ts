@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { bloomSchema, hashSchema, logSchema } from '../transactions/hex.ts'
 import type { ChainBlock, InternalTransfer, TransactionLog } from '../transactions/transaction.ts'
 import { isFailure } from '../transactions/transaction-json.ts'
-import { frameSchema, innerCallsOf } from './inner-calls.ts'
+import { failureOf, frameSchema, innerCallsOf } from './inner-calls.ts'
 import { type BloomCheck, showsLogs } from './logs-bloom.ts'
 
 const indexedLogSchema = logSchema.extend({ logIndex: z.coerce.number().optional().catch(undefined) })
@@ -124,6 +124,7 @@ export function withTraces(block: ChainBlock, answer: unknown): ChainBlock | und
       ...transaction,
       internalTransfers: error ? [] : transfersIn(calls ?? []),
       innerCalls: root && innerCallsOf(root),
+      failure: root && failureOf(root),
     }
   })
   return { ...block, transactions }

@@ -1,7 +1,7 @@
 import { z } from 'zod'
-import { addressSchema } from '../transactions/hex.ts'
+import { addressSchema, dataSchema } from '../transactions/hex.ts'
 import { quantitySchema } from '../transactions/quantity.ts'
-import type { Call } from '../transactions/transaction.ts'
+import type { Call, CallFailure } from '../transactions/transaction.ts'
 
 /** A call as `callTracer` of go-ethereum describes it. Calls nest 1,024 deep, so they are parsed one by one. */
 export const frameSchema = z.object({
@@ -10,6 +10,7 @@ export const frameSchema = z.object({
   to: addressSchema.nullish(),
   value: quantitySchema.nullish(),
   input: z.string().catch('0x'),
+  output: z.unknown().optional(),
   error: z.string().nullish(),
   calls: z.array(z.unknown()).nullish(),
 })
@@ -32,9 +33,15 @@ export function innerCallsOf(root: Frame): Call[] {
     const isFailed = Boolean(frame.error)
     const [from, to] = type === 'DELEGATECALL' ? [next.sender, frame.from] : [frame.from, frame.to]
     const isCall = type === 'CALL' || (type === 'DELEGATECALL' && input.slice(0, 10) !== next.parent.input.slice(0, 10))
-    if (to && isCall && (isFailed || !next.isUndone)) calls.push({ from, to, input, isFailed, position })
+    if (to && isCall && (isFailed || !next.isUndone))
+      calls.push({ from, to, input, isFailed, position, failure: failureOf(frame) })
     const children = childrenOf(frame, from, next.isUndone || isFailed || type === 'STATICCALL')
     for (const child of children) waiting.push(child)
   }
   return calls
+}
+
+/** Returns why the call of a frame failed, if it did. */
+export function failureOf({ error, output }: Frame): CallFailure | undefined {
+  return error ? { error, output: dataSchema.safeParse(output).data } : undefined
 }

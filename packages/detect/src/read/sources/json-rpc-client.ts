@@ -187,9 +187,10 @@ export class JsonRpcClient implements Disposable {
   ): Promise<{ readonly answers: RpcAnswer[]; readonly error?: unknown }> {
     const answers: RpcAnswer[] = []
     try {
-      for await (const { result, failure } of this.#askAll(calls, { retries }, signal))
+      for await (const { result, failure, revert } of this.#askAll(calls, { retries }, signal))
         answers.push({
           result,
+          revert,
           failure: failure && { ...failure, message: `${this.node} answered ${failure.message}` },
         })
       return { answers }

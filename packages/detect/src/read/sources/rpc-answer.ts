@@ -1,6 +1,8 @@
 import { maskValues } from '@windlass/contract/secret-names'
 import { CodedError } from '@windlass/errors/coded-error'
 import { z } from 'zod'
+import { dataSchema } from '../transactions/hex.ts'
+import type { CallFailure } from '../transactions/transaction.ts'
 import type { RpcReply } from './rpc-transport.ts'
 
 /** Gateways in front of nodes return errors in various formats. */
@@ -11,6 +13,7 @@ const errorSchema = z.union([
     message: z.string().catch('without a message'),
     data: z
       .object({ rate: z.object({ backoff_seconds: z.number().positive() }) })
+      .or(dataSchema)
       .optional()
       .catch(undefined),
   }),
@@ -35,6 +38,8 @@ export type RefusalKind = 'size' | 'rate' | 'quota' | 'method' | 'reverted' | 'o
 export interface RpcAnswer {
   readonly result?: unknown
   readonly failure?: { readonly kind: RefusalKind | 'request'; readonly message: string } | undefined
+  /** The details of a failure of the kind `reverted`. */
+  readonly revert?: CallFailure | undefined
 }
 
 /** An error with which a node rejects a request. */
@@ -119,12 +124,13 @@ export function answersOf(
     const call = typeof id === 'number' ? calls[id] : undefined
     const name = code === undefined ? 'an error' : `error ${code}`
     const text = `${name} (${maskValues(message, keys)})${call === undefined ? '' : ` to ${call.method}`}`
-    const waitMs = retryAfterMs ?? (data === undefined ? undefined : data.rate.backoff_seconds * 1_000)
+    const waitMs = retryAfterMs ?? (typeof data === 'object' ? data.rate.backoff_seconds * 1_000 : undefined)
     const kind = (kindsByMethod[call?.method ?? ''] ?? kindOf)(status, code, message)
     const isComplete = responses.data?.length === calls.length
     const isAboutCall = kind === 'reverted' || kind === 'method' || (kind === 'other' && waitMs === undefined)
     if (call === undefined || !isAboutCall || !isComplete) throw new RpcRefusal(text, kind, waitMs)
-    byId.set(id, { failure: { kind, message: text } })
+    const revert = { error: maskValues(message, keys), output: typeof data === 'string' ? data : undefined }
+    byId.set(id, { failure: { kind, message: text }, revert: kind === 'reverted' ? revert : undefined })
   }
   if (status !== 200 && !byId.values().some(({ failure }) => failure)) {
     const message = responses.data?.[0]?.message

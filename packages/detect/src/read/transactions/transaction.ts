@@ -14,6 +14,13 @@ export interface InternalTransfer {
   readonly value: bigint
 }
 
+/** Why a call failed, according to a node. */
+export interface CallFailure {
+  readonly error: string
+  /** The revert data in hex. */
+  readonly output?: string | undefined
+}
+
 /** A transaction's own call, or one that a contract made during it. */
 export interface Call {
   /** The `msg.sender`. */
@@ -21,6 +28,7 @@ export interface Call {
   readonly to: string | null
   readonly input: string
   readonly isFailed: boolean
+  readonly failure?: CallFailure | undefined
   /** The index among the frames of the trace; 0 is the transaction itself. */
   readonly position: number
 }
@@ -71,6 +79,8 @@ export interface Transaction {
   readonly balances?: ReadonlyMap<string, number> | undefined
   /** The calls that contracts made, if there is a trace. */
   readonly innerCalls?: readonly Call[] | undefined
+  /** Why it was reverted, if there is a trace. */
+  readonly failure?: CallFailure | undefined
   /** Whether the receipt shows that it was reverted. */
   readonly isFailed?: boolean | undefined
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { fieldsText } from './watches.ts'
+import { fieldsText } from './fields-text.ts'
 
 test('a logged text cannot hide or reverse a part of the alert', () => {
   const fields = [{ name: 'memo', type: 'string', value: 'für \u202eyou\u2028\n' }]

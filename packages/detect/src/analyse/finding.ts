@@ -1,0 +1,63 @@
+import { contributionWords, explain } from '../models/explain.ts'
+import type { Model, Scored } from '../models/model.ts'
+import { isSystemType } from '../read/transactions/system-transactions.ts'
+import type { Evidence } from './detectors/detector.ts'
+import { detectors } from './detectors/detectors.ts'
+import type { ChainEvent } from './history/chain-event.ts'
+import type { History } from './history/history.ts'
+import type { RankSketch } from './rank-sketch.ts'
+
+/** The strongest evidence for an alert in one transaction. */
+export interface Finding extends Evidence {
+  readonly detector: string
+  readonly attackKind: number | undefined
+  /** Whether the sender only repeats a call, which may be rare on the chain but is nothing new. */
+  readonly isHabit?: boolean
+}
+
+/** Kinds of findings after those of the detectors: of models, three forecasts, and what labels taught. */
+export const modelKind = detectors.length
+export const forecastKind = modelKind + 1
+export const lessonKinds = { 'known-attacker': forecastKind + 3, 'similar-attack': forecastKind + 4 }
+
+export interface ScoredByModel extends Scored {
+  readonly model: Model
+  readonly ranks: RankSketch
+}
+
+/** Returns the finding of the model that ranks the transaction as most unusual. */
+export function modelFinding(
+  { sender, target, selector, subject }: ChainEvent,
+  history: History,
+  { scored, row }: { readonly scored: readonly ScoredByModel[]; readonly row: number },
+): Finding {
+  let lowestTail = Number.POSITIVE_INFINITY
+  let best = scored[0] as ScoredByModel
+  for (let index = 0; index < scored.length; index++) {
+    const { scores, ranks } = scored[index] as ScoredByModel
+    const score = scores[row] as number
+    if (Number.isNaN(score)) continue
+    const tail = ranks.add(score)
+    if (tail >= lowestTail) continue
+    lowestTail = tail
+    best = scored[index] as ScoredByModel
+  }
+  const { model, rows } = best
+  // The model learned from labels what an attack is.
+  const isLearned = model.kind === 'boosted-trees' && (best.scores[row] as number) > 0.5
+  const isCall = target !== undefined && selector !== '0x' && subject.transaction.valueWei === 0n
+  return {
+    detector: model.id,
+    actor: sender,
+    suspicion: -Math.log10(lowestTail),
+    attackKind: isLearned ? modelKind : undefined,
+    isHabit:
+      isSystemType(subject.transaction.type) ||
+      (!isLearned && isCall && history.relationOf(sender, target) !== undefined),
+    roles: selector === '0x' ? { payer: sender, recipient: target } : { caller: sender, recipient: target },
+    explain() {
+      const reason = contributionWords(explain({ model, rows, row }))
+      return `One in ${Math.round(1 / lowestTail)} transactions is as unusual, mostly because of ${reason}.`
+    },
+  }
+}
