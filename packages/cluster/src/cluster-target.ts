@@ -34,6 +34,7 @@ import { PodCaller } from './pods/call/pod-caller.ts'
 import { podsPath } from './pods/component-pods.ts'
 import { killedPods } from './pods/killed-pods.ts'
 import { runningPods } from './pods/pod-claims.ts'
+import { missingImageOf } from './pods/pull-image.ts'
 import { Explainer } from './readiness/explainer.ts'
 import type { PodLimits } from './readiness/object-index.ts'
 import { probePod } from './readiness/probe-pod.ts'
@@ -209,6 +210,7 @@ export function createClusterTarget(options: ClusterTargetOptions): ClusterTarge
     foreignBounds: (resources, signal) => foreignBounds({ scope, signal }, resources),
     prepare: (rendered, request) => keeper.prepare(rendered, request),
     missingPermissions: (changes, signal) => missingPermissions({ scope, kinds: context.kinds, changes, signal }),
+    missingImageOf: (cronJob, signal) => missingImageOf(scope, cronJob, signal),
     missingKinds: (resources, signal) => missingKinds(resources, context.kinds, signal),
     async forget({ signal }) {
       for (const name of await records.list({ prefix: '', signal })) await records.remove({ name, signal })

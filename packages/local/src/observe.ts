@@ -99,7 +99,7 @@ async function observeReplica(view: ReplicaView): Promise<ObservedReplica> {
   // How the run before the current one ended, unless it was stopped for a change.
   const exit = seen?.exits.findLast(({ cause }) => cause !== 'stopped')
   const stop = seen?.exits.findLast(({ cause }) => cause === 'stopped')
-  const readiness = await readinessOf(view)
+  const readiness = withFirstRun(await readinessOf(view), seen)
   const isDown = readiness.state === 'failed' || readiness.reason === stoppedReason
   const lostData = wanted && isDown ? await lostDataOf(view.home, wanted) : []
   const isPaused = readiness.state === 'ready' && wanted?.launch.container && measured && isFrozen(measured)
@@ -121,6 +121,12 @@ async function observeReplica(view: ReplicaView): Promise<ObservedReplica> {
     lastRunMs: exit && exit.endedAtMs - exit.startedAtMs,
     addresses: Object.fromEntries(ports.map(([name, port]) => [name, `127.0.0.1:${port}`])),
   }
+}
+
+/** Marks a scheduled job that has not started since its revision changed. */
+function withFirstRun(readiness: Readiness, seen: ReplicaStatus | undefined): Readiness {
+  const isWaiting = readiness.reason === 'Scheduled' && seen?.startedAtMs === null
+  return isWaiting ? { ...readiness, condition: { kind: 'ready', awaitsFirstRun: true } } : readiness
 }
 
 /**

@@ -1,7 +1,13 @@
 /** What a replica or a resource is doing, as data. Every decision reads this, and none reads the words of a readiness. */
 export type Condition =
   /** A health check may fail several times before a replica loses its readiness. Only a CronJob has `lastSuccessMs`. */
-  | { readonly kind: 'ready'; readonly hasFailedLastCheck?: true; readonly lastSuccessMs?: number }
+  | {
+      readonly kind: 'ready'
+      readonly hasFailedLastCheck?: true
+      readonly lastSuccessMs?: number
+      /** Whether a scheduled job has not run since it was changed. */
+      readonly awaitsFirstRun?: boolean
+    }
   | { readonly kind: 'starting' }
   /** Others deploy the node, so its process is unknown. */
   | { readonly kind: 'external' }

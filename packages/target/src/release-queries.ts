@@ -10,6 +10,8 @@ export interface ReleaseQueries {
   missingKinds?(resources: readonly Resource[], signal: AbortSignal): Promise<readonly MissingKind[]>
   /** Whether the cluster lacks the class of an Ingress or a Gateway. */
   lacksClassOf?(object: unknown, signal: AbortSignal): Promise<SafetyAnswer<{ readonly name: string }>>
+  /** Returns the image of a CronJob if its registry says that it does not have it, and `undefined` in every other case. */
+  missingImageOf?(cronJob: Resource, signal: AbortSignal): Promise<string | undefined>
   /** The names of the pods that others run in the namespace. */
   podsOfOthers?(signal: AbortSignal): Promise<readonly string[]>
   /** Whether a password fails to open the keystore at `path`, on the machine of the command. */

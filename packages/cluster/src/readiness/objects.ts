@@ -159,7 +159,8 @@ export const judgeCronJob: Judge<Live<ICronJob>> = (cronJob, index) => {
   if (last?.state === 'failed') return failed('LastRunFailed', last.detail, last.sinceMs)
   const { lastSuccessfulTime } = cronJob.status ?? {}
   const detail = lastSuccessfulTime ? `last succeeded at ${lastSuccessfulTime}` : 'has not run yet'
-  return ready(detail, appliedMs, { kind: 'ready', lastSuccessMs: timeMs(lastSuccessfulTime) })
+  const lastSuccessMs = timeMs(lastSuccessfulTime)
+  return ready(detail, appliedMs, { kind: 'ready', lastSuccessMs, awaitsFirstRun: !last && lastSuccessMs < appliedMs })
 }
 
 /** Ready once the API server serves the kind that it defines. */

@@ -96,6 +96,7 @@ export const unverifiedKinds = [
   'killed',
   'killed-without-data',
   'left-stopped',
+  'lost-contract',
   'lost-setup',
   'missing-setting',
   'no-backups',

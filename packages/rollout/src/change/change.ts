@@ -3,6 +3,7 @@ import type { KeyedNode } from '@windlass/facts/shared-keys'
 import { LateWitnesses } from '../check/late-witnesses.ts'
 import { afterOrdinaryStarts } from '../check/migration-rule.ts'
 import { askVersions } from '../findings/client-versions.ts'
+import { scheduledNotes } from '../findings/scheduled-notes.ts'
 import type { RunnablePlan } from '../plan/action-operation.ts'
 import { type Consents, noConsents } from '../plan/consent.ts'
 import { latestRelease } from '../records/history.ts'
@@ -145,8 +146,16 @@ async function conclude<Plan extends RunnablePlan, Result>(
     after && trace.ran.state === 'completed'
       ? await askVersions({ ...changeContext, signal, rendered: plan.rendered, observation: after })
       : []
+  const applied = after?.resources.filter(({ id }) =>
+    plan.operations.some(({ kind, resource }) => kind === 'apply' && resource === id),
+  )
+  const notes =
+    after && applied && trace.ran.state === 'completed'
+      ? scheduledNotes(plan.rendered, { ...after, resources: applied })
+      : []
   const verdict = {
     ...judged,
+    notes: notes.length > 0 ? notes : undefined,
     versions: versions.length > 0 ? versions : undefined,
     next: await checkedAdvice({ ...changeContext, signal }, advice ?? usualAdvice(intent, judged)),
   }

@@ -16,6 +16,7 @@ import { isEffectOf } from './essential-findings.ts'
 import { findProblems, unseenParts } from './find-problems.ts'
 import { type Finding, findingFor, worstState } from './finding.ts'
 import type { EndpointsSeen } from './network-findings.ts'
+import { scheduledNotes } from './scheduled-notes.ts'
 import { type ReleaseSnapshot, type SnapshotOptions, takeSnapshot } from './snapshot.ts'
 import { outlookOf } from './upgrade-findings.ts'
 
@@ -127,6 +128,7 @@ export function judgeHealth(snapshot: ReleaseSnapshot, history: readonly Release
         .filter(({ cause, state }) => state === 'healthy' && causes[cause].whileHealthy)
         .map(({ facts }) => facts),
       ...(snapshot.upgrades?.notices ?? []).map((notice) => [`${notice.facts}.`, ...outlookOf(notice)].join(' ')),
+      ...scheduledNotes(expected?.rendered, snapshot.observation),
       ...memoryKillNotes(snapshot.observation),
       ...stoppedNotes(snapshot.observation?.resources ?? []),
       ...(expected ? unseenParts(snapshot) : []),

@@ -49,6 +49,8 @@ const causeSchema = z.object({
 export const verdictSchema = z.object({
   outcome: z.enum(['verified', 'not-verified', 'failed']),
   unverified: z.array(unverifiedCheckSchema).readonly(),
+  /** Remarks that do not affect the outcome. */
+  notes: z.array(z.string()).readonly().optional(),
   /** The reason for a failure. */
   cause: causeSchema.optional(),
   /** These lines of a log show why it has failed. */
@@ -98,12 +100,13 @@ export function nextStepLine(step: NextStep, windlass: (command: string) => stri
 
 /** Says what stays changed, what is not verified, and what to do next. */
 export function verdictLines(
-  { stays, unverified, next }: Verdict,
+  { stays, notes = [], unverified, next }: Verdict,
   windlass: (command: string) => string,
 ): readonly string[] {
   const located = (command: string) => command.replace(/^windlass (.*)/, (_, rest: string) => windlass(rest))
   return [
     ...stays.map(({ what }) => what),
+    ...notes.map((note) => `note: ${note}`),
     ...unverified.map(({ what, command }) => unverifiedLine({ what, command: located(command) })),
     ...next.map((step) => nextStepLine(step, windlass)),
   ]

@@ -33,7 +33,7 @@ type Found = readonly Unverified[] | undefined
 export interface StateLifetime {
   readonly lifetime: 'state'
   /** Lists the open checks of this kind. If it returns `undefined` or throws, the stored ones stay open. */
-  find(now: CheckContext): Found | Promise<Found>
+  find(now: CheckContext, stored: readonly Unverified[]): Found | Promise<Found>
   /** Whether an action reports this check. By default, an action reports only what its own gates have found. */
   concernsAction?(run: CompletedRun, now: CheckContext): boolean
   /** Whether `status` and `health` list the same fact among their problems. */
@@ -61,4 +61,6 @@ export type CheckRow = (StateLifetime | EventLifetime | RemarkLifetime) & {
   readonly next: string
   /** Whether `verify --checked` closes the check. */
   readonly isCheckableByHand?: true
+  /** Removes what would make `find` open these checks again, after the user has closed them. */
+  forget?(now: CheckContext, checks: readonly Unverified[]): Promise<void>
 }

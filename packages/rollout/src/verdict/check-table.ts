@@ -1,5 +1,5 @@
 import type { Unverified, UnverifiedKind } from '@windlass/facts/gate-state'
-import { uncheckedKeys } from '../check/unchecked-keys.ts'
+import { recordKeyChecks, uncheckedKeys } from '../check/unchecked-keys.ts'
 import { unverifiedOutsideChanges } from '../findings/second-instances.ts'
 import { unverifiedSetups } from '../records/lost-setups.ts'
 import { readAbandonedChange } from '../records/standing-change.ts'
@@ -7,6 +7,7 @@ import { askRoutes } from '../routes/ask-routes.ts'
 import type { CheckContext, CheckRow, CompletedRun } from './check-row.ts'
 import { unverifiedBuilds } from './in-place-builds.ts'
 import { doubleSigningKeys } from './key-standings.ts'
+import { forgetLostContracts, lostContracts } from './lost-contracts.ts'
 import { isJob } from './new-replicas.ts'
 import { remarkRows } from './remark-rows.ts'
 import { unverifiedRoutes } from './route-rules.ts'
@@ -70,6 +71,17 @@ export const checkTable: Readonly<Record<UnverifiedKind, CheckRow>> = {
     next: 'delete those pods',
     find: ({ release, observation }) => heldPodChecks(release.rendered, observation),
   },
+  'lost-contract': {
+    lifetime: 'state',
+    subject: 'component',
+    meaning: 'An output of a job is an address that [had code and has none now](#contracts)',
+    next: 'clear the journal of the job, then `windlass restart JOB` and `windlass deploy`',
+    find: lostContracts,
+    concernsAction: (run, now) =>
+      rerunsJob(run, now) || run.operations.some((one) => one.kind === 'gate' && one.gate.kind === 'chain'),
+    isCheckableByHand: true,
+    forget: forgetLostContracts,
+  },
   'lost-setup': {
     lifetime: 'state',
     subject: 'component',
@@ -107,6 +119,8 @@ export const checkTable: Readonly<Record<UnverifiedKind, CheckRow>> = {
     next: '`windlass stop` and `start`, once a witness answers',
     find: (now) => uncheckedKeys(now, now.release, now.observation),
     concernsAction: ({ found }) => found.some(({ kind }) => kind === 'unchecked-key'),
+    forget: (now, checks) =>
+      recordKeyChecks(now, { unverified: [], checkedReplicas: checks.flatMap(({ replica }) => replica ?? []) }),
     isCheckableByHand: true,
   },
   'unfinished-change': {

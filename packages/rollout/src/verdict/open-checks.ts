@@ -47,7 +47,7 @@ async function openStates(
 ): Promise<readonly Unverified[]> {
   const { run, isQuick } = now
   const searches = !isQuick && (run?.stage !== 'action' || row.concernsAction?.(run, now))
-  return searches || stored.length > 0 ? ((await row.find(now)) ?? stored) : []
+  return searches || stored.length > 0 ? ((await row.find(now, stored)) ?? stored) : []
 }
 
 async function openEvents(

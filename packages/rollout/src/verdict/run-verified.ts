@@ -16,6 +16,7 @@ import { lastProbes, serviceProbes } from './last-probes.ts'
 import { isJob, NewReplicas, ranAt } from './new-replicas.ts'
 import { ObservedRun } from './observed-run.ts'
 import { unknownState } from './open-checks.ts'
+import { missingImageFailure } from './scheduled-images.ts'
 import { rolledBackFromMs, stoppedValidators, unusedChanges } from './unused-changes.ts'
 import { crashedMeanwhile } from './warning-signs.ts'
 
@@ -83,6 +84,8 @@ async function runGated(
     ? await new ObservedRun({ ...options, ...observed, onUnverified }).run()
     : await runPlan({ ...options, onUnverified })
   if (ran.state !== 'completed') return { ran, unverified: [] }
+  const missingImage = options.plan.ends === 'applied' ? undefined : await missingImageFailure(options)
+  if (missingImage) return { ran: { state: 'failed', failure: missingImage }, unverified: [] }
   const mayWait = () => options.observe?.urgent === undefined && !observed.cutShort?.aborted
   for (const lastGate of [followers, entry]) {
     const { failure, unverified } = await lastGate.finish(mayWait)

@@ -1,4 +1,5 @@
 import { expectedRelease, readHistory } from '@windlass/rollout/history'
+import { readKnownContracts, writeKnownContracts } from '@windlass/rollout/known-contracts'
 import { defaultEnvironment } from '@windlass/stack/description'
 import { stackSchema } from '@windlass/stack/stack'
 import { holdersOf } from '@windlass/target/holders-of'
@@ -36,15 +37,26 @@ export async function down(
   const endedStops = options.volumes ? [] : await stopNotes(resources, target, signal)
   const replaced = options.volumes ? [] : await replacedDataNotes(target, context)
   const result = await removeStack({ target, command: 'down', environment, volumes, signal, context })
-  if (result.exitCode === exitCode.done && options.volumes) await target.forget({ signal })
+  const kept = result.exitCode === exitCode.done && options.volumes ? await forgetHistory(target, signal) : []
   const forgotten = target.forgotten?.() ?? []
   if (forgotten.length > 0 && resources.length === 0)
     return { ...result, exitCode: exitCode.failed, lines: target.notes?.(context.directory) ?? forgotten }
-  const notes = [...(target.notes?.(context.directory) ?? []), ...endedStops, ...replaced]
+  const notes = [...(target.notes?.(context.directory) ?? []), ...endedStops, ...replaced, ...kept]
   const isResumable = result.exitCode === exitCode.done && !options.volumes && resources.length > 0
   const { windlass } = commandWords(options, undefined, context)
   const next = context.isBrief && isResumable ? [startLine(windlass, target.place !== undefined)] : []
   return { ...result, lines: [...result.lines, ...notes.map((note) => `note: ${note}`), ...next] }
+}
+
+/** Deletes all records except the addresses of contracts that a job's journal may outlive. Returns a note if any stay. */
+async function forgetHistory(target: OpenedTarget, signal: AbortSignal): Promise<readonly string[]> {
+  const stored = { records: target.records, signal }
+  const contracts = (await readKnownContracts(stored)).filter(({ mayHaveJournal }) => mayHaveJournal)
+  await target.forget({ signal })
+  if (contracts.length === 0) return []
+  await writeKnownContracts(stored, contracts)
+  const jobs = [...new Set(contracts.map(({ job }) => job))].join(', ')
+  return [`The addresses that ${jobs} wrote stay on record, so that the next start notices if one has no code.`]
 }
 
 /** Says what becomes of the replicas that a user has stopped. */

@@ -3,6 +3,7 @@ import type { Overview } from '@windlass/rollout/overview'
 import { partsOfFinding } from '@windlass/rollout/paragraph'
 import { checksBesideProblems } from '@windlass/rollout/shown-checks'
 import { idleStateOf, type ReplicaStatus, stateOf } from '@windlass/rollout/status'
+import { isRemark } from '@windlass/rollout/stored-checks'
 import { verdictLines, verified, versionLines } from '@windlass/rollout/verdict-schema'
 import type { Condition } from '@windlass/target/condition'
 import { startLine } from './brief-result.ts'
@@ -65,7 +66,9 @@ function releaseText({ health, release, verdict }: Overview): string {
   if (health.release === undefined || release === undefined) return 'no release'
   const { number, status, finishedAtMs } = release
   if (finishedAtMs === undefined) return `release ${number}, not finished`
-  const end = verdict?.outcome === 'verified' ? 'verified' : status
+  // The stored verdict may be older than the open checks. Only its remarks still count.
+  const isVerified = status === 'deployed' && health.unverified === undefined && !verdict?.unverified.some(isRemark)
+  const end = isVerified ? 'verified' : status
   return `release ${number}, ${end} ${roughDurationText(health.atMs - finishedAtMs)} ago`
 }
 

@@ -1,6 +1,5 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import type { ChangeContext } from '../../change/change-context.ts'
-import { recordKeyChecks } from '../../check/unchecked-keys.ts'
 import { withLock } from '../../records/with-lock.ts'
 import type { CheckContext } from '../../verdict/check-row.ts'
 import { checkTable } from '../../verdict/check-table.ts'
@@ -26,8 +25,8 @@ export function closeByHand(context: ChangeContext & CheckContext, components: r
             : 'Run `windlass verify` without it, and follow the advice of each entry.',
       })
     const closed = closable.filter(({ subject = '' }) => components.includes(subject))
-    const checkedReplicas = closed.flatMap(({ kind, replica }) => (kind === 'unchecked-key' && replica) || [])
-    await recordKeyChecks(now, { unverified: [], checkedReplicas })
+    for (const [kind, checks] of Map.groupBy(closed, (check) => check.kind))
+      await checkTable[kind].forget?.(now, checks)
     await storeChecks(
       now,
       now.release,
