@@ -71,3 +71,13 @@ test('renamed components keep their pods and outputs, and outputs outlive the po
   expect(outputs).toHaveLength(2)
   expect((await place.ends(0, 'plan')).stdout).toContain(outputs[1]?.text.replace('address=', ''))
 })
+
+test('a scheduled job gets a note until it has run, and a missing image fails its release', async () => {
+  const billing = { ...running('0'), kind: 'job', schedule: '0 0 1 1 *' }
+  await using place = await CommandPlace.make({ stack: { components: { billing } } })
+  const note = 'note: billing has not run since it was changed'
+  expect((await place.ends(0, 'deploy', '--strict')).stdout).toContain(note)
+  place.write({ billing: { image: 'node:misspelt' } })
+  expect((await place.ends(3, 'deploy')).stdout).toContain('node:misspelt is not in its registry')
+  expect((await place.ends(0, 'health')).stdout).toContain(note)
+})

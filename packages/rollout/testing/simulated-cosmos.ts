@@ -38,6 +38,8 @@ export class SimulatedCosmos {
   /** The voting power of the other validators. The key has 10. */
   othersPower = 90
   hasSignedTwice = false
+  /** Whether recent blocks hold evidence that the key has voted twice. */
+  hasEvidence = false
   /** When the node last began to run. */
   startedAtMs = 0
   readonly #blocks: { readonly atMs: number; readonly signers: readonly string[] }[] = []
@@ -160,7 +162,11 @@ export class SimulatedCosmos {
     const height = Number(/eight=(\d+)/.exec(path)?.[1] ?? this.#blocks.length)
     const { atMs = 0, signers } = this.#blocks[height - 1] ?? {}
     const time = new Date(atMs)
-    const block = { hash: `block-${height}`, time, signers, block_metas: [{ header: { time } }] }
+    const header = { time, height, evidence_hash: this.hasEvidence ? 'EVIDENCE' : undefined }
+    const evidence = {
+      evidence: this.hasEvidence ? [{ value: { vote_a: { height: 1, validator_address: 'KEY' } } }] : [],
+    }
+    const block = { hash: `block-${height}`, time, signers, block_metas: [{ header }], block: { evidence } }
     const status = { sync_info: { latest_block_height: height }, network: 'main', id: this.#ownKey, power: 10 }
     const validators = [
       { address: 'OTHERS', voting_power: String(this.othersPower) },

@@ -23,6 +23,8 @@ import {
   isJudgedAgain,
   isReady,
   isStarted,
+  passesProbes,
+  reachesPods,
 } from './settled-checks.ts'
 import { heldPodChecks, stillFailing } from './unused-changes.ts'
 import { crashingReplicas } from './warning-signs.ts'
@@ -227,14 +229,15 @@ export const checkTable: Readonly<Record<UnverifiedKind, CheckRow>> = {
     subject: 'component',
     meaning: 'A ready replica gives no good answer to its last probe',
     next: '`windlass verify`',
-    isSettled: (check, now) => now.run?.stage === 'verification' || hasRecovered(check, now),
+    isSettled: passesProbes,
   },
   service: {
     lifetime: 'event',
-    subject: 'release',
+    subject: 'component',
     meaning: 'A changed Service of manifests or a chart reaches no pod',
     next: 'correct it, or run `windlass verify`',
-    isSettled: isJudgedAgain,
+    isSettled: reachesPods,
+    isCheckableByHand: true,
   },
   'stopped-replica': {
     lifetime: 'event',

@@ -28,21 +28,24 @@ export async function serviceProbes(
   observation: Observation,
 ): Promise<readonly Unverified[]> {
   const adopted = new Set(workloadsOf(rendered, observation).flatMap((one) => (one.isAdopted ? one.component : [])))
-  const names = operations
+  const asked = operations
     .filter((one) => one.kind === 'apply' && adopted.has(one.component) && !(one.joins && one.difference.length === 0))
-    .flatMap(({ resource }) => /^v1\/Service\/(.+)$/.exec(resource)?.[1] ?? [])
-  const asked = names.map(async (name): Promise<Unverified[]> => {
-    const answer = await probeTwice(context, () => context.target.probeService?.(name, context.signal))
-    if (answer === undefined || answer.state === 'pass') return []
-    return [
-      {
-        what: `Service ${name} was not seen to reach its pods: ${answer.detail}`,
-        command: 'windlass verify',
-        kind: 'service',
-      },
-    ]
-  })
+    .map(({ resource, component }) => serviceProbe(context, resource, component))
   return (await Promise.all(asked)).flat()
+}
+
+/** Probes a resource if it is a Service, and returns a check unless it reaches its pods. */
+export async function serviceProbe(
+  context: TargetContext,
+  resource: string,
+  subject?: string,
+): Promise<readonly Unverified[]> {
+  const name = /^v1\/Service\/(.+)$/.exec(resource)?.[1]
+  if (name === undefined) return []
+  const answer = await probeTwice(context, () => context.target.probeService?.(name, context.signal))
+  if (answer === undefined || answer.state === 'pass') return []
+  const what = `Service ${name} was not seen to reach its pods: ${answer.detail}`
+  return [{ what, command: 'windlass verify', kind: 'service', subject, resource }]
 }
 
 async function lastProbe(

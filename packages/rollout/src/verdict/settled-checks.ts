@@ -4,6 +4,7 @@ import type { ObservedResource } from '@windlass/target/observation'
 import { isAllStopped } from '../plan/replica-state.ts'
 import { isResolvedByRestart } from '../plan/unverified.ts'
 import type { CheckContext, EventLifetime } from './check-row.ts'
+import { lastProbes, serviceProbe } from './last-probes.ts'
 import { hasRunSince } from './unused-changes.ts'
 
 /* These conditions settle the checks with the lifetime `event`. */
@@ -69,6 +70,19 @@ export function hasRepairedSettings({ resource, settings }: Unverified, { run }:
       ? one.difference.some(({ path, from }) => path.startsWith('data.') && from === undefined)
       : one.kind !== 'gate' && one.resource === resource,
   )
+}
+
+/** Whether a release or `verify` finds that a Service reaches its pods, or is gone. */
+export async function reachesPods(check: Unverified, now: CheckContext): Promise<boolean> {
+  if (!isJudgedAgain(check, now)) return false
+  const service = now.release.rendered.resources.find(({ id }) => id === check.resource)
+  return service === undefined || (await serviceProbe(now, service.id)).length === 0
+}
+
+/** Whether the subject has new replicas, or a release or `verify` finds that it passes its probes. */
+export async function passesProbes(check: Unverified, now: CheckContext): Promise<boolean> {
+  if (hasRecovered(check, now)) return true
+  return isJudgedAgain(check, now) && (await lastProbes(now, resourcesOf(check, now))).length === 0
 }
 
 /** Whether backups work now, or the subject no longer has any. */
