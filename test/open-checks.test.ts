@@ -26,8 +26,12 @@ async function shownByStatus({ context }: CheckedStack): Promise<readonly Unveri
   return (await overviewOf(context)).health.unverified ?? []
 }
 
-/** Expects that `status`, `health`, the page, a deploy without changes, the history and the watcher report these kinds. */
-async function expectEverywhere(stack: CheckedStack, kinds: readonly UnverifiedKind[]): Promise<void> {
+/** Expects that `status`, `health`, the page, `command`, the history and the watcher report these kinds. */
+async function expectEverywhere(
+  stack: CheckedStack,
+  kinds: readonly UnverifiedKind[],
+  command = 'deploy',
+): Promise<void> {
   const { context, simulation } = stack
   const open = await shownByStatus(stack)
   expect(kindsOf(open), 'status').toEqual(kinds)
@@ -36,7 +40,7 @@ async function expectEverywhere(stack: CheckedStack, kinds: readonly UnverifiedK
   const log = { read: simulation.releases } as unknown as ReleaseLog
   const page = await readOverview({ ...context, log, allowsChanges: false, described: undefined, show: undefined })
   expect(page.hasOpenChecks ?? false, 'the page').toBe(open.some(isRisk))
-  expect(kindsOf((await stack.deploy()).unverified), 'deploy').toEqual(kinds)
+  expect(kindsOf((await stack.run(command))?.unverified), command).toEqual(kinds)
   const { releases = [], verdict } = await takeSnapshot({ ...context, depth: 'replicas' })
   expect(kindsOf(verdict?.unverified), 'history').toEqual(kinds)
   const [message] = releases.slice(-1).map((release) => releaseEvent(release, { windlass: String }, verdict))
@@ -50,14 +54,15 @@ test.each(unverifiedKinds.filter((kind) => !isRemark(kind)))(
     if (scenario === undefined) throw new Error(`Add a scenario for ${kind} to check-scenarios.ts.`)
     const { open, judgedBy = [] } = scenario
     const stack = await runningStack()
+    const recorder = judgedBy.includes('unchanged deploy') ? 'verify' : 'deploy'
     const repair = await open(stack)
-    await expectEverywhere(stack, [kind])
+    await expectEverywhere(stack, [kind], recorder)
 
     for (const command of ['stop other', 'start other', 'restart other']) await stack.run(command)
     if (!judgedBy.includes('verify')) expect(kindsOf((await stack.run('verify'))?.unverified), 'verify').toEqual([kind])
     if (!judgedBy.includes('release'))
       expect(kindsOf((await stack.edit('sim/other').deploy()).unverified), 'another release').toEqual([kind])
-    await expectEverywhere(stack, [kind])
+    await expectEverywhere(stack, [kind], recorder)
 
     const advice = new Set((await shownByStatus(stack)).map(({ command }) => command))
     await repair?.()

@@ -104,8 +104,10 @@ test('with a watcher, data is copied, proven and restored, a restore is undone, 
   await place.done(['restore'])
   await place.done(['up', '--detach'])
   expect([await rows(), (await place.node(0).getBlock({ blockNumber: 1n })).hash]).toEqual(['a', first.hash])
+  expect((await place.run(['health'])).stdout).toContain('note: yearly has not run since it was changed')
   await place.done(['restart', 'yearly'])
   await expect.poll(() => place.read('home/data/yearly-0/runs')).toBe('\n')
+  expect((await place.run(['health'])).stdout).not.toContain('yearly has not run')
 })
 
 test('a node behind an ingress answers under its host, and signs for no account', async (context) => {

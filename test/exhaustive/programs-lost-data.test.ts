@@ -84,3 +84,48 @@ test('no job runs again for an unmounted disk', async () => {
   expect(await windlass('deploy')).toMatch(/not verified: .*mount its disk/)
   expect(runs()).toEqual([1, 1])
 })
+
+/** Deploys a contract unless its journal has one, as Hardhat Ignition does. */
+const journalledDeploy = `import fs from 'node:fs'
+async function rpc(method, ...params) {
+  const body = JSON.stringify({ jsonrpc: '2.0', id: 1, method, params })
+  const response = await fetch(process.env.RPC, { method: 'POST', headers: { 'content-type': 'application/json' }, body })
+  return (await response.json()).result
+}
+if (!fs.existsSync('journal/address')) {
+  const hash = await rpc('eth_sendTransaction', { from: (await rpc('eth_accounts'))[0], data: '0x60016000f3' })
+  let receipt
+  while (!(receipt = await rpc('eth_getTransactionReceipt', hash))) await new Promise((done) => setTimeout(done, 300))
+  fs.writeFileSync('journal/address', receipt.contractAddress)
+}
+fs.writeFileSync(process.env.WINDLASS_OUTPUTS_FILE, 'address=' + fs.readFileSync('journal/address'))`
+
+test('a contract whose journal has outlived the chain is not verified until it is deployed again', async () => {
+  await using place = await Place.make()
+  const { windlass } = programProject(place)
+  const { p2p, rpc, metrics } = place.ports
+  const consensus = { developmentAccounts: 1, blockTimeSeconds: 1, initialDifficultyHexDigits: 3 }
+  const node = { kind: 'chain', replicas: 1, ports: { p2p, rpc, metrics }, consensus }
+  const contracts = {
+    kind: 'job',
+    directory: 'contracts',
+    prepare: [],
+    shared: ['journal'],
+    run: ['node', 'deploy.mjs'],
+    env: { RPC: `http://127.0.0.1:${rpc}` },
+    needs: ['node'],
+    outputs: ['address'],
+  }
+  const user = { kind: 'service', run: ['sleep', '600'], files: [], env: { ADDRESS: '$(contracts.address)' } }
+  place.write('contracts/deploy.mjs', journalledDeploy)
+  place.write('windlass.yaml', JSON.stringify({ name: 'own', components: { node, contracts, user } }))
+  expect(await windlass('deploy --strict')).toMatch(/^0 /)
+  await windlass('down --volumes --yes')
+
+  const lost = /^1 .*had code on node and has none now.*shared path journal.*restart contracts/s
+  expect(await windlass('deploy --strict')).toMatch(lost)
+  expect(await windlass('restart contracts --strict')).toMatch(lost)
+  rmSync(join(place.directory, 'contracts/journal/address'))
+  await windlass('restart contracts')
+  expect(await windlass('deploy --strict')).toMatch(/^0 /)
+})

@@ -8,7 +8,7 @@ import { keptProgramCheck } from '../src/intent/release/kept-programs.ts'
 import { bystanderTrouble } from '../src/plan/bystanders.ts'
 import type { Verdict } from '../src/records/verdict-schema.ts'
 import type { CheckedStack } from './checked-stack.ts'
-import { SimulatedCosmos } from './simulated-cosmos.ts'
+import { requestsWithValidators, SimulatedCosmos } from './simulated-cosmos.ts'
 import { chainGate, stackOf } from './simulated-release.ts'
 
 /** Does the part of the advice that is no command, such as installing a program. */
@@ -18,7 +18,7 @@ export interface CheckScenario {
   /** Opens the check on a stack that runs `app` and `other`. */
   open(stack: CheckedStack): Promise<Repair | undefined>
   /** The commands that judge the check again, and so are not unrelated. */
-  readonly judgedBy?: readonly ('verify' | 'release')[]
+  readonly judgedBy?: readonly ('verify' | 'release' | 'unchanged deploy')[]
 }
 
 /** Opens a check as the finding of a restart, for a kind whose cause the simulation does not have. */
@@ -63,7 +63,15 @@ export async function deployContract(stack: CheckedStack, code = '0x60') {
   stack.edit('sim/contracts', {
     needs: ['sim/node'],
     workload: { ...job.workload, gates: [{ kind: 'job-outputs', names: ['address'] }] },
-    settings: { kind: 'job', image: 'process:deploy', run: ['deploy'], prepare: [], shared: ['journal'], needs: ['node'], outputs: ['address'] },
+    settings: {
+      kind: 'job',
+      image: 'process:deploy',
+      run: ['deploy'],
+      prepare: [],
+      shared: ['journal'],
+      needs: ['node'],
+      outputs: ['address'],
+    },
   })
   await stack.deploy()
   return chain
@@ -71,7 +79,7 @@ export async function deployContract(stack: CheckedStack, code = '0x60') {
 
 async function deployValidator(stack: CheckedStack, cosmos = new SimulatedCosmos()): Promise<void> {
   await cosmos.simulation.pause()
-  await cosmos.up()
+  await cosmos.up({ requests: requestsWithValidators })
   await stack.continueWith(cosmos.simulation)
   await stack.edit('sim/other').deploy()
 }
@@ -262,12 +270,15 @@ export const checkScenarios: Partial<Record<UnverifiedKind, CheckScenario>> = {
   'unchecked-key': {
     async open(stack) {
       const cosmos = new SimulatedCosmos()
-      cosmos.references = undefined
+      await cosmos.simulation.pause()
+      await cosmos.up()
+      await cosmos.down()
+      Object.assign(cosmos.faults, { first: 'refuses', second: 'refuses' })
       await deployValidator(stack, cosmos)
     },
   },
   'unfinished-change': {
-    judgedBy: ['release'],
+    judgedBy: ['release', 'unchanged deploy'],
     async open({ simulation: { world } }) {
       const open = { what: 'restart app', by: 'a killed command', startedAtMs: 0, afterRelease: 1, isIndivisible: true }
       world.records.set('open-change', { version: 1, ...open })
@@ -291,9 +302,8 @@ export const checkScenarios: Partial<Record<UnverifiedKind, CheckScenario>> = {
   'unread-stack': {
     judgedBy: ['release'],
     async open(stack) {
-      await stack.deploy({ description: { ...stackOf({}), ofLaterVersion: true } })
-      await stack.continueWith(stack.simulation)
-      return () => stack.describe(stackOf({}))
+      await reportCheck(stack, checkOf('unread-stack', { command: 'windlass deploy' }))
+      return () => stack.edit('sim/app')
     },
   },
   'unused-change': {

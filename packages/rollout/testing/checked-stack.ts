@@ -56,10 +56,6 @@ export class CheckedStack {
     return this
   }
 
-  describe(description: ReturnType<typeof stackOf>): void {
-    this.#description = description
-  }
-
   /** Adds optional queries to the target. */
   extendTarget(queries: Partial<Target>): void {
     Object.assign(this.simulation.target, queries)

@@ -23,6 +23,12 @@ const requests = {
   signers: { get: '/commit?height={height}', value: 'result.signers.*' },
 }
 
+/** With these requests, the keys of the validators are known too. */
+export const requestsWithValidators = {
+  ...requests,
+  validators: { get: '/validators', value: 'result.validators.*.voting_power', id: 'result.validators.*.address' },
+}
+
 /** The ways in which a reference can fail. */
 export const witnessFaults = ['refuses', 'hangs', 'is empty', 'lacks commits', 'is of another chain', 'syncs'] as const
 

@@ -308,7 +308,9 @@ async function failingRoutes(now: CheckContext): Promise<readonly Unverified[] |
   return isUntested ? unverifiedRoutes(await askRoutes(now, observation, now.release)) : []
 }
 
-async function unfinishedChange({ target, signal }: CheckContext): Promise<readonly Unverified[]> {
+async function unfinishedChange({ target, signal, run }: CheckContext): Promise<readonly Unverified[]> {
+  // A deploy that the safety rules let pass supersedes the change, and deletes its record as it ends.
+  if (run?.stage === 'unchanged') return []
   const open = await readAbandonedChange(target, signal)
   if (!open?.isIndivisible) return []
   return [{ what: `\`${open.what}\` is not finished`, command: `windlass ${open.what}`, kind: 'unfinished-change' }]
