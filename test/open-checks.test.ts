@@ -67,6 +67,7 @@ test.each(unverifiedKinds.filter((kind) => !isRemark(kind)))(
     const advice = new Set((await shownByStatus(stack)).map(({ command }) => command))
     await repair?.()
     for (const command of advice) await stack.run(command)
+    if (scenario.secondCommand) await stack.run(scenario.secondCommand)
     await expectEverywhere(stack, [])
     await stack.run('stop other')
     expect(await stack.run('verify')).toMatchObject({ outcome: 'verified' })
@@ -95,6 +96,15 @@ test('a check outlasts a release that is rolled back, and does not count against
   })
   expect(await stack.run('restart other')).toMatchObject({ outcome: 'verified' })
   expect(kindsOf(await shownByStatus(stack))).toEqual(['no-backups'])
+})
+
+test('a key that started unchecked leaves the stack healthy, and can be checked by hand', async () => {
+  const stack = await runningStack()
+  await checkScenarios['unchecked-key']?.open(stack)
+  const health = await healthOf({ ...stack.context, readChecks: openChecksIn })
+  expect(health).toMatchObject({ state: 'healthy', unverified: [{ kind: 'unchecked-key' }] })
+  await stack.run('verify --checked a')
+  await expectEverywhere(stack, [])
 })
 
 test('`--checked` closes nothing if one component has no check for it', async () => {

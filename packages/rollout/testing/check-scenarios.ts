@@ -9,7 +9,7 @@ import { bystanderTrouble } from '../src/plan/bystanders.ts'
 import type { Verdict } from '../src/records/verdict-schema.ts'
 import type { CheckedStack } from './checked-stack.ts'
 import { requestsWithValidators, SimulatedCosmos } from './simulated-cosmos.ts'
-import { chainGate, stackOf } from './simulated-release.ts'
+import { chainGate } from './simulated-release.ts'
 
 /** Does the part of the advice that is no command, such as installing a program. */
 type Repair = () => unknown
@@ -17,6 +17,8 @@ type Repair = () => unknown
 export interface CheckScenario {
   /** Opens the check on a stack that runs `app` and `other`. */
   open(stack: CheckedStack): Promise<Repair | undefined>
+  /** A further command that the text of the check advises. */
+  readonly secondCommand?: string
   /** The commands that judge the check again, and so are not unrelated. */
   readonly judgedBy?: readonly ('verify' | 'release' | 'unchanged deploy')[]
 }
@@ -268,6 +270,7 @@ export const checkScenarios: Partial<Record<UnverifiedKind, CheckScenario>> = {
     },
   },
   'unchecked-key': {
+    secondCommand: 'start a',
     async open(stack) {
       const cosmos = new SimulatedCosmos()
       await cosmos.simulation.pause()
@@ -275,6 +278,8 @@ export const checkScenarios: Partial<Record<UnverifiedKind, CheckScenario>> = {
       await cosmos.down()
       Object.assign(cosmos.faults, { first: 'refuses', second: 'refuses' })
       await deployValidator(stack, cosmos)
+      for (const witness of ['first', 'second']) delete cosmos.faults[witness]
+      await stack.run('verify')
     },
   },
   'unfinished-change': {
