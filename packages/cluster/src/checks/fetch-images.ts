@@ -9,6 +9,7 @@ import { podsPath } from '../pods/component-pods.ts'
 import { isPulled, pullError, pullImage } from '../pods/pull-image.ts'
 
 const pullMs = 600_000
+const temporaryResources = { limits: { cpu: '100m', memory: '128Mi' } }
 
 /**
  * Lets the machine of each replica of these StatefulSets pull their new image, with a temporary pod that has no volume.
@@ -46,7 +47,7 @@ async function fetchImage(
   const image = spec.containers[0]?.image
   const seen = await pullImage(
     scope,
-    { owner: replica, spec, nodeName: running?.spec?.nodeName, timeoutMs: pullMs },
+    { owner: replica, spec, resources: temporaryResources, nodeName: running?.spec?.nodeName, timeoutMs: pullMs },
     signal,
   )
   const error = seen && pullError(seen)

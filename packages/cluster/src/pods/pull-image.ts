@@ -1,6 +1,6 @@
 import type { Resource } from '@windlass/target/resource'
 import type { ICronJob } from 'kubernetes-models/batch/v1'
-import type { IPod, IPodSpec } from 'kubernetes-models/v1'
+import type { IPod, IPodSpec, IResourceRequirements } from 'kubernetes-models/v1'
 import { createObject, requestDeletion } from '../api/live/collection.ts'
 import { untilObject } from '../api/live/informer.ts'
 import { hasEnded, type Live } from '../api/live/live-object.ts'
@@ -20,7 +20,9 @@ export async function missingImageOf(
   const cronJob = body as ICronJob
   const spec = cronJob.spec?.jobTemplate.spec?.template.spec
   if (spec === undefined || cronJob.spec?.suspend) return undefined
-  const pull = { owner: cronJob.metadata?.name ?? 'job', spec, timeoutMs: scheduledPullMs }
+  // The quota of the namespace has room for a run of the job, and may have no more.
+  const resources = spec.containers[0]?.resources
+  const pull = { owner: cronJob.metadata?.name ?? 'job', spec, resources, timeoutMs: scheduledPullMs }
   // Missing rights, a full quota and a slow registry prove nothing about the image.
   const pod = await pullImage(scope, pull, signal).catch(() => undefined)
   const isMissing = pod && /: not found|manifest unknown|name unknown/.test(pullError(pod) ?? '')
@@ -31,6 +33,7 @@ interface ImagePull {
   /** The name of the temporary pod begins with this. */
   readonly owner: string
   readonly spec: IPodSpec
+  readonly resources: IResourceRequirements | undefined
   readonly nodeName?: string | undefined
   readonly timeoutMs: number
 }
@@ -38,14 +41,13 @@ interface ImagePull {
 /** Pulls the first image of `spec` with a temporary pod that has no volume, and returns the last state of that pod. */
 export async function pullImage(
   scope: NamespaceScope,
-  { owner, spec, nodeName, timeoutMs }: ImagePull,
+  { owner, spec, resources, nodeName, timeoutMs }: ImagePull,
   signal: AbortSignal,
 ): Promise<Live<IPod> | undefined> {
   const { connection } = scope
   const path = podsPath(scope)
   const { image, imagePullPolicy, securityContext } = spec.containers[0] ?? {}
   const name = `${owner}-image-${Date.now().toString(36)}`
-  const limits = { cpu: '100m', memory: '128Mi' }
   const pod = {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -60,9 +62,7 @@ export async function pullImage(
       securityContext: spec.securityContext,
       tolerations: spec.tolerations,
       // In an image without this program the container fails, which proves the pull just as well.
-      containers: [
-        { name: 'image', image, imagePullPolicy, securityContext, command: ['true'], resources: { limits } },
-      ],
+      containers: [{ name: 'image', image, imagePullPolicy, securityContext, command: ['true'], resources }],
     },
   }
   await createObject(connection, path, pod, { signal })
