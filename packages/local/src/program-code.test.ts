@@ -148,7 +148,7 @@ test('a rollback names the files that it leaves, and a deploy names the code tha
   await project.target.records.write({ name: 'release-000002', value: second, signal: project.suite.signal() })
   await project.suite.run(first)
   expect(await unverifiedFiles(project.home.root, { rollbackSinceMs: 0 })).toMatchObject([
-    { what: expect.stringMatching(/now: rates.csv$/), kind: undefined },
+    { what: expect.stringMatching(/now: rates.csv$/), kind: 'kept-files' },
   ])
   expect((await project.plan(await project.prepare())).advice).toEqual([expect.stringContaining('was rolled back')])
 })

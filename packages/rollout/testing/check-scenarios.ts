@@ -235,7 +235,7 @@ export const checkScenarios: Partial<Record<UnverifiedKind, CheckScenario>> = {
         address: undefined,
         isLocal: false,
         resemblesOwnError: () => false,
-        askReplicas: async () => [200],
+        askReplicas: async () => [{ status: 200, body: '' }],
         issuerError: async () => undefined,
       }
       stack.extendTarget({

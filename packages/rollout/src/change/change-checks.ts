@@ -2,10 +2,12 @@ import type { Unverified } from '@windlass/facts/gate-state'
 import type { RunnablePlan } from '../plan/action-operation.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { TargetContext } from '../plan/target-context.ts'
+import { withoutRepeats } from '../plan/unverified.ts'
 import { expectedRelease, readUsableReleases } from '../records/history.ts'
 import type { Release } from '../records/release.ts'
 import type { Verdict } from '../records/verdict-schema.ts'
-import { openChecks, unknownState } from '../verdict/open-checks.ts'
+import type { Trace } from '../verdict/judge.ts'
+import { openChecks } from '../verdict/open-checks.ts'
 import { isRemark, storeChecks } from '../verdict/stored-checks.ts'
 import type { RunSettings } from './trace-run.ts'
 
@@ -21,7 +23,7 @@ interface CheckedChange extends Pick<RunSettings, 'stage' | 'release'> {
 export async function checksOfChange(
   context: TargetContext,
   change: CheckedChange,
-  found: readonly Unverified[],
+  { unverified: found, after: observation }: Pick<Trace, 'unverified' | 'after'>,
 ): Promise<readonly Unverified[]> {
   const { stage, plan } = change
   const described = stage === 'rollback' ? change.previous : change.release
@@ -29,12 +31,8 @@ export async function checksOfChange(
   const stored = stage === 'action' ? [] : change.stored
   const release = { ...described, rendered: plan.rendered }
   const run = { stage, operations: plan.operations, found }
-  try {
-    const observation = await context.target.observe({ signal: context.signal })
-    return await openChecks({ ...context, release, observation, run, isQuick: plan.ends === 'applied' }, stored)
-  } catch (error) {
-    return [...stored, ...found, ...unknownState(error)]
-  }
+  if (observation === undefined) return withoutRepeats([...stored, ...found])
+  return openChecks({ ...context, release, observation, run, isQuick: plan.ends === 'applied' }, stored)
 }
 
 /** Stores what an action or an automatic rollback has opened and settled. A new release has that in its own verdict. */

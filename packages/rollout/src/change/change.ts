@@ -110,7 +110,10 @@ export async function change<Plan extends RunnablePlan, Result>(
       ...begun.settings,
     })
     const found = witnesses.remaining(traced.unverified)
-    const unverified = traced.ran.state === 'completed' ? await checksOfChange(planning, checked, found) : found
+    const unverified =
+      traced.ran.state === 'completed'
+        ? await checksOfChange(planning, checked, { ...traced, unverified: found })
+        : found
     const trace = { ...traced, unverified }
     const ending = await begun.end(trace)
     const verdict = await conclude(held, intent, { plan, trace, ending })

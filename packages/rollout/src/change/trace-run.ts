@@ -56,7 +56,7 @@ export async function traceRun(changeContext: HeldChangeContext, run: TracedRun)
   const sharesKey = ended.state === 'failed' && ended.failure.condition === sharedKeyCondition
   const ran = sharesKey ? { ...ended, failure: { ...ended.failure, hint: await run.onSharedKey(keySharers) } } : ended
   const unverified = withoutRepeats([...(run.unverified ?? []), ...unverifiedChecks])
-  const trace = { ran, unverified, events, testRequests: seen.testRequests }
+  const trace = { ran, after: seen.after, unverified, events, testRequests: seen.testRequests }
   if (ran.state !== 'failed' || run.evidence === undefined) return trace
 
   const failed = { plan: run.plan, failure: ran.failure, events, release: run.release?.number ?? 0 }

@@ -18,6 +18,8 @@ export interface Trace {
   readonly unverified: readonly Unverified[]
   readonly testRequests?: Measurement | undefined
   readonly events: readonly RolloutEvent[]
+  /** The state after a plan has completed, if that could be read. */
+  readonly after?: Observation | undefined
   /** The diagnosis of a failure. `record` names the stored evidence. */
   readonly explained?: {
     readonly evidence: Evidence

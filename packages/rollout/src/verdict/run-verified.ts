@@ -7,7 +7,7 @@ import type { AnyOperation } from '../plan/action-operation.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { Release } from '../records/release.ts'
-import { type RunPlanOptions, type RunResult, runPlan } from '../run/run-plan.ts'
+import { type RunPlanOptions, runPlan } from '../run/run-plan.ts'
 import { EntryGate } from './entry-gate.ts'
 import { FollowerGate } from './follower-gate.ts'
 import type { Trace } from './judge.ts'
@@ -57,7 +57,7 @@ const describedSchema = z.object({ timeouts: z.object({ observeSeconds: z.number
  */
 export async function runVerified(
   options: VerifiedRunOptions,
-): Promise<Pick<Trace, 'ran' | 'unverified' | 'testRequests'>> {
+): Promise<Pick<Trace, 'ran' | 'unverified' | 'after' | 'testRequests'>> {
   using entry = new EntryGate({ ...options, description: options.description ?? options.release?.description })
   await entry.start()
   const emit: RunPlanOptions['emit'] = (event) => {
@@ -71,7 +71,7 @@ export async function runVerified(
 async function runGated(
   options: VerifiedRunOptions,
   entry: EntryGate,
-): Promise<{ readonly ran: RunResult; readonly unverified: readonly Unverified[] }> {
+): Promise<Pick<Trace, 'ran' | 'unverified' | 'after'>> {
   const found: Unverified[] = []
   const onUnverified = (one: Unverified, operation?: AnyOperation) => {
     if (!operation || !isReconnecting(operation, options)) found.push(one)
@@ -92,8 +92,13 @@ async function runGated(
     if (failure) return { ran: { state: 'failed', failure }, unverified: [] }
     found.push(...unverified)
   }
-  for (const one of await lastMeasurements(options, killed).catch(unknownState)) onUnverified(one)
-  return { ran, unverified: found }
+  if (options.stage === 'removal') return { ran, unverified: found }
+  try {
+    const after = await options.target.observe({ isQuick: options.plan.ends === 'applied', signal: options.signal })
+    return { ran, after, unverified: [...found, ...(await lastMeasurements(options, after, killed))] }
+  } catch (error) {
+    return { ran, unverified: [...found, ...unknownState(error)] }
+  }
 }
 
 /** A service that an automatic rollback leaves alone may still be reconnecting to what it has replaced. */
@@ -106,11 +111,13 @@ function isReconnecting(operation: AnyOperation, { stage, plan }: VerifiedRunOpt
 }
 
 /** Takes the last measurements of a completed plan, and returns the checks that they open. */
-async function lastMeasurements(options: VerifiedRunOptions, killed: KilledReplicas): Promise<readonly Unverified[]> {
-  const { target, signal, stage, plan, before, release } = options
-  if (stage === 'removal') return []
+async function lastMeasurements(
+  options: VerifiedRunOptions,
+  after: Observation,
+  killed: KilledReplicas,
+): Promise<readonly Unverified[]> {
+  const { target, stage, plan, before, release } = options
   if (plan.ends === 'applied') return [{ what: 'no gate was awaited', command: 'windlass verify', kind: 'unobserved' }]
-  const after = await target.observe({ signal })
   const found = [
     ...unobserved(options, after),
     ...killed.list(after, plan.rendered),

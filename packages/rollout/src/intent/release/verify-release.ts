@@ -60,15 +60,14 @@ export async function verifyRelease(
   const {
     ran: result,
     unverified: found,
+    after,
     testRequests,
   } = failure
-    ? { ran: { state: 'failed', failure } as const, unverified: [], testRequests: undefined }
+    ? { ran: { state: 'failed', failure } as const, unverified: [], after: undefined, testRequests: undefined }
     : await runGates(options, release, { before, stored })
   const run = { stage: 'verification', operations: [], found } as const
   const now =
-    result.state === 'completed'
-      ? { observation: await target.observe({ signal }), run }
-      : { observation: before, isQuick: true }
+    result.state === 'completed' ? { observation: after ?? before, run } : { observation: before, isQuick: true }
   // Other commands may have opened or closed checks while the gates ran.
   const latest = await readStoredChecks(options, release)
   const unverified = await openChecks({ ...options, release, ...now }, latest)
