@@ -81,3 +81,32 @@ test('a job may install a program, and a component that does not start needs non
   const edited = { ...components, worker: { ...components.worker, env: { LEVEL: 'debug' } } }
   expect((await run(edited, 'deploy')).stderr).toContain('ROLLOUT_PROGRAM_MISSING')
 })
+
+test('a program that a build has not supplied is refused while the old version still serves', async () => {
+  await using place = await Place.make()
+  const run = withBarePath(place)
+  mkdirSync(join(place.directory, 'api'))
+  const server = `require('node:http').createServer((_, response) => response.end(String(process.pid))).listen(${place.ports.api}, '127.0.0.1')`
+  place.write('api/source.txt', server)
+  const prepare = [['node', '--eval', "fs.copyFileSync('source.txt', 'server.cjs')"]]
+  const api = { kind: 'service', directory: 'api', prepare, ports: { http: place.ports.api }, healthPath: '/' }
+  expect(await run({ api: { ...api, run: ['./server.cjs'] } }, 'deploy')).toMatchObject({ exitCode: 0 })
+  const servingProcess = async () => (await fetch(`http://127.0.0.1:${place.ports.api}`)).text()
+  const before = await servingProcess()
+  const refused = { exitCode: 1, stderr: expect.stringContaining('ROLLOUT_PROGRAM_MISSING') }
+  expect(await run({ api: { ...api, run: ['yarn', 'start'] } }, 'deploy')).toMatchObject(refused)
+  place.write('api/source.txt', `${server}\n`)
+  expect(await run({ api: { ...api, run: ['./sever.cjs'] } }, 'deploy')).toMatchObject(refused)
+  expect(await servingProcess()).toBe(before)
+})
+
+test('preflight fails for a missing program, but not for one that a build creates', async () => {
+  await using place = await Place.make()
+  const run = withBarePath(place)
+  expect(await run({ worker: service('ruby') }, 'preflight')).toMatchObject({
+    exitCode: 1,
+    stdout: expect.stringContaining('worker: `ruby` is not on the PATH'),
+  })
+  const built = await run({ api: { ...service('./api'), prepare: [['node', '--version']] } }, 'preflight')
+  expect(built.stdout).toMatch(/Programs.*all are there/)
+})

@@ -18,5 +18,5 @@ export const slowTests = [
   'test/command-{beside,monitors,outputs}',
   'test/detector-{delivery,provider-faults,safe}',
   'test/{ethereum,libraries,programs-continue,programs-keep-data,rollback-builds,rollout}',
-  'test/{settings-have-effect,validator-switch}',
+  'test/{missing-programs,settings-have-effect,validator-switch}',
 ]

@@ -236,8 +236,8 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
     inspectData: async ({ claim }) => inspectData(home, claim),
     lostSetups: (resources) => findLostSetups(home, resources),
     repeatedSetups: () => findRepeatedSetups(home),
-    missingPrograms: (resource) =>
-      findMissingPrograms(resource, { home, path: inherited['PATH'], code: prepared?.codeOptions }),
+    missingPrograms: (resource, clients) =>
+      findMissingPrograms(resource, { home, path: inherited['PATH'], code: prepared?.codeOptions, clients }),
     findKeys,
     findVoters: (claim) => findVoters(home, claim),
     unseenVotes: () => unseenVotes(home),

@@ -6,6 +6,7 @@ import type { Home } from './files/home.ts'
 import { findOnPath, interpreterOf } from './interpreter.ts'
 import type { CodeOptions } from './prepare-code.ts'
 import { readDesiredSet } from './state/desired-set.ts'
+import { readBuiltRelease, releasePath } from './state/release-directories.ts'
 import { processSetOf } from './state/render-desired.ts'
 import { whyUnusable } from './supervisor/start-failure.ts'
 
@@ -14,6 +15,8 @@ interface ProgramSearch {
   /** The PATH of the command. */
   readonly path: string | undefined
   readonly code: Pick<CodeOptions, 'clients' | 'changing'> | undefined
+  /** The clients of the resource, if no release was prepared. */
+  readonly clients?: readonly string[] | undefined
 }
 
 /** The system searches these directories if a process has no PATH. */
@@ -26,11 +29,14 @@ export function findMissingPrograms(resource: Resource, search: ProgramSearch): 
   if (set.container || set.program.startsWith('builtin:') || set.replicas.some(({ compose }) => compose)) return []
   const running = readDesiredSet(search.home, id)
   const path = set.environment['PATH'] ?? interpreterOf(set, running, search.path)?.path ?? search.path ?? defaultPath
-  const directory = set.directory !== undefined && isDirectory(set.directory) ? set.directory : '/'
-  // The first command of a build may supply every later program.
-  const first = set.prepare?.[0]?.[0] ?? set.program
+  const built = set.prepare && readBuiltRelease(releasePath(search.home, id, set.content))
+  const directory = [built?.directory, set.directory].find((one) => one !== undefined && isDirectory(one)) ?? '/'
+  // The first command of a build may supply its later ones.
+  const builder = built ? [] : (set.prepare?.[0]?.slice(0, 1) ?? [])
   const keepsCode = running !== undefined && search.code?.changing?.includes(component) === false
-  return [...new Set([first, ...(search.code?.clients?.[component] ?? [])])].flatMap((program) => {
+  return [
+    ...new Set([...builder, set.program, ...(search.clients ?? search.code?.clients?.[component] ?? [])]),
+  ].flatMap((program) => {
     // Node.js runs a script from the working directory, whatever the PATH is.
     const file = !program.includes('/') && /\.[cm]?[jt]s$/.test(program) ? `./${program}` : program
     const isPath = file.includes('/')
@@ -39,7 +45,7 @@ export function findMissingPrograms(resource: Resource, search: ProgramSearch): 
     const reason = whyUnusable({ file, directory, path })
     if (reason === undefined) return []
     const isOfProject = isPath || 'PATH' in set.environment
-    return { component, program, reason, isOfProject, isOfBuild: set.prepare?.[0] !== undefined }
+    return { component, program, reason, isOfProject, isOfBuild: builder.includes(program) }
   })
 }
 

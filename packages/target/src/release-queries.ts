@@ -18,8 +18,8 @@ export interface ReleaseQueries {
   isWrongPassword?(path: string, password: CommandSecret): Promise<SafetyAnswer>
   /** Whether two revisions differ only in installed programs, which no rollback brings back. */
   differOnlyInPrograms?(one: Resource, other: Resource): boolean
-  /** Finds the programs of a resource that could not start on this machine now. */
-  missingPrograms?(resource: Resource): readonly MissingProgram[]
+  /** Finds the programs of a resource that could not start on this machine now. `clients` are further ones that it starts. */
+  missingPrograms?(resource: Resource, clients?: readonly string[]): readonly MissingProgram[]
   /** Says why no backup can be taken on this machine. Returns `undefined` if its tools are in place. */
   whyNoBackups?(): string | undefined
   /** Says why the program of an upgrade could not start. Returns `undefined` if no reason is found. */

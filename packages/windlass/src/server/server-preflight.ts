@@ -7,8 +7,10 @@ import { renderStack } from '@windlass/render/render-stack'
 import { bytes } from '@windlass/stack/quantity'
 import type { Stack } from '@windlass/stack/stack'
 import { processSetSchema } from '@windlass/target/process-set'
+import type { MissingProgram } from '@windlass/target/release-queries'
 import type { Rendered } from '@windlass/target/resource'
 import type { CommandContext } from '../command.ts'
+import { codeOptionsOf } from '../release/code-options.ts'
 import { readComposeProjects } from '../release/compose-projects.ts'
 
 /** Checks whether a description can run on this machine. Builds, downloads and changes nothing. */
@@ -31,6 +33,7 @@ export async function serverPreflight(
         : warns('systemd does not run', 'Start it after a reboot with `windlass up`.'),
     ],
     ['needs', 'Secrets and containers', await outcomeOf(() => target.checkNeeds(rendered), 'all are there')],
+    ['programs', 'Programs', programsOutcome(stack, rendered, target)],
     ['ports', 'Ports', await portsOutcome(rendered, target, signal)],
     ['disk', 'Disk', diskOutcome(stack, facts)],
     ['restic', 'restic', sets.some(({ backup }) => backup) && resticOutcome(facts)],
@@ -48,6 +51,25 @@ async function outcomeOf(attempt: () => unknown, detail: string): Promise<Outcom
     if (!isCodedError(error)) throw error
     return fails(error.message, error.hint)
   }
+}
+
+/** Looks for the programs of all components but the entry, which has a check of its own. */
+function programsOutcome(stack: Stack, { resources }: Rendered, target: LocalTarget): Outcome {
+  const { clients } = codeOptionsOf(stack, undefined, undefined)
+  const maySupply = ({ component, isOfBuild }: MissingProgram) =>
+    Object.entries(stack.components).some(([name, one]) => {
+      const hasBuild = 'prepare' in one && one.prepare !== undefined
+      return name === component ? hasBuild && !isOfBuild : hasBuild || (one.kind === 'job' && !isOfBuild)
+    })
+  const missing = resources
+    .filter(({ component }) => stack.components[component]?.kind !== 'ingress')
+    .flatMap((resource) => target.missingPrograms?.(resource, clients?.[resource.component]) ?? [])
+    .filter((program) => !(program.isOfProject && maySupply(program)))
+  if (missing.length === 0) return passes('all are there')
+  const detail = missing.map(({ component, reason }) => `${component}: ${reason}`).join('\n')
+  return missing.every(maySupply)
+    ? warns(detail, 'Install them, unless a build or an earlier job of the stack does.')
+    : fails(detail, 'Install them, or correct their names.')
 }
 
 async function portsOutcome({ resources }: Rendered, target: LocalTarget, signal: AbortSignal): Promise<Outcome> {

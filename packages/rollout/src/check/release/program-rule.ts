@@ -32,7 +32,7 @@ export const programsExist: StackRule = {
   },
 }
 
-/** Applies {@link programsExist} to the whole plan of a deploy that takes several releases. Throws `ROLLOUT_PROGRAM_MISSING`. */
+/** Applies {@link programsExist} again after builds, or before a deploy that takes several releases. Throws `ROLLOUT_PROGRAM_MISSING`. */
 export function refuseMissingPrograms(facts: ProgramFacts): void {
   const refusal = refusalOf(missingPrograms(facts))
   if (refusal === undefined) return
@@ -65,7 +65,6 @@ function missingPrograms(facts: ProgramFacts): readonly SuppliedProgram[] {
   return started.flatMap((resource) =>
     (target.missingPrograms?.(resource) ?? []).flatMap((missing): SuppliedProgram | [] => {
       const { component, program, isOfBuild, isOfProject } = missing
-      if (isOfBuild && !builds.includes(component)) return []
       const before = resourcesBefore(plan, resource)
       // All builds run before the first job.
       const earlier = isOfBuild

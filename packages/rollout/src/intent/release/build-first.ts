@@ -1,9 +1,14 @@
 import { CodedError } from '@windlass/errors/coded-error'
+import { stackSchema } from '@windlass/stack/stack'
 import type { Resource } from '@windlass/target/resource'
+import { refuseMissingPrograms } from '../../check/release/program-rule.ts'
 import { currentRelease, isHalfway, readHistory } from '../../records/history.ts'
 import type { Preparation, PreparationFacts } from './release-context.ts'
 
-/** Builds the release directories while the old version serves, and prunes old ones. Throws `ROLLOUT_BUILD_TIMEOUT`. */
+/**
+ * Builds the release directories while the old version serves, and prunes old ones. Throws `ROLLOUT_BUILD_TIMEOUT`, and
+ * `ROLLOUT_PROGRAM_MISSING` if the builds have not supplied a program.
+ */
 export const buildFirst: Preparation = async (facts) => {
   const { changeContext, plan, isDryRun, timeoutMs, say: report } = facts
   const { builds } = changeContext.target
@@ -14,6 +19,7 @@ export const buildFirst: Preparation = async (facts) => {
     if (missing().length > 0) report(`A new release directory is prepared first for ${missing().join(', ')}.`)
     return
   }
+  const isBuilding = missing().length > 0
   const deadline = timeoutMs === undefined ? undefined : AbortSignal.timeout(timeoutMs)
   const signal = deadline ? AbortSignal.any([changeContext.signal, deadline]) : changeContext.signal
   await builds.build({ resources, report, signal }).catch((error: unknown) => {
@@ -28,6 +34,8 @@ export const buildFirst: Preparation = async (facts) => {
   })
   if (plan.operations.length > 0)
     await builds.prune({ spared: async () => [...resources, ...(await rollbackTargets(facts))], report })
+  const stack = isBuilding ? stackSchema.safeParse(facts.description).data : undefined
+  if (stack !== undefined) refuseMissingPrograms({ ...facts, target: changeContext.target, stack })
 }
 
 /** Returns the resources to which a rollback may lead, whether this release succeeds or fails. */
