@@ -128,4 +128,6 @@ test('a contract whose journal has outlived the chain is not verified until it i
   rmSync(join(place.directory, 'contracts/journal/address'))
   await windlass('restart contracts')
   expect(await windlass('deploy --strict')).toMatch(/^0 /)
+  // The place expects an empty home, and this record outlasts `down --volumes`.
+  rmSync(join(place.home, 'records/contracts.json'))
 })
