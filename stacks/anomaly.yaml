@@ -81,9 +81,15 @@ components:
   watcher: # sends a message when a problem lasts, and when it is over
     kind: watcher
     enabled: false # each environment chooses
-    notify: [{ kind: slack, url: { from: existing, name: alerting, key: slack-webhook } }]
+    notify:
+      - kind: slack
+        url: { from: existing, name: alerting, key: slack-webhook }
+        only:
+          - monitors: all
+          - { own: true, minSeverity: high } # about the detector's `ownAddresses`; without `own`, about strangers too
+          - types: [problem, release, action, restart, watcher]
     heartbeat: { from: external, store: vault, key: anomaly-detection/watcher, property: heartbeat-url }
-    alerts: [{ component: api }] # those of the detector, from severity high
+    alerts: [{ component: api }] # those of the detector
 
 environments:
   production:

@@ -3361,7 +3361,7 @@ subjects:
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: anomaly-detection-watcher-config-783ef17c
+  name: anomaly-detection-watcher-config-8885275a
   namespace: blockchain-anomaly-detection
   labels:
     app.kubernetes.io/name: watcher
@@ -3381,7 +3381,25 @@ data:
       "receivers": [
         {
           "kind": "slack",
-          "secretFile": "$NOTIFY_0_FILE"
+          "secretFile": "$NOTIFY_0_FILE",
+          "only": [
+            {
+              "monitors": "all"
+            },
+            {
+              "own": true,
+              "minSeverity": "high"
+            },
+            {
+              "types": [
+                "problem",
+                "release",
+                "action",
+                "restart",
+                "watcher"
+              ]
+            }
+          ]
         }
       ],
       "heartbeatFile": "$HEARTBEAT_FILE",
@@ -3658,7 +3676,7 @@ spec:
           sizeLimit: 256Mi
       - name: config
         configMap:
-          name: anomaly-detection-watcher-config-783ef17c
+          name: anomaly-detection-watcher-config-8885275a
       - name: secrets
         projected:
           defaultMode: 288
