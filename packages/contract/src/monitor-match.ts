@@ -15,6 +15,8 @@ export const monitorMatchSchema = z.object({
   caller: z.string().optional(),
   /** Decoded values by name. Integers are decimal strings, and addresses are in lower case. */
   arguments: z.record(z.string(), z.unknown()).optional(),
+  /** The names of the known roles among the arguments, by field. */
+  roles: z.record(z.string(), z.string()).optional(),
   /** In words, the call that failed, or the calls that a timelock or a governor schedules or executes. */
   calls: z.array(z.string()).readonly().optional(),
   /** Why a call failed. */
@@ -48,8 +50,8 @@ export function decodedLines(alert: {
   const unlisted = Math.max(0, decoded.length - maxListedMatches) + (alert.omittedMatches ?? 0)
   const lines = decoded
     .slice(0, maxListedMatches)
-    .map(({ monitor, signature = '', arguments: values = {}, caller, calls }) => {
-      const fields = Object.entries(values).map(([name, value]) => `${name} ${argumentText(value)}`)
+    .map(({ monitor, signature = '', arguments: values = {}, caller, calls, roles }) => {
+      const fields = Object.entries(values).map(([name, value]) => `${name} ${roles?.[name] ?? argumentText(value)}`)
       const purpose = calls ? `, for ${calls.join(' and ')}` : ''
       return `${monitor}: ${signature.split('(')[0]}(${fields.join(', ')})${caller ? ` by ${caller}` : ''}${purpose}`
     })

@@ -36,6 +36,12 @@ export class Decoder {
     return value === defaultAdminRole && /role/i.test(name) ? 'DEFAULT_ADMIN_ROLE' : this.#roles.get(value)
   }
 
+  /** Returns the names of the known roles by their fields; `undefined` if there are none. */
+  rolesIn(fields: Fields): Record<string, string> | undefined {
+    const roles = fields.map((field) => [field.name, this.roleOf(field)]).filter(([, role]) => role !== undefined)
+    return roles.length === 0 ? undefined : Object.fromEntries(roles)
+  }
+
   /** Formats calldata: `setFee(fee 5)`. */
   callText(input: string): string {
     if (input.length < selectorLength) return 'a plain payment'

@@ -37,7 +37,7 @@ export function matchLogsAndCalls(watch: Watch, { subject, movements }: ChainEve
   const action = watched.kind === 'event' ? 'logged' : watch.failed ? 'had a failed call of' : 'was called with'
   const details = hits.map(({ detail, fields }) => {
     const calls = decoder.forwardedCalls(fields)
-    return calls.length > 0 ? { ...detail, calls } : detail
+    return { ...detail, roles: decoder.rolesIn(fields), calls: calls.length > 0 ? calls : undefined }
   })
   const calls = details.flatMap((detail) => detail.calls ?? [])
   const unit = unitOf(watch, assets, movements)

@@ -185,7 +185,7 @@ export class Monitors {
         text: shortened(
           `${text}: ${watched.name}(${fieldsText(hit.fields, (field) => decoder.roleOf(field))})${concern}`,
         ),
-        details: [...details, { ...hit.detail, position }],
+        details: [...details, { ...hit.detail, position, roles: decoder.rolesIn(hit.fields) }],
         decodings: [...decodings, hit.fields],
       })
     }
