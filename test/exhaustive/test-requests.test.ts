@@ -104,3 +104,24 @@ test('a signer is not rolled back for its route, and the watcher pages until it 
   await place.done(['verify', '--strict'])
   await place.done(['health'])
 })
+
+test('a regression does not take a database back to its old program', async () => {
+  await using place = await Place.make()
+  const statusFile = join(place.directory, '.status')
+  const shopWith = (status: number) => {
+    const program = `fs.writeFileSync('${statusFile}', '${status}'); net.createServer().listen(process.env.WINDLASS_SQL_PORT, '127.0.0.1')`
+    const store = { kind: 'database', run: [process.execPath, '-e', program], ports: { sql: place.ports.rpc + 1 } }
+    const shop = shopAt(place, { store })
+    shop.write({ needs: ['store'], env: { STATUS_FILE: statusFile } })
+    return shop
+  }
+  shopWith(200)
+  await place.done(['up', '--detach'])
+  const { client, json } = shopWith(500)
+  expect((await json('deploy')).verdict).toMatchObject({
+    outcome: 'not-verified',
+    unverified: [{ what: expect.stringContaining('it has changed the image of store') }],
+  })
+  expect(await client.status()).toBe(500)
+  expect((await json('health')).state).toBe('unhealthy')
+})
