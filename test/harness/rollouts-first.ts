@@ -3,7 +3,7 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node'
 /** Test files run in the order of the first pattern that they match. */
 const order = [
   // The longest come first: started last, they would delay the end of the run.
-  /\/test\/(cluster\/(anomaly-detection|exhaustive\/kills)|command-(changes|beside)|ethereum|settings-have-effect)\.test/,
+  /\/test\/(cluster\/(anomaly-detection|exhaustive\/kills)|command-(changes|beside)|ethereum|own-programs-stay-up|settings-have-effect)\.test/,
   /\/test\/cluster\/(exhaustive\/(fault-|kills|target-conformance)|deploy|fault-|images|zero-downtime)/,
   /\/(chain\/src\/(node|main|rpc\/geth)|local\/src\/supervisor-crash)\.test/,
   // `api-lost` comes last: after an API server outage, nodes learn about all changes late for a while.
