@@ -108,5 +108,7 @@ test('preflight fails for a missing program, but not for one that a build create
     stdout: expect.stringContaining('worker: `ruby` is not on the PATH'),
   })
   const built = await run({ api: { ...service('./api'), prepare: [['node', '--version']] } }, 'preflight')
-  expect(built.stdout).toMatch(/Programs.*all are there/)
+  expect(built.stdout).toMatch(/Programs.*none is missing/)
+  const builtBy = (tool: string) => ({ ...service('node'), prepare: [[tool]] })
+  expect(await run({ api: builtBy('pnpm'), web: builtBy('hugo') }, 'preflight')).toMatchObject({ exitCode: 1 })
 })

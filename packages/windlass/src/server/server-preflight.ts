@@ -56,16 +56,17 @@ async function outcomeOf(attempt: () => unknown, detail: string): Promise<Outcom
 /** Looks for the programs of all components but the entry, which has a check of its own. */
 function programsOutcome(stack: Stack, { resources }: Rendered, target: LocalTarget): Outcome {
   const { clients } = codeOptionsOf(stack, undefined, undefined)
-  const maySupply = ({ component, isOfBuild }: MissingProgram) =>
-    Object.entries(stack.components).some(([name, one]) => {
-      const hasBuild = 'prepare' in one && one.prepare !== undefined
-      return name === component ? hasBuild && !isOfBuild : hasBuild || (one.kind === 'job' && !isOfBuild)
-    })
-  const missing = resources
+  const absent = resources
     .filter(({ component }) => stack.components[component]?.kind !== 'ingress')
     .flatMap((resource) => target.missingPrograms?.(resource, clients?.[resource.component]) ?? [])
-    .filter((program) => !(program.isOfProject && maySupply(program)))
-  if (missing.length === 0) return passes('all are there')
+  const maySupply = ({ isOfBuild }: MissingProgram) =>
+    Object.entries(stack.components).some(([name, one]) => {
+      const lacking = absent.filter(({ component }) => component === name)
+      if ('prepare' in one && one.prepare?.length) return !lacking.some((program) => program.isOfBuild)
+      return one.kind === 'job' && !isOfBuild && lacking.length === 0
+    })
+  const missing = absent.filter((program) => !(program.isOfProject && maySupply(program)))
+  if (missing.length === 0) return passes('none is missing; scripts and release directories were not examined')
   const detail = missing.map(({ component, reason }) => `${component}: ${reason}`).join('\n')
   return missing.every(maySupply)
     ? warns(detail, 'Install them, unless a build or an earlier job of the stack does.')
