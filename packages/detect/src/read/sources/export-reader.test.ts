@@ -281,3 +281,37 @@ test("joins Blockscout's three exports, whose amounts are base units", async () 
   ])
   expect(transactions).toMatchObject([{ ...internal, valueWei: coin, logs: [log] }, { isFailed: true }])
 })
+
+const paid = { ...plain, asset: 'USDC', token_value: 400_000 }
+
+test('an export with several chains is incomplete', async () => {
+  const { notes } = await read([csv({ ...paid, blockchain: 'base' }, { ...paid, blockchain: 'ethereum' })])
+  expect(notes).toMatch(/incomplete: the export mixes Base.* and Ethereum/)
+})
+
+test("a ledger's cancelled transfer pays nothing, and an unknown status is reported", async () => {
+  const rows = ['COMPLETED', 'CANCELLED', 'booked'].map((status) => ({ ...paid, hash: hashOf(status), status }))
+  const { transactions, notes } = await read([csv(...rows)])
+  expect(transactions.map(({ hash }) => hash)).toEqual(['COMPLETED', 'booked'].map((status) => hashOf(status)))
+  expect(notes).toMatch(/"cancelled" count as not paid.*"booked", count as paid/s)
+})
+
+test.each(['block_number', 'time'])(
+  'a table that is sorted newest first by %s is reversed as a whole',
+  async (column) => {
+    const rows = [7, 8, 8].map((place, index) => ({ ...paid, hash: hashOf(`${index}`), [column]: place }))
+    const { transactions } = await read([csv(...rows.toReversed())])
+    expect(transactions.map(({ hash }) => hash)).toEqual(rows.map(({ hash }) => hash))
+  },
+)
+
+test('maps a nested field', async () => {
+  const content = JSON.stringify({ ...paid, time: undefined, metadata: { at: time } })
+  const { transactions } = await read([content], { columns: { 'metadata.at': 'time' } })
+  expect(transactions).toMatchObject([{ timestampSeconds: 1_735_000_000n }])
+})
+
+test("quotes an explorer's error response", async () => {
+  const content = JSON.stringify({ status: '0', message: 'NOTOK', result: 'Too many requests' })
+  await expect(read([content])).rejects.toThrow('error response: "Too many requests"')
+})

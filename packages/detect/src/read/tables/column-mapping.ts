@@ -1,4 +1,5 @@
 import { comparable } from '../transactions/known-fields.ts'
+import type { Fields } from './columns.ts'
 
 /** Gives columns, by their names in a file, the meaning of a known column or `ignore`. */
 export type ColumnMapping = Readonly<Record<string, string>>
@@ -56,6 +57,15 @@ export function exporterOf(header: readonly string[]): Exporter | undefined {
 /** Looks a column up in a mapping, whatever the case and the separators of its name. */
 export function mappedMeaning(name: string, mapping: ColumnMapping | undefined): string | undefined {
   return Object.entries(mapping ?? {}).find(([key]) => comparable(key) === comparable(name))?.[1]
+}
+
+/** Adds a column to a record for each nested field that a mapping names by its path. */
+export function withNestedColumns(record: Fields, mapping: ColumnMapping): Fields {
+  const nested = Object.keys(mapping)
+    .filter((name) => name.includes('.'))
+    .map((name) => [name, name.split('.').reduce<unknown>((value, key) => Object(value)[key], record)])
+    .filter(([, value]) => value !== undefined)
+  return nested.length === 0 ? record : { ...record, ...Object.fromEntries(nested) }
 }
 
 /** Writes the option that gives a column a meaning, quoted for a shell. */

@@ -10,7 +10,7 @@ import {
   zeroAddress,
 } from '../transactions/public-chains.ts'
 import { Cells } from './cells.ts'
-import type { ColumnMapping } from './column-mapping.ts'
+import { type ColumnMapping, withNestedColumns } from './column-mapping.ts'
 import type { Fields } from './columns.ts'
 import { quoted, RowProblem } from './parse-cells.ts'
 import { TableLayout } from './table-layout.ts'
@@ -67,7 +67,8 @@ export class ExportContext {
   }
 
   /** Returns the cells of a record. Records with the same keys share a layout. */
-  cellsOf(record: Fields): Cells {
+  cellsOf(fields: Fields): Cells {
+    const record = this.columns ? withNestedColumns(fields, this.columns) : fields
     const header = Object.keys(record)
     const key = header.join()
     const layout = this.#layouts.get(key) ?? new TableLayout(header, this.columns)
@@ -105,9 +106,14 @@ export class ExportContext {
     if (this.#options.chainId !== undefined)
       throw new RowProblem(
         `it belongs to ${chainText(chainId)}, not ${chainText(this.#options.chainId)}`,
-        'Correct --chain, or leave it out.',
+        'Correct --chain. If the export has several chains, split it into one for each.',
       )
     if (this.chainId === undefined) this.#useChain(chainId)
+    else
+      this.note(
+        `the export mixes ${chainText(this.chainId)} and ${chainText(chainId)}, whose balances and symbols are not kept apart, so alerts may be missing or wrong; split it into one export for each chain`,
+        { topic: 'several chains', isIncomplete: true },
+      )
   }
 
   assetAt(address: string): Asset | undefined {

@@ -54,10 +54,19 @@ async function* inOrder(rows: AsyncIterable<Row>): AsyncGenerator<Row, undefined
   } catch (error) {
     failure = { error }
   }
+  // The sort is stable, so it would leave the rows of each block backwards.
+  if (isNewestFirst(all)) all.reverse()
   all.sort(byHeight)
   // Each row is released as soon as it is read.
   for (let next = all.reverse().pop(); next !== undefined; next = all.pop()) yield next
   if (failure !== undefined) throw failure.error
+}
+
+function isNewestFirst(rows: readonly Row[]): boolean {
+  const placeOf = ({ height, timestampSeconds }: Row) => (height === noHeight ? timestampSeconds : height)
+  const [first, last] = [rows[0], rows.at(-1)]
+  if (first === undefined || last === undefined || placeOf(first) <= placeOf(last)) return false
+  return rows.every((row, index) => row.kind !== 'block' && placeOf(row) <= placeOf(rows[index - 1] ?? row))
 }
 
 function sizeOf(row: Row): number {

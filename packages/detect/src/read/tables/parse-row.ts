@@ -13,7 +13,7 @@ import { amountColumns } from './columns.ts'
 import type { ExportContext } from './export-context.ts'
 import { refuseHiddenToken } from './hidden-tokens.ts'
 import { parseAmount } from './parse-amount.ts'
-import { indexIn, parseDetail, parsePlace, RowProblem } from './parse-cells.ts'
+import { indexIn, parseDetail, parsePlace, quoted, RowProblem } from './parse-cells.ts'
 import { hasFailed } from './parse-status.ts'
 import { isTraceTable, parseTransfer } from './parse-transfer.ts'
 import { noHeight, noTime, type Row } from './row.ts'
@@ -82,6 +82,8 @@ export function parseRow(cells: Cells, entity: Entity, options: RowOptions): Row
   if (entity === 'other' || String(cells.fields.removed) === 'true') return undefined
   switch (entity) {
     case 'block': {
+      if (cells.fields.message === 'NOTOK')
+        throw new RowProblem(`it is an explorer's error response: ${quoted(cells.fields.result)}`, 'Download it again.')
       const block = readBlock({ json: cells.fields, origin })
       context.observeChain(block.transactions.find(({ chainId }) => chainId)?.chainId)
       return { kind: 'block', origin, height: block.number, timestampSeconds: block.timestampSeconds, block }
@@ -132,9 +134,7 @@ function parseTransaction(cells: Cells, options: RowOptions): Row | undefined {
   if (read.kind === 'invalid') throw new RowProblem(read.problem)
   // Without a status, an `error` may be a pipeline's own field. Etherscan also has one if only an inner call has failed.
   const isFailed = !isOfExplorer && cells.has('status', 'isError') && hasFailed(cells, origin, context)
-  const transaction = transactionOf(
-    isFailed ? { ...read.transaction, status: read.transaction.status ?? 0 } : read.transaction,
-  )
+  const transaction = transactionOf(isFailed ? { ...read.transaction, status: 0 } : read.transaction)
   const { hash, blockNumber, timestampSeconds } = transaction
   if (blockNumber === null && cells.has('height')) throw new RowProblem('it is still pending')
   return {
