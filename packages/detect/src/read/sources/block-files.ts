@@ -73,7 +73,9 @@ export class BlockFiles implements BlockSource {
       throw error
     }
     if (this.state.height === undefined)
-      throw context.hasSkippedRows ? withoutTimes(path) : unreadable(path, 'it contains no transactions')
+      throw context.hasSkippedRows
+        ? withoutTimes(path)
+        : unreadable(path, context.firstOmission ?? 'it contains no transactions')
     context.noteAssumedChain()
     context.noteUnusedMappings()
     const { transactions, receiptsWithStatus } = context.seenTables

@@ -261,6 +261,7 @@ test("reads Safe's export by its symbols, because its contract is the one that t
     { timestampSeconds: 1_735_000_000n, valueWei: 2n * coin, internalTransfers: [], logs: [log] },
   ])
   expect(notes).toContain('incomplete: transfers of tokens with an unknown symbol were skipped, such as "ETH"')
+  await expect(read([csv(row('erc20', 'GOLD', 1))])).rejects.toThrow('unknown symbol')
 })
 
 test("joins Blockscout's three exports, whose amounts are base units", async () => {

@@ -45,6 +45,8 @@ export class ExportContext {
   /** The chain of rows that name none: that of the options, or else the first that a row names. */
   chainId: number | undefined
   hasSkippedRows = false
+  /** The first note about rows that were left out. */
+  firstOmission: string | undefined
   /** Whether some table lists transactions together with their status. */
   hasStatus = false
   /** A receipt can show a failure only if a table of transactions has the call that it belongs to. */
@@ -88,6 +90,7 @@ export class ExportContext {
   note(text: string, { topic = text, isIncomplete = false } = {}): void {
     if (!this.#notedTopics.has(topic)) this.#options.onNote?.(text, isIncomplete)
     this.#notedTopics.add(topic)
+    if (isIncomplete) this.firstOmission ??= text
   }
 
   /** Learns the chain from a column or from the coin of an explorer. @throws RowProblem if they contradict it. */
