@@ -31,7 +31,8 @@ describe('a detector that requires API keys', () => {
   afterAll(() => place[Symbol.asyncDispose]())
 
   test('refuses commands without one, and its configuration contains none', async () => {
-    expect(await place.run(['models', 'list'])).toMatchObject({ exitCode: 1, stderr: expect.stringMatching(/key/i) })
+    for (const words of [['models', 'list'], ['test-alert']])
+      expect(await place.run(words)).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('--key-file') })
     expect((await place.done(['history', '1', '--json'])).stdout).not.toContain(key)
   })
 

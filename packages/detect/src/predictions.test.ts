@@ -49,6 +49,26 @@ test('a prediction has the verdict of a scan, however often it is asked, and lis
   expect((await detector.anomalies()).total).toBe(0)
 })
 
+test('answers name a missing status and an unknown monitor', async () => {
+  await using directory = await temporaryDirectory()
+  const monitors = [{ name: 'fee', address: theft.to, function: 'setFee(uint256 fee)' }]
+  await using detector = await started(directory.path, { role: 'api', monitors })
+  const setFee = { ...theft, nonce: 1, logs: [], internalTransfers: [], input: `0x69fe0e2d${'9'.padStart(64, '0')}` }
+  const predict = async (status?: string) =>
+    (await detector.send('POST', '/api/v1/predict', { ...setFee, status })).body
+  expect(await predict()).toMatchObject({
+    missingFields: ['status'],
+    monitors: [{ explanation: expect.stringContaining('unless the transaction reverted') }],
+  })
+  expect(await predict('0x1')).toMatchObject({
+    missingFields: [],
+    monitors: [{ explanation: expect.stringMatching(/setFee\(fee 9\)\.$/) }],
+  })
+  expect(await predict('0x0')).toMatchObject({ missingFields: [], monitors: [] })
+  expect((await detector.anomalies('?monitor=fe')).warning).toMatch(/no monitor named "fe".*: fee/)
+  expect((await detector.anomalies('?monitor=fee')).warning).toBeUndefined()
+})
+
 test('a setting keeps the model alone', async () => {
   await using directory = await temporaryDirectory()
   await using detector = await started(directory.path, { role: 'api', modelOnlyPredictions: true })

@@ -3,6 +3,7 @@ import type { Model, Scored } from '../models/model.ts'
 import { isSystemType } from '../read/transactions/system-transactions.ts'
 import type { Evidence } from './detectors/detector.ts'
 import { detectors } from './detectors/detectors.ts'
+import { isSameAddress } from './history/address.ts'
 import type { ChainEvent } from './history/chain-event.ts'
 import type { History } from './history/history.ts'
 import type { RankSketch } from './rank-sketch.ts'
@@ -13,6 +14,27 @@ export interface Finding extends Evidence {
   readonly attackKind: number | undefined
   /** Whether the sender only repeats a call, which may be rare on the chain but is nothing new. */
   readonly isHabit?: boolean
+  /** Set for a payment of a confirmed attacker, which only repeats other such payments. */
+  readonly isRepeat?: boolean
+  /** Whether it is much worse than the earlier alerts, so that nothing may delay it. */
+  readonly isWorse?: boolean
+  /** The finding that counts if this one is withheld. */
+  readonly fallback?: Finding
+}
+
+/** Joins a payment of a confirmed attacker with what a rule found in the same transaction, so that neither hides the other. */
+export function withAttackerPayment(found: Finding | undefined, payment: Finding): Finding {
+  if (found === undefined) return payment
+  if (payment.isRepeat) return found
+  const victim = found.roles?.['victim']
+  const hasOtherVictim = victim !== undefined && !isSameAddress(victim, payment.roles?.['attacker'])
+  const extraHarm = (found.harm ?? 0) - (payment.harm ?? 0)
+  if (extraHarm > 0 || (extraHarm === 0 && hasOtherVictim)) return { ...found, fallback: payment }
+  return {
+    ...payment,
+    explain: (amountText) => `${payment.explain(amountText)} ${found.explain(amountText)}`,
+    fallback: found,
+  }
 }
 
 /** Kinds of findings after those of the detectors: of models, three forecasts, and what labels taught. */

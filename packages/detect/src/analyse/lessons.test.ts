@@ -1,5 +1,6 @@
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { scoredJson } from '../../testing/scored-json.ts'
+import { alertsOf, call as callOf, coin, shop, stranger, token, transferLog } from '../../testing/small-chain.ts'
 import { trainedModel } from '../../testing/trained-model.ts'
 import type { Label } from '../store/label.ts'
 import { lessonsOf } from './lessons.ts'
@@ -102,7 +103,10 @@ test('an attacker that was reported hides no other incident', () => {
   const transaction = scoredJson(subjectOf({ from: 9, to: 48_000, coins: 1, afterHours: 1 }, 0), 0)
   const label = { hash: transaction.hash, label: 'attack', labelledAtMs: 0, transaction } as Label
   const alerts = run([...splits(1, 24), ...splits(1, 48)], [label]).filter(({ afterHours }) => afterHours >= 48)
-  expect(alerts.map(({ detector }) => detector)).toEqual(['known-attacker', 'fan-out'])
+  expect(alerts.map(({ detector }) => detector)).toEqual(Array(4).fill('known-attacker'))
+  const fanOut = run([...splits(1, 24), ...splits(1, 48)], []).at(-1)
+  expect(fanOut?.detector).toBe('fan-out')
+  expect(alerts.map(({ explanation }) => explanation).join()).toContain(fanOut?.explanation)
 })
 
 test('a confirmed alert of a model, or a confirmed transfer of tokens, does not make ordinary ones alerts', () => {
@@ -167,4 +171,53 @@ test("a label on a monitor's alert tracks who gained, never the caller or the co
   expect(lessonsOf(labels).map(({ text }) => text)).toEqual(
     [recipient, 'none is tracked', 'never mutes a monitor'].map((text) => expect.stringContaining(text)),
   )
+})
+
+describe('the payments of a confirmed thief', () => {
+  const thief = addressOf(3)
+  const transaction = scoredJson(subjectOf({ from: 1, to: 3, coins: 1, afterHours: 0 }, 0), 0)
+  const labels = [{ hash: transaction.hash, label: 'attack', labelledAtMs: 0, transaction } as Label]
+  const options = {
+    alertsPerDay: 50,
+    labels: () => labels,
+    tokens: [{ address: token, name: 'USDX', decimals: 0, usd: 1 }],
+  }
+  const pay = (amount: number, digit = '2', after = 0) => ({
+    from: thief,
+    to: token,
+    input: callOf('a9059cbb', stranger(digit), amount),
+    after,
+  })
+
+  test('raise alerts right after the alert on the theft', () => {
+    const theft = {
+      from: thief,
+      to: shop,
+      input: '0x12345678',
+      logs: [transferLog(token, shop, thief, 6e6)],
+      balances: new Map([[`${shop} ${token}`, 6e6]]),
+    }
+    const coins = { from: thief, to: stranger('3'), wei: 100n * coin }
+    const sent = [theft, pay(1e6), coins, pay(4e6, '4', 1_900), pay(1e6, '6', 3_700), theft]
+    expect(alertsOf(sent, options).map(({ detector }) => detector)).toEqual([
+      'drained-contract',
+      ...Array(5).fill('known-attacker'),
+    ])
+  })
+
+  test('raise few alerts in a flood, which hides neither a large payment nor those of the next hour', () => {
+    const flood = Array.from({ length: 10_000 }, (_, index) => pay(1_000, '2', index % 100 === 0 ? 12 : 0))
+    const alerts = alertsOf([...flood, pay(2e7), pay(1_000, '2', 3_600)], options).filter(
+      ({ detector }) => detector === 'known-attacker',
+    )
+    expect(alerts.length).toBeLessThan(25)
+    expect(alerts.slice(-2)).toMatchObject([{ index: 10_000, isWorse: true }, { index: 10_001 }])
+  })
+
+  test('are judged by the largest one in a transaction', () => {
+    const logs = [transferLog(token, thief, shop, 1), transferLog(token, thief, stranger('2'), 50_000)]
+    expect(alertsOf([{ from: thief, to: shop, input: '0x12345678', logs }], options)).toMatchObject([
+      { severity: 'high', amounts: [{ amount: '50000' }] },
+    ])
+  })
 })

@@ -1,6 +1,6 @@
 import { forecastSeriesSchema } from '@windlass/contract/stream-status'
 import type { Label } from '../store/label.ts'
-import { type Evidence, harmOfUsd, isSentByService } from './detectors/detector.ts'
+import { type Evidence, harmOfUsd, isSentByService, lossLevels } from './detectors/detector.ts'
 import { isService } from './history/account.ts'
 import { type Address, fullAddress, isSameAddress, parseAddress, shortAddress } from './history/address.ts'
 import type { Assets } from './history/assets.ts'
@@ -110,12 +110,15 @@ export class Lessons {
       const account = history.accountOf(address)
       return account.senders <= maxPayers && !isService(account)
     }
-    for (const movement of movements) {
-      const { from, to, token } = movement
-      const attacker = [to, from].find(isAttacker)
+    const payments = movements.filter((one) => {
       // Anyone can send dust, or log a transfer in the name of another address.
-      if (attacker === undefined || isDust(movement, event) || (attacker === from && !isSameAddress(from, sender)))
-        continue
+      const isInvolved = isAttacker(one.to) || (isAttacker(one.from) && isSameAddress(one.from, sender))
+      return isInvolved && !isDust(one, event)
+    })
+    const movement = largestOf(payments, (one) => assets.usdOf(one) ?? lossLevels.theft)
+    if (movement !== undefined) {
+      const { from, to, token } = movement
+      const attacker = isAttacker(to) ? to : from
       const usd = token && assets.usdOf(movement)
       return {
         detector: 'known-attacker',

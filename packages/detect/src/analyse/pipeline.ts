@@ -13,10 +13,19 @@ import { ChainForecast } from './chain-forecast.ts'
 import { type Evidence, isLarge, type Surroundings, weightOf } from './detectors/detector.ts'
 import { detectors } from './detectors/detectors.ts'
 import { amountText } from './detectors/words.ts'
-import { type Finding, forecastKind, lessonKinds, modelFinding, modelKind, type ScoredByModel } from './finding.ts'
+import {
+  type Finding,
+  forecastKind,
+  lessonKinds,
+  modelFinding,
+  modelKind,
+  type ScoredByModel,
+  withAttackerPayment,
+} from './finding.ts'
 import { isService } from './history/account.ts'
 import { fullAddress } from './history/address.ts'
 import { type Assets, type AssetsOfChain, assetsByChain, type Token } from './history/assets.ts'
+import { AttackerPayments } from './history/attacker-payments.ts'
 import { type ChainEvent, chainEventOf } from './history/chain-event.ts'
 import { History } from './history/history.ts'
 import { Holdings } from './history/holdings.ts'
@@ -97,6 +106,7 @@ export class Pipeline {
   readonly #incidents: Incidents
   readonly #reports: Reports
   readonly #thefts: Thefts
+  readonly #attackerPayments: AttackerPayments
   #surroundings: readonly Surroundings[]
   readonly #seen: SeenTransactions
   readonly #scoreRanks: RankSketch
@@ -140,6 +150,7 @@ export class Pipeline {
       options.watches?.flatMap(({ multiSend = [] }) => multiSend.map((one) => one.toLowerCase())),
     )
     this.#thefts = new Thefts(state)
+    this.#attackerPayments = new AttackerPayments(state)
     this.#surroundings = detectors.map((_, topic) => ({
       history: this.#history,
       holdings: this.#holdings,
@@ -244,13 +255,20 @@ export class Pipeline {
       found = evidence
       kind = index
     }
+    const ofRule = found && { ...found, detector: detectors[kind]?.name ?? '', attackKind: kind }
     const known = this.#lessons.recognise(event, this.#history, this.#assets)
-    if (known !== undefined && (found === undefined || weightOf(known) > weightOf(found))) {
-      const report = { ...known, harm: known.harm ?? 0, kind: lessonKinds[known.detector], atSeconds: event.atSeconds }
-      // An attacker that was reported must not hide a new incident in the same transaction.
-      if (found === undefined || !this.#reports.includes(report)) return { ...known, attackKind: report.kind }
+    if (known === undefined) return ofRule
+    const { actor, harm = 0, movement } = known
+    const { atSeconds } = event
+    const learned = { ...known, attackKind: lessonKinds[known.detector] }
+    if (movement !== undefined) {
+      const ranking = this.#attackerPayments.add({ payer: actor, harm, usd: this.#assets.usdOf(movement), atSeconds })
+      return withAttackerPayment(ofRule, { ...learned, ...ranking })
     }
-    return found && { ...found, detector: detectors[kind]?.name ?? '', attackKind: kind }
+    if (ofRule === undefined) return learned
+    // A similar call that was reported must not hide a new incident in the same transaction.
+    const isReported = this.#reports.includes({ actor, harm, kind: learned.attackKind, atSeconds })
+    return isReported || weightOf(ofRule) >= weightOf(learned) ? ofRule : learned
   }
 
   #decide(finding: Finding, event: ChainEvent): Outcome & { readonly tail: number } {
@@ -267,6 +285,7 @@ export class Pipeline {
     const isFurther = theft !== undefined && this.#thefts.isFurther(theft)
     const isLargeLoss = isLarge(finding) || isFurther
     const incident = isLargeLoss ? largeLossOf(report, finding) : report
+    const isRepeat = () => finding.isRepeat ?? this.#reports.includes(incident)
     // Large losses do not compete, so they take no rank from others.
     const ranked =
       attackKind === undefined || isOrdinary || isLargeLoss ? undefined : this.#incidents.add({ ...report, suspicion })
@@ -278,18 +297,18 @@ export class Pipeline {
       isRoutine,
       harm: isUrgent ? Math.max(harm, 2) : harm,
       isLargeLoss,
-      isReported: () => isMuted || finding.isHabit === true || (!isFurther && this.#reports.includes(incident)),
+      isReported: () => isMuted || finding.isHabit === true || (!isFurther && isRepeat()),
       atSeconds,
     })
     if (!isAlert) {
       if (attackKind === undefined) return { tail, alert: undefined }
-      const reason = isMuted || isOrdinary ? 'label' : this.#reports.includes(incident) ? 'repeat' : 'budget'
+      const reason = isMuted || isOrdinary ? 'label' : isRepeat() ? 'repeat' : 'budget'
       if (isWeak) this.#reports.ignore(report)
+      if (finding.fallback !== undefined) return this.#decide(finding.fallback, event)
       return { tail, alert: undefined, withheld: { detector, severity, reason } }
     }
     // Who pays a known attacker is a victim, whose other money may be stolen next.
-    if (detector === 'known-attacker') this.#reports.ignore(report)
-    else this.#reports.add(report)
+    if (detector !== 'known-attacker') this.#reports.add(report)
     if (theft !== undefined) this.#thefts.add(theft)
     if (isLargeLoss) this.#reports.add(incident)
     else if (attackKind !== undefined) this.#incidents.addAlert(attackKind, harm)
@@ -303,6 +322,7 @@ export class Pipeline {
       explanation: `${facts.join('; ')}.`,
       nextStep: nextStepOf(detector),
       own: concerned.length > 0 ? concerned : undefined,
+      isWorse: finding.isWorse || undefined,
       ...detailsOf(finding, this.#assets),
     }
     const { address, harm: harmIfNew = 0 } = finding.assumedNew ?? {}

@@ -45,6 +45,7 @@ export type JudgeRecord = (prediction: ModelPrediction, transaction: Transaction
 const notes = {
   modelOnly: 'Only the model judged. `windlass scan` also applies the rules for thefts and your monitors.',
   record: 'Judged without history, balances or inner calls, so thefts and outflows can be missed.',
+  noStatus: 'Without the `status` of its receipt, the transaction is assumed to succeed.',
 }
 /** The history stays empty. */
 const accounts = 1_024
@@ -72,6 +73,10 @@ export function recordJudge(
       isAtLeast(alert.severity, 'high') &&
       isAtLeast(alert.severity, prediction.severity ?? 'low')
     const needed = transaction.input === '0x' ? fieldsOfPayment : fieldsOfCall
+    const missingFields: string[] = needed.filter((field) => transaction[field] === undefined)
+    // A reverted transaction has no logs.
+    const mayHaveFailed = (transaction.status ?? '') === '' && !transaction.logs?.length
+    if (mayHaveFailed) missingFields.push('status')
     return {
       hash: prediction.hash,
       score: prediction.score,
@@ -84,12 +89,14 @@ export function recordJudge(
       monitors: matches.map(({ monitor: name, severity, text, details }) => ({
         name,
         severity,
-        explanation: `${text}.`,
+        explanation: mayHaveFailed
+          ? `${text}, unless the transaction reverted: the request has no \`status\`.`
+          : `${text}.`,
         ...limitMatches(details),
       })),
       skippedMonitors: skipped.length > 0 ? skipped : undefined,
-      missingFields: needed.filter((field) => transaction[field] === undefined),
-      note: notes.record,
+      missingFields,
+      note: mayHaveFailed ? `${notes.record} ${notes.noStatus}` : notes.record,
     }
   }
 }

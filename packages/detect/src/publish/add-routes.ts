@@ -64,7 +64,7 @@ export function addRoutes(options: AddRoutesOptions): void {
   const { model, scorer } = detector
   const { anomalies } = scorer
   addPredictRoutes(app, model, predictions)
-  addAnomalyRoutes(app, { anomalies, labels, find })
+  addAnomalyRoutes(app, { anomalies, labels, find }, config.monitors?.map(({ name }) => name) ?? [])
   addUndoneBlocksRoute(app, scorer.droppedBlocks)
   addModelRoutes(app, model, now)
   addLabelRoutes(app, { anomalies, labels, find }, { apiKeys, now })

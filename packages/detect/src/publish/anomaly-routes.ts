@@ -83,6 +83,7 @@ export const anomaliesSchema = z.object({
     scoredTransactionSchema.extend({ label: labelSchema.omit({ hash: true, transaction: true }).optional() }),
   ),
   ignoredParameters: z.array(z.string()).optional().describe('The unknown parameters of the request, if any'),
+  warning: z.string().optional().describe('Present if `monitor` names no monitor of this detector and finds no alert'),
 })
 
 export const clearedSchema = z.object({ cleared: z.int().min(0) })
@@ -127,6 +128,12 @@ function meets(anomaly: Anomaly, { monitor, address, since = 0, until = Infinity
   )
 }
 
+function unknownMonitorWarning({ monitor }: Query, names: readonly string[]): string | undefined {
+  if (monitor === undefined || names.includes(monitor)) return undefined
+  const known = names.length === 0 ? 'Its configuration has no monitors' : `Its monitors are: ${names.join(', ')}`
+  return `This detector has no monitor named "${monitor}". ${known}.`
+}
+
 const blocksQuery = z.object({
   hashes: z
     .string()
@@ -147,15 +154,27 @@ export function addUndoneBlocksRoute(app: ServerApp, droppedBlocks: DroppedBlock
 }
 
 /** Adds the routes for anomalies and scored transactions. */
-export function addAnomalyRoutes(app: ServerApp, { anomalies, labels, find }: ScoredStores): void {
+export function addAnomalyRoutes(
+  app: ServerApp,
+  { anomalies, labels, find }: ScoredStores,
+  monitorNames: readonly string[],
+): void {
   app.get('/api/v1/anomalies', listed, async ({ query }) => {
-    const { total, anomalies: page } = await listPage(anomalies, parseRequest(querySchema, query))
+    const filters = parseRequest(querySchema, query)
+    const { total, anomalies: page } = await listPage(anomalies, filters)
+    // Alerts may also come from a removed monitor, or from that of another detector with the same store.
+    const warning = total === 0 ? unknownMonitorWarning(filters, monitorNames) : undefined
     const withLabel = (anomaly: Anomaly) => {
       const { hash, transaction, ...label } = labels.get(anomaly.transaction.hash) ?? {}
       return hash === undefined ? jsonOf(anomaly) : { ...jsonOf(anomaly), label }
     }
     const ignored = Object.keys(Object(query)).filter((name) => !Object.hasOwn(querySchema.shape, name))
-    return { total, ignoredParameters: ignored.length > 0 ? ignored : undefined, anomalies: page.map(withLabel) }
+    return {
+      total,
+      warning,
+      ignoredParameters: ignored.length > 0 ? ignored : undefined,
+      anomalies: page.map(withLabel),
+    }
   })
 
   app.delete('/api/v1/anomalies', cleared, async () => ({ cleared: await anomalies.clear() }))

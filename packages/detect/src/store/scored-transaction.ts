@@ -73,7 +73,7 @@ export const scoredTransactionSchema = z.object({
    * to 100 hashes.
    */
   summary: alertSummarySchema.optional(),
-  /** Whether a match is much worse than the recent alerts of its monitor. */
+  /** Whether a match is much worse than the recent alerts of its monitor, or on the same payer. */
   isWorse: z.boolean().optional(),
   /** The IDs of the conditions of views and balances that have begun to hold. */
   conditions: z.array(z.string()).readonly().optional(),

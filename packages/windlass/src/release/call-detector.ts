@@ -23,6 +23,9 @@ export type AskDetector = <Schema extends z.ZodType>(
   request: Pick<CallRequest, 'method' | 'path'> & { readonly body?: unknown; readonly answer: Schema },
 ) => Promise<z.output<Schema>>
 
+/** Replaces the detector's own hint, which is for HTTP clients. */
+const keyHint = "Pass --key-file FILE, where the file contains only the secret of one of the detector's `apiKeys`."
+
 const errorSchema = z.object({
   code: z.string().default('WINDLASS_DETECTOR_SILENT'),
   message: z.string(),
@@ -78,7 +81,7 @@ export async function callDetector(options: {
     message = `${component} answered with status ${status}`,
     hint = `\`windlass logs ${component}\` may say more.`,
   } = data ?? {}
-  throw new CodedError(code, message, { hint, details: { status } })
+  throw new CodedError(code, message, { hint: code === 'SERVICE_KEY_REQUIRED' ? keyHint : hint, details: { status } })
 }
 
 /** The detector that answers requests; named by the user if there are several. */

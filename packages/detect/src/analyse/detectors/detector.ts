@@ -5,6 +5,7 @@ import type { ChainEvent } from '../history/chain-event.ts'
 import type { History } from '../history/history.ts'
 import type { Holdings } from '../history/holdings.ts'
 import type { Movement } from '../history/movement.ts'
+import type { Recipient } from '../history/recipients.ts'
 import type { Repetition } from '../history/repetitions.ts'
 import type { Thefts } from '../history/thefts.ts'
 
@@ -23,6 +24,8 @@ export interface Evidence {
   readonly lossUsd?: number | undefined
   /** The addresses involved, by their role. */
   readonly roles?: Readonly<Record<string, Address | undefined>> | undefined
+  /** The recipients of a divided loss besides the one in `roles`, largest first. */
+  readonly otherRecipients?: readonly Recipient[] | undefined
   /** What was taken or sent. */
   readonly movement?: Amount | undefined
   /** An address that only the history shows to be new, and the least damage if a node confirms that. */

@@ -222,6 +222,19 @@ describe('detectors', () => {
     expect(alertsOf([...known, ...users, ...sent])).toEqual([])
   })
 
+  test.each([
+    [0.01, true],
+    [2e6, false],
+  ])('tokens worth %d dollars are dust: %s', (usd, isDust) => {
+    const tokens = [{ address: token, name: 'USDX', decimals: 0, usd }]
+    const recipients = Array.from({ length: 12 }, (_, index) => `0x${(index + 32).toString(16).repeat(20)}`)
+    const oneByOne = recipients.map((to) => ({ from: wallet, to: token, input: call('a9059cbb', to, 1) }))
+    const logs = recipients.map((to) => transferLog(token, wallet, to, 1))
+    const payment = { from: stranger('9'), to: shop, wei: coin }
+    for (const sent of [oneByOne, [payment, { from: wallet, to: shop, input: '0x12345678', logs }]])
+      expect(alertsOf(sent, { tokens }).some(({ detector }) => detector === 'dusting')).toBe(isDust)
+  })
+
   test('tokens sent to many unrelated addresses at once are dusting', () => {
     const recipients = Array.from({ length: 12 }, (_, index) => `0x${(index + 16).toString(16).repeat(20)}`)
     const logs = recipients.map((recipient) => transferLog(token, stranger('5'), recipient, 7))
@@ -519,4 +532,18 @@ describe('detectors', () => {
     expect(byNewOwner([{ address: shop, topics: [`0x${'7'.repeat(64)}`], data: '0x' }])).toEqual([])
     expect(byNewOwner([transferLog(token, shop, stranger('9'), 3_900)])).toHaveLength(1)
   })
+})
+
+test('a drained contract that paid two addresses names both', () => {
+  const logs = [transferLog(token, shop, stranger('5'), 4e6), transferLog(token, shop, stranger('6'), 2e6)]
+  const theft = {
+    from: stranger('5'),
+    to: shop,
+    input: '0x12345678',
+    logs,
+    balances: new Map([[`${shop} ${token}`, 6e6]]),
+  }
+  const [alert] = alertsOf([theft], { tokens: [{ address: token, name: 'USDX', decimals: 0, usd: 1 }] })
+  expect(alert?.explanation).toMatch(/lost 6 million USDX.*0x5555…5555 and 0x6666…6666/)
+  expect(alert?.addresses).toContainEqual({ address: stranger('6'), role: 'recipient' })
 })

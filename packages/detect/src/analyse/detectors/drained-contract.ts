@@ -6,6 +6,7 @@ import { type ChainEvent, mayTrade, realBalanceOf } from '../history/chain-event
 import type { Holdings } from '../history/holdings.ts'
 import { type Change, isVoid, largestOf, netOf, type Party, partyIn } from '../history/ledger.ts'
 import type { Movement } from '../history/movement.ts'
+import { type Recipient, recipientsOf } from '../history/recipients.ts'
 import { hashOf } from '../history/record-table.ts'
 import {
   type Detector,
@@ -32,7 +33,7 @@ import {
   partyText,
 } from './profit.ts'
 import { inspectProfit } from './unearned-profit.ts'
-import { minutesText, percentText, shareText } from './words.ts'
+import { minutesText, percentText, recipientsText, shareText } from './words.ts'
 
 /** Minimum number of addresses that paid into the contract. */
 const minPayers = 3
@@ -171,6 +172,7 @@ function inspectLoss(
     harm: Math.min(harm, mostHarm, harmByEvidence, mostHarmOf(movement, event, surroundings)),
     lossUsd: lossUsd ?? (change.usd && -change.usd),
     roles: { victim: contract, thief: isSenderAssumed ? undefined : sender, [recipientRole(movement)]: to, token },
+    otherRecipients: otherRecipientsOf(movement, event),
     movement: { amount, token },
     explain(amountText) {
       const size =
@@ -208,6 +210,7 @@ function inspectEmptied(
     harm: Math.min(2, mostHarmOf(movement, event, surroundings)),
     lossUsd: -usd,
     roles: { victim: contract, thief: sender, [recipientRole(movement)]: to, token },
+    otherRecipients: otherRecipientsOf(movement, event),
     movement,
     explain: (amountText) =>
       `${shortAddress(contract)} lost ${amountText(movement)}, ${percentText(share)} of its balance, ${recipientText(movement, event)}; the sender had hardly been used, and gave nothing of that value.`,
@@ -228,10 +231,18 @@ function recipientRole({ isGuessed }: Payout): string {
   return isGuessed ? 'guessed recipient' : 'recipient'
 }
 
-function recipientText({ to, isGuessed }: Payout, event: ChainEvent): string {
+/** Returns the addresses that got a part of a payout, unless it passed through the main recipient. */
+function otherRecipientsOf(payout: Payout, event: ChainEvent): Recipient[] {
+  const movements = event.movements.filter(({ to }) => !isSameAddress(to, payout.to))
+  return recipientsOf(payout, { ...event, movements })
+}
+
+function recipientText(payout: Payout, event: ChainEvent): string {
+  const { to, isGuessed } = payout
+  const recipients = [to, ...otherRecipientsOf(payout, event).map(({ address }) => address)]
   return isGuessed
     ? `by unwrapping; the recipient ${shortAddress(to)} is a guess, because only a trace shows whether the coins left`
-    : `to ${partyText(to, event)}`
+    : `to ${recipientsText(recipients.map((address) => partyText(address, event)))}`
 }
 
 /** Returns a net loss as one payment to its main recipient; `undefined` if the tokens were destroyed or wrapped. */

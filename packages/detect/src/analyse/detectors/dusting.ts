@@ -1,5 +1,6 @@
 import { type Account, isService } from '../history/account.ts'
 import { type Address, addressZero, isSameAddress, shortAddress } from '../history/address.ts'
+import type { Amount, Assets } from '../history/assets.ts'
 import { type ChainEvent, gasOfPayment, isDust } from '../history/chain-event.ts'
 import type { Detector, Evidence, Surroundings } from './detector.ts'
 
@@ -10,6 +11,9 @@ const minTokenRecipients = 6
 const minUnequalRecipients = 12
 /** A contract with more calls is a service that pays many users at once. */
 const maxUsers = 20
+
+/** Tokens that are worth more dollars are a payment. */
+const maxDustUsd = 1
 
 const gasOfByte = 68
 /** Code with less gas can store nothing. */
@@ -31,7 +35,8 @@ export const dusting: Detector = {
     const { to, token, amount } = movement
     if (amount === 0) return undefined
     const isTokens = token !== undefined
-    const { history, repeat } = surroundings
+    const { history, repeat, assets } = surroundings
+    if (isTokens && isValuable(movement, assets)) return undefined
     if (isTokens ? movements.length > 1 : !isDust(movement, event) || runsCode(event, history.accountOf(to)))
       return undefined
     if (history.relationOf(sender, to) !== undefined) return undefined
@@ -52,6 +57,10 @@ export const dusting: Detector = {
   },
 }
 
+function isValuable(amount: Amount, assets: Assets): boolean {
+  return (assets.usdOf(amount) ?? 0) > maxDustUsd
+}
+
 /** Returns whether calldata may be for a program. To a wallet, or without gas for code, it is a message to a person. */
 function runsCode({ selector, subject }: ChainEvent, { isWallet }: Account): boolean {
   if (selector === '0x' || isWallet) return false
@@ -68,9 +77,13 @@ function tokensOf(sender: Address, amount: number, repeat: Surroundings['repeat'
 }
 
 /** Detects one transaction that sends a token to many addresses without any history with the sender. */
-function dustAtOnce({ sender, target, movements }: ChainEvent, { history }: Surroundings): Evidence | undefined {
-  const [first] = movements
-  if (first?.token === undefined) return undefined
+function dustAtOnce(
+  { sender, target, movements }: ChainEvent,
+  { history, assets }: Surroundings,
+): Evidence | undefined {
+  const dust = movements.filter((one) => !isValuable(one, assets))
+  const [first] = dust
+  if (first?.token === undefined || dust.length < minUnequalRecipients) return undefined
   const { from, token } = first
   const source = isSameAddress(from, addressZero) ? token : from
   const isProgram = isSameAddress(source, target) && history.accountOf(source).calls <= maxUsers
@@ -86,10 +99,10 @@ function dustAtOnce({ sender, target, movements }: ChainEvent, { history }: Surr
   if (!isUnsolicited) return undefined
   return {
     actor: sender,
-    suspicion: 1 + movements.length / 2,
+    suspicion: 1 + dust.length / 2,
     roles: { sender, token },
     movement: first,
     explain: (amountText) =>
-      `${shortAddress(sender)} sent ${amountText(first)} to ${movements.length} unrelated addresses at once.`,
+      `${shortAddress(sender)} sent ${amountText(first)} to ${dust.length} unrelated addresses at once.`,
   }
 }

@@ -11,6 +11,15 @@ export function amountText(moved: Amount, assets: Assets): string {
   return units === 0 ? '0 tokens' : `tokens of ${shortAddress(moved.token)}`
 }
 
+const maxNamedRecipients = 3
+
+/** Lists the first recipients, and counts the rest. */
+export function recipientsText(names: readonly string[]): string {
+  const parts = names.slice(0, maxNamedRecipients)
+  if (names.length > parts.length) parts.push(`${names.length - parts.length} more`)
+  return parts.length > 1 ? `${parts.slice(0, -1).join(', ')} and ${parts.at(-1)}` : parts.join()
+}
+
 export function dollarsText(usd: number): string {
   return `about ${roundedText(Number(usd.toPrecision(2)))} dollars`
 }

@@ -5,7 +5,7 @@ import type { Severity } from '../../store/severity.ts'
 import type { Evidence } from '../detectors/detector.ts'
 
 /** What one rule of a monitor saw in a transaction or a block. */
-export interface Seen extends Measured, Pick<Evidence, 'roles' | 'movement'> {
+export interface Seen extends Measured, Pick<Evidence, 'roles' | 'movement' | 'otherRecipients'> {
   readonly severity: Severity
   /** Each rule has its own rate of alerts, so that frequent matches delay none of another kind. */
   readonly rule: number

@@ -46,6 +46,25 @@ test('small outflows add up, unless they are days apart or of a token that is no
   expect(await alerts({ tokens: [stranger('9')] }, deposit, ...parts)).toEqual([])
 })
 
+test('a divided outflow names its recipients, also behind a forwarder, and no unrelated or expected one', async () => {
+  const split = use(
+    transferLog(token, shop, thief, 150),
+    transferLog(token, shop, stranger('2'), 143),
+    transferLog(token, stranger('2'), stranger('3'), 140),
+    transferLog(token, stranger('2'), stranger('4'), 1),
+    transferLog(token, shop, wallet, 10),
+    transferLog(token, stranger('8'), stranger('9'), 5_000),
+  )
+  const [alert] = await alerts({ expectedRecipients: [wallet] }, deposit, split)
+  expect(alert?.explanation).toMatch(/lost 293 .* to 0x5555…5555 \(150 .*, 0x3333…3333 \(140 .* and 1 more/)
+  expect(alert?.addresses?.filter(({ role }) => role.endsWith('recipient'))).toEqual([
+    { address: thief, role: 'recipient' },
+    { address: stranger('3'), role: 'recipient' },
+    { address: stranger('2'), role: 'minor recipient' },
+    { address: stranger('4'), role: 'minor recipient' },
+  ])
+})
+
 test('repeats are folded, and hide no larger loss', async () => {
   const small = Array.from({ length: 10 }, () => payout(10))
   const found = await alerts({ outflowShare: 0.005 }, deposit, ...small.slice(0, 5), payout(900))

@@ -7,11 +7,12 @@ import type { State } from '../../store/state.ts'
 import { detailsOf } from '../alert-details.ts'
 import type { Evidence, Surroundings } from '../detectors/detector.ts'
 import { maxShareOfBalance } from '../detectors/profit.ts'
-import { amountText, percentText } from '../detectors/words.ts'
+import { amountText, percentText, recipientsText } from '../detectors/words.ts'
 import { type Address, fullAddress, isSameAddress, parseAddress, shortAddress } from '../history/address.ts'
 import type { Amount, Assets } from '../history/assets.ts'
 import type { ChainEvent } from '../history/chain-event.ts'
 import { isVoid, largestOf, netOf, partyIn } from '../history/ledger.ts'
+import { type Recipient, recipientsOf } from '../history/recipients.ts'
 import { involves } from './causes.ts'
 import { controlEvents } from './control-events.ts'
 import { fieldsText } from './fields-text.ts'
@@ -36,7 +37,7 @@ const unknownTokensRule = 1
 const notInKeys = { monitorIndex: undefined, decoder: undefined, decodeWith: undefined }
 
 /** An event that a monitor saw in a transaction. */
-export interface Match extends Ranking, Pick<Evidence, 'roles' | 'movement'> {
+export interface Match extends Ranking, Pick<Evidence, 'roles' | 'movement' | 'otherRecipients'> {
   readonly monitor: string
   readonly severity: Severity
   /** A sentence without its full stop. */
@@ -152,6 +153,7 @@ export class Monitors {
       condition: isLasting ? watch.key.toString(16) : undefined,
       roles,
       movement,
+      otherRecipients: seen.otherRecipients,
       details: details.map((detail) => ({ monitor, address, ...detail })),
     }
   }
@@ -248,12 +250,16 @@ export class Monitors {
       if (share < outflowShare || limit === 'none') return []
       const movement = { token, amount: -amount }
       const payments = paid.filter(({ to }) => !isVoid(to) && !isExpected(to))
+      const recipients = recipientsOf({ from: contract, token }, event).filter((one) => !isExpected(one.address))
       // A recipient that unwraps or burns the tokens has no net gain.
       const recipient =
+        recipients[0]?.address ??
         largestOf(ledger, (one) => (isExpected(one.address) ? 0 : netOf(one, token)))?.address ??
         largestOf(payments, (one) => one.amount)?.to
       const isUnseen = token === undefined && unseenLoss > 0
-      const place = isUnseen ? when : recipient ? `to ${shortAddress(recipient)}` : 'by burning or unwrapping'
+      const names =
+        recipients.length > 1 ? splitText(recipients, movement, assets) : recipient && shortAddress(recipient)
+      const place = isUnseen ? when : names ? `to ${names}` : 'by burning or unwrapping'
       const inAll =
         !isUncertain && outflow > 1.01 * -amount ? `; with the payments of the last hour, ${percentText(share)}` : ''
       const received = largestOf(party?.changes ?? [], ({ usd = 0 }) => usd)
@@ -285,6 +291,7 @@ export class Monitors {
           severity: isCritical ? 'critical' : 'high',
           text: `lost ${ownerAmountText(movement, assets)}, ${part}, ${place}${inReturn}${inAll}`,
           roles: { recipient: isUnseen ? undefined : recipient, token },
+          otherRecipients: isUnseen ? undefined : recipients.slice(1),
           movement,
         },
       ]
@@ -302,6 +309,13 @@ export function ownerAmountText({ amount, token }: Amount, assets: Assets): stri
   if (token === undefined || assets.named({ amount, token }).name !== null) return amountText({ amount, token }, assets)
   const units = amount === 1 ? 'unit' : 'units'
   return `${amount.toLocaleString('en', { maximumSignificantDigits: 15 })} ${units} of ${shortAddress(token)}`
+}
+
+/** Names the recipients of a loss, with their parts unless they also gained from other payers. */
+function splitText(recipients: readonly Recipient[], loss: Amount, assets: Assets): string {
+  const hasOtherPayers = recipients.reduce((sum, { amount }) => sum + amount, 0) > 1.001 * loss.amount
+  const partText = (amount: number) => (hasOtherPayers ? '' : ` (${ownerAmountText({ ...loss, amount }, assets)})`)
+  return recipientsText(recipients.map(({ address, amount }) => `${shortAddress(address)}${partText(amount)}`))
 }
 
 const maxTextLength = 600
