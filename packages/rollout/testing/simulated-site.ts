@@ -20,6 +20,8 @@ interface SiteOptions {
   readonly settings?: Readonly<Record<string, object>>
   readonly route?: Partial<EntryRoute>
   readonly paths?: readonly string[]
+  /** The paths of the versions that have other ones. A version without paths has no entry. */
+  readonly pathsByVersion?: Readonly<Record<number, readonly string[]>>
   /** Returns further resources and workloads for a version. */
   readonly beside?: (version: number) => Rendered
   readonly observeMs?: number
@@ -36,55 +38,65 @@ export async function simulatedSite(respond: (state: SiteState) => number | Rout
   const web = simulatedResource({ id: 'sim/web', body: { ...goodBody, replicas: 1 }, needs: ['sim/api'] })
   const entry = { id: ingress, component: 'entry', phase: 'edge', needs: [], digest: 'entry', body: goodBody } as const
   const service = { kind: 'service', image: 'app', ports: { api: 8080 } }
-  const description = stackOf({
-    api: { ...service, ...settings['api'] },
-    web: { ...service, ...settings['web'] },
-    entry: {
-      kind: 'ingress',
-      host: 'shop.test',
-      routes: paths.map((path) => ({ path, component: 'web', port: 'api' })),
-      ...settings['entry'],
-    },
-  })
-  const routes = paths.map(
-    (path): EntryRoute => ({
-      resource: ingress,
-      host: 'shop.test',
-      path,
-      isSecure: false,
-      backends: ['web'],
-      address: { host: '192.0.2.1', port: 80 },
-      isLocal: true,
-      resemblesOwnError: ({ body }) => body === 'entry',
-      askReplicas: async () => [],
-      issuerError: async () => undefined,
-      ...options.route,
-    }),
-  )
+  const pathsOf = (version: number) => options.pathsByVersion?.[version] ?? paths
+  const descriptionOf = (version: number) =>
+    stackOf({
+      api: { ...service, ...settings['api'] },
+      web: { ...service, ...settings['web'] },
+      ...(pathsOf(version).length > 0 && {
+        entry: {
+          kind: 'ingress',
+          host: 'shop.test',
+          routes: pathsOf(version).map((path) => ({ path, component: 'web', port: 'api' })),
+          ...settings['entry'],
+        },
+      }),
+    })
+  const routesOf = (version: number) =>
+    pathsOf(version).map(
+      (path): EntryRoute => ({
+        resource: ingress,
+        host: 'shop.test',
+        path,
+        isSecure: false,
+        backends: ['web'],
+        address: { host: '192.0.2.1', port: 80 },
+        isLocal: true,
+        resemblesOwnError: ({ body }) => body === 'entry',
+        askReplicas: async () => [],
+        issuerError: async () => undefined,
+        ...options.route,
+      }),
+    )
 
   const versions = new Map<string | undefined, number>()
+  const appliedVersion = () => versions.get(world.observe().resources.find(({ id }) => id === 'sim/api')?.digest) ?? 0
   const requestTimesMs: number[] = []
   let current = { version: 0, sinceMs: 0 }
   const callRoute = async (_route: EntryRoute, request: RouteRequest): Promise<RouteReply> => {
     const { resources } = world.observe()
     const components = resources.map(({ component }) => component)
-    const version = versions.get(resources.find(({ id }) => id === 'sim/api')?.digest) ?? 0
+    const version = appliedVersion()
     if (version !== current.version) current = { version, sinceMs: clock.nowMs() }
     requestTimesMs.push(clock.nowMs())
     const reply = respond({ version, ageMs: clock.nowMs() - current.sinceMs, components, request })
     return typeof reply === 'number' ? { kind: 'answer', status: reply, body: '' } : reply
   }
-  Object.assign(target, { entryRoutes: async () => routes, callRoute })
+  Object.assign(target, { entryRoutes: async () => routesOf(appliedVersion()), callRoute })
 
   const deploy = (version: number, more: Parameters<typeof simulation.deploy>[1] = {}) => {
     const api = apiOf(version)
     versions.set(api.digest, version)
     const { resources = [], workloads = [] } = options.beside?.(version) ?? {}
     const rendered = {
-      resources: [...resources, api, web, entry],
+      resources: [...resources, api, web, ...(pathsOf(version).length > 0 ? [entry] : [])],
       workloads: [...workloads, workload(api, 2), workload(web, 1)],
     }
-    return simulation.deploy(rendered, { description, observe: { defaultMs: observeMs }, ...more })
+    return simulation.deploy(rendered, {
+      description: descriptionOf(version),
+      observe: { defaultMs: observeMs },
+      ...more,
+    })
   }
   await deploy(1)
   requestTimesMs.length = 0

@@ -42,6 +42,8 @@ export interface RouteAnswer {
   readonly body: string
   /** The header `Via`, in which proxies name themselves when they pass an answer on. */
   readonly via?: string | undefined
+  /** Says why a response with a good status is of no use to a client. */
+  readonly defect?: 'a truncated body' | 'a redirect to itself' | undefined
 }
 
 /** A client gets one of these replies. An entry is `silent` if it takes the connection and does not answer in time. */

@@ -1,4 +1,5 @@
 import type { Baseline } from '../gates/baseline-record.ts'
+import { isWithdrawn } from '../routes/route-history.ts'
 import type { AskedRoute } from '../routes/send-request.ts'
 import { type Finding, findingFor } from './finding.ts'
 import type { ReleaseSnapshot } from './snapshot.ts'
@@ -42,6 +43,7 @@ function findingOf(asked: AskedRoute, baseline: Baseline | undefined): Finding |
     case 'unseen':
       return check?.isBuiltIn && !route ? undefined : findingFor('not-seen', ofHost)
     case 'answers':
+      if (asked.hasLostRoute) return applicationFinding(asked, baseline)
       return detour === undefined
         ? undefined
         : findingFor('not-seen', { ...ofHost, facts: `${route?.host}: ${detour}` })
@@ -52,9 +54,9 @@ function findingOf(asked: AskedRoute, baseline: Baseline | undefined): Finding |
 
 /** No release is suspected, because each has decided for itself whether it may be rolled back for this. */
 function applicationFinding(asked: AskedRoute, baseline: Baseline | undefined): Finding {
-  const { id, state, status, facts, component, backends, check } = asked
+  const { id, state, facts, component, backends, check } = asked
   const hasWorked = baseline?.workingRoutes?.[id] !== undefined
-  const isOutage = state === 'regressed' ? status !== 404 : hasWorked && !check?.isBuiltIn
+  const isOutage = !isWithdrawn(asked) && !check?.isBuiltIn && (state === 'regressed' || hasWorked)
   return findingFor('requests-fail', {
     component: backends[0] ?? component,
     state: isOutage ? 'unhealthy' : 'degraded',

@@ -25,6 +25,8 @@ export const baselineSchema = z.object({
   answeredRoutes: z.array(z.string()).optional(),
   /** The last good status of each test request, by its id. */
   workingRoutes: z.record(z.string(), z.int()).optional(),
+  /** The URL at which each check has last passed through an entry, by the id of the check. */
+  checkUrls: z.record(z.string(), z.string()).optional(),
   /** The URLs of the routes that failed before the last release too, so that it is not to blame. */
   excusedRoutes: z.array(z.string()).optional(),
   /** The URLs of the routes that began to hang with the last release. */

@@ -2,6 +2,7 @@ import type { CallReply } from '@windlass/contract/caller'
 import { valuesAt } from '@windlass/facts/answer-values'
 import { jsonBody } from '@windlass/facts/replica-call'
 import type { RequestCheck } from '@windlass/stack/request-check'
+import type { RouteAnswer } from '@windlass/target/entry-route'
 import type { TestSubject } from './test-request.ts'
 
 /** The result of one test request. It never holds a header or a body. */
@@ -11,7 +12,7 @@ export interface Judgement {
     /** The entry itself gives clients an error. */
     | 'fails'
     | 'check-fails'
-    /** The application answers with a server error although the route used to work, or with 404 instead of 2xx. */
+    /** The application answers with a server error or a defect although the route used to work, or with 403 or 404 instead of 2xx. */
     | 'regressed'
     | 'certificate-ordered'
     | 'certificate-missing'
@@ -32,14 +33,20 @@ export interface Judgement {
   readonly status?: number | undefined
   /** Says why a replica was queried instead of the entry. */
   readonly detour?: string | undefined
+  readonly defect?: RouteAnswer['defect']
+  readonly isRateLimited?: true
+  /** Whether a check passes only at the replicas, because the route that it used to take is gone. */
+  readonly hasLostRoute?: true
 }
 
 /** Judges a response of the application, without regard to its earlier ones. */
-export function judgeResponse({ name, check }: TestSubject, response: CallReply): Judgement {
-  const { status } = response
+export function judgeResponse({ name, check }: TestSubject, response: RouteAnswer): Judgement {
+  const { status, defect } = response
   const mismatch = check && mismatchOf(check.request, response)
   if (status === 429 && check?.request.expect?.status !== 429)
-    return { state: 'unseen', facts: `${name} limits the requests (429)` }
+    return { state: 'unseen', isRateLimited: true, facts: `${name} answers 429, which does not show that it works` }
+  if (defect && mismatch === undefined)
+    return { state: check ? 'regressed' : 'answers', status, defect, facts: `${name} answers ${status} with ${defect}` }
   // A detector may get its keys or its allowed hosts in ways that the description does not show.
   const isRefused = check?.isBuiltIn && status >= 300 && status < 500
   if (mismatch === undefined || isRefused) return { state: 'answers', status, facts: `${name} answers ${status}` }

@@ -5,8 +5,8 @@ export const measurementSchema = z.object({
   /** Requests that prove nothing are not counted. */
   total: z.int(),
   failed: z.int(),
-  outages: z.array(z.object({ route: z.string(), seconds: z.int() })).readonly(),
-  /** What was not measured, or was measured in another way. */
+  outages: z.array(z.object({ route: z.string(), seconds: z.int(), isOngoing: z.boolean().optional() })).readonly(),
+  /** What has changed for clients, was not measured, or was measured in another way. */
   notes: z.array(z.string()).readonly(),
 })
 
@@ -25,7 +25,11 @@ export function sumOfMeasurements(...parts: readonly (Measurement | undefined)[]
   return {
     total: measured.reduce((sum, { total }) => sum + total, 0),
     failed: measured.reduce((sum, { failed }) => sum + failed, 0),
-    outages: [...outages].map(([route, all]) => ({ route, seconds: all.reduce((sum, one) => sum + one.seconds, 0) })),
+    outages: [...outages].map(([route, all]) => ({
+      route,
+      seconds: all.reduce((sum, one) => sum + one.seconds, 0),
+      isOngoing: measured.at(-1)?.outages.find((one) => one.route === route)?.isOngoing,
+    })),
     notes: [...new Set(measured.flatMap(({ notes }) => notes))],
   }
 }
@@ -35,8 +39,13 @@ export function measurementLines(measurement: Measurement | undefined): readonly
   if (measurement === undefined) return []
   const { total, failed, outages, notes } = measurement
   const parts = [
-    ...outages.slice(0, mostNamed).map(({ route, seconds }) => `${route} was down for ${seconds} s`),
-    ...(outages.length > mostNamed ? [`${outages.length} routes were down in all`] : []),
+    ...outages
+      .slice(0, mostNamed)
+      .map(
+        ({ route, seconds, isOngoing }) =>
+          `${route} ${isOngoing ? 'is still down after' : 'was down for'} ${seconds} s`,
+      ),
+    ...(outages.length > mostNamed ? [`${outages.length} routes had an outage in all`] : []),
     total === 0 ? 'no test request was conclusive' : `${failed} of ${total} test requests failed`,
     ...notes.slice(0, mostNamed),
     ...(notes.length > mostNamed ? ['--json has more notes'] : []),

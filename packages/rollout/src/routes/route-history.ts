@@ -2,13 +2,14 @@ import type { Baseline } from '../gates/baseline-record.ts'
 import type { AskedRoute } from './send-request.ts'
 
 /** What is remembered of the earlier results of test requests. */
-export type RouteHistory = Pick<Baseline, 'answeredRoutes' | 'workingRoutes'>
+export type RouteHistory = Pick<Baseline, 'answeredRoutes' | 'workingRoutes' | 'checkUrls'>
 
 const serverErrors = [500, 502, 503, 504]
+const refusals = [403, 404]
 
 /** Whether a result is good in itself: a passed check, or a response that is no server error. */
-export function works({ state, status = 0, check }: AskedRoute): boolean {
-  return state === 'answers' && (check !== undefined || !serverErrors.includes(status))
+export function works({ state, status = 0, check, defect }: AskedRoute): boolean {
+  return state === 'answers' && !defect && (check !== undefined || !serverErrors.includes(status))
 }
 
 /** Whether a client was let down. A result that neither fails nor {@link works} proves nothing. */
@@ -16,13 +17,23 @@ export function isFailure({ state }: AskedRoute): boolean {
   return ['fails', 'check-fails', 'regressed', 'hangs'].includes(state)
 }
 
+/** Whether clients have lost an address in a way that may be intended, so that the user can accept it. */
+export function isWithdrawn({ state, status = 0, hasLostRoute }: AskedRoute): boolean {
+  return hasLostRoute === true || (state === 'regressed' && refusals.includes(status))
+}
+
 /** Judges a result by the earlier ones: a route that has never done better is accepted as it is. */
-export function withHistory(asked: AskedRoute, { answeredRoutes = [], workingRoutes = {} }: RouteHistory): AskedRoute {
-  const { id, name, state, status = 0, check } = asked
+export function withHistory(asked: AskedRoute, history: RouteHistory): AskedRoute {
+  const { answeredRoutes = [], workingRoutes = {}, checkUrls = {} } = history
+  const { id, checkId = '', name, state, status = 0, check, component } = asked
+  const url = checkUrls[checkId]
+  if (url !== undefined && state === 'answers' && check?.routes.length === 0)
+    return { ...asked, hasLostRoute: true, facts: `${url} passed its check, but is no longer routed to ${component}` }
   if (state === 'silent' && answeredRoutes.includes(id)) return { ...asked, state: 'hangs' }
   const earlier = workingRoutes[id]
   if (state !== 'answers' || check !== undefined || earlier === undefined) return asked
-  const isWorse = serverErrors.includes(status) || (status === 404 && earlier < 300)
+  if (asked.defect) return { ...asked, state: 'regressed' }
+  const isWorse = serverErrors.includes(status) || (refusals.includes(status) && earlier < 300)
   return isWorse ? { ...asked, state: 'regressed', facts: `${name} answers ${status} instead of ${earlier}` } : asked
 }
 
@@ -30,7 +41,9 @@ export function withHistory(asked: AskedRoute, { answeredRoutes = [], workingRou
 export function remember(history: RouteHistory, results: readonly AskedRoute[]): RouteHistory {
   const answered = results.filter(({ state }) => state === 'answers').map(({ id }) => id)
   const working = results.filter((one) => works(withHistory(one, history))).map(({ id, status }) => [id, status])
+  const routed = results.filter((one) => one.checkId && one.route && works(one)).map((one) => [one.checkId, one.name])
   return {
+    checkUrls: { ...history.checkUrls, ...Object.fromEntries(routed) },
     answeredRoutes: [...new Set([...(history.answeredRoutes ?? []), ...answered])],
     workingRoutes: { ...history.workingRoutes, ...Object.fromEntries(working) },
   }
@@ -38,12 +51,23 @@ export function remember(history: RouteHistory, results: readonly AskedRoute[]):
 
 /** Returns the part of a history that concerns these test requests. */
 export function historyOf(
-  { answeredRoutes = [], workingRoutes = {} }: RouteHistory,
-  tests: readonly { readonly id: string }[],
+  { answeredRoutes = [], workingRoutes = {}, checkUrls = {} }: RouteHistory,
+  tests: readonly Pick<AskedRoute, 'id' | 'checkId'>[],
 ): RouteHistory {
   const ids = new Set(tests.map(({ id }) => id))
   return {
+    checkUrls: Object.fromEntries(Object.entries(checkUrls).filter(([id]) => tests.some((one) => one.checkId === id))),
     answeredRoutes: answeredRoutes.filter((id) => ids.has(id)),
     workingRoutes: Object.fromEntries(Object.entries(workingRoutes).filter(([id]) => ids.has(id))),
+  }
+}
+
+/** Makes these results the usual ones, with which later results are compared. */
+export function accept({ workingRoutes, checkUrls = {} }: RouteHistory, results: readonly AskedRoute[]): RouteHistory {
+  return {
+    workingRoutes: { ...workingRoutes, ...Object.fromEntries(results.map(({ id, status = 0 }) => [id, status])) },
+    checkUrls: Object.fromEntries(
+      Object.entries(checkUrls).filter(([id]) => !results.some((one) => one.checkId === id)),
+    ),
   }
 }

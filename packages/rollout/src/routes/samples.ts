@@ -51,23 +51,31 @@ export class Samples {
     return Math.round(downMs / 1_000)
   }
 
-  /** Returns `undefined` if there was neither a route nor a check of the user to test. */
-  measurement(): Measurement | undefined {
+  /** Returns `undefined` if there was neither a route nor a check of the user to test. `changes` become the first notes. */
+  measurement(changes: readonly string[]): Measurement | undefined {
     const latest = [...this.#byId.values()].flatMap((samples) => samples.at(-1)?.asked ?? [])
-    if (!latest.some(({ route, check, state }) => state !== 'unserved' && (route || !check?.isBuiltIn)))
+    if (
+      changes.length === 0 &&
+      !latest.some(({ route, check, state }) => state !== 'unserved' && (route || !check?.isBuiltIn))
+    )
       return undefined
     const counted = latest.flatMap(({ id }) => this.conclusive(id))
     const notes = [...this.#byId].flatMap(([id, samples]) => {
-      const isUnproven = this.conclusive(id).length === 0
+      // The successes before a 429 may be those of the old version.
+      const isUnproven = this.conclusive(id).length === 0 || samples.at(-1)?.asked.isRateLimited === true
       return samples.flatMap(({ asked }, index) => notesOn(asked, isUnproven && index === samples.length - 1))
     })
     return {
       total: counted.length,
       failed: counted.filter(isFailure).length,
       outages: latest
-        .map(({ id, name }) => ({ route: name, seconds: this.downSeconds(id) }))
+        .map(({ id, name }) => ({
+          route: name,
+          seconds: this.downSeconds(id),
+          isOngoing: this.conclusive(id).slice(-1).some(isFailure) || undefined,
+        }))
         .filter(({ seconds }) => seconds > 0),
-      notes: [...new Set(notes)],
+      notes: [...new Set([...changes, ...notes])],
     }
   }
 }

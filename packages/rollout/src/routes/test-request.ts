@@ -12,6 +12,8 @@ import type { TargetContext } from '../plan/target-context.ts'
 export interface TestSubject {
   /** Identifies the request across releases: its URL, with a digest if it is a check. */
   readonly id: string
+  /** Identifies a user's check, whichever way it takes. */
+  readonly checkId?: string | undefined
   /** Its name in messages: a URL, or `/items of api` if it goes directly to replicas. */
   readonly name: string
   /** The component of the entry, or the checked one if there is no route. */
@@ -68,14 +70,15 @@ export async function listTestRequests(
       const direct = { name: `${rpc ?? path} of ${workload}`, component: workload, backends: [workload] }
       // The path of a secret's file differs between checkouts.
       const digest = digestOf({ ...check.request, headers: plainHeaders(check.request) }).slice(0, 8)
+      const checkId = check.isBuiltIn ? undefined : `${direct.name} #${digest}`
       for (const way of ways.length > 0 ? ways : [direct])
-        checked.push({ ...way, id: `${way.name} #${digest}`, check, request })
+        checked.push({ ...way, id: `${way.name} #${digest}`, checkId, check, request })
     }
   const isReplaced = (route: EntryRoute) => checked.some((one) => one.route === route && !('whySkipped' in one.request))
   return [...plain.filter(({ route }) => !isReplaced(route)), ...checked]
 }
 
-function urlOf({ isSecure, host }: EntryRoute, path: string): string {
+export function urlOf({ isSecure, host }: EntryRoute, path: string): string {
   return `${isSecure ? 'https' : 'http'}://${host}${path}`
 }
 

@@ -2,6 +2,7 @@ import { takeSnapshot } from '../findings/snapshot.ts'
 import { readActions } from '../records/action-history.ts'
 import { readHistory } from '../records/history.ts'
 import { scheduledBackups } from './backup-task.ts'
+import { watchOpenChecks } from './open-checks-task.ts'
 import { abandonedCanaries, repairs } from './repair-tasks.ts'
 import { foreignUpgrades, preparedUpgrades, upgradeWarnings } from './upgrade-tasks.ts'
 import type { WatcherTask, Watching } from './watcher-task.ts'
@@ -31,6 +32,7 @@ export function releaseTasks(watching: Watching, onLook: () => void): readonly W
       everyMs: 2 * watch.everyMs,
       run: async (signal) => watch.noteActions(await readActions({ records: target.records, signal })),
     },
+    watchOpenChecks(watching),
     abandonedCanaries(watching),
     repairs(watching),
     upgradeWarnings(watching),

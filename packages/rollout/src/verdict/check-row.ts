@@ -38,6 +38,8 @@ export interface StateLifetime {
   concernsAction?(run: CompletedRun, now: CheckContext): boolean
   /** Whether `status` and `health` list the same fact among their problems. */
   readonly isProblem?: true
+  /** The likely cause, for a check that hurts clients without being a problem in `health`. The watcher opens an incident for it. */
+  readonly incidentCause?: string
 }
 
 /** A check that a change opens, and that is stored until it is settled or its component is removed. */

@@ -1,9 +1,11 @@
 import type { Unverified, UnverifiedKind } from '@windlass/facts/gate-state'
 import { recordKeyChecks, uncheckedKeys } from '../check/unchecked-keys.ts'
 import { unverifiedOutsideChanges } from '../findings/second-instances.ts'
+import { updateBaseline } from '../gates/baseline-record.ts'
 import { unverifiedSetups } from '../records/lost-setups.ts'
 import { readAbandonedChange } from '../records/standing-change.ts'
 import { askRoutes } from '../routes/ask-routes.ts'
+import { accept, isWithdrawn } from '../routes/route-history.ts'
 import type { CheckContext, CheckRow, CompletedRun } from './check-row.ts'
 import { unverifiedBuilds } from './in-place-builds.ts'
 import { doubleSigningKeys } from './key-standings.ts'
@@ -79,6 +81,7 @@ export const checkTable: Readonly<Record<UnverifiedKind, CheckRow>> = {
     meaning: 'An output of a job is an address that [had code and has none now](#contracts)',
     next: 'clear the journal of the job, then `windlass restart JOB` and `windlass deploy`',
     find: lostContracts,
+    incidentCause: 'The chain was reset, or has restarted without its data.',
     concernsAction: (run, now) =>
       rerunsJob(run, now) || run.operations.some((one) => one.kind === 'gate' && one.gate.kind === 'chain'),
     isCheckableByHand: true,
@@ -90,6 +93,7 @@ export const checkTable: Readonly<Record<UnverifiedKind, CheckRow>> = {
     meaning: 'The data that a job has set up may be gone',
     next: '`windlass restart JOB`, then `windlass deploy`',
     find: (now) => unverifiedSetups(now, now.release),
+    incidentCause: 'The data was deleted or replaced after the job had run.',
   },
   'outside-change': {
     lifetime: 'state',
@@ -103,8 +107,10 @@ export const checkTable: Readonly<Record<UnverifiedKind, CheckRow>> = {
     lifetime: 'state',
     subject: 'route',
     meaning: 'A client gets no good answer through a route, or a check fails',
-    next: 'repair the route, or correct its `checks`',
+    next: 'repair the route, or correct its `checks`; you can accept only a 403, a 404 or a removed route',
     find: failingRoutes,
+    isCheckableByHand: true,
+    forget: acceptWithdrawnRoutes,
   },
   'still-failing': {
     lifetime: 'state',
@@ -306,6 +312,13 @@ async function failingRoutes(now: CheckContext): Promise<readonly Unverified[] |
   // In the other stages, the gate of the entry has just tested every route.
   const isUntested = run === undefined || run.stage === 'action' || run.stage === 'unchanged'
   return isUntested ? unverifiedRoutes(await askRoutes(now, observation, now.release)) : []
+}
+
+async function acceptWithdrawnRoutes(now: CheckContext, checks: readonly Unverified[]): Promise<void> {
+  const accepted = (await askRoutes(now, now.observation, now.release))
+    .filter(isWithdrawn)
+    .filter(({ backends, component }) => checks.some(({ subject }) => subject === (backends[0] ?? component)))
+  await updateBaseline(now.target.records, now.signal, (known) => accept(known, accepted))
 }
 
 async function unfinishedChange({ target, signal, run }: CheckContext): Promise<readonly Unverified[]> {

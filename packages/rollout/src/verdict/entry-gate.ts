@@ -6,7 +6,9 @@ import { type Baseline, readBaseline, updateBaseline } from '../gates/baseline-r
 import { unverifiedHiddenEntries } from '../plan/hidden-resources.ts'
 import type { Plan } from '../plan/plan.ts'
 import { askOnce, askWithRetries } from '../routes/ask-routes.ts'
+import { failsOften, furtherSamplingMs } from '../routes/frequent-failures.ts'
 import type { Measurement } from '../routes/measurement.ts'
+import { changedStatusNotes, removedRouteNotes } from '../routes/route-changes.ts'
 import { historyOf, isFailure, type RouteHistory, remember, works } from '../routes/route-history.ts'
 import { Samples } from '../routes/samples.ts'
 import type { AskedRoute } from '../routes/send-request.ts'
@@ -18,9 +20,11 @@ import {
   hasBrokenEntry,
   hasLastingRegression,
   hasLostCertificate,
+  isCheckLimited,
   patienceMs,
   prevailingResult,
   type RouteCourse,
+  unverifiedLimitedCheck,
   unverifiedOutage,
   unverifiedRoutes,
 } from './route-rules.ts'
@@ -45,7 +49,7 @@ const hurriedMs = 1_000
 /** A route has settled once this many results in a row are no failures. */
 const settlingResults = 3
 /** The first repetitions follow quickly, so that a stray error costs a good release little time. */
-const quickRounds = { count: 8, ms: 150 }
+const quickRounds = { count: 8, ms: 100 }
 
 /** Tests the routes and checks of a stack as a client: before a plan, while it runs, and afterwards. */
 export class EntryGate implements Disposable {
@@ -55,6 +59,7 @@ export class EntryGate implements Disposable {
   readonly #planEnded = new AbortController()
   readonly #before = new Map<string, AskedRoute>()
   #history: RouteHistory = {}
+  #changeNotes: readonly string[] = []
   #client: TestClient | undefined
   /** Whether the results from before the plan are complete, and the plan is one that a route may fail. */
   #mayFail = false
@@ -66,7 +71,7 @@ export class EntryGate implements Disposable {
 
   /** Notes what each route answers, and then keeps testing those that the plan affects. */
   async start(): Promise<void> {
-    if (!this.#isNeeded()) return
+    if (!this.#isNeeded() && !this.#mayDropEntry()) return
     // A target that cannot be read now must not hold up the change. `finish` reports it if that lasts.
     const tests = await this.#askBefore().catch(() => [])
     const isSampled = ({ id, route }: TestRequest) => route && this.#before.get(id)?.state !== 'silent'
@@ -87,7 +92,7 @@ export class EntryGate implements Disposable {
   /** Judges the routes after the plan has completed. Whatever a client finds wrong and fails no release is not verified. */
   async finish(mayWait: () => boolean): Promise<EntryOutcome> {
     this.#planEnded.abort()
-    if (!this.#isNeeded() || !this.#hasGates()) return { unverified: [] }
+    if ((!this.#isNeeded() && this.#before.size === 0) || !this.#hasGates()) return { unverified: [] }
     try {
       return await this.#judge(await this.#settle(mayWait))
     } catch (error) {
@@ -97,7 +102,7 @@ export class EntryGate implements Disposable {
   }
 
   measurement(): Measurement | undefined {
-    return this.#samples.measurement()
+    return this.#samples.measurement(this.#changeNotes)
   }
 
   [Symbol.dispose](): void {
@@ -108,6 +113,12 @@ export class EntryGate implements Disposable {
     const { stage, plan, description } = this.#run
     if (stage === 'removal' || plan.ends === 'applied') return false
     return hasTestRequests(plan.rendered, description) && (this.#hasGates() || this.#reach.changesService)
+  }
+
+  #mayDropEntry(): boolean {
+    const { target, stage, plan, before } = this.#run
+    if (stage !== 'release' || plan.ends === 'applied' || target.entryRoutes === undefined) return false
+    return before.resources.some(({ component }) => !plan.rendered.resources.some((one) => one.component === component))
   }
 
   /** An action without gates, such as a restore, is judged by the verification that follows it. */
@@ -163,22 +174,30 @@ export class EntryGate implements Disposable {
     const startedMs = clock.nowMs()
     const courses = new Map<string, RouteCourse>()
     let awaited: AskedRoute[] | undefined
-    for (let round = 1; ; round++) {
+    for (let waits = 0; ; ) {
       const results = await this.#askRound(awaited)
-      awaited = []
+      const elapsedMs = clock.nowMs() - startedMs
+      const failing: AskedRoute[] = []
+      const doubtful: AskedRoute[] = []
       for (const result of results) {
         const afterwards = this.#samples.conclusive(result.id, startedMs)
+        const sampled = { all: this.#samples.conclusive(result.id), afterwards }
         const last = prevailingResult(result, this.#samples.since(result.id, startedMs))
         const before = this.#before.get(last.id)
-        const isOpen = this.#isOpen(last)
-        const hasTime = clock.nowMs() - startedMs < patienceMs(last, before, this.#reach)
+        const isOpen = this.#isOpen({ last, afterwards })
+        const hasTime = elapsedMs < patienceMs(last, before, this.#reach)
         const downSeconds = this.#samples.downSeconds(last.id)
-        courses.set(last.id, { before, last, afterwards, downSeconds, isUnsettled: isOpen && !hasTime })
-        if (isOpen && hasTime && (last.state === 'fails' || mayWait())) awaited.push(last)
+        const isUnsettled = isOpen && !hasTime
+        courses.set(last.id, { before, last, afterwards, downSeconds, isUnsettled, failsOften: failsOften(sampled) })
+        const needsSamples = elapsedMs + leastRoundMs(results, description) < furtherSamplingMs(sampled)
+        if (needsSamples && !last.isRateLimited && this.#isAffected(last) && mayWait()) doubtful.push(last)
+        else if (isOpen && hasTime && (last.state === 'fails' || mayWait())) failing.push(last)
       }
+      awaited = [...failing, ...doubtful]
       if (awaited.length === 0) break
-      if (round === quickRounds.count + 1) for (const asked of awaited) this.#reportWait(asked)
-      const pauseMs = round <= quickRounds.count ? quickRounds.ms : roundMs
+      if (doubtful.length === 0 && ++waits === quickRounds.count + 1)
+        for (const asked of failing) this.#reportWait(asked)
+      const pauseMs = waits <= quickRounds.count || doubtful.length > 0 ? quickRounds.ms : roundMs
       await clock.sleep({ ms: Math.max(pauseMs, leastRoundMs(awaited, description)), signal })
     }
     this.#samples.keepOnly([...courses.keys()])
@@ -212,26 +231,19 @@ export class EntryGate implements Disposable {
   }
 
   /** Whether a route may still change for the better, or has to show that it has. */
-  #isOpen(asked: AskedRoute): boolean {
+  #isOpen({ last: asked, afterwards }: Pick<RouteCourse, 'last' | 'afterwards'>): boolean {
     const before = this.#before.get(asked.id)
     if (this.#run.stage === 'verification' && asked.state === 'fails') return true
     if (!this.#isAffected(asked) || asked.state === 'unserved') return false
-    if (this.#isAccepted({ before, last: asked }) || (asked.state === 'hangs' && before?.state === 'hangs'))
-      return false
+    if (asked.state === 'hangs' && before?.state === 'hangs') return false
+    if (isCheckLimited({ last: asked, afterwards })) return true
     const latest = this.#samples.conclusive(asked.id).slice(-settlingResults)
     return latest.some(isFailure) || hasLostCertificate(asked, before, this.#reach)
   }
 
-  /** A page may be gone on purpose, so the next release of its route accepts a 404 that it has found there. */
-  #isAccepted({ before, last }: Pick<RouteCourse, 'before' | 'last'>): boolean {
-    const isGone = [before, last].every((one) => one?.state === 'regressed' && one.status === 404)
-    return isGone && this.#mayFail && this.#isAffected(last)
-  }
-
-  async #judge(all: readonly RouteCourse[]): Promise<EntryOutcome> {
+  async #judge(courses: readonly RouteCourse[]): Promise<EntryOutcome> {
     const { stage, plan, before, clock } = this.#run
     const reach = this.#reach
-    const courses = all.filter((course) => !this.#isAccepted(course))
     const regressions = this.#mayFail ? courses.filter((course) => hasLastingRegression(course, reach)) : []
     const whyKept = regressions.length > 0 ? reach.whyKept() : undefined
     const ofEntry = courses.find((course) =>
@@ -244,7 +256,8 @@ export class EntryGate implements Disposable {
       return { failure: { ...failure, ordinals: [] }, unverified: [] }
     }
 
-    await this.#recordEnd(all, regressions)
+    await this.#recordEnd(courses, regressions)
+    this.#noteChanges(courses.map(({ last }) => last))
     const explained = courses.map((course): AskedRoute => {
       const { last, before: earlier } = course
       if (regressions.includes(course))
@@ -257,9 +270,18 @@ export class EntryGate implements Disposable {
       unverified: [
         ...unverifiedRoutes(explained),
         ...courses.flatMap((course) => unverifiedOutage(course, reach)),
+        ...courses.filter(isCheckLimited).map(unverifiedLimitedCheck),
         ...unverifiedHiddenEntries(before, plan.rendered.resources),
       ],
     }
+  }
+
+  #noteChanges(after: readonly AskedRoute[]): void {
+    const { stage } = this.#run
+    if (stage === 'rollback') return
+    const before = [...this.#before.values()]
+    const removed = stage === 'release' ? removedRouteNotes(before, after) : []
+    this.#changeNotes = [...removed, ...changedStatusNotes(before, after)]
   }
 
   /** Records what `health` and the watcher compare with. No workflow may undo the release for a `kept` regression either. */
@@ -269,11 +291,8 @@ export class EntryGate implements Disposable {
     if (stage === 'verification') return
     if (stage !== 'release') return this.#record((known) => remember(known, results))
     const idsOf = (isListed: (course: RouteCourse) => boolean) => courses.filter(isListed).map(({ last }) => last.id)
-    const { answeredRoutes, workingRoutes } = remember(historyOf(this.#history, results), results)
-    const accepted = idsOf((course) => this.#isAccepted(course)).map((id) => [id, 404])
     await this.#record(() => ({
-      answeredRoutes,
-      workingRoutes: { ...workingRoutes, ...Object.fromEntries(accepted) },
+      ...remember(historyOf(this.#history, results), results),
       excusedRoutes: idsOf(
         (one) => one.last.state === 'fails' && (one.before?.state === 'fails' || kept.includes(one)),
       ),

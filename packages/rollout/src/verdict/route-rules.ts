@@ -1,5 +1,5 @@
 import type { Unverified } from '@windlass/facts/gate-state'
-import { isFailure, works } from '../routes/route-history.ts'
+import { isFailure, isWithdrawn, works } from '../routes/route-history.ts'
 import type { AskedRoute } from '../routes/send-request.ts'
 import type { ChangeReach } from './change-reach.ts'
 
@@ -13,6 +13,7 @@ export interface RouteCourse {
   readonly downSeconds: number
   /** Whether the route has failed too often to settle within its time. */
   readonly isUnsettled: boolean
+  readonly failsOften: boolean
 }
 
 /** A 503 is missing here, because it may be a maintenance page. */
@@ -81,19 +82,37 @@ function isFault(asked: AskedRoute, before: AskedRoute | undefined): boolean {
 
 /** Lists the routes and checks that do not work for a client. */
 export function unverifiedRoutes(routes: readonly AskedRoute[]): readonly Unverified[] {
-  return routes
-    .filter(({ state }) => !['answers', 'silent', 'unseen', 'skipped', 'unserved'].includes(state))
-    .map(({ facts }) => ({ what: facts, command: 'windlass verify', kind: 'route' }))
+  return routes.flatMap((asked): Unverified | [] => {
+    const { state, facts, backends, component } = asked
+    if (isWithdrawn(asked)) {
+      const subject = backends[0] ?? component
+      const what = `${facts}. Repair that, or accept it if it is intended`
+      return { what, command: `windlass verify --checked ${subject}`, kind: 'route', subject }
+    }
+    if (['answers', 'silent', 'unseen', 'skipped', 'unserved'].includes(state)) return []
+    return { what: facts, command: 'windlass verify', kind: 'route' }
+  })
+}
+
+/** Whether a rate limit has kept a user's check from passing or failing since the plan has completed. */
+export function isCheckLimited({ last, afterwards }: Pick<RouteCourse, 'last' | 'afterwards'>): boolean {
+  return last.isRateLimited === true && last.checkId !== undefined && afterwards.length === 0
+}
+
+export function unverifiedLimitedCheck({ last }: RouteCourse): Unverified {
+  const what = `the check of ${last.name} got only 429, so it has neither passed nor failed`
+  return { what, command: 'windlass verify', kind: 'unobserved' }
 }
 
 /** Reports a route that works now, but has let clients down in a way that the plan did not announce. */
 export function unverifiedOutage(course: RouteCourse, reach: ChangeReach): readonly Unverified[] {
-  const { before, last, afterwards, downSeconds, isUnsettled } = course
-  if (isFailure(last) || before === undefined || !works(before)) return []
+  const { before, last, afterwards, downSeconds, isUnsettled, failsOften } = course
+  const hasWorked = before !== undefined && works(before)
+  if (isFailure(last) || !(hasWorked || failsOften)) return []
   const command = `windlass logs ${last.backends[0] ?? last.component}`
   const report = (what: string): readonly Unverified[] => [{ what, command, kind: 'outage' }]
   const failed = afterwards.filter(isFailure).length
-  if (isUnsettled && failed >= leastLastingFailures)
+  if (failsOften || (isUnsettled && failed >= leastLastingFailures))
     return report(`${last.name} failed ${failed} of ${afterwards.length} test requests after the change`)
   if (downSeconds === 0 || last.route === undefined || reach.interrupted(last).length > 0) return []
   return report(`${last.name} was down for ${downSeconds} s, which the plan did not announce`)

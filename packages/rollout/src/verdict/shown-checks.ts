@@ -10,7 +10,7 @@ import { readStoredChecks } from './stored-checks.ts'
 
 const defaultWithinMs = 6_000
 
-/** Lists the open checks for a command that only reads. If they cannot be judged in time, it returns the stored ones. */
+/** Lists the open checks for a command that only reads. If they cannot be judged in time, it returns the stored ones. Those that the snapshot already has count as stored. */
 export async function openChecksIn(
   snapshot: ReleaseSnapshot,
   { target, clock, signal, sparesRoutes, withinMs = defaultWithinMs }: Omit<SnapshotOptions, 'depth'>,
@@ -20,10 +20,10 @@ export async function openChecksIn(
   if (release === undefined || observation === undefined) return []
   // In the middle of a change, the state is expected to differ from the release.
   const isQuick = sparesRoutes || releases.at(-1)?.status === 'running' || brokenOffRelease(releases) !== undefined
-  let stored: readonly Unverified[] = []
+  let stored: readonly Unverified[] = snapshot.unverified ?? []
   const task = async (limited: AbortSignal) => {
     const context = { target, clock, signal: limited }
-    stored = await readStoredChecks(context, release)
+    stored = [...(await readStoredChecks(context, release)), ...stored]
     return openChecks({ ...context, release, observation, snapshot, isQuick }, stored)
   }
   const result = await withDeadline({ clock, ms: Math.min(withinMs, defaultWithinMs), signal, task })

@@ -4,7 +4,10 @@ import { goodBody, simulatedResource } from '../../testing/simulated-body.ts'
 import { chainRelease, nodesOf } from '../../testing/simulated-release.ts'
 import { type SiteState, simulatedSite } from '../../testing/simulated-site.ts'
 import { verifyRelease } from '../intent/release/verify-release.ts'
+import { measurementLines } from '../routes/measurement.ts'
 
+const lineOf = (result: object) => measurementLines(Object(result).verdict.testRequests).join()
+const verified = { verdict: { outcome: 'verified' } }
 const becomes =
   (reply: number | RouteReply, before: number | RouteReply = 200) =>
   ({ version }: SiteState) =>
@@ -64,11 +67,74 @@ test('a route that broke earlier rolls nothing back, and stays unhealthy', async
   expect(await health()).toMatchObject({ state: 'unhealthy' })
 })
 
-test('the next release accepts a page that is gone', async () => {
-  const { deploy, health } = await simulatedSite(becomes(404))
+test.each([403, 404])('a page that became %i stays not verified until the user accepts it', async (status) => {
+  const { deploy, health, context } = await simulatedSite(becomes(status))
   await deploy(2)
-  expect(await deploy(3)).toMatchObject({ verdict: { outcome: 'verified' } })
+  const result = await deploy(3)
+  expect(result).toMatchObject({ verdict: { unverified: [{ command: 'windlass verify --checked web' }] } })
+  expect(lineOf(result)).toContain('http://shop.test/ is still down')
+  expect(await health()).toMatchObject({ state: 'degraded' })
+  expect(await verifyRelease({ ...context, checked: ['web'] })).toMatchObject(verified)
   expect(await health()).toMatchObject({ state: 'healthy' })
+  expect(await deploy(4)).toMatchObject(verified)
+})
+
+test('a server error cannot be accepted', async () => {
+  const { deploy, context } = await simulatedSite(becomes(503))
+  await deploy(2)
+  await expect(verifyRelease({ ...context, checked: ['web'] })).rejects.toMatchObject({ code: 'ROLLOUT_NO_OPEN_CHECK' })
+})
+
+test.each([[['/apii']], [[]]])('a check whose route becomes %j is open until repaired or accepted', async (paths) => {
+  const options = { ...withChecks([{ get: '/api/items' }]), paths, pathsByVersion: { 1: ['/api'], 4: ['/api'] } }
+  const { deploy, health, context } = await simulatedSite(() => 200, options)
+  const lost = notVerified('http://shop.test/api/items passed its check, but is no longer routed to web')
+  expect(await deploy(2)).toMatchObject(lost)
+  expect(await deploy(3)).toMatchObject(lost)
+  expect(await health()).toMatchObject({ state: 'degraded' })
+  expect(await deploy(4)).toMatchObject(verified)
+  expect(await deploy(5)).toMatchObject(lost)
+  expect(await verifyRelease({ ...context, checked: ['web'] })).toMatchObject(verified)
+  expect(await deploy(6)).toMatchObject(verified)
+})
+
+test.each([
+  [['/apii'], ['no longer routed: http://shop.test/api']],
+  [[], ['no longer routed: http://shop.test/api']],
+  [['/'], []],
+])('a route without a check that becomes %j is verified with the notes %j', async (paths, notes) => {
+  const { deploy } = await simulatedSite(() => 200, { paths, pathsByVersion: { 1: ['/api'] } })
+  expect(await deploy(2)).toMatchObject({ verdict: { outcome: 'verified', testRequests: { notes } } })
+})
+
+test.each([
+  [401, 'now answers 401 instead of 200'],
+  [302, 'now answers 302 instead of 200'],
+  [429, 'answers 429, which does not show that it works'],
+])('the result states a change to %i', async (status, note) => {
+  const { deploy } = await simulatedSite(becomes(status))
+  expect(lineOf(await deploy(2))).toContain(note)
+})
+
+test('a check that gets only 429 is not verified until it passes', async () => {
+  let status = 429
+  const { deploy, context } = await simulatedSite((state) => becomes(status)(state), withChecks([{ get: '/' }]))
+  expect(await deploy(2)).toMatchObject(notVerified('got only 429'))
+  status = 200
+  expect(await verifyRelease(context)).toMatchObject(verified)
+})
+
+test.each([
+  [302, 'a redirect to itself', undefined],
+  [200, 'a truncated body', undefined],
+  [200, 'a truncated body', [{ get: '/' }]],
+] as const)('%i with %s is not verified, with the checks %j', async (status, defect, checks) => {
+  const { deploy, health } = await simulatedSite(
+    becomes({ kind: 'answer', status, body: '', defect }),
+    withChecks(checks),
+  )
+  expect(await deploy(2)).toMatchObject(notVerified(defect))
+  expect(await health()).toMatchObject({ state: 'unhealthy' })
 })
 
 test.each([404, 502])('an unannounced outage with %i is not verified', async (status) => {
@@ -78,10 +144,18 @@ test.each([404, 502])('an unannounced outage with %i is not verified', async (st
   expect(result).toMatchObject({ verdict: { testRequests: { failed: 14, outages: [{ seconds: 14 }] } } })
 })
 
-test('a route that fails every second request is not verified', async () => {
+test.each([
+  [2, 20_000],
+  [4, 20_000],
+  [4, 4_000],
+  [5, 20_000],
+])('a route that fails one of %i requests for %i ms is not verified, and its repair is', async (period, observeMs) => {
   let count = 0
-  const { deploy } = await simulatedSite(({ version }) => (version === 2 && count++ % 2 === 0 ? 500 : 200))
+  const { deploy } = await simulatedSite(({ version }) => (version === 2 && ++count % period === 0 ? 500 : 200), {
+    observeMs,
+  })
   expect(await deploy(2)).toMatchObject(notVerified('http://shop.test/'))
+  expect(await deploy(3)).toMatchObject(verified)
 })
 
 test.each([

@@ -25,7 +25,8 @@ export function withRemembered(state: WatchState, snapshot: ReleaseSnapshot): Re
   }
   if (routes !== undefined) {
     const known = { ...baseline, workingRoutes: { ...baseline.workingRoutes, ...recorded?.workingRoutes } }
-    Object.assign(baseline, remember(historyOf(known, routes), routes))
+    // Only commands change routes, and only their record shows that the user has accepted the loss of one.
+    Object.assign(baseline, remember(historyOf(known, routes), routes), { checkUrls: undefined })
   }
   // The growth of a disk is measured from its lowest use, so that pruning does not hide it.
   for (const [name, now] of Object.entries(survey ? diskBaselines(survey) : {})) {

@@ -9,6 +9,8 @@ import { type EntryRoute, type RouteReply, type RouteRequest, servedName } from 
 const connectMs = 2_000
 const keptErrorLength = 1_000
 const keptBodyLength = 4_000_000
+/** A good response may be a large file or an endless stream, so only this much of it is read. */
+const inspectedBody = { ms: 750, bytes: 1_000_000 }
 /** Browsers accept far more than the 16 KiB of Node.js, and cookies or a security policy can need it. */
 const maxHeaderBytes = 256 * 1_024
 /** Servers end a handshake with these alerts if they have no certificate for a name. */
@@ -96,11 +98,36 @@ async function send(socket: Socket, sent: RouteRequest, signal: AbortSignal): Pr
   })
   const status = reply.statusCode ?? 0
   let body = ''
-  // A good answer may be a stream without an end.
-  if (status < 400 && !needsBody) return { kind: 'answer', status, body }
+  if (redirectsToItself(reply, sent)) return { kind: 'answer', status, body, defect: 'a redirect to itself' }
+  if (status < 400 && !needsBody) {
+    const isCut = (await isTruncated(reply)) && !signal.aborted
+    return { kind: 'answer', status, body, defect: isCut ? 'a truncated body' : undefined }
+  }
   for await (const chunk of reply.setEncoding('utf8')) {
     body += chunk
     if (body.length >= (needsBody ? keptBodyLength : keptErrorLength)) break
   }
   return { kind: 'answer', status, body, via: reply.headers.via }
+}
+
+/** Whether a client would repeat the same request forever. After a POST or with a new cookie, its next request differs. */
+function redirectsToItself({ statusCode = 0, headers, socket }: IncomingMessage, sent: RouteRequest): boolean {
+  if (![301, 302, 303, 307, 308].includes(statusCode) || headers.location === undefined) return false
+  if (sent.method !== 'GET' || headers['set-cookie']) return false
+  const url = URL.parse(`${'encrypted' in socket ? 'https' : 'http'}://${sent.headers?.['host']}${sent.path}`)
+  return url !== null && URL.parse(headers.location, url.href)?.href === url.href
+}
+
+/** Whether the connection closes before the body is complete. */
+async function isTruncated(reply: IncomingMessage): Promise<boolean> {
+  if (reply.headers['content-type']?.startsWith('text/event-stream')) return false
+  const { promise, resolve } = Promise.withResolvers<boolean>()
+  const timer = setTimeout(resolve, inspectedBody.ms, false)
+  let bytes = 0
+  reply.on('data', (chunk: Buffer) => {
+    bytes += chunk.length
+    if (bytes >= inspectedBody.bytes) resolve(false)
+  })
+  reply.on('close', () => resolve(!reply.complete))
+  return promise.finally(() => clearTimeout(timer))
 }

@@ -1,0 +1,33 @@
+import type { EntryRoute } from '@windlass/target/entry-route'
+import { works } from './route-history.ts'
+import type { AskedRoute } from './send-request.ts'
+import { urlOf } from './test-request.ts'
+
+/** Returns a note that names each address that worked before a release, and has no route after it. */
+export function removedRouteNotes(before: readonly AskedRoute[], after: readonly AskedRoute[]): readonly string[] {
+  const removed = before
+    .filter(works)
+    .flatMap(({ route }) => route ?? [])
+    .filter((old) => !after.some(({ route }) => route && replaces(route, old)))
+    .map((route) => urlOf(route, route.path))
+  return removed.length > 0 ? [`no longer routed: ${[...new Set(removed)].join(', ')}`] : []
+}
+
+/** Returns a note that names each route that still counts as working, but has another status. */
+export function changedStatusNotes(before: readonly AskedRoute[], after: readonly AskedRoute[]): readonly string[] {
+  const changed = after.filter(works).flatMap(({ id, name, status }) => {
+    const old = before.find((one) => one.id === id)
+    return old && works(old) && old.status !== status ? `${name} now answers ${status} instead of ${old.status}` : []
+  })
+  return changed.length > 0 ? [changed.join(', ')] : []
+}
+
+/** Whether a route has the address of an old one, or includes that address and leads to the same backend. */
+function replaces(route: EntryRoute, old: EntryRoute): boolean {
+  if (route.host !== old.host || !prefixOf(old).startsWith(prefixOf(route))) return false
+  return prefixOf(route) === prefixOf(old) || route.backends.some((name) => old.backends.includes(name))
+}
+
+function prefixOf({ path }: EntryRoute): string {
+  return path.replace(/\/?$/, '/')
+}

@@ -1,0 +1,47 @@
+import type { Unverified } from '@windlass/facts/gate-state'
+import type { Target } from '@windlass/target/target'
+import { sentence } from '../findings/finding.ts'
+import { withoutRepeats } from '../plan/unverified.ts'
+import { checkTable } from '../verdict/check-table.ts'
+import { openChecksIn } from '../verdict/shown-checks.ts'
+import type { Trouble } from '../watch/troubles.ts'
+import type { WatcherTask, Watching } from './watcher-task.ts'
+
+const name = 'open checks'
+
+/** Judges the open checks against the latest snapshot. It is a separate task, so that a slow check delays no other message. */
+export function watchOpenChecks({
+  target,
+  clock,
+  watch,
+  words,
+}: Pick<Watching, 'clock' | 'watch' | 'words'> & { readonly target: Target }): WatcherTask {
+  const troubleOf = ({ kind, subject, what, command }: Unverified): Trouble | undefined => {
+    const row = checkTable[kind]
+    if (row.lifetime !== 'state' || row.incidentCause === undefined) return undefined
+    return {
+      key: `${kind} ${subject}`,
+      component: subject,
+      isCritical: false,
+      facts: sentence(what),
+      likely: row.incidentCause,
+      next: words.windlass(command.replace(/^windlass /, '')),
+    }
+  }
+  // The watcher stores no checks, but one that it has found must stay open while its chain is silent.
+  let reported: readonly Unverified[] = []
+  return {
+    name,
+    everyMs: 2 * watch.everyMs,
+    async run(signal) {
+      const { latest } = watch
+      if (latest?.releases === undefined || latest.observation === undefined) return
+      const open = await openChecksIn({ ...latest, unverified: reported }, { target, clock, signal })
+      reported = withoutRepeats(open.filter(troubleOf))
+      watch.setFound(
+        name,
+        reported.flatMap((check) => troubleOf(check) ?? []),
+      )
+    },
+  }
+}
