@@ -1,4 +1,6 @@
-import { readFileSync, writeFileSync } from 'node:fs'
+import { mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { parseDocument } from 'yaml'
 import { runProgram } from '../../bench/measure/run-program.ts'
@@ -16,7 +18,7 @@ require('node:http')
 `
 
 /** Adds a watcher and a service with a backup to a template. Removes the components that need a container engine. */
-function completeTemplate(project: ReleasedProject, version: string): void {
+function completeTemplate(project: ReleasedProject, version: string, copies: string): void {
   const file = project.path('windlass.yaml')
   const stack = parseDocument(readFileSync(file, 'utf8'))
   if (stack.deleteIn(['components', 'database'])) stack.setIn(['components', 'web', 'needs'], ['node'])
@@ -28,7 +30,7 @@ function completeTemplate(project: ReleasedProject, version: string): void {
     backup: {
       method: 'copy',
       stop: true,
-      copies: { to: project.path('.copies'), password: { from: 'literal', value: 'test', test: true } },
+      copies: { to: copies, password: { from: 'literal', value: 'test', test: true } },
     },
   })
   stack.setIn(['components', 'watcher'], { kind: 'watcher' })
@@ -39,6 +41,8 @@ test.for(['local', 'programs', 'cometbft'])(
   'the template %s of the previous release keeps running through a deploy, a rollback and a restore',
   async (template, { skip }) => {
     skip(root === '', 'PREVIOUS_RELEASE names no directory of scripts/build-previous.ts')
+    // Inside the project, a backup would change the files that the web server of `programs` is built from.
+    using copies = mkdtempDisposableSync(join(tmpdir(), 'windlass-copies-'))
     await using project = new ReleasedProject()
     const program = programOf({ name: 'previous', root }, 'windlass')
     const previous = (...words: string[]) =>
@@ -48,7 +52,7 @@ test.for(['local', 'programs', 'cometbft'])(
     const note = project.path('.windlass/data/notes-0/note')
 
     await previous('init', '--from', template)
-    completeTemplate(project, 'old')
+    completeTemplate(project, 'old', copies.path)
     writeFileSync(project.path('notes.cjs'), server)
     await previous('up', '--detach')
     writeFileSync(note, 'saved')
@@ -61,7 +65,7 @@ test.for(['local', 'programs', 'cometbft'])(
     expect(processes()).toEqual(before)
 
     // An edited file would also change the web server of `programs`, which serves the whole directory.
-    completeTemplate(project, 'new')
+    completeTemplate(project, 'new', copies.path)
     await project.done('deploy')
     expect(await served()).toBe('new: edited')
     await project.done('rollback', '--yes')
