@@ -27,9 +27,10 @@ export function withAttackerPayment(found: Finding | undefined, payment: Finding
   if (found === undefined) return payment
   if (payment.isRepeat) return found
   const victim = found.roles?.['victim']
-  const hasOtherVictim = victim !== undefined && !isSameAddress(victim, payment.roles?.['attacker'])
+  // An attacker that has another wallet collect its tokens is no victim.
+  if (victim !== undefined && isSameAddress(victim, payment.roles?.['attacker'])) return { ...payment, fallback: found }
   const extraHarm = (found.harm ?? 0) - (payment.harm ?? 0)
-  if (extraHarm > 0 || (extraHarm === 0 && hasOtherVictim)) return { ...found, fallback: payment }
+  if (extraHarm > 0 || (extraHarm === 0 && victim !== undefined)) return { ...found, fallback: payment }
   return {
     ...payment,
     explain: (amountText) => `${payment.explain(amountText)} ${found.explain(amountText)}`,

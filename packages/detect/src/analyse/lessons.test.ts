@@ -205,6 +205,31 @@ describe('the payments of a confirmed thief', () => {
     ])
   })
 
+  test('raise an alert if another wallet collects them, but not if a worthless token only logs one', () => {
+    const accomplice = stranger('8')
+    const collected = (asset: string) => [
+      { from: thief, to: asset, input: callOf('095ea7b3', accomplice, 3e6) },
+      {
+        from: accomplice,
+        to: asset,
+        input: callOf('23b872dd', thief, accomplice, 3e6),
+        logs: [transferLog(asset, thief, accomplice, 3e6)],
+      },
+    ]
+    const typesFor = (asset: string) => alertsOf(collected(asset), options).map(({ detector }) => detector)
+    expect(typesFor(token)).toEqual(['known-attacker'])
+    expect(typesFor(stranger('c'))).not.toContain('known-attacker')
+  })
+
+  test('are no longer promised once a dismissal has ended the tracking', () => {
+    const alert = { ...transaction, detector: 'known-attacker', addresses: [{ address: thief, role: 'attacker' }] }
+    const dismissal = { hash: '0x1', label: 'benign', labelledAtMs: 1, transaction: alert } as Label
+    const [attack, benign] = lessonsOf([...labels, dismissal])
+    expect(attack?.text).toContain(`has ended the tracking of ${thief}`)
+    expect(attack?.text).not.toContain('raise alerts')
+    expect(benign?.text).toContain(`This ends all tracking of ${thief}`)
+  })
+
   test('raise few alerts in a flood, which hides neither a large payment nor those of the next hour', () => {
     const flood = Array.from({ length: 10_000 }, (_, index) => pay(1_000, '2', index % 100 === 0 ? 12 : 0))
     const alerts = alertsOf([...flood, pay(2e7), pay(1_000, '2', 3_600)], options).filter(

@@ -84,11 +84,16 @@ export class Lessons {
       this.#calls.set(selector, { length, contracts: contracts.add(to) })
     }
     // One dismissal shows that a function is in ordinary use, or that an address has honest business.
-    for (const { detector, features, addresses = [] } of cleared) {
-      this.#calls.delete(features?.['selector'] ?? Number.NaN)
-      const attacker = detector === 'known-attacker' && addresses.find(({ role }) => role === 'attacker')
-      if (attacker) this.#attackers.delete(parseAddress(attacker.address).tail)
+    for (const transaction of cleared) {
+      this.#calls.delete(transaction.features?.['selector'] ?? Number.NaN)
+      const attacker = clearedBy(transaction)
+      if (attacker) this.#attackers.delete(parseAddress(attacker).tail)
     }
+  }
+
+  /** Returns whether a label marks an address as an attacker, and no dismissal has cleared it. */
+  tracks(address: Address): boolean {
+    return isSameAddress(address, this.#attackers.get(address.tail))
   }
 
   verdictOn(detector: string, actor: Address): Verdict {
@@ -105,14 +110,14 @@ export class Lessons {
     if (this.#attackers.size === 0) return undefined
     const { sender, target, selector, subject, movements } = event
     const isAttacker = (address: Address) => {
-      const known = this.#attackers.get(address.tail)
-      if (known === undefined || !isSameAddress(known, address)) return false
+      if (!this.tracks(address)) return false
       const account = history.accountOf(address)
       return account.senders <= maxPayers && !isService(account)
     }
     const payments = movements.filter((one) => {
-      // Anyone can send dust, or log a transfer in the name of another address.
-      const isInvolved = isAttacker(one.to) || (isAttacker(one.from) && isSameAddress(one.from, sender))
+      // Anyone can send dust, or log a transfer of a worthless token in the name of another address.
+      const isPaidBy = isAttacker(one.from) && (isSameAddress(one.from, sender) || Boolean(assets.usdOf(one)))
+      const isInvolved = isAttacker(one.to) || isPaidBy
       return isInvolved && !isDust(one, event)
     })
     const movement = largestOf(payments, (one) => assets.usdOf(one) ?? lossLevels.theft)
@@ -161,10 +166,13 @@ export function lessonsOf(labels: readonly Label[], all = labels): { readonly ha
     if (isBlock) return { hash, text: `The alert names no transaction, so no address is tracked. ${monitorsStay}` }
     const kind = detector === undefined ? undefined : lessons.verdictOn(detector, parseAddress(from))
     if (label === 'attack') {
-      const attackers = attackersOf(transaction).join(' or ')
+      const { tracked, cleared } = Object.groupBy(attackersOf(transaction), (address) =>
+        lessons.tracks(parseAddress(address)) ? 'tracked' : 'cleared',
+      )
       const facts = [
-        attackers && `Payments from and to ${attackers} and similar calls raise alerts.`,
-        !attackers && monitors && 'No other address gained anything, so none is tracked.',
+        tracked && `Payments from and to ${tracked.join(' or ')} and similar calls raise alerts.`,
+        cleared && `A benign label has ended the tracking of ${cleared.join(' and ')}.`,
+        !tracked && !cleared && monitors && 'No other address gained anything, so none is tracked.',
         kind?.isConfirmed &&
           detector !== 'monitor' &&
           !detector?.startsWith('model-') &&
@@ -174,12 +182,19 @@ export function lessonsOf(labels: readonly Label[], all = labels): { readonly ha
     }
     if (detector === undefined) return { hash, text: 'An example of an ordinary transaction for the next model.' }
     if (detector === 'monitor') return { hash, text: `Only this alert is dismissed. ${monitorsStay}` }
+    const attacker = clearedBy(transaction)
+    const untracked = attacker ? ` This ends all tracking of ${attacker}; remove the label to resume it.` : ''
     const rarely = kind?.isOrdinary === true ? ` Alerts of this kind are raised only if others leave room.` : ''
     return {
       hash,
-      text: `${from} and its recipient raise no ${detector} alerts.${rarely}${monitors ? ` ${monitorsStay}` : ''}`,
+      text: `${from} and its recipient raise no ${detector} alerts.${untracked}${rarely}${monitors ? ` ${monitorsStay}` : ''}`,
     }
   })
+}
+
+/** Returns the attacker whose tracking ends if this alert is dismissed. */
+function clearedBy({ detector, addresses = [] }: Label['transaction']): string | undefined {
+  return detector === 'known-attacker' ? addresses.find(({ role }) => role === 'attacker')?.address : undefined
 }
 
 /** Returns the addresses that a confirmed attack puts under watch. The caller of a monitored contract may be its owner. */
