@@ -14,9 +14,6 @@ import { eventSearch } from './event-search.ts'
 import { exportOptionsOf, type FileInput, heightsIn, heightsOf, type NodeInput, rangeOn } from './scan-input.ts'
 import { type ScanNotes, unreadText } from './scan-notes.ts'
 
-/** A skipped file with such a name probably holds transactions too. */
-const otherTable = /\.(tsv(\.gz)?|xlsx?|ods)$/i
-
 const pollIntervalMs = 1_000
 
 export interface ScanSource extends Pick<BlockSource, 'name' | 'kind' | 'sentBy' | 'blocks'> {
@@ -37,11 +34,7 @@ export function fileSource(input: FileInput, assets: DetectorSettings['assets'],
     path,
     events: {
       onSkippedFiles(_, files) {
-        for (const { file, reason } of files) {
-          const text = `${file} was skipped: ${reason}`
-          if (otherTable.test(file)) notes.miss(text)
-          else notes.remark(text)
-        }
+        for (const { file, reason } of files) notes.remark(`${file} was skipped: ${reason}`)
       },
     },
   })

@@ -1,10 +1,11 @@
+import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { CodedError } from '@windlass/errors/coded-error'
 import { includedData } from '../included-data.ts'
 import { ExportContext, type ExportOptions } from '../tables/export-context.ts'
 import { missingTimeHint } from '../tables/join-blocks.ts'
 import { type BlockPaths, findBlockPaths } from './block-paths.ts'
-import { ExportReader, unreadable } from './export-reader.ts'
+import { ExportReader, mayHoldTransfers, unreadable } from './export-reader.ts'
 import type { BlockSource, SourcedBlock, SourceEvents, SourceState } from './source.ts'
 
 /** Special path for the sample of mainnet blocks that ships with the detector. */
@@ -56,6 +57,11 @@ export class BlockFiles implements BlockSource {
     const { paths, skipped } = await listFiles(samplePaths.get(path) ?? path)
     if (skipped.length > 0) events?.onSkippedFiles(name, skipped)
     const context = new ExportContext(this.#options)
+    for (const { file } of this.#options.onNote ? skipped : [])
+      if (await mayHoldTransfers(join(path, file), context, signal))
+        context.note(`${file} looks like a table too; save it as .csv or .jsonl, or move it out of the folder`, {
+          isIncomplete: true,
+        })
     const reader = new ExportReader({
       context,
       signal,

@@ -316,3 +316,20 @@ test("quotes an explorer's error response", async () => {
   const content = JSON.stringify({ status: '0', message: 'NOTOK', result: 'Too many requests' })
   await expect(read([content])).rejects.toThrow('error response: "Too many requests"')
 })
+
+test.each([
+  ['blockchain', 'ethereum', 'sonic', true],
+  ['Network', 'eth', 'arbitrum', true],
+  ['chain', 'Ethereum', '1', false],
+  ['chain_id', '0', '1', false],
+])('the column %s with %s and %s mixes chains: %s', async (column, one, other, isMixed) => {
+  const { notes } = await read([csv({ ...paid, [column]: one }, { ...paid, [column]: other })])
+  expect(notes.includes('incomplete: the export mixes')).toBe(isMixed)
+})
+
+test('a skipped file makes the result incomplete only if it is a table', async () => {
+  await using directory = await temporaryDirectory()
+  const files = { 'a.csv': csv(paid), 'b.csv.1': csv(paid), 'hashes.txt': hash }
+  for (const [name, content] of Object.entries(files)) await writeFile(join(directory.path, name), content)
+  expect((await readPath(directory.path)).notes.match(/incomplete: \S+/g)).toEqual(['incomplete: b.csv.1'])
+})

@@ -1,3 +1,4 @@
+import { stat } from 'node:fs/promises'
 import { basename } from 'node:path'
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
@@ -133,6 +134,22 @@ async function* unwrappedRecords(
     if (isCodedError(cause)) throw cause
     throw unreadable(path, `it is neither JSON nor Parquet nor a table: ${describeError(cause).message}`, cause)
   }
+}
+
+/** Returns whether a file is a spreadsheet, or starts with a record that has a hash and a sender. */
+export async function mayHoldTransfers(path: string, context: ExportContext, signal: AbortSignal): Promise<boolean> {
+  if (/\.(xlsx?|ods)$/i.test(path)) return true
+  try {
+    // Opening a pipe would wait for its writer.
+    if (!(await stat(path)).isFile()) return false
+    for await (const { json } of unwrappedRecords(path, context.columns, signal)) {
+      const cells = context.cellsOf(Object(json))
+      return cells.has('hash') && cells.has('from')
+    }
+  } catch {
+    // It is no table.
+  }
+  return false
 }
 
 export function unreadable(path: string, why: string, cause?: unknown): CodedError {

@@ -17,6 +17,8 @@ const columnNames = {
     'datetime',
   ],
   chain: ['chainid', 'blockchain', 'chain'],
+  /** This only shows whether an export mixes chains, because a name such as `mainnet` selects none. */
+  network: ['network', 'networkname', 'chainname'],
   transactionIndex: ['transactionindex', 'txindex', 'evttxindex'],
   logIndex: ['logindex', 'evtindex', 'eventindex'],
   transferIndex: ['transferindex'],

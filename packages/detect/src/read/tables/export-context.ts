@@ -55,6 +55,8 @@ export class ExportContext {
   readonly columns: ExportOptions['columns']
   readonly #options: ExportOptions
   readonly #layouts = new Map<string, TableLayout>()
+  /** The first chain in each column that names one. */
+  readonly #firstChains = new Map<string, { readonly chain: string; readonly cell: string }>()
   readonly #notedTopics = new Set<string>()
   /** The assets by their symbols and by their addresses, in lower case. */
   readonly #assetsByText = new Map<string, Asset>()
@@ -96,6 +98,8 @@ export class ExportContext {
   /** Learns the chain from a column or from the coin of an explorer. @throws RowProblem if they contradict it. */
   observe(cells: Cells): void {
     this.observeChain(findChainId(cells.get('chain')))
+    this.#observeChainName(cells, 'chain')
+    this.#observeChainName(cells, 'network')
     const coin = cells.has('explorerTime') ? explorerCoin(cells.fields) : undefined
     if (coin === undefined || this.assetNamed(coin)?.address === zeroAddress) return
     throw new RowProblem(
@@ -112,11 +116,25 @@ export class ExportContext {
         'Correct --chain. If the export has several chains, split it into one for each.',
       )
     if (this.chainId === undefined) this.#useChain(chainId)
-    else
-      this.note(
-        `the export mixes ${chainText(this.chainId)} and ${chainText(chainId)}, whose balances and symbols are not kept apart, so alerts may be missing or wrong; split it into one export for each chain`,
-        { topic: 'several chains', isIncomplete: true },
-      )
+    else this.#noteMixedChains(chainText(this.chainId), chainText(chainId))
+  }
+
+  /** Compares the names of chains within their column, so that unknown chains count too. */
+  #observeChainName(cells: Cells, column: 'chain' | 'network'): void {
+    const [name, cell] = [cells.names[column], cells.peek(column)]
+    // Transactions from before EIP-155 have the chain ID 0.
+    if (name === undefined || typeof cell !== 'string' || Number(cell) === 0) return
+    const chain = String(findChainId(cell) ?? cell.toLowerCase())
+    const first = this.#firstChains.get(name)
+    if (first === undefined) this.#firstChains.set(name, { chain, cell })
+    else if (first.chain !== chain) this.#noteMixedChains(quoted(first.cell), quoted(cell))
+  }
+
+  #noteMixedChains(one: string, other: string): void {
+    this.note(
+      `the export mixes ${one} and ${other}, whose balances and symbols are not kept apart, so alerts may be missing or wrong; split it into one export for each chain`,
+      { topic: 'several chains', isIncomplete: true },
+    )
   }
 
   assetAt(address: string): Asset | undefined {

@@ -6,7 +6,7 @@ import { quoted } from './parse-cells.ts'
 
 const noError = /^(0|0\.0|0x0*|f|false|no|no[ _]?errors?|ok|success|\{\}|\[\])$/i
 const success = /^(1|1\.0|0x0?1|t|true|yes|ok|success(ful)?|succeeded|completed?|confirmed|executed|mined|settled)$/i
-const notPaid = /^(cancell?ed|rejected|declined|blocked|dropped|replaced|expired|pending|queued)$/i
+const notPaid = /^(cancell?ed|rejected|declined|blocked|dropped|replaced|expired|pending|queued)($|[ _-])/i
 
 /** Returns whether a row's call has failed. If its cells contradict each other, the status decides, and a note says so. */
 export function hasFailed(cells: Cells, origin: string, context: ExportContext): boolean {
