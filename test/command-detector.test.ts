@@ -57,7 +57,19 @@ describe('a detector that requires API keys', () => {
       JSON.parse((await asked('labels', 'suggest', '--json')).stdout).transactions
     const [first] = await suggestions()
     const hash = first?.hash ?? ''
-    await asked('labels', 'add', hash, 'benign', '--note', 'payroll', '--author', 'accounts', '--expires', '30')
+    const added = await asked(
+      'labels',
+      'add',
+      hash,
+      'benign',
+      '--note',
+      'payroll',
+      '--author',
+      'accounts',
+      '--expires',
+      '30',
+    )
+    expect(added.stdout).toMatch(/raise no .* alerts|ordinary transaction/)
     expect((await asked('labels', 'list')).stdout).toMatch(
       new RegExp(`^${hash} +benign +\\S+Z +\\S+Z +accounts.* payroll$`, 'm'),
     )

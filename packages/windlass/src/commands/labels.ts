@@ -30,7 +30,7 @@ export function listLabels(flags: DetectorFlags, context: CommandContext): Promi
   })
 }
 
-/** Labels a transaction as an attack or as benign. */
+/** Labels a transaction as an attack or as benign, and says what the detector learns from it. */
 export function addLabel(
   options: DetectorFlags & {
     readonly hash: string
@@ -49,7 +49,10 @@ export function addLabel(
     const added = await ask({ method: 'POST', path, body, answer: labelSchema }).catch(
       explainOlder('--author or --expires'),
     )
-    return done(added, [`${hash} is labelled ${label}`])
+    // The label is stored, whether or not its effect can be read.
+    const latest = await ask({ method: 'GET', path: `${path}?limit=10`, answer: labelsSchema }).catch(() => undefined)
+    const lesson = latest?.labels.find((one) => one.hash === added.hash)?.lesson
+    return done(added, [`${hash} is labelled ${label}`, ...(lesson ? [lesson] : [])])
   })
 }
 
