@@ -44,9 +44,14 @@ export const monitorSchema = z.strictObject({
     .optional()
     .describe('Artifact of Foundry or Hardhat, an ABI file, or the ABI itself; alone, it means every event'),
   decodeWith: z
-    .array(z.union([z.string().min(1), z.looseObject({ type: z.string() })]), {
-      error: 'expected a list of files or signatures',
-    })
+    .array(
+      z.union([z.string().min(1), z.looseObject({ type: z.enum(['function', 'error']) })], {
+        error: 'expected a file, a signature, or the ABI item of a function or an error',
+      }),
+      {
+        error: 'expected a list of files or signatures',
+      },
+    )
     .optional()
     .describe('Artifacts, ABI files or signatures whose functions, errors and roles the alerts of all monitors name'),
   event: itemsSchema.optional().describe('Events to watch: names in `abi`, or signatures'),
