@@ -109,6 +109,8 @@ test('preflight fails for a missing program, but not for one that a build create
   })
   const built = await run({ api: { ...service('./api'), prepare: [['node', '--version']] } }, 'preflight')
   expect(built.stdout).toMatch(/Programs.*none is missing/)
+  const later = await run({ api: { ...service('node'), prepare: [['node', '--version'], ['hugo']] } }, 'preflight')
+  expect(later.stdout).toMatch(/warn.*Programs.*`hugo` is not on the PATH/)
   const builtBy = (tool: string) => ({ ...service('node'), prepare: [[tool]] })
   expect(await run({ api: builtBy('pnpm'), web: builtBy('hugo') }, 'preflight')).toMatchObject({ exitCode: 1 })
 })

@@ -32,10 +32,10 @@ export function findMissingPrograms(resource: Resource, search: ProgramSearch): 
   const built = set.prepare && readBuiltRelease(releasePath(search.home, id, set.content))
   const directory = [built?.directory, set.directory].find((one) => one !== undefined && isDirectory(one)) ?? '/'
   // The first command of a build may supply its later ones.
-  const builder = built ? [] : (set.prepare?.[0]?.slice(0, 1) ?? [])
+  const builders = built ? [] : (set.prepare ?? []).flatMap((command) => command.slice(0, 1))
   const keepsCode = running !== undefined && search.code?.changing?.includes(component) === false
   return [
-    ...new Set([...builder, set.program, ...(search.clients ?? search.code?.clients?.[component] ?? [])]),
+    ...new Set([...builders, set.program, ...(search.clients ?? search.code?.clients?.[component] ?? [])]),
   ].flatMap((program) => {
     // Node.js runs a script from the working directory, whatever the PATH is.
     const file = !program.includes('/') && /\.[cm]?[jt]s$/.test(program) ? `./${program}` : program
@@ -45,7 +45,7 @@ export function findMissingPrograms(resource: Resource, search: ProgramSearch): 
     const reason = whyUnusable({ file, directory, path })
     if (reason === undefined) return []
     const isOfProject = isPath || 'PATH' in set.environment
-    return { component, program, reason, isOfProject, isOfBuild: builder.includes(program) }
+    return { component, program, reason, isOfProject, isOfBuild: program === builders[0] }
   })
 }
 
