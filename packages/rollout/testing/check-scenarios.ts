@@ -168,6 +168,12 @@ export const checkScenarios: Partial<Record<UnverifiedKind, CheckScenario>> = {
       await stack.run('rollback')
     },
   },
+  'frequent-errors': {
+    async open(stack) {
+      await reportCheck(stack, checkOf('frequent-errors', { subject: 'app', command: 'windlass deploy' }))
+      return () => stack.edit('sim/app')
+    },
+  },
   'kept-program': {
     async open(stack) {
       await reportCheck(stack, keptProgramCheck('app'))

@@ -86,6 +86,7 @@ export const unverifiedKinds = [
   'external-nodes',
   'first-start',
   'follower',
+  'frequent-errors',
   'held-pods',
   'jailed-key',
   'job-without-service',

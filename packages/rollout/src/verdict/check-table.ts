@@ -23,6 +23,7 @@ import {
   hasRepairedSettings,
   hasRunWithServices,
   isJudgedAgain,
+  isMeasuredAgain,
   isReady,
   isStarted,
   passesProbes,
@@ -189,6 +190,14 @@ export const checkTable: Readonly<Record<UnverifiedKind, CheckRow>> = {
     meaning: 'A service lags behind the chain that it follows',
     next: '`windlass verify`, later',
     isSettled: (check, now) => isJudgedAgain(check, now) || hasPassed('replicas-ready')(check, now),
+  },
+  'frequent-errors': {
+    lifetime: 'event',
+    subject: 'component',
+    meaning: 'A route failed often after a change',
+    next: 'deploy a correction, or `windlass rollback`',
+    isSettled: isMeasuredAgain,
+    isCheckableByHand: true,
   },
   'job-without-service': {
     lifetime: 'event',

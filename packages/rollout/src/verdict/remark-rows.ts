@@ -59,7 +59,7 @@ export const remarkRows = {
   outage: {
     lifetime: 'remark',
     subject: 'route',
-    meaning: 'A route was down although the plan did not announce it, or failed often after the change',
+    meaning: 'A route was down although the plan did not announce it',
     next: 'read `windlass logs`',
   },
   'restored-data': {

@@ -86,7 +86,7 @@ export function unverifiedRoutes(routes: readonly AskedRoute[]): readonly Unveri
     const { state, facts, backends, component } = asked
     if (isWithdrawn(asked)) {
       const subject = backends[0] ?? component
-      const what = `${facts}. Repair that, or accept it if it is intended`
+      const what = `${facts}. If that is a mistake, correct it or use \`windlass rollback\`. Accept it only if it is intended`
       return { what, command: `windlass verify --checked ${subject}`, kind: 'route', subject }
     }
     if (['answers', 'silent', 'unseen', 'skipped', 'unserved'].includes(state)) return []
@@ -109,11 +109,14 @@ export function unverifiedOutage(course: RouteCourse, reach: ChangeReach): reado
   const { before, last, afterwards, downSeconds, isUnsettled, failsOften } = course
   const hasWorked = before !== undefined && works(before)
   if (isFailure(last) || !(hasWorked || failsOften)) return []
-  const command = `windlass logs ${last.backends[0] ?? last.component}`
-  const report = (what: string): readonly Unverified[] => [{ what, command, kind: 'outage' }]
+  const subject = last.backends[0] ?? last.component
+  const logs = `windlass logs ${subject}`
   const failed = afterwards.filter(isFailure).length
-  if (failsOften || (isUnsettled && failed >= leastLastingFailures))
-    return report(`${last.name} failed ${failed} of ${afterwards.length} test requests after the change`)
+  if (failsOften || (isUnsettled && failed >= leastLastingFailures)) {
+    const what = `${last.name} failed ${failed} of ${afterwards.length} test requests after the change. Roll back, or correct what \`${logs}\` shows`
+    return [{ what, command: 'windlass deploy', kind: 'frequent-errors', subject }]
+  }
   if (downSeconds === 0 || last.route === undefined || reach.interrupted(last).length > 0) return []
-  return report(`${last.name} was down for ${downSeconds} s, which the plan did not announce`)
+  const what = `${last.name} was down for ${downSeconds} s, which the plan did not announce`
+  return [{ what, command: logs, kind: 'outage' }]
 }

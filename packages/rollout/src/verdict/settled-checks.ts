@@ -3,6 +3,7 @@ import type { Unverified } from '@windlass/facts/gate-state'
 import type { ObservedResource } from '@windlass/target/observation'
 import { isAllStopped } from '../plan/replica-state.ts'
 import { isResolvedByRestart } from '../plan/unverified.ts'
+import { ChangeReach } from './change-reach.ts'
 import type { CheckContext, EventLifetime } from './check-row.ts'
 import { lastProbes, serviceProbe } from './last-probes.ts'
 import { hasRunSince } from './unused-changes.ts'
@@ -105,4 +106,14 @@ function resourcesOf({ subject }: Unverified, { observation }: CheckContext): re
 
 function openedAtMs({ sinceMs }: Unverified, { release }: CheckContext): number {
   return sinceMs ?? release.createdAtMs
+}
+
+/** Whether a release has affected the routes of the subject. Only a change sends enough requests to show a rate of errors. */
+export function isMeasuredAgain({ subject }: Unverified, { run, release }: CheckContext): boolean {
+  if (subject === undefined || run?.stage !== 'release') return false
+  const reach = new ChangeReach(
+    { operations: run.operations, rendered: release.rendered, warnings: [] },
+    release.description,
+  )
+  return reach.affects({ component: subject, backends: [subject] })
 }

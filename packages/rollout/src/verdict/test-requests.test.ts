@@ -230,3 +230,11 @@ test('a route that needed a dropped component is not verified', async () => {
   const { deploy } = await simulatedSite(({ components }) => (components.includes('prices') ? 200 : 500), { beside })
   expect(await deploy(2)).toMatchObject(notVerified('500 instead of 200'))
 })
+
+test('frequent errors outlast `verify`, which measures no rate, and end with a rollback', async () => {
+  let count = 0
+  const { deploy, context } = await simulatedSite(({ version }) => (version === 2 && ++count % 4 === 0 ? 500 : 200))
+  await deploy(2)
+  expect(await verifyRelease(context)).toMatchObject({ verdict: { unverified: [{ kind: 'frequent-errors' }] } })
+  expect(await deploy(1, { intent: { kind: 'rollback', to: 1 } })).toMatchObject({ verdict: { outcome: 'verified' } })
+})
