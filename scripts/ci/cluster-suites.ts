@@ -51,7 +51,7 @@ export const clusterSuites: readonly Suite[] = [
     minutes: 5,
     sources: ['packages/rollout/src/routes', 'packages/cluster/src/access'],
     tests: ['test/cluster/test-requests'],
-    needs: ['cluster', 'addons'],
+    needs: ['cluster'],
     place: 'cluster',
   },
   {
