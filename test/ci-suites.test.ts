@@ -96,7 +96,7 @@ describe('the table in scripts/ci/suites.ts', () => {
     expect(patterns.filter((pattern) => find([pattern]).length === 0)).toEqual([])
   })
 
-  test('requires suites for about 35 minutes, with the checks', () => {
+  test('requires suites for at most 40 estimated minutes, with the checks', () => {
     expect(checkMinutes + estimateMinutes(requiredSuites(suites))).toBeLessThanOrEqual(40)
   })
 
