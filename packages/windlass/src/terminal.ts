@@ -18,8 +18,8 @@ export interface Terminal {
   readonly stderr: Output
   /** Colours `text` if colours are wanted (NO_COLOR, FORCE_COLOR, `--no-color`, not a terminal). */
   readonly style: (style: Style, text: string) => string
-  /** Asks for one line; `undefined` if there is no terminal to answer from. */
-  ask(question: string): Promise<string | undefined>
+  /** Asks for one line; `undefined` if there is no terminal to answer from, or if `deadline` aborts first. */
+  ask(question: string, deadline?: AbortSignal): Promise<string | undefined>
 }
 
 /** The terminal of this process. */
@@ -32,12 +32,15 @@ export function processTerminal(options: {
     stdout: outputTo(streams.stdout),
     stderr: outputTo(streams.stderr),
     style: (style, text) => (color ? styleText(style, text, { stream: streams.stdout }) : text),
-    async ask(question) {
+    async ask(question, deadline) {
       if (streams.stdin.isTTY !== true) return undefined
       const { createInterface } = await import('node:readline/promises')
       const lines = createInterface({ input: streams.stdin, output: streams.stderr })
       try {
-        return await lines.question(question)
+        return await lines.question(question, { signal: deadline })
+      } catch (error) {
+        if (deadline?.aborted) return undefined
+        throw error
       } finally {
         lines.close()
       }

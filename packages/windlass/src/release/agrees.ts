@@ -13,3 +13,21 @@ export async function agrees(
   if (answer === undefined) throw usageError('Cannot ask for confirmation without a terminal.', 'Pass --yes.')
   return /^y(es)?$/i.test(answer.trim())
 }
+
+const answerTimeoutMs = 60_000
+
+/**
+ * Asks a question that must not block a script, and returns the answer in lower case. Returns `undefined` with `--yes`, without a
+ * terminal, and after a minute without an answer: some CI runners provide a terminal that no one watches.
+ */
+export async function askOrContinue(
+  question: string,
+  yes: boolean,
+  { terminal }: Pick<CommandContext, 'terminal'>,
+): Promise<string | undefined> {
+  if (yes) return undefined
+  const deadline = AbortSignal.timeout(answerTimeoutMs)
+  const answer = await terminal.ask(`${question} `, deadline)
+  if (deadline.aborted) terminal.stderr.write('No answer within a minute, so the command continues.\n')
+  return answer?.trim().toLowerCase()
+}
