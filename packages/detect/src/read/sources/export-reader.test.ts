@@ -228,6 +228,10 @@ test.each([
   expect(transaction?.isFailed).toBeFalsy()
 })
 
+test.each(['Cake', 'pepe'])('a whole record with the asset %s is not read as coins', async (asset) => {
+  await expect(read([JSON.stringify({ ...api, gasPrice: 5, value: 400, asset })])).rejects.toThrow(asset)
+})
+
 const trace = { ...api, value: `${400n * coin}`, trace_address: '[0]' }
 
 test.each(['<nil>', 'NULL', '(null)', '#N/A', '-', 'false', '0', 'No error'])('%s is no error', async (error) => {

@@ -18,7 +18,7 @@ import { TableLayout } from './table-layout.ts'
 const maxCachedLayouts = 100
 /** Exports write these for the coin of any chain. ERC-7528 gives it the address of forty e's. */
 const coinAlias = /^(native|coin|0x0{40}|0xe{40})$/i
-const notToken = /^(ETH|ETHER|G?WEI|USD|EUR|GBP|CHF|JPY)$/i
+const notToken = /^(ETH|ETHER|ETHEREUM|G?WEI|USD|EUR|GBP|CHF|JPY)$/i
 const addressOrTicker = /^(0x[0-9a-fA-F]{40}|[a-z\d]{0,4}[A-Z]{2,}[A-Za-z\d.]{0,4})$/
 
 interface Asset {
@@ -146,12 +146,17 @@ export class ExportContext {
     return (this.#assetsByText.get(text.toLowerCase())?.address ?? zeroAddress) !== zeroAddress
   }
 
-  /** Returns whether a text looks like the symbol or the address of a token, and not like a coin or a national currency. */
+  /** Returns whether a text in a column of unknown meaning looks like the symbol or the address of a token. */
+  looksLikeToken(text: string): boolean {
+    return this.isKnownToken(text) || (addressOrTicker.test(text) && this.mayBeToken(text))
+  }
+
+  /** Returns whether the name of an asset is neither that of the coin nor that of a national currency. */
   mayBeToken(text: string): boolean {
     if (this.#assetsByText.has(text.toLowerCase())) return this.isKnownToken(text)
     const coinChainId = chainOfCoin(text.toUpperCase())
     if (coinChainId !== undefined) return this.chainId !== undefined && this.chainId !== coinChainId
-    return addressOrTicker.test(text) && !isCoinAlias(text) && !notToken.test(text)
+    return !isCoinAlias(text) && !notToken.test(text)
   }
 
   /** Finds an asset by its symbol. The coin of another chain selects that chain, unless one is known already. */

@@ -27,7 +27,7 @@ export function refuseHiddenToken(
   const found = layout.unmapped.filter((name) => {
     const cell = record[name]
     if (layout.readAs.has(name) || typeof cell !== 'string' || otherSubject.test(comparable(name))) return false
-    if (assetName.test(comparable(name))) return tokenStandard.test(cell) || context.mayBeToken(cell)
+    if (assetName.test(comparable(name))) return tokenStandard.test(cell) || context.looksLikeToken(cell)
     return !isWhole && (tokenStandard.test(cell) || context.isKnownToken(cell))
   })
   const asset = found.find((name) => !tokenStandard.test(String(record[name])))
