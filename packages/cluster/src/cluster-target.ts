@@ -32,6 +32,7 @@ import { Mirror } from './observe/mirror.ts'
 import { appliedObjects, observeNamespace, readObjects } from './observe/observe-namespace.ts'
 import { PodCaller } from './pods/call/pod-caller.ts'
 import { podsPath } from './pods/component-pods.ts'
+import { drainingPods } from './pods/draining-pods.ts'
 import { killedPods } from './pods/killed-pods.ts'
 import { runningPods } from './pods/pod-claims.ts'
 import { missingImageOf } from './pods/pull-image.ts'
@@ -51,7 +52,7 @@ import { missingPermissions } from './rights/rights.ts'
 import { KubernetesLock, permittedWrites } from './state/lock/lease-lock.ts'
 import { SecretRecords } from './state/records/secret-records.ts'
 import { SharedRecords } from './state/records/shared-records.ts'
-import type { SecretPlaces } from './state/secrets/resolve-secrets.ts'
+import type { SecretOptions } from './state/secrets/secret-keeper.ts'
 import { SecretKeeper } from './state/secrets/secret-keeper.ts'
 import { SecretValues } from './state/secrets/secret-values.ts'
 import { StoredValues, withoutStoredValues } from './state/secrets/stored-values.ts'
@@ -72,10 +73,7 @@ export interface ClusterTarget extends Target, Disposable {
    * Plan the result. With `missing: 'keep'`, a Secret whose values are not found here remains the one in use. Throws
    * `CLUSTER_SECRET_UNRESOLVED`.
    */
-  prepare(
-    rendered: Rendered,
-    options: { readonly places: SecretPlaces; readonly missing: 'refuse' | 'keep'; readonly signal: AbortSignal },
-  ): Promise<Rendered>
+  prepare(rendered: Rendered, options: SecretOptions): Promise<Rendered>
   /** Omits the namespace, its quota and its limits from the release if the user may not change them. */
   leaveForeignBounds(
     rendered: Rendered,
@@ -174,6 +172,7 @@ export function createClusterTarget(options: ClusterTargetOptions): ClusterTarge
     entryRoutes: (observation, signal) => entryRoutes(scope, observation, signal),
     lacksClassOf: (object, signal) => lacksClassOf(scope, object, signal),
     probeReplica: (replica) => probePod(scope, caller, replica),
+    drainingPods: (signal) => drainingPods(scope, signal),
     watchKills: (signal) => killedPods(scope, informers, signal),
     apply,
     volumes: clusterVolumes({

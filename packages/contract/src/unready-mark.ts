@@ -5,3 +5,8 @@
 export function unreadyMark(replica: string): string {
   return `${replica}.unready`
 }
+
+/** Returns the name of the file that lies there, for the first replica of a service, while its replicas run different versions. */
+export function mixedMark(replica: string): string {
+  return `${replica}.mixed`
+}

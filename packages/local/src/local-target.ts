@@ -39,6 +39,7 @@ import { adviceOn, type PreparedRelease, prepareRelease, recordApplied, storeRel
 import { removeStackNetwork } from './processes/container-network.ts'
 import { findContainerRuntime } from './processes/container-runtime.ts'
 import { findSigners } from './processes/stray-processes.ts'
+import { reloadEntry } from './reload-entry.ts'
 import { relocateHome } from './relocate-home.ts'
 import { removeHome } from './remove-home.ts'
 import { replaceReplica } from './replace-replica.ts'
@@ -313,7 +314,9 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
       for (const replica of applied) overrideCompletion(home, replica, { resource, hasRun, runsAgain })
       await acceptLossesOfApplied(home, id, applied)
       await wantProject(home, resource, applied, prepared?.projects.takeover)
-      const generation = wantApplied({ home, resource, set, secrets, applied, replicas, inherited: variables })
+      const change = { home, resource, set, secrets, applied, replicas, inherited: variables }
+      await reloadEntry(change, orClosed(signal))
+      const generation = wantApplied(change)
       const reached = (status: SetStatus) => status.generation >= generation
       await supervision.until(id, reached, orClosed(signal))
     },

@@ -2,6 +2,7 @@ import { runsForVariable } from '@windlass/contract/process-environment'
 import type { Component } from '@windlass/stack/component'
 import { originalNameOf } from '@windlass/stack/former-name'
 import type { Stack } from '@windlass/stack/stack'
+import { withoutFolders } from '@windlass/stack/without-folders'
 import { digestOf } from '@windlass/target/canonical-json'
 import { defaultsOf, withoutDefaults } from './defaults.ts'
 
@@ -30,7 +31,9 @@ function runsFor(
   const named = new Map([...before, ...after].map((name) => [originalNameOf(stack, name), stack.components[name]]))
   const versions = [...named.keys()].toSorted().flatMap((name) => {
     const component = named.get(name)
-    return component === undefined ? [] : [`${name}@${programDigest(withoutRenames(component, stack))}`]
+    if (component === undefined) return []
+    const program = stack.target === 'local' ? component : withoutFolders(component)
+    return [`${name}@${programDigest(withoutRenames(program, stack))}`]
   })
   return versions.length === 0 ? {} : { [runsForVariable]: versions.join(' ') }
 }

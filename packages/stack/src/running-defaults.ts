@@ -5,12 +5,14 @@ import { imageRepository } from './references.ts'
 import type { Stack } from './stack.ts'
 
 const images = [['image'], ['beacon', 'image']]
+/** These settings are on for a new or changed ingress on one machine. */
+const entrySwitches = ['healthChecks', 'graceful']
 const keptSettings = [...images, ['history'], ['newHistoryUntil'], ['importedHistory']]
 
 /** The settings that a description leaves to Windlass and that a running component keeps, each with its component first. */
 export function unwrittenSettings(written: Readonly<Record<string, unknown>>, { components, target }: Stack) {
   const settingsOf = (component: Component) => {
-    if (component.kind === 'ingress') return target === 'local' ? [['healthChecks']] : []
+    if (component.kind === 'ingress') return target === 'local' ? entrySwitches.map((key) => [key]) : []
     return component.kind === 'validator' || (component.kind === 'chain' && component.beacon) ? keptSettings : []
   }
   return Object.entries(components)
@@ -37,7 +39,8 @@ export function withRunningDefaults(
     if (!isRecord(holder)) continue
     const isSame = isRecord(before) && before['client'] === holder['client'] && before['kind'] === holder['kind']
     // A partial deploy takes the ingress from the running release, where the setting already has its value.
-    if (key === 'healthChecks') holder[key] ??= isSame && isSameIngress(holder, before) ? undefined : true
+    if (entrySwitches.includes(key))
+      holder[key] ??= isSame && isSameIngress(holder, before) && before[key] === undefined ? undefined : true
     else if (key === 'image' && isSame && holder[key] !== undefined)
       holder[key] = keptImage(holder['client'], String(holder[key]), String(before[key]))
     else if (key !== 'image' && isSame && before[key] === undefined) delete holder[key]
@@ -50,7 +53,8 @@ export function withRunningDefaults(
 
 /** Both come from the same schema, which orders their keys. `up --free-ports` may have moved the ports of the running one. */
 function isSameIngress(wanted: object, running: object): boolean {
-  const [one, other] = [wanted, running].map((ingress) => JSON.stringify({ ...ingress, listen: undefined }))
+  const ignored = Object.fromEntries(['listen', ...entrySwitches].map((key) => [key, undefined]))
+  const [one, other] = [wanted, running].map((ingress) => JSON.stringify({ ...ingress, ...ignored }))
   return one === other
 }
 

@@ -110,3 +110,12 @@ export const processSetSchema = z.strictObject({
 export type ProcessSet = z.infer<typeof processSetSchema>
 export type ProcessReplica = z.infer<typeof processReplicaSchema>
 export type ProcessSecret = z.infer<typeof processSecretSchema>
+
+/** Caddy takes a new configuration at this socket in its data directory, which only its user can open. */
+export const entryAdminSocket = 'admin.sock'
+
+/** Whether the body of a resource is a Caddy that takes another configuration without a restart. */
+export function reloadsConfig(body: unknown): boolean {
+  const { program, config } = Object(body)
+  return program === 'caddy' && config?.admin?.listen === `unix/${entryAdminSocket}`
+}

@@ -20,6 +20,8 @@ export interface ReleaseQueries {
   differOnlyInPrograms?(one: Resource, other: Resource): boolean
   /** Finds the programs of a resource that could not start on this machine now. `clients` are further ones that it starts. */
   missingPrograms?(resource: Resource, clients?: readonly string[]): readonly MissingProgram[]
+  /** Finds the images of a stored resource that this machine no longer has. */
+  missingImages?(resource: Resource): readonly MissingImage[]
   /** Says why no backup can be taken on this machine. Returns `undefined` if its tools are in place. */
   whyNoBackups?(): string | undefined
   /** Says why the program of an upgrade could not start. Returns `undefined` if no reason is found. */
@@ -40,6 +42,12 @@ export interface MissingProgram {
   readonly isOfProject: boolean
   /** Whether it is the first command of `prepare`. */
   readonly isOfBuild: boolean
+}
+
+export interface MissingImage {
+  readonly component: string
+  /** Downloads the image. It is omitted if no registry can have it. */
+  readonly pull: (() => void) | undefined
 }
 
 export interface LostSetup {

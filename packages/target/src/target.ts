@@ -129,6 +129,9 @@ export interface Target extends Caller, ReleaseQueries {
     limits: { readonly timeoutMs: number; readonly signal: AbortSignal },
   ): Promise<RouteReply>
 
+  /** Lists the pods that have left their workload, but may still be finishing requests. */
+  drainingPods?(signal: AbortSignal): Promise<readonly string[]>
+
   /** Yields the names of replicas that are killed because they do not stop in time, if the target forgets that with them. */
   watchKills?(signal: AbortSignal): AsyncIterable<string>
 
@@ -169,6 +172,8 @@ export interface Target extends Caller, ReleaseQueries {
     readonly id: string
     readonly ordinal: number
     readonly name: string
+    /** Whether all replicas restart, each after its successor is ready, if there is room for that. */
+    readonly surges?: boolean | undefined
     readonly signal: AbortSignal
   }): Promise<void>
 

@@ -5,6 +5,7 @@ import { findContainerRuntime } from '../processes/container-runtime.ts'
 import { excludesLabel, homeLabel } from '../processes/containers.ts'
 import { containerDirectories, originalHomeOf } from '../state/container-records.ts'
 import { readDesiredSets } from '../state/desired-set.ts'
+import { isStoppedOutside } from '../state/stops.ts'
 import { isStartBlocked } from './blocked-start.ts'
 import { readVolumeRecord } from './compose-volumes.ts'
 import { composeLabels, hasEnded, labelOf } from './engine-containers.ts'
@@ -25,7 +26,10 @@ export function composeNotes(home: Home, directory: string): readonly string[] {
     const original = originalHomeOf(dataDirectory)
     if (original !== undefined) return [`${name} belongs to ${original}, of which this state directory is a copy.`]
     const copies = foreign.filter((found) => isCopyOf(found, compose, Number.POSITIVE_INFINITY))
-    const running = copies.filter((found) => !hasEnded(found))
+    // A container that has replaced the replica is the only instance, and has a finding.
+    const running = copies.filter(
+      (found) => !hasEnded(found) && !(found.Name === compose.name && isStoppedOutside(home, name)),
+    )
     const startable = copies.filter(
       (found) => compose.kind !== 'job' && isRetired(found) && !isStartBlocked(runtime, found),
     )

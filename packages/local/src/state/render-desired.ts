@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { configFileVariable } from '@windlass/contract/process-environment'
 import { CodedError } from '@windlass/errors/coded-error'
-import { type ProcessReplica, type ProcessSet, processSetSchema } from '@windlass/target/process-set'
+import { type ProcessReplica, type ProcessSet, processSetSchema, reloadsConfig } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'
 import { dataDirectoryOf, dataDirectoryVariable, type Home, setNameOf } from '../files/home.ts'
 import type { ContainerRuntime } from '../processes/container-runtime.ts'
@@ -25,9 +25,12 @@ export function processSetOf(resource: Resource): ProcessSet {
   )
 }
 
-/** The configuration file of a process set, named by a hash of its content. */
+/** The configuration file of a process set, named by a hash of its content if a change of that restarts the set. */
 export function configFileOf(home: Home, id: string, set: ProcessSet): { path: string; text: string } {
-  const path = join(home.config, `${setNameOf(id)}-${revisionOf(set.config)}.json`)
+  const path = join(
+    home.config,
+    `${setNameOf(id)}-${reloadsConfig(set) ? 'reloaded-caddy' : revisionOf(set.config)}.json`,
+  )
   return { path, text: JSON.stringify(set.config, null, 2) }
 }
 

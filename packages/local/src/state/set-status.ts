@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { stopSignalSchema } from '@windlass/contract/stop-signal'
-import { unreadyMark } from '@windlass/contract/unready-mark'
+import { mixedMark, unreadyMark } from '@windlass/contract/unready-mark'
 import { deleteOwn } from '@windlass/data/own-files'
 import { type Readiness, type ReportedReadiness, withCondition } from '@windlass/target/observation'
 import { z } from 'zod'
@@ -95,13 +95,23 @@ export function readSetStatuses(home: Home): SetStatus[] {
 /** The status is not synced to disk, because after a crash of the host none of its processes runs any more. */
 export function writeSetStatus(home: Home, status: SetStatus): void {
   // The marks come first: a rollout stops the next replica as soon as it reads that this one is ready.
-  for (const { name, readiness } of status.replicas) {
-    const mark = join(home.status, unreadyMark(name))
-    // A single replica is never passed over.
-    const isDue = status.replicas.length > 1 && readiness.state !== 'ready'
-    if (isDue === existsSync(mark)) continue
-    if (isDue) writeFileAtomic(mark, '', { durable: false })
-    else deleteOwn(mark)
-  }
+  const { replicas } = status
+  const [first] = replicas
+  if (first)
+    setMark(
+      home,
+      mixedMark(first.name),
+      replicas.some(({ digest }) => digest !== first.digest),
+    )
+  // A single replica is never passed over.
+  for (const { name, readiness } of replicas)
+    setMark(home, unreadyMark(name), replicas.length > 1 && readiness.state !== 'ready')
   writeFileAtomic(statusPath(home, status.id), JSON.stringify(status), { durable: false })
+}
+
+function setMark(home: Home, name: string, isDue: boolean): void {
+  const mark = join(home.status, name)
+  if (isDue === existsSync(mark)) return
+  if (isDue) writeFileAtomic(mark, '', { durable: false })
+  else deleteOwn(mark)
 }

@@ -8,14 +8,14 @@ import { revisionOf } from './desired-set.ts'
 /** File names that only Windlass gives, by directory. Names of configuration files and secrets end with a hash. */
 const names: Partial<Readonly<Record<keyof Home, RegExp>>> = {
   desired: /^processes%2F.+\.json$/,
-  status: /^processes%2F.+\.json$|^engine-outage$|-\d+\.unready$/,
+  status: /^processes%2F.+\.json$|^engine-outage$|-\d+\.(unready|mixed)$/,
   volumes: /^processes%2F.+\.json$/,
   records:
     /^(?:(?:release|journal|evidence|action-(?:record|journal|evidence))-\d+|(?:backed-up|copied-to|drilled|(?:restore|beside|drill)-of)-[a-z0-9-]+|backups-before-releases|details-of-releases|baseline|missed-halts|prepared-upgrade|former-homes|signers|go-live|service|start-rules|pulled-images|port-offset|page|verdicts|open-change)\.json$/,
   supervisor: /^\d+$/,
   lease: /^\d+$/,
   logs: /^supervisor\.log(\.1)?$/,
-  config: /-([0-9a-f]{16})\.json$/,
+  config: /-([0-9a-f]{16})\.json$|-reloaded-caddy\.json$/,
   secrets: /-([0-9a-f]{8})$|-[0-9a-f]{16}\.secret$|^(?:boot-check|hidden-values|revisions)\.json$/,
 }
 

@@ -1,6 +1,6 @@
 import { mkdirSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import { unreadyMark } from '@windlass/contract/unready-mark'
+import { mixedMark, unreadyMark } from '@windlass/contract/unready-mark'
 import { deleteOwn } from '@windlass/data/own-files'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { ProcessSet } from '@windlass/target/process-set'
@@ -147,7 +147,7 @@ export function wantRemoved(home: Home, id: string): number | undefined {
 export function forgetSet(home: Home, id: string): void {
   for (const directory of claimedVolumes(home, id)) {
     forgetStop(home, basename(directory))
-    deleteOwn(join(home.status, unreadyMark(basename(directory))))
+    for (const mark of [unreadyMark, mixedMark]) deleteOwn(join(home.status, mark(basename(directory))))
   }
   deleteOwn(join(home.desired, fileOfName(id)))
   deleteOwn(statusPath(home, id))

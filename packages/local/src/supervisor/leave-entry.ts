@@ -2,6 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { ifReadable } from '../files/file-facts.ts'
 import type { Home } from '../files/home.ts'
 import { readDesiredSets } from '../state/desired-set.ts'
+import { readSetStatus } from '../state/set-status.ts'
 
 const inFlightMs = 500
 
@@ -11,7 +12,9 @@ const inFlightMs = 500
  */
 export async function leaveEntry(home: Home, id: string): Promise<void> {
   const sets = ifReadable(() => readDesiredSets(home)) ?? []
-  const hasPeers = sets.some((set) => set.id === id && set.replicas.length > 1)
+  // The status still has the replicas that a smaller set no longer wants.
+  const running = ifReadable(() => readSetStatus(home, id))?.replicas ?? []
+  const hasPeers = running.length > 1 && sets.some((set) => set.id === id && set.replicas.length > 0)
   const isRouted = sets.some(
     ({ order, replicas }) => replicas[0]?.launch.entry === 'caddy' && order?.needs.includes(id),
   )

@@ -1,4 +1,4 @@
-import { unreadyMark } from '@windlass/contract/unready-mark'
+import { mixedMark, unreadyMark } from '@windlass/contract/unready-mark'
 import { withdrawalFile } from '@windlass/contract/watcher-config'
 import type { ComponentOf } from '@windlass/stack/component'
 import { originalNameOf } from '@windlass/stack/former-name'
@@ -11,6 +11,7 @@ import { loopback } from './process-set.ts'
 
 /** The replicas behind a route. */
 interface Upstreams {
+  readonly names: readonly string[]
   readonly addresses: readonly string[]
   /** The directory in which a file keeps requests from a replica, and the name of that file for each address. */
   readonly root: string
@@ -30,11 +31,12 @@ export function upstreamsOf(
   const { component: name } = route
   const { replicas, isClient } = replicasOf(route, components)
   const addresses = replicas.map(({ port }) => `${loopback}:${port}`)
+  const names = replicas.map((one) => one.name)
   const [watcher = '', service] = Object.entries(components).find(([, one]) => watcherOf(one)) ?? []
   if (!service || watcherOf(service)?.described[name]?.kind !== 'chain')
-    return { addresses, isClient, root: `${ownData}/../../status`, marks: replicas.map((one) => unreadyMark(one.name)) }
+    return { names, addresses, isClient, root: `${ownData}/../../status`, marks: names.map(unreadyMark) }
   const root = `${ownData}/../${originalNameOf({ components }, watcher)}-0`
-  return { addresses, isClient, root, marks: replicas.map((_, ordinal) => withdrawalFile(name, ordinal)) }
+  return { names, addresses, isClient, root, marks: replicas.map((_, ordinal) => withdrawalFile(name, ordinal)) }
 }
 
 function replicasOf(
@@ -57,7 +59,6 @@ export function judgedUpstreams({ addresses, root, marks }: Upstreams): {
   readonly handlers: readonly object[]
   readonly dials: readonly string[]
 } {
-  const variableOf = (address: string) => `upstream_${address.split(':').at(-1)}`
   const forGoodReplicas = (variables: (address: string) => readonly string[]) =>
     addresses.map((address, ordinal) => ({
       match: [{ not: [{ file: { root, try_files: [marks[ordinal]] } }] }],
@@ -72,4 +73,38 @@ export function judgedUpstreams({ addresses, root, marks }: Upstreams): {
     handlers: [{ handler: 'subroute', routes }],
     dials: addresses.map((one) => `{http.vars.${variableOf(one)}}`),
   }
+}
+
+/**
+ * Returns a handler that keeps each client on one replica while the replicas run different versions, because a page needs the scripts
+ * of its own version. A cookie names the replica, and the client's address chooses it if there is none. It follows the handlers of
+ * {@link judgedUpstreams}, and passes every request on at other times.
+ */
+export function oneVersionHandler({ names: [first = ''], addresses, root, marks }: Upstreams, proxy: object): object {
+  const cookie = `windlass-${first}`
+  const chosen = addresses.map((address, ordinal) => ({
+    match: [
+      {
+        header: { Cookie: [`*${cookie}=${portOf(address)}*`] },
+        not: [{ file: { root, try_files: [marks[ordinal]] } }],
+      },
+    ],
+    handle: [{ handler: 'vars', ...Object.fromEntries(addresses.map((one) => [variableOf(one), address])) }],
+  }))
+  const setCookie = `${cookie}={http.reverse_proxy.upstream.port}; Path=/; Max-Age=300; HttpOnly; SameSite=Lax`
+  const pinning = {
+    ...proxy,
+    load_balancing: { selection_policy: { policy: 'ip_hash' }, try_duration: '5s' },
+    headers: { response: { add: { 'Set-Cookie': [setCookie] } } },
+  }
+  const handle = [{ handler: 'subroute', routes: [...chosen, { handle: [pinning] }] }]
+  return { handler: 'subroute', routes: [{ match: [{ file: { root, try_files: [mixedMark(first)] } }], handle }] }
+}
+
+function variableOf(address: string): string {
+  return `upstream_${portOf(address)}`
+}
+
+function portOf(address: string): string | undefined {
+  return address.split(':').at(-1)
 }

@@ -3,7 +3,8 @@ import type { Component, ComponentOf } from '@windlass/stack/component'
 import { originalNameOf } from '@windlass/stack/former-name'
 import type { Stack } from '@windlass/stack/stack'
 import type { ProcessSet } from '@windlass/target/process-set'
-import { judgedUpstreams, upstreamsOf } from './caddy-upstreams.ts'
+import { entryAdminSocket } from '@windlass/target/process-set'
+import { judgedUpstreams, oneVersionHandler, upstreamsOf } from './caddy-upstreams.ts'
 import { loopback, processSet } from './process-set.ts'
 
 type Ingress = ComponentOf<'ingress'>
@@ -62,8 +63,10 @@ export function caddyProcesses(name: string, components: Stack['components']): P
           ],
           read_header_timeout: '10s',
         }
+  const reloads = all.some(({ graceful }) => graceful)
+  const admin = reloads ? { listen: `unix/${entryAdminSocket}`, origins: ['localhost'] } : { disabled: true }
   const config = {
-    admin: { disabled: true, config: { persist: false } },
+    admin: { ...admin, config: { persist: false } },
     apps: {
       http: {
         http_port: http,
@@ -98,9 +101,12 @@ const policies = {
   'client-address': 'ip_hash',
 } as const
 
+/** An orderly server ends only once its idle connections are closed. The number of those is Caddy's default. */
+const shortKeepAlive = { protocol: 'http', keep_alive: { idle_timeout: '1s', max_idle_conns_per_host: 32 } }
+
 /** The longest path first. A replica that refuses a connection is passed over, so that a rolling update loses no request. */
 function routesOf(
-  { host, routes, balancing, origins, healthChecks }: Ingress,
+  { host, routes, balancing, origins, healthChecks, graceful }: Ingress,
   components: Stack['components'],
 ): readonly object[] {
   return routes
@@ -119,13 +125,15 @@ function routesOf(
         health_checks: isChecked ? { passive: { fail_duration: '1s' } } : undefined,
         load_balancing: { selection_policy: { policy: policies[balancing] }, try_duration: '5s' },
         headers: isClient ? { request: { set: { Host: ['localhost'] } } } : undefined,
+        transport: graceful ? shortKeepAlive : undefined,
       }
+      const pinned = graceful && isChecked && component.kind === 'service' ? [oneVersionHandler(upstreams, proxy)] : []
       const prefix = route.path.replace(/\/$/, '')
       const match = { host: [host], path: [...(prefix === '' ? [] : [prefix]), `${prefix}/*`] }
       const answersItself = component.kind === 'chain' && !isClient
       return [
         ...(answersItself ? [] : corsRoutes(match, origins)),
-        { match: [match], handle: [...handlers, proxy], terminal: true },
+        { match: [match], handle: [...handlers, ...pinned, proxy], terminal: true },
       ]
     })
 }

@@ -17,6 +17,7 @@ import { followerFindings } from './followers.ts'
 import { endpointFindings } from './network-findings.ts'
 import { resourceFindings, strandedFindings } from './resource-findings.ts'
 import { routeFindings } from './route-findings.ts'
+import { replacementText } from './second-instances.ts'
 import { unseenVoteFindings, withSignerFindings } from './signer-findings.ts'
 import type { ReleaseSnapshot } from './snapshot.ts'
 import { usageFindings } from './usage-findings.ts'
@@ -83,7 +84,9 @@ function findingsIn(snapshot: ReleaseSnapshot): readonly Finding[] {
 }
 
 /** No rollback ends a stop, so no release is suspected. */
-function stopFindings({ observation }: ReleaseSnapshot): readonly Finding[] {
+function stopFindings({ observation, replacedByCompose: replaced = [] }: ReleaseSnapshot): readonly Finding[] {
+  if (replaced.length > 0)
+    return [findingFor('replaced-by-compose', { facts: replacementText(replaced), suspects: [] })]
   return outsideStops(observation?.resources ?? []).map(({ component, name }) =>
     findingFor('stopped-outside', {
       component,

@@ -73,6 +73,11 @@ export const replicaCauses = {
     run('Start it again, unless it signs and its key runs elsewhere.', 'start', replica),
     run('Or confirm the stop.', 'stop', replica),
   ),
+  'replaced-by-compose': row(
+    { severity: 'degraded', notify: 'if-lasting', runbook: null, topic: 'separate' },
+    'Someone ran `docker compose up`. Its containers may serve, but Windlass does not supervise them.',
+    run('Take them over again.', 'up'),
+  ),
   'container-paused': row(
     { severity: 'degraded', notify: 'if-lasting', runbook: null },
     'Someone ran `docker pause` or `docker compose pause`.',

@@ -5,6 +5,7 @@ import { fieldDifference, shortenedChange } from '../plan/field-difference.ts'
 import { isHidden } from '../plan/hidden-resources.ts'
 import { serves } from '../plan/replica-state.ts'
 import { drifted } from '../plan/resource-change.ts'
+import { isFormerPolicy } from '../plan/transition/former-policies.ts'
 import { isScaledToZero, type ReleaseWorkload, workloadsOf } from '../plan/workloads.ts'
 import { type Finding, findingFor, withWorkload } from './finding.ts'
 import { problemOf, replicaFindings } from './replica-findings.ts'
@@ -41,7 +42,8 @@ export function resourceFindings(release: ObservedRelease): readonly Finding[] {
     ...leftOver.flatMap((observed): readonly Finding[] => {
       const { id, component } = observed
       const cause = isUnfinished ? 'unfinished' : 'left-over'
-      return [findingFor(cause, { component, facts: `${id} is left over` }), ...unready(rendered, observed)]
+      const facts = `${id} ${isFormerPolicy(id) ? 'still allows the connections of an earlier release' : 'is left over'}`
+      return [findingFor(cause, { component, facts }), ...unready(rendered, observed)]
     }),
     ...driftFindings(release, workloads),
   ]

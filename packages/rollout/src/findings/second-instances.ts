@@ -2,8 +2,9 @@ import { maySign } from '@windlass/contract/signing'
 import type { Unverified } from '@windlass/facts/gate-state'
 import { type DescribedRelease, holdersOf } from '@windlass/target/holders-of'
 import type { Observation } from '@windlass/target/observation'
+import { processSetSchema } from '@windlass/target/process-set'
 import type { Target } from '@windlass/target/target'
-import { unverifiedOutsideStops } from '../plan/outside-stops.ts'
+import { outsideStops, unverifiedOutsideStops } from '../plan/outside-stops.ts'
 import { type Finding, findingFor } from './finding.ts'
 
 /**
@@ -43,6 +44,24 @@ export function secondInstanceFindings(
   })
 }
 
+/** Finds the stopped replicas whose services compose runs in their place, as after `docker compose up`. */
+export function replacedByCompose(
+  { secondInstances }: Pick<Target, 'secondInstances'>,
+  release: DescribedRelease | undefined,
+  observation: Observation | undefined,
+): readonly { readonly name: string; readonly component: string }[] {
+  const stops = outsideStops(observation?.resources ?? [])
+  const instances = (stops.length > 0 && secondInstances?.()) || []
+  return stops.filter(({ resource, ordinal }) => {
+    const set = processSetSchema.safeParse(release?.rendered.resources.find(({ id }) => id === resource)?.body).data
+    return instances.some(({ container }) => container === set?.replicas[ordinal]?.compose?.name)
+  })
+}
+
+export function replacementText(replaced: ReturnType<typeof replacedByCompose>): string {
+  return `compose has replaced the containers of ${[...new Set(replaced.map(({ component }) => component))].toSorted().join(', ')}`
+}
+
 /** No release is verified while Docker's commands keep a part of it stopped, or run one of its nodes. */
 export function unverifiedOutsideChanges(
   target: Pick<Target, 'secondInstances'>,
@@ -51,8 +70,11 @@ export function unverifiedOutsideChanges(
 ): readonly Unverified[] {
   const findings = release ? secondInstanceFindings(target, release, observation) : []
   const instances = findings.filter(({ cause }) => cause === 'key-shared')
+  const replaced = replacedByCompose(target, release, observation)
+  const takeover = { what: replacementText(replaced), command: 'windlass up', kind: 'outside-change' } as const
   return [
-    ...unverifiedOutsideStops(observation.resources),
+    // `up` also starts what compose has only stopped.
+    ...(replaced.length > 0 ? [takeover] : unverifiedOutsideStops(observation.resources)),
     ...instances.map(({ facts }) => ({ what: facts, command: 'windlass diagnose', kind: 'outside-change' }) as const),
   ]
 }

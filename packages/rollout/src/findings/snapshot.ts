@@ -26,7 +26,7 @@ import { type Follower, measureFollowers } from './followers.ts'
 import { type AskedRelease, askEndpoints, type EndpointsSeen } from './network-findings.ts'
 import { chainsOf, stoppedVoters } from './observe-chains.ts'
 import { askReceivers } from './receiver-findings.ts'
-import { secondInstanceFindings } from './second-instances.ts'
+import { replacedByCompose, secondInstanceFindings } from './second-instances.ts'
 import { askServices } from './service-findings.ts'
 import { askUpgrades, type UpgradesSeen } from './upgrade-findings.ts'
 
@@ -51,6 +51,7 @@ export interface ReleaseSnapshot {
   /** A line for each topic that is scored in parallel. */
   readonly topics?: readonly string[] | undefined
   readonly secondInstances?: readonly Finding[] | undefined
+  readonly replacedByCompose?: ReturnType<typeof replacedByCompose> | undefined
   readonly versions?: readonly NodeVersions[] | undefined
   readonly validators?: KeysSeen | undefined
   /** These replicas have a `lastVote` in which no vote was seen. */
@@ -225,6 +226,7 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
   const expected = releases && expectedRelease(releases)
   const snapshot: ReleaseSnapshot = {
     atMs: clock.nowMs(),
+    replacedByCompose: replacedByCompose(target, expected, observation),
     secondInstances:
       expected?.status === 'running' ? undefined : expected && secondInstanceFindings(target, expected, observation),
     upgrades,

@@ -8,8 +8,9 @@ import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
 import { gateOperations } from '../plan/gate-operations.ts'
 import { membersOf, quorumOf } from '../plan/members.ts'
 import { operationOn, type PlanContext, planContext } from '../plan/plan-context.ts'
-import { hasFixedOrdinals, stoppedNotes } from '../plan/replica-state.ts'
+import { hasFixedOrdinals, serves, stoppedNotes } from '../plan/replica-state.ts'
 import { orderResources } from '../plan/resource-order.ts'
+import { isRouting } from '../plan/transition/open-first.ts'
 import { isScaledToZero, leftAtZero, type ReleaseWorkload, workloadsOf } from '../plan/workloads.ts'
 import { followersIn } from './followers.ts'
 
@@ -63,6 +64,7 @@ export function planRestart(options: RestartOptions): RunnablePlan {
   const { rendered, observation } = options
   const context = planContext({ rendered, observation, intent: { kind: 'deploy' } })
   const operations: AnyOperation[] = []
+  const surging: string[] = []
   let after: readonly string[] = []
   for (const resource of orderResources(rendered.resources)) {
     const observed = context.observed.get(resource.id)
@@ -73,13 +75,15 @@ export function planRestart(options: RestartOptions): RunnablePlan {
     const restarted = new Set(operations.flatMap((one) => (one.kind === 'restart-replica' ? one.name : [])))
     const followers = choices.length > 0 ? [] : followersIn(resource, rendered.resources, restarted)
     const chosen = observed.replicas.filter((one) => isChosen(choices, one) || followers.includes(one.name))
-    for (const step of restartSteps({ context, resource, workload, observed }, chosen)) {
+    const surges = chosen.filter(serves).length === observed.replicas.length && maySurge(resource, rendered)
+    if (surges) surging.push(resource.id)
+    for (const step of restartSteps({ context, resource, workload, observed, surges }, chosen)) {
       operations.push(...step.map((operation) => ({ ...operation, after: [...after] })))
       after = step.map(({ id }) => id)
     }
   }
   const warnings = [...context.warnings, ...stoppedNotes(observation.resources)]
-  return { rendered, operations, warnings, unverified: chosenAtZero(options).map(leftAtZero) }
+  return { rendered, operations, warnings, surging, unverified: chosenAtZero(options).map(leftAtZero) }
 }
 
 /** Lists the chosen workloads that others have scaled to zero. Neither a restart nor a start gives them replicas. */
@@ -96,6 +100,17 @@ interface Restarted {
   readonly resource: Resource
   readonly workload: Workload | undefined
   readonly observed: ObservedResource
+  readonly surges: boolean
+}
+
+/** Whether a route depends on a Deployment whose deploys run a further pod. That of a signer is recreated instead. */
+function maySurge({ id, body, isGuest }: Resource, { resources }: Rendered): boolean {
+  const { kind, spec } = Object(body)
+  if (kind !== 'Deployment' || isGuest || !spec.strategy?.rollingUpdate?.maxSurge) return false
+  if (spec.template.spec.volumes?.some((volume: object) => 'persistentVolumeClaim' in volume)) return false
+  const routed = new Set(resources.map((one) => one.id).filter(isRouting))
+  for (const user of routed) for (const need of resources.find((one) => one.id === user)?.needs ?? []) routed.add(need)
+  return routed.has(id)
 }
 
 /** The operations for one resource; those of a step run at the same time. */
@@ -106,7 +121,7 @@ function restartSteps(restarted: Restarted, chosen: readonly ObservedReplica[]):
   const serving = new Set(members.filter(mayServe).map(({ ordinal }) => ordinal))
   const healthy = chosen.filter(({ ordinal }) => serving.has(ordinal))
   const broken = chosen.filter(({ ordinal }) => !serving.has(ordinal))
-  if (healthy.length > 0 && members.length === 1 && workload?.rolling.kind !== 'once')
+  if (healthy.length > 0 && members.length === 1 && !restarted.surges && workload?.rolling.kind !== 'once')
     context.warnings.push(
       `${commandNameOf(resource, [...context.observed.values()])} has one replica and is unavailable while it restarts.`,
     )

@@ -89,6 +89,8 @@ export interface RunnablePlan
   extends Pick<Plan, 'rendered' | 'warnings' | 'halted' | 'resuming' | 'bystanders' | 'rerunJobs' | 'clientSwitches'>,
     Partial<Pick<Plan, 'intent'>> {
   readonly operations: readonly AnyOperation[]
+  /** The workloads with these ids get their new pods before the old ones stop. */
+  readonly surging?: readonly string[] | undefined
   /** What the user has asked for, but the plan cannot do. */
   readonly unverified?: readonly Unverified[] | undefined
   /** The field is set if the backups of the plan precede a release, which waits for them. */

@@ -66,6 +66,8 @@ interface PlanPolicy {
    */
   readonly gates?: 'changed' | 'all' | 'none'
   readonly consents?: Consents
+  /** Besides these components, only those whose resources differ from the previous release are changed or repaired. */
+  readonly only?: readonly string[] | undefined
   /** Remove every workload before it is applied, without waiting for replicas that cannot terminate. */
   readonly recreate?: boolean
   /**
@@ -109,6 +111,7 @@ export function planContext({ earlier = {}, policy, intent, ...options }: PlanRe
     gates: 'changed',
     consents: noConsents,
     recreate: false,
+    only: undefined,
     owned: 'refuse',
     failedBefore: new Map(),
     ...options,
@@ -167,12 +170,16 @@ export function operationOn(
   return { component, resource: id, phase, after: [...after], difference: [], safety: 'reversible' }
 }
 
+/** Returns the version of a resource that was applied last, if a release describes it. */
+export function appliedVersion({ versions, observed }: PlanContext, id: string): Resource | undefined {
+  return versions.get(id)?.find(({ digest }) => digest === observed.get(id)?.digest)
+}
+
 /** Fields in which a resource differs from the body that was applied last; empty if that is unknown. */
 export function changesSinceApplied(context: PlanContext, { id, body }: Resource): FieldChange[] {
-  const { observed, versions, observation } = context
-  const applied = versions.get(id)?.find(({ digest }) => digest === observed.get(id)?.digest)
+  const applied = appliedVersion(context, id)
   const fields = applied ? fieldDifference({ from: applied.body, to: body }) : []
-  return [...fields, ...(observation.fileChanges?.[id] ?? [])]
+  return [...fields, ...(context.observation.fileChanges?.[id] ?? [])]
 }
 
 export function changesProgram(changes: readonly FieldChange[]): boolean {

@@ -5,6 +5,7 @@ import { changedExternalChains } from './chain-gate.ts'
 import { withChainsInTurn } from './chains-in-turn.ts'
 import { haltedRevisions, withHaltAsOneStep } from './halt-step.ts'
 import { hiddenRemovalWarnings } from './hidden-resources.ts'
+import { leftAlone, leftAloneWarnings } from './left-alone.ts'
 import { isRemovedFirst, makeRoom, roomFirst, shrinks, withQuotaLast } from './make-room.ts'
 import { resumedOrdinals } from './outside-stops.ts'
 import type { Operation, Plan } from './plan.ts'
@@ -16,6 +17,7 @@ import { givenUpWarnings } from './replica-state.ts'
 import { phaseIndex } from './resource-order.ts'
 import { returningSecretWarnings, revertedKeyWarnings } from './reverted-secrets.ts'
 import { withServingFirst } from './serving-first.ts'
+import { withOpenNetwork } from './transition/open-first.ts'
 import { reviewExchange, reviewNewJobs } from './user-manifest-losses.ts'
 import { withVotersInTurn } from './voters-in-turn.ts'
 
@@ -41,6 +43,8 @@ export function planRelease(options: PlanReleaseOptions): Plan {
   if (context.recreate) context.warnings.push(...givenUpWarnings(context.observation))
   if (revertsTo !== undefined) context.warnings.push(...returningSecretWarnings(rendered, previous, revertsTo))
   context.warnings.push(...lowerMinimumWarnings(context))
+  const untouched = leftAlone(context)
+  context.warnings.push(...leftAloneWarnings(untouched))
   const operations: Operation[] = []
   /** Maps the id of a resource to the operations that must finish before its dependents start. */
   const exits = new Map<string, readonly string[]>()
@@ -62,6 +66,7 @@ export function planRelease(options: PlanReleaseOptions): Plan {
       phaseExits = new Set()
     }
     if (later.has(resource.id) || resource.id === observation.tightQuota) continue
+    if (untouched.some(({ id }) => id === resource.id)) continue
     const needed = resource.needs.flatMap((id) => exits.get(id) ?? []).filter((id) => phaseExits.has(id))
     const before = divided.has(resource.id) ? [] : needed.length > 0 ? unique(needed) : barrier
     const begun = [
@@ -135,13 +140,14 @@ export function planRelease(options: PlanReleaseOptions): Plan {
   const resuming = planned.flatMap((one) =>
     one.kind === 'replace-replica' && resumedOrdinals(observed.get(one.resource)).includes(one.ordinal) ? one.id : [],
   )
-  const bystanders = bystandersOf(context, planned)
+  const bystanders = new Set([...bystandersOf(context, planned), ...untouched.map(({ id }) => id)])
   return {
     intent: options.intent,
     ends: context.gates === 'none' ? 'applied' : 'verified',
     rendered,
-    operations: withServingFirst(context, planned, bystanders),
+    operations: withOpenNetwork(context, withServingFirst(context, planned, bystanders)),
     bystanders,
+    only: context.only,
     rerunJobs: context.rerunJobs,
     clientSwitches: context.clientSwitches,
     resuming: resuming.length > 0 ? resuming : undefined,

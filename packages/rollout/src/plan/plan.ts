@@ -170,6 +170,8 @@ export interface Plan {
   readonly failedBefore: FailedBefore
   /** The ids of the resources whose trouble does not fail the release. It is named, and is not verified. */
   readonly bystanders?: ReadonlySet<string> | undefined
+  /** The components that `set` names. Its rollback keeps to them too. */
+  readonly only?: readonly string[] | undefined
   /** The warnings about data that stays behind. The result repeats them. */
   readonly leftBehind?: readonly string[]
   /** The number of pods that the plan restarts. It is set only if the plan adopts objects. */

@@ -1,10 +1,12 @@
 import { jsonIn } from '@windlass/contract/json-text'
+import { comparableDescription } from '@windlass/stack/without-folders'
 import type { ProcessSet } from '@windlass/target/process-set'
 import { fieldDifference } from '../plan/field-difference.ts'
 import { isCreation } from '../plan/operation-effect.ts'
 import type { FieldChange, Operation } from '../plan/plan.ts'
 import { objectName } from '../plan/plan-context.ts'
 import { withoutContentHash } from '../plan/secrets.ts'
+import { isOwnPolicy } from '../plan/transition/former-policies.ts'
 import type { Release } from './release.ts'
 
 const shownChanges = 3
@@ -22,7 +24,7 @@ export function releaseChanges(release: Release, releases: readonly Release[]): 
   )
   const [before, now] = [componentsOf(earlier), componentsOf(release)]
   const operations = Map.groupBy(
-    release.operations.filter(({ kind }) => kind !== 'gate'),
+    release.operations.filter((operation) => !isSideEffect(operation, release)),
     ({ component }) => component,
   )
   const names = new Set([...operations.keys(), ...(before && now ? [...now.keys(), ...before.keys()] : [])])
@@ -35,9 +37,17 @@ export function releaseChanges(release: Release, releases: readonly Release[]): 
     .map(([text, alike]) => `${alike.map(({ name }) => name).join(', ')}: ${text}`)
 }
 
+/** Whether an operation only follows from a change that is named elsewhere: a policy, a transition, or the end of an old object. */
+function isSideEffect(operation: Operation, { rendered }: Release): boolean {
+  const { kind, component, resource } = operation
+  if (kind === 'gate' || 'version' in operation) return true
+  if (kind === 'remove') return rendered.resources.some((one) => one.component === component)
+  return rendered.resources.some((one) => one.id === resource && isOwnPolicy(one))
+}
+
 /** A release that was recovered from the running state has no description. */
 function componentsOf(release: Release | undefined): ReadonlyMap<string, unknown> | undefined {
-  const { components } = Object(release?.description)
+  const { components } = Object(comparableDescription(release?.description))
   if (release === undefined || !components) return undefined
   const described = new Map<string, object>()
   const containers: { readonly name: string }[] = []
@@ -96,6 +106,8 @@ function imageChange({ path, from = '', to = '' }: FieldChange): string | undefi
   if (!/(^|\.)image$/.test(path)) return undefined
   const [old, next] = [jsonIn(from), jsonIn(to)]
   if (typeof old !== 'string' || typeof next !== 'string') return undefined
+  // The tag of a built image is a hash of its sources, which says less than the commit.
+  if ([old, next].every((image) => image.includes(':src-'))) return 'code'
   const repositoryOf = (image: string) => image.replace(/[:@][^/]*$/, '')
   const isSameRepository = repositoryOf(old) === repositoryOf(next)
   const shown = (image: string) => {

@@ -1,5 +1,5 @@
 import { CodedError } from '@windlass/errors/coded-error'
-import { currentRelease, type DamagedRecord, isHalfway } from './history.ts'
+import { appliedRelease, currentRelease, type DamagedRecord, isHalfway } from './history.ts'
 import type { Release } from './release.ts'
 
 /**
@@ -18,19 +18,36 @@ export function rollbackDestination(options: {
   const requested = damaged.find((record) => record.number === number)
   if (requested) throw requested.error
   if (number !== undefined) return namedDestination(releases, number)
+  const destination = rollbackTarget({ releases, damaged }, 'previous')
+  if (destination) return destination
+  throw new CodedError('ROLLOUT_NO_DESTINATION', 'There is no earlier successful release to roll back to.', {
+    hint: '`windlass history` lists all releases.',
+  })
+}
+
+/** A user asks for the `previous` release. A release that is about to begin asks where its failure would lead. */
+type RollbackRequest = 'previous' | { readonly runsWhole: (applied: Release) => boolean }
+
+/**
+ * Chooses the release that a manual or an automatic rollback restores: the last good one before the change that it undoes. One that was
+ * only applied counts if none was ever verified, or if it is seen to run whole.
+ */
+export function rollbackTarget(
+  { releases, damaged = [] }: { readonly releases: readonly Release[]; readonly damaged?: readonly DamagedRecord[] },
+  request: RollbackRequest,
+): Release | undefined {
   const current = currentRelease(releases)
+  if (request !== 'previous') {
+    const applied = appliedRelease(releases)
+    return applied && (current === undefined || request.runsWhole(applied)) ? applied : current
+  }
   const newest = releases.at(-1)
   const isNewest = newest === current || newest?.status === 'rolled-back'
   const isKnown = damaged.every((record) => record.number < (current?.number ?? 0))
   const runs = isNewest && isKnown ? current : undefined
   const good = releases.filter(({ status }) => status === 'deployed')
   const applied = releases.slice(0, -1).findLast(({ status }) => status === 'applied')
-  const destination =
-    good.length > 0 ? good.findLast((release) => release !== runs && !isHalfway(release, releases)) : applied
-  if (destination) return destination
-  throw new CodedError('ROLLOUT_NO_DESTINATION', 'There is no earlier successful release to roll back to.', {
-    hint: '`windlass history` lists all releases.',
-  })
+  return good.length > 0 ? good.findLast((release) => release !== runs && !isHalfway(release, releases)) : applied
 }
 
 function namedDestination(releases: readonly Release[], number: number): Release {

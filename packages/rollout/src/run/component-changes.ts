@@ -1,3 +1,4 @@
+import { reloadsConfig } from '@windlass/target/process-set'
 import { isJobWorkload, type Rendered } from '@windlass/target/resource'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
 import { hasEffect } from '../plan/operation-effect.ts'
@@ -51,7 +52,12 @@ function effectOf(changes: readonly AnyOperation[], rendered: Rendered): Compone
   return areAll('restart-replica') || areAll('replace-replica') ? 'restarted' : 'updated'
 }
 
-function replacesAllProcesses({ kind, resource, difference }: AnyOperation, { workloads }: Rendered): boolean {
+function replacesAllProcesses(
+  { kind, resource, difference }: AnyOperation,
+  { workloads, resources }: Rendered,
+): boolean {
+  const isReloaded = kind === 'apply' && difference.every(({ path }) => path.startsWith('config.apps.'))
+  if (isReloaded && reloadsConfig(resources.find(({ id }) => id === resource)?.body)) return false
   const workload = workloads.find((one) => one.resource === resource)
   const isAtOnce = workload?.replicas === 1 || (kind === 'apply' && workload?.rolling.kind === 'together')
   const isScaled = difference.some(({ path }) => /^replicas(\[[^\]]*\])?$/.test(path))

@@ -16,6 +16,7 @@ import { drillBackup } from './drill-backup.ts'
 import { fetchSource } from './fetch-source.ts'
 import { awaitEarlierMigrations, awaitingMigrations } from './migration-waits.ts'
 import type { Migrations } from './migrations.ts'
+import { awaitController, awaitDrainedPods } from './network-waits.ts'
 import { type ChangeOperation, changeWaits } from './operation-waits.ts'
 import { awaitQuorum, replacementDecisions } from './replacement-decision.ts'
 import { discardVolumes, exchangeVolumes, fillVolumes, takeBackup } from './volume-operations.ts'
@@ -57,6 +58,8 @@ export type OperationResult =
 
 /** Runs one operation. Throws what the target throws, and the reason of a signal that aborted. */
 export async function runOperation(operation: AnyOperation, context: OperationContext): Promise<OperationResult> {
+  const reportWait = (reason: string) => context.report({ state: 'waiting', reason, isUntimed: true })
+  await awaitDrainedPods(operation, { ...context, signal: context.stopSignal }, reportWait)
   switch (operation.kind) {
     case 'apply':
       return runApply(operation, context)
@@ -133,6 +136,7 @@ async function runApply(operation: OperationOf<'apply'>, context: OperationConte
   const runsAgain = context.plan.rerunJobs?.includes(resource.id)
   const application = context.target.apply({ resource, replicas, takes, adopts, hasRun, runsAgain, signal })
   await reporting(operation, context, application)
+  await awaitController(operation, { ...context, signal })
   return { state: 'done' }
 }
 
@@ -245,7 +249,8 @@ async function runRestart(
   const { target, abandonSignal: signal } = context
   const { resource: id, ordinal, name, task } = operation
   if (task === undefined) {
-    await reporting(operation, context, target.restartReplica({ id, ordinal, name, signal }))
+    const surges = context.plan.surging?.includes(id)
+    await reporting(operation, context, target.restartReplica({ id, ordinal, name, surges, signal }))
     return { state: 'done' }
   }
   const text = [task.id, ...task.words].join(' ')

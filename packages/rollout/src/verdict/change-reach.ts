@@ -73,7 +73,28 @@ export class ChangeReach {
       ...componentChanges(this.#plan).filter(({ hasOutage }) => hasOutage),
       ...this.#changes.filter((one) => stoppingKinds.includes(one.kind) || stopsAllPods(one, this.#plan.rendered)),
     ]
-    return this.#dependenciesOf(route).filter((name) => down.some(({ component }) => component === name))
+    // A program on one machine calls only the first replica of another one.
+    const called = this.#changes.filter((one) => replacesFirstProcess(one) && !route.backends.includes(one.component))
+    const names = [
+      ...down,
+      ...called,
+      ...this.#successors(),
+      ...this.#changes.filter((one) => exchangesPort(one, this.#plan.rendered)),
+    ].map(({ component }) => component)
+    return this.#dependenciesOf(route).filter((name) => names.includes(name))
+  }
+
+  /** Lists the operations that start a workload only after another one has given up its port, its key or its data. */
+  #successors(): readonly AnyOperation[] {
+    const ended = this.#changes.filter(
+      ({ kind, resource }) => kind === 'remove' && /^(processes|apps)\//.test(resource),
+    )
+    return this.#changes.filter(
+      (one) =>
+        hasEffect(one, 'create') &&
+        !isJobWorkload(this.#plan.rendered, one.resource) &&
+        ended.some(({ id }) => one.after.includes(id)),
+    )
   }
 
   /** Says why the plan is too risky to undo for a failing route. A rollback takes back the whole release. */
@@ -113,6 +134,23 @@ export class ChangeReach {
     const used = resources.filter(({ id, body }) => needed.has(id) || projects.includes(composeProjectOf(body) ?? ''))
     return [...needs, ...talksTo, ...used.map(({ component }) => component)]
   }
+}
+
+/** Whether a Service gives up its first port for one with another name and number, which its old callers cannot reach. */
+function exchangesPort(operation: AnyOperation, { resources }: Rendered): boolean {
+  const portsOf = (body: unknown): readonly { name: string; port: number }[] => Object(body).spec?.ports ?? []
+  const [first] = operation.kind === 'apply' ? portsOf(operation.version?.body) : []
+  const desired = portsOf(resources.find(({ id }) => id === operation.resource)?.body)
+  return (
+    first !== undefined &&
+    desired.length > 0 &&
+    !desired.some(({ name, port }) => name === first.name || port === first.port)
+  )
+}
+
+function replacesFirstProcess(operation: AnyOperation): boolean {
+  const isReplacement = operation.kind === 'replace-replica' || operation.kind === 'restart-replica'
+  return isReplacement && operation.ordinal === 0 && operation.resource.startsWith('processes/')
 }
 
 function composeProjectOf(body: unknown): string | undefined {

@@ -253,6 +253,7 @@ export function servingText(snapshot: ReleaseSnapshot): string {
   const answers = (one: ObservedReplica) => serves(one) && !silent.some(({ replica }) => replica === one.name)
   if (observation === undefined) return 'It is not known what still serves.'
   const counted = workloadsOf(expectedRelease(releases)?.rendered, observation)
+    .filter(({ component }) => !snapshot.replacedByCompose?.some((one) => one.component === component))
     .flatMap(({ name: component, resource, isJob, desired, observed }) => {
       const external = snapshot.chains?.find((chain) => chain.resource === resource && chain.spec.external)?.facts.nodes
       const replicas = external?.length ?? desired + (observed?.stopped?.length ?? 0)

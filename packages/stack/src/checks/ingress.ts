@@ -34,7 +34,7 @@ export function checkIngresses(system: System): Findings {
       return [
         {
           path: ['routes', index, 'component'],
-          isBroken: callee !== undefined && (!('ports' in callee) || isElsewhere),
+          isBroken: callee !== undefined && callee.kind !== 'chart' && (!('ports' in callee) || isElsewhere),
           message: `\`${component}\` has no ports to route to`,
           hint: 'Choose a component that has ports.',
         },

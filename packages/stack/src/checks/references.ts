@@ -133,6 +133,8 @@ function checkRoutedPort(
   { component, service, port }: ComponentOf<'ingress'>['routes'][number],
   callee: Draft | undefined,
 ): Findings {
+  // The Services of a chart are known once it is rendered.
+  if (callee?.kind === 'chart') return []
   if (callee?.kind === 'compose') {
     if (service !== undefined && typeof port === 'number') return []
     const message = `needs a service of \`${component}\`, and the number of the port in its container`
@@ -141,7 +143,7 @@ function checkRoutedPort(
   if (callee === undefined || service === undefined) return checkPort([...path, 'port'], String(port), callee)
   return {
     path: [...path, 'service'],
-    message: `is for a compose project, and \`${component}\` is none`,
+    message: `is for a compose project or a chart, and \`${component}\` is neither`,
     hint: 'Remove it.',
   }
 }

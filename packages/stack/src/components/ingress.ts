@@ -8,10 +8,18 @@ import { secretSourceSchema } from './secret.ts'
 const routeSchema = z.strictObject({
   path: urlPathSchema.default('/'),
   component: z.string().describe('Component that serves the path'),
-  service: z.string().min(1).optional().describe('For a compose project: its service, or one of its `chains`'),
+  service: z
+    .string()
+    .min(1)
+    .optional()
+    .describe(
+      'For a compose project: its service, or one of its `chains`; for a chart with several Services: the name of one',
+    ),
   port: z
     .union([z.string(), tcpPortSchema])
-    .describe('Name of its port; for a compose service, the number in its container'),
+    .describe(
+      'Name of its port; for a compose service, the number in its container; for a chart, the name or number in its Service',
+    ),
 })
 
 const tlsSchema = z
@@ -98,6 +106,12 @@ export const ingressSchema = z
       .optional()
       .describe(
         'On one machine: pass over replicas that are down, and with a watcher wrong nodes; on for a new or changed ingress',
+      ),
+    graceful: z
+      .boolean()
+      .optional()
+      .describe(
+        'On one machine: reload without a restart, keep a browser on one version, and close idle connections to replicas; on for a new or changed ingress',
       ),
     balancing: z
       .enum(['round-robin', 'ewma', 'sticky', 'client-address'])

@@ -74,7 +74,7 @@ export async function set(options: SetOptions, context: CommandContext): Promise
   sayTarget(target, context, 'set', words)
   const intent = { kind: 'set' as const, change: words }
   const result = await deployAroundUpgrade(
-    { stack, target, command: 'set', intent, flags: options, context },
+    { stack, target, command: 'set', intent, flags: options, context, only: changes.map(({ component }) => component) },
     deployStack,
   )
   const deployed = deployResult(result, target, context)

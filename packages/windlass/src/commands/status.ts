@@ -6,12 +6,15 @@ import { statusOf } from '@windlass/rollout/status'
 import { unverifiedLine } from '@windlass/rollout/unverified'
 import { withoutCondition } from '@windlass/target/observation'
 import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
+import { checkoutStanding, lackingCommitText } from '../release/checkout-standing.ts'
 import { commandWords } from '../release/command-words.ts'
 import { onEveryCluster } from '../release/every-cluster.ts'
 import { replacedDataNotes } from '../release/replaced-data-notes.ts'
+import { rollbackNotes } from '../release/rollback-notes.ts'
 import { openRunningTarget, type RunningFlags, stackOfRunning } from '../release/running-release.ts'
 import { showUntil } from '../release/show-until.ts'
 import { outputLines, runningOutputs } from '../release/shown-outputs.ts'
+import { stackFileHere } from '../release/stack-file.ts'
 import { undeployedEdits } from '../release/undeployed-edits.ts'
 import { briefStatusLines, undeployedLines } from '../reporters/brief-status.ts'
 import { jointStatusLines, statusLines } from '../reporters/status-lines.ts'
@@ -66,6 +69,8 @@ async function statusOfTarget(
   const notes = [
     ...(await restoreNotes(target, report.health, context.interruption.drain)),
     ...(await replacedDataNotes(target, context)),
+    ...(await rollbackNotes(target, context.interruption.drain)),
+    ...(await checkoutNotes(options, target, context)),
     ...(target.notes?.(context.directory) ?? []),
   ]
   const data = {
@@ -93,6 +98,8 @@ async function briefStatus(flags: RunningFlags, target: OpenedTarget, context: C
   const notes = [
     ...(await restoreNotes(target, overview.health, context.interruption.drain)),
     ...(await replacedDataNotes(target, context)),
+    ...(await rollbackNotes(target, context.interruption.drain)),
+    ...(await checkoutNotes(flags, target, context)),
     ...(target.notes?.(context.directory, edits.length > 0 ? 'never' : 'once') ?? []),
   ]
   const lines = [
@@ -102,4 +109,19 @@ async function briefStatus(flags: RunningFlags, target: OpenedTarget, context: C
     ...undeployedLines(edits, words),
   ]
   return done({ lines }, lines)
+}
+
+async function checkoutNotes(
+  { file }: RunningFlags,
+  target: OpenedTarget,
+  context: CommandContext,
+): Promise<readonly string[]> {
+  const standing = await checkoutStanding(file ?? stackFileHere(context), target, context)
+  const lacking = standing && lackingCommitText(standing)
+  if (lacking === undefined) return []
+  return [
+    standing?.relation === 'diverged'
+      ? `${lacking} Unless you have rewritten it, merge it before you deploy.`
+      : `${lacking} Before you deploy, run: git pull`,
+  ]
 }

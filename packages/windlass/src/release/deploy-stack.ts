@@ -12,11 +12,14 @@ import type { Stack } from '@windlass/stack/stack'
 import type { CommandContext } from '../command.ts'
 import { chooseReporter } from '../reporters/choose-reporter.ts'
 import type { RolloutReporter } from '../reporters/rollout-reporter.ts'
+import { secretVariables } from '../target/env-files.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
 import { helmRecordWarnings } from './adopt/helm-records.ts'
 import { readSources } from './adopt/read-sources.ts'
+import { checkoutStanding, confirmOlderCheckout } from './checkout-standing.ts'
 import { keepClientDefaults } from './client-defaults.ts'
 import { codeOptionsOf } from './code-options.ts'
+import { commandWords } from './command-words.ts'
 import { readComposeProjects } from './compose-projects.ts'
 import { confirmTakeover, sayLines } from './compose-takeover.ts'
 import { fundingBeforeJobs } from './fund-before-jobs.ts'
@@ -25,6 +28,7 @@ import { keepingOutputs } from './kept-outputs.ts'
 import { sayWarningLines } from './loss-warnings.ts'
 import { procedureOf } from './procedure.ts'
 import { releaseOn, withTargetNotes } from './release-on.ts'
+import { unreadSecretsWarning, withRunningSecrets } from './secrets-of-checkout.ts'
 import { stackFileHere } from './stack-file.ts'
 import { startRulesOf } from './start-rules.ts'
 import { loadCurrentFile } from './wanted-stack.ts'
@@ -44,6 +48,7 @@ export interface DeployFlags extends ConsentFlags {
   /** The only components to change. */
   readonly component?: readonly string[]
   readonly image?: readonly string[]
+  readonly watch?: boolean
   readonly updateImages?: boolean
   /** Whether to verify that the applied release runs. */
   readonly wait?: boolean
@@ -59,6 +64,8 @@ export interface DeployOptions {
   readonly intent: ReleasePurpose
   readonly flags: DeployFlags
   readonly context: CommandContext
+  /** The components that `set` names. */
+  readonly only?: readonly string[]
   /** The deploy is a part of the change that has this hold. */
   readonly hold?: Hold
   /** This command repeats the whole deploy. */
@@ -89,7 +96,11 @@ export async function deployStack(options: DeployOptions): Promise<DeployResult>
   const rendered = await renderStack(stack, expectedRelease(releases), latestRelease(releases))
   let { meanwhile } = options
   const isWholeFile = intent.kind === 'deploy' && flags.component === undefined
-  const missing = isWholeFile ? 'refuse' : 'keep'
+  const unread =
+    isWholeFile && flags.dryRun
+      ? unreadSecretsWarning(stack, secretVariables(context, isLocal ? 'local' : 'cluster'))
+      : undefined
+  const missing = isWholeFile && unread === undefined ? 'refuse' : 'keep'
   const stackFile = flags.file ?? stackFileHere(context)
   const changing = intent.kind === 'deploy' ? flags.component : []
   const ofFiles = codeOptionsOf(stack, stackFile && resolve(context.directory, stackFile), changing)
@@ -101,10 +112,14 @@ export async function deployStack(options: DeployOptions): Promise<DeployResult>
     isPlanned: flags.dryRun,
     dropsWrites: flags.forceConflicts,
   }
-  const prepared = await target.prepare(rendered, { missing, code, signal })
+  const prepared = withRunningSecrets(
+    await target.prepare(rendered, { missing, code, only: options.only, signal }),
+    expectedRelease(releases)?.rendered,
+  )
   await confirmTakeover({ target, stack }, flags, context)
-  const commit =
-    intent.kind === 'deploy' && !flags.dryRun ? await commitAround(file ?? read.paths[0], context) : undefined
+  const checkout = intent.kind === 'deploy' ? (file ?? read.paths[0]) : undefined
+  const commit = await commitAround(checkout, context)
+  const standing = commit && (await checkoutStanding(checkout, target, context))
   using reporter = await chooseReporter(context)
   const emit = (event: RolloutEvent) => {
     reporter.emit(event)
@@ -116,7 +131,9 @@ export async function deployStack(options: DeployOptions): Promise<DeployResult>
     rendered: prepared,
     description: stack,
     fileDescription: isWholeFile ? undefined : await loadCurrentFile(flags.file, stack, context),
-    warnings: await helmRecordWarnings(stack, target, signal),
+    warnings: [...(await helmRecordWarnings(stack, target, signal)), ...(unread ? [unread] : [])],
+    followsRunning: standing?.relation === 'included',
+    only: options.only,
     file: file && resolve(context.directory, file),
     details: { commit },
     environment: stack.environment,
@@ -131,10 +148,12 @@ export async function deployStack(options: DeployOptions): Promise<DeployResult>
       emit,
     },
   )
+  const asking = { commit, yes: Boolean(flags.yes || flags.watch), words: commandWords(flags, stack, context) }
   const deploy = release({
+    confirmations: standing ? [confirmOlderCheckout(standing, asking, context)] : [],
     command: options.repeatedBy,
     continues: isLocal ? ({ description }) => Object(description).name === stack.name : undefined,
-    resumes: command === 'up' && flags.component === undefined,
+    resumes: (command === 'up' || (target.takeover?.() ?? []).length > 0) && flags.component === undefined,
     until: flags.wait === false && !flags.dryRun ? 'applied' : 'verified',
     rollbackOnFailure: flags.rollback ?? true,
     timeoutMs: flags.timeout === undefined ? undefined : flags.timeout * 1_000,

@@ -6,9 +6,11 @@ import type { Release } from '@windlass/rollout/release'
 import { outputNamesOf } from '@windlass/stack/job-outputs'
 import { withRunningDefaults } from '@windlass/stack/running-defaults'
 import { parseStack, type Stack } from '@windlass/stack/stack'
+import { comparableDescription } from '@windlass/stack/without-folders'
 import { canonicalJson } from '@windlass/target/canonical-json'
 import type { CommandContext } from '../command.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
+import { checkoutStanding } from './checkout-standing.ts'
 import { readComposeProjects, withUnreadProjects } from './compose-projects.ts'
 import type { RunningFlags } from './running-release.ts'
 import { stackFileHere } from './stack-file.ts'
@@ -27,6 +29,9 @@ export async function undeployedEdits(
   const signal = context.interruption.drain
   const release = expectedRelease(await readRecentReleases({ records: target.records, signal }).catch(() => []))
   if (!release?.description) return []
+  const { relation } = (await checkoutStanding(flags.file ?? stackFileHere(context), target, context)) ?? {}
+  // The differences may be the edits of others.
+  if (relation === 'ahead' || relation === 'unknown') return []
   const searches = [editedStackFile(release, flags, context)]
   if (target.place === undefined) searches.push(editedComposeFiles(release, target, context), editedCode(context))
   else searches.push(editedSources(release, { flags, target }, context))
@@ -84,7 +89,7 @@ async function editedStackFile(
     const { stack } = await loadWanted({ file, env: flags.env ?? running.environment, isSourceOptional: true }, context)
     const wanted = stack.unwritten ? withRunningDefaults(stack, running, Date.now()) : stack
     const hasEdits = isNewer
-      ? hasOtherSettings(wanted, running)
+      ? hasOtherSettings(comparableDescription(wanted), comparableDescription(running))
       : Object.keys(wanted.components).some((name) => !(name in running.components))
     return stack.name === running.name && hasEdits ? [path] : []
   } catch (error) {

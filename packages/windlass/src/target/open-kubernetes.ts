@@ -46,7 +46,13 @@ export async function openKubernetes(
     ...target,
     deadlines: { ...clusterDeadlines, ...deadlinesOf(timeouts) },
     records,
-    prepare: (rendered, options) => target.prepare(rendered, { ...options, places: secretPlaces(context) }),
+    prepare: (rendered, { code, only, ...options }) =>
+      target.prepare(rendered, {
+        ...options,
+        isPlanned: code?.isPlanned,
+        changing: only,
+        places: secretPlaces(context),
+      }),
     commandIn: ({ replica, command }) => ({
       command: [
         'kubectl',

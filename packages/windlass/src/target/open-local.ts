@@ -4,6 +4,7 @@ import { CodedError } from '@windlass/errors/coded-error'
 import { caddyRoutes } from '@windlass/local/caddy-routes'
 import { stagedProgram } from '@windlass/local/cosmovisor'
 import { createLocalTarget, type LocalTarget } from '@windlass/local/local-target'
+import { missingImages } from '@windlass/local/missing-images'
 import { probeReplica } from '@windlass/local/probe-replica'
 import { findReplacedData } from '@windlass/local/replaced-data'
 import { resticFault } from '@windlass/local/server-facts'
@@ -57,6 +58,7 @@ export function openLocal(context: EnvFileContext, timeouts: Timeouts = {}): Loc
     },
     entryRoutes: async () => caddyRoutes(home),
     callRoute,
+    missingImages,
     probeReplica: (replica) => probeReplica(home, replica),
     unverifiedFiles: (options) => unverifiedFiles(home, options),
     replacedData: () => findReplacedData(home),

@@ -15,9 +15,12 @@ export interface OpenedTarget extends Target, AsyncDisposable {
   readonly deadlines: Partial<Deadlines>
   /**
    * Finds the values of a release's secrets and returns the release to plan. With `missing: 'keep'` a secret whose
-   * value is not found here keeps the value that runs.
+   * value is not found here keeps the value that runs, as do those of the components in a cluster that `only` does not name.
    */
-  prepare(rendered: Rendered, options: PrepareOptions & { readonly signal: AbortSignal }): Promise<Rendered>
+  prepare(
+    rendered: Rendered,
+    options: PrepareOptions & { readonly only?: readonly string[] | undefined; readonly signal: AbortSignal },
+  ): Promise<Rendered>
   readonly commandIn: LocalTarget['commandIn']
   /** Only the local target has this method. */
   readonly remarks?: LocalTarget['remarks']

@@ -1,4 +1,5 @@
 import { CodedError } from '@windlass/errors/coded-error'
+import type { IDeployment } from 'kubernetes-models/apps/v1'
 import type { IJob } from 'kubernetes-models/batch/v1'
 import { listObjects, patchObject } from '../../api/live/collection.ts'
 import { informer, untilObject } from '../../api/live/informer.ts'
@@ -22,6 +23,7 @@ import { podReadiness } from '../../readiness/pod.ts'
 import { restartBudgetOf } from '../../readiness/workloads.ts'
 import { applyObject } from '../apply/server-side-apply.ts'
 import { deleteAndWait, deletePod } from '../remove/delete-exactly.ts'
+import { restartWithSurge } from './surge-restart.ts'
 
 interface ReplaceContext {
   readonly scope: NamespaceScope
@@ -71,10 +73,10 @@ export async function replacePod(context: ReplaceContext, replica: ReplicaChoice
   })
 }
 
-/** Deletes one pod, and returns once its successor has started. A Job runs again. */
+/** Replaces one pod, and returns once its successor has started. A Job runs again. */
 export async function restartPod(
   context: ReplaceContext,
-  replica: ReplicaChoice & { readonly name: string },
+  replica: ReplicaChoice & { readonly name: string; readonly surges?: boolean | undefined },
 ): Promise<void> {
   const { type, body, request } = await findWorkload(context, replica)
   if (type === 'batch/v1/Job') return runJobAgain(request, body as LiveJob)
@@ -82,7 +84,9 @@ export async function restartPod(
   const pods = await listObjects<LivePod>({ ...podsCollectionOf(request, body as Workload), connection, signal })
   const pod = pods.find(({ metadata }) => metadata.name === replica.name)
   // A pod that is gone has been replaced by its controller.
-  if (pod !== undefined) await deleteForSuccessor(request, body as Workload, { pod, pods })
+  if (pod === undefined || (replica.surges && isTerminating(pod))) return
+  if (replica.surges && (await restartWithSurge(request, body as Live<IDeployment>, pods))) return
+  await deleteForSuccessor(request, body as Workload, { pod, pods })
 }
 
 /** A workload with interchangeable pods: a Deployment or a DaemonSet. */

@@ -23,6 +23,16 @@ export const keptLabel = 'windlass.dev/kept-for'
 /** Field manager of the data of Secrets, so that applying the other fields does not remove the data. */
 const dataManager = 'windlass-secret-data'
 
+export interface SecretOptions {
+  readonly places: SecretPlaces
+  readonly missing: 'refuse' | 'keep'
+  /** A plan needs no value, not even that of a new Secret. */
+  readonly isPlanned?: boolean | undefined
+  /** If this is given, all other components keep the values that they have. */
+  readonly changing?: readonly string[] | undefined
+  readonly signal: AbortSignal
+}
+
 /** Writes secret values to the cluster, and keeps them there as long as a release in the history references them. */
 export class SecretKeeper {
   readonly #scope: NamespaceScope
@@ -41,16 +51,17 @@ export class SecretKeeper {
    * With `missing: 'keep'`, a Secret whose values are not found here remains the one in use, if there is one. Otherwise
    * throws `CLUSTER_SECRET_UNRESOLVED`.
    */
-  async prepare(
-    rendered: Rendered,
-    options: { readonly places: SecretPlaces; readonly missing: 'refuse' | 'keep'; readonly signal: AbortSignal },
-  ): Promise<Rendered> {
-    const { places, missing, signal } = options
+  async prepare(rendered: Rendered, options: SecretOptions): Promise<Rendered> {
+    const { places, missing, isPlanned, changing, signal } = options
     const secrets = sourcedSecrets(rendered.resources)
     if (secrets.length === 0) return rendered
-    const { resolved, problems } = await resolveSecrets(secrets, places)
-    const running = missing === 'keep' && problems.length > 0 ? await this.#running(signal) : new Map<string, string>()
-    refuseProblems(problems.filter(({ secret, kind }) => kind === 'placeholder' || !running.has(secret)))
+    const running = missing === 'keep' ? await this.#running(signal) : new Map<string, string>()
+    const read = secrets.filter(
+      ({ name, resource }) => !running.has(name) || changing?.includes(resource.component) !== false,
+    )
+    const { resolved, problems } = await resolveSecrets(read, places)
+    const isExcused = (secret: string) => running.has(secret) || (missing === 'keep' && isPlanned)
+    refuseProblems(problems.filter(({ secret, kind }) => kind === 'placeholder' || !isExcused(secret)))
     const names = new Map(running)
     await Promise.all(
       resolved.map(async ({ secret, data }) => {

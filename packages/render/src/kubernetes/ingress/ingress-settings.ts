@@ -1,5 +1,6 @@
 import type { ICertificate } from '@kubernetes-models/cert-manager/cert-manager.io/v1'
 import type { ComponentOf } from '@windlass/stack/component'
+import { chartServiceOf } from '../../object/chart-services.ts'
 import type { ComponentContext } from '../../object/context.ts'
 import type { Manifest } from '../../object/object.ts'
 import { type ServicePort, serviceOf } from '../../object/service-names.ts'
@@ -22,11 +23,16 @@ export const webSocketSilenceSeconds = 3600
 
 /** The routes of an ingress. Throws `RENDER_NO_SERVICE` for a route to a port that does not exist. */
 export function routesOf({ stack, component }: ComponentContext<'ingress'>): readonly Route[] {
-  return component.routes.map(({ path, component: callee, port }) => ({
-    path,
-    service: serviceOf(stack, callee, String(port)),
-    isWebSocket: /^(ws|websocket)(-|$)/.test(String(port)),
-  }))
+  return component.routes.map((route) => {
+    const callee = stack.components[route.component]
+    const port = String(route.port)
+    return {
+      path: route.path,
+      service:
+        callee?.kind === 'chart' ? chartServiceOf(callee, route).service : serviceOf(stack, route.component, port),
+      isWebSocket: /^(ws|websocket)(-|$)/.test(port),
+    }
+  })
 }
 
 /** Annotation that makes cert-manager issue the certificate of an Ingress. */

@@ -2,6 +2,7 @@ import { backupsIn, copiesIn } from '@windlass/stack/backups'
 import type { Component, ComponentOf } from '@windlass/stack/component'
 import { moves } from '@windlass/stack/failover'
 import type { Stack } from '@windlass/stack/stack'
+import { chartServiceOf } from '../../object/chart-services.ts'
 import { namespaceOf, objectNameOf } from '../../object/context.ts'
 import { type ComponentPort, portsOf } from '../../object/ports.ts'
 import { validatorOf } from '../../object/with-validators.ts'
@@ -257,12 +258,14 @@ function ingressEdges(stack: Stack, name: string, ingress: ComponentOf<'ingress'
     controller,
     ...addresses.map((cidr) => ({ kind: 'addresses', cidr, except: [] }) as const),
   ]
-  const routed = ingress.routes.flatMap(({ component, port, path }): readonly Edge[] => {
+  const routed = ingress.routes.flatMap((route): readonly Edge[] => {
+    const { component, port, path } = route
     const callee = stack.components[component]
-    const number = callee && portsOf(callee).find((candidate) => candidate.name === port)?.port
-    if (number === undefined) return []
+    const named = callee ? portsOf(callee).flatMap((one) => (one.name === port ? one.port : [])) : []
+    const numbers = callee?.kind === 'chart' ? chartServiceOf(callee, route).podPorts : named
+    if (numbers.length === 0) return []
     const why = `routes ${ingress.host}${path}`
-    return callers.map((from) => ({ from, to: podsOf(stack, component), ports: tcp(number), why }))
+    return callers.map((from) => ({ from, to: podsOf(stack, component), ports: tcp(...numbers), why }))
   })
   const watched = watcherEntryEdges(stack, ingress, controller)
   if (ingress.tls === undefined || !('issuer' in ingress.tls)) return [...routed, ...watched]

@@ -17,11 +17,13 @@ import {
   upgradedProgramRule,
   upgradeIsStillDue,
 } from './halt-rules.ts'
+import { imagesExist } from './image-rule.ts'
 import { renameRule, sameStackRule } from './name-rules.ts'
 import { programsExist } from './program-rule.ts'
 import type { Occasion, ReleaseFacts, ReleaseRule, StackRule } from './release-facts.ts'
 import { dataFitsPrograms, restoresAreFinished } from './restore-rules.ts'
 import { roleRule } from './role-rule.ts'
+import { targetHasServed } from './unserved-revisions.ts'
 import { upgradeGuard } from './upgrade-guard.ts'
 import { userManifestRule } from './user-manifest-rule.ts'
 
@@ -45,6 +47,8 @@ const stackRules: readonly StackRule[] = [
 
 const targetRules: readonly ReleaseRule[] = [
   buildsExist,
+  imagesExist,
+  targetHasServed,
   kindRule,
   entryClassRule,
   permissionRule,

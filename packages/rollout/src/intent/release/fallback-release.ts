@@ -5,6 +5,7 @@ import type { Operation, Plan } from '../../plan/plan.ts'
 import { planRelease } from '../../plan/plan-release.ts'
 import { removalPhase } from '../../plan/plan-removal.ts'
 import { withPossibleNeeds } from '../../plan/resource-order.ts'
+import { isFormerPolicy } from '../../plan/transition/former-policies.ts'
 import {
   adoptedIn,
   appliedRelease,
@@ -14,6 +15,7 @@ import {
   unfinishedReleases,
 } from '../../records/history.ts'
 import type { Release } from '../../records/release.ts'
+import { rollbackTarget } from '../../records/rollback-destination.ts'
 import { observedState, servingRevisions } from './observed-state.ts'
 import type { Fallback } from './release-context.ts'
 
@@ -83,11 +85,9 @@ function restores({ rendered, status }: Release, { id, replicas }: ObservedResou
 
 /** If the plan only verifies an applied release, that release is the one that failed, and no target. */
 function recordedFallback({ releases, observation, plan }: FallbackOptions): Release | undefined {
-  const good = currentRelease(releases)
-  const applied = appliedRelease(releases)
-  if (applied === undefined || good === undefined) return good ?? applied
   const changes = plan.operations.some(({ kind }) => kind !== 'gate')
-  return changes && runsWhole(applied, { observation, failedBefore: plan.failedBefore }) ? applied : good
+  const seen = { observation, failedBefore: plan.failedBefore }
+  return rollbackTarget({ releases }, { runsWhole: (applied) => changes && runsWhole(applied, seen) })
 }
 
 /** Whether everything that the release contains runs as described, whatever else is there. */
@@ -126,7 +126,7 @@ export async function recoverRelease(
   if (!isDamaged && !hasUnrecorded({ observation, releases, rendered }, intent)) return undefined
 
   const { resources, workloads } = observedState(observation, {
-    applied: await target.applied({ signal }),
+    applied: (await target.applied({ signal })).filter(({ id }) => !isFormerPolicy(id)),
     releases: [rendered, ...releases.toReversed().map(({ rendered }) => rendered)],
   })
   const release: Release = {
@@ -157,9 +157,11 @@ function hasUnrecorded(
   intent: Plan['intent'],
 ): boolean {
   // What exists only while a new version is tried is recorded in the steps of its release.
-  const versions = known.releases.flatMap(({ rendered, operations }) => [
+  const versions = known.releases.flatMap(({ rendered, operations, rollback }) => [
     ...rendered.resources,
-    ...operations.flatMap((operation) => (operation.kind === 'apply' && operation.version) || []),
+    ...[...operations, ...(rollback?.operations ?? [])].flatMap(
+      (operation) => (operation.kind === 'apply' && operation.version) || [],
+    ),
   ])
   // The destination of a rollback is on record too, and a restore may have started parts of it already.
   if (intent.kind === 'rollback') versions.push(...known.rendered.resources)

@@ -14,12 +14,19 @@ export function outageWarnings(plan: Plan, description: unknown, observation: Ob
 function routeWarnings(plan: Plan, description: unknown, { resources }: Observation): readonly string[] {
   const reach = new ChangeReach(plan, description)
   const components: Readonly<Record<string, Component>> = Object(description).components ?? {}
-  const isServing = (name: string) => resources.some((one) => one.component === name && one.replicas.some(serves))
+  const isServing = (name: string) => {
+    const own = resources.filter(({ component }) => component === name)
+    // A new component interrupts requests only if it takes the place of another one.
+    return own.length === 0 || own.some(({ replicas }) => replicas.some(serves))
+  }
   const outages = Object.entries(components).flatMap(([component, entry]) => {
     if (entry.kind !== 'ingress') return []
     return entry.routes.flatMap((route) =>
       reach
-        .interrupted({ component, backends: [routedWorkload(route)] })
+        .interrupted({
+          component,
+          backends: [components[route.component]?.kind === 'chart' ? route.component : routedWorkload(route)],
+        })
         .filter(isServing)
         .map((name) => ({ name, url: `${entry.host}${route.path}` })),
     )

@@ -80,6 +80,10 @@ export interface Fallback {
 
 /** Describes what is to run, and why. */
 export interface WantedRelease {
+  /** Whether it comes from a checkout that has the commit of the running release. */
+  readonly followsRunning?: boolean | undefined
+  /** Besides these components, the release touches only those whose resources it changes. */
+  readonly only?: readonly string[] | undefined
   readonly rendered: Rendered
   /**
    * The description that `rendered` comes from, stored with the release for later changes. Plain JSON, without secrets.

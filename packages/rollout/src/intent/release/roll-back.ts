@@ -1,12 +1,12 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
-import type { Rendered } from '@windlass/target/resource'
 import { change } from '../../change/change.ts'
 import type { Draft } from '../../change/intent.ts'
 import { refusalsInWords } from '../../check/check-plan.ts'
 import { findClientSwitches } from '../../check/client-switch.ts'
 import { findHandovers } from '../../check/handovers.ts'
 import { readSituation } from '../../check/read-situation.ts'
+import { unservedRevisions } from '../../check/release/unserved-revisions.ts'
 import type { Situation } from '../../check/situation.ts'
 import { observeChains } from '../../findings/observe-chains.ts'
 import type { Aftermath } from '../../findings/paragraph.ts'
@@ -16,7 +16,7 @@ import type { Plan } from '../../plan/plan.ts'
 import { objectName } from '../../plan/plan-context.ts'
 import { planRelease } from '../../plan/plan-release.ts'
 import { planRemoval } from '../../plan/plan-removal.ts'
-import { failedBefore, hasFixedOrdinals, notReadyBefore, serves } from '../../plan/replica-state.ts'
+import { failedBefore, notReadyBefore, serves } from '../../plan/replica-state.ts'
 import { withUnverified } from '../../plan/unverified.ts'
 import { adoptedIn, writeRelease } from '../../records/history.ts'
 import type { Journal } from '../../records/journal.ts'
@@ -25,7 +25,6 @@ import type { Measurement } from '../../routes/measurement.ts'
 import type { RolloutEvent } from '../../run/rollout-event.ts'
 import type { Trace } from '../../verdict/judge.ts'
 import { keptProgramCheck, withKeptPrograms } from './kept-programs.ts'
-import { servingRevisions } from './observed-state.ts'
 import type { ReleaseRun } from './release-context.ts'
 import { type RestorableRelease, restorableRelease } from './restorable-release.ts'
 import { assumedMigrations, jobsToRerun, rerunEvent, rollbackJobs } from './rollback-jobs.ts'
@@ -231,21 +230,6 @@ function existedBefore({ before, release, unfinished }: FailedRun): ReadonlySet<
   return new Set(existed.map(({ id }) => id).filter((id) => !adopted.has(id)))
 }
 
-/**
- * Ids of the workloads whose replicas served a revision that no record describes, as after a killed command and a lost
- * history. The rollback target then holds a revision that was only applied, which must not replace them all at once.
- */
-function servedUnknownRevision({ before, release }: FailedRun, target: Rendered): ReadonlySet<string> {
-  const described = new Set(target.workloads.map(({ resource }) => resource))
-  const rolledInTurn = release.rendered.workloads.filter(hasFixedOrdinals)
-  const servesOther = (id: string) => {
-    const serving = servingRevisions({ replicas: before.resources.find((one) => one.id === id)?.replicas ?? [] })
-    const wanted = target.resources.find((one) => one.id === id)
-    return wanted !== undefined && serving.size > 0 && !serving.has(wanted.digest)
-  }
-  return new Set(rolledInTurn.map(({ resource }) => resource).filter((id) => !described.has(id) && servesOther(id)))
-}
-
 function planRollBack(run: FailedRun, restorable: RestorableRelease | undefined, situation: Situation): Plan {
   const { observation } = situation
   const keptIds = existedBefore(run)
@@ -270,12 +254,12 @@ function planRollBack(run: FailedRun, restorable: RestorableRelease | undefined,
       adopted,
       keptIds,
       unwellBefore: new Set(unwell.keys()),
-      heldIds: servedUnknownRevision(run, restorable.release.rendered),
+      heldIds: unservedRevisions(restorable.release.rendered, release.rendered, run.before),
       unproven: new Set([...startedApplies(run), ...changedBy(unfinished), release.failure?.resource ?? []].flat()),
       ...rollbackJobs({ destination: restorable.release, current: run.current }, { observation, reruns: run.reruns }),
       clientSwitches: findClientSwitches(situation, [release]),
       failedBefore: new Map([...unwell, ...failedBefore(restorable.release.rendered, observation)]),
     },
-    policy: { gates: 'all', consents, owned: 'yield' },
+    policy: { gates: 'all', consents, owned: 'yield', only: run.plan.only },
   })
 }

@@ -1,3 +1,4 @@
+import { comparableDescription } from '@windlass/stack/without-folders'
 import { canonicalJson } from '@windlass/target/canonical-json'
 import type { DescribedRelease } from '@windlass/target/holders-of'
 import type { Observation } from '@windlass/target/observation'
@@ -10,6 +11,7 @@ import { findHandovers } from '../../check/handovers.ts'
 import { changedKeyWarnings } from '../../check/new-keys.ts'
 import { readSituation } from '../../check/read-situation.ts'
 import { haltAfter } from '../../check/release/halt-rules.ts'
+import { pullFirst } from '../../check/release/image-rule.ts'
 import type { DueUpgrade } from '../../check/release/release-facts.ts'
 import { releaseRules } from '../../check/release/release-rules.ts'
 import type { Situation } from '../../check/situation.ts'
@@ -21,6 +23,7 @@ import type { Operation, Plan } from '../../plan/plan.ts'
 import { planRelease } from '../../plan/plan-release.ts'
 import { removalPhase } from '../../plan/plan-removal.ts'
 import { failedBefore } from '../../plan/replica-state.ts'
+import { isFormerPolicy } from '../../plan/transition/former-policies.ts'
 import {
   adoptedIn,
   adoptedResources,
@@ -64,6 +67,8 @@ export interface RollOutOptions {
   readonly until?: 'applied' | 'verified' | undefined
   /** Roll back to the last good release if this one fails; the default. */
   readonly rollbackOnFailure?: boolean
+  /** These come before the builds, and the `preparations` after them. */
+  readonly confirmations?: readonly Preparation[]
   readonly preparations?: readonly Preparation[]
   /** Shows what the release waits for before it begins. */
   readonly say?: ((line: string) => void) | undefined
@@ -133,7 +138,9 @@ export async function draftRelease(
       const { consents, isDryRun, preparations = [] } = options
       const say = (line: string) => (isDryRun ? void notes.push(line) : options.say?.(line))
       if (plan.obstacles.length > 0) return notes
-      for (const preparation of dueUpgrade ? preparations : [buildFirst, awaitHaltHeights, ...preparations])
+      for (const preparation of dueUpgrade
+        ? preparations
+        : [...(options.confirmations ?? []), buildFirst, pullFirst, awaitHaltHeights, ...preparations])
         await preparation({ ...facts, changeContext: at, plan, consents, isDryRun, say })
       return notes
     },
@@ -160,7 +167,9 @@ async function beginRelease(
   await pruneReleases({ records: target.records, signal: lost, keep, rollbackTarget })
   const running = recovered ? undefined : expectedRelease(releases)
   const unfinished = unfinishedReleases(releases)
-  const same = running && canonicalJson(running.description) === canonicalJson(description)
+  const same =
+    running &&
+    canonicalJson(comparableDescription(running.description)) === canonicalJson(comparableDescription(description))
   if (same && plan.operations.length === 0 && unfinished.length === 0)
     return unchanged(context, running, { plan, observation })
 
@@ -286,13 +295,22 @@ async function planFromState(
       gates: options.until === 'applied' ? 'none' : unfinished.length > 0 || isBegun ? 'all' : 'changed',
       consents: intent.kind === 'rollback' ? new Set([...consents, 'stalled-network']) : consents,
       recreate: options.recreate ?? false,
+      // An unfinished release and a machine on which nothing runs need the whole plan.
+      only: unfinished.length > 0 || observation.isAllStopped ? undefined : wanted.only,
       owned: consents.has('conflicts') ? 'take' : 'refuse',
     },
   })
   const kept = keepUnverified(planned, recovered ?? current, observation)
   const isReplaced = current !== undefined && intent.kind === 'deploy'
   const takenBack = isReplaced
-    ? await takenBackWarnings({ records, signal, running: current, description, intent })
+    ? await takenBackWarnings({
+        records,
+        signal,
+        running: current,
+        description,
+        intent,
+        kinds: wanted.followsRunning ? ['set'] : undefined,
+      })
     : []
   const returned = await returnWarnings({ records, signal }, releases)
   const plan = {
@@ -348,7 +366,9 @@ function keepUnverified(plan: Plan, running: Pick<Release, 'rendered'> | undefin
   if (plan.ends === 'verified') return plan
   const isProven = running !== undefined && runsWhole(running, { observation, failedBefore: plan.failedBefore })
   const needed = new Set((isProven ? running.rendered : observation).resources.map(({ id }) => id))
-  const kept = plan.operations.filter(({ phase, resource }) => phase === removalPhase && needed.has(resource))
+  const kept = plan.operations.filter(
+    ({ phase, resource }) => phase === removalPhase && (needed.has(resource) || isFormerPolicy(resource)),
+  )
   if (kept.length === 0) return plan
   const components = [...new Set(kept.map(({ component }) => component))].toSorted()
   const warning = `Objects of ${components.join(', ')} that the release no longer contains stay until it is verified.`

@@ -1,4 +1,5 @@
 import { hiddenValues } from '@windlass/contract/container-settings'
+import { comparableDescription } from '@windlass/stack/without-folders'
 import type { RecordStore } from '@windlass/target/target'
 import { fieldDifference } from '../../plan/field-difference.ts'
 import type { FieldChange, ReleasePurpose } from '../../plan/plan.ts'
@@ -26,9 +27,11 @@ export async function takenBackWarnings(options: {
   readonly running: Release
   readonly description: unknown
   readonly intent: ReleasePurpose
+  /** Only releases of these kinds are named. */
+  readonly kinds?: readonly ReleasePurpose['kind'][] | undefined
 }): Promise<readonly string[]> {
   const { running, description } = options
-  const changes = new Map(fieldDifference({ from: running.description, to: description }).map((one) => [one.path, one]))
+  const changes = new Map(settingChanges({ from: running.description, to: description }).map((one) => [one.path, one]))
   if (running.description === null || changes.size === 0) return []
   const { releases } = await readUsableReleases({ ...options, good: comparedReleases })
   const good = releases.filter(({ status, number }) => status === 'deployed' && number <= running.number)
@@ -37,8 +40,8 @@ export async function takenBackWarnings(options: {
     const before = newestFirst[index + 1]
     if (before === undefined || before.description === null || own.includes(release)) return []
     // Masked values can look alike although they differ.
-    const differing = new Set(fieldDifference({ from: before.description, to: description }).map(({ path }) => path))
-    const fields = fieldDifference({ from: before.description, to: release.description })
+    const differing = new Set(settingChanges({ from: before.description, to: description }).map(({ path }) => path))
+    const fields = settingChanges({ from: before.description, to: release.description })
       .filter(({ path, from }) => changes.has(path) && changes.get(path)?.to === from)
       .filter(({ from, to }) => !isHidden(from) && !isHidden(to))
       .filter(({ path, from }) => !(from?.includes(masked) && differing.has(path)))
@@ -47,7 +50,7 @@ export async function takenBackWarnings(options: {
       // An upgrade is meant to be removed once it is done.
       .filter((path) => !/^components\.[^.]+\.upgrade\b/.test(path))
     for (const path of fields) changes.delete(path)
-    if (fields.length === 0) return []
+    if (fields.length === 0 || options.kinds?.includes(release.intent.kind) === false) return []
     const more = fields.length > shownFields ? ` and ${fields.length - shownFields} more` : ''
     const by = release.by.replace(/ \(process \d+\)$/, '')
     return `This takes back what release ${release.number} changed (${intentText(release)}, by ${by}): ${fields.slice(0, shownFields).join(', ')}${more}.`
@@ -65,4 +68,8 @@ function isInOtherItem({ path, from }: FieldChange, differing: ReadonlySet<strin
 /** A secret or a value from a file of variables says nothing about the age of the stack file. */
 function isHidden(value = ''): boolean {
   return value === masked || value.search(hiddenValues) >= 0
+}
+
+function settingChanges({ from, to }: { readonly from: unknown; readonly to: unknown }): readonly FieldChange[] {
+  return fieldDifference({ from: comparableDescription(from), to: comparableDescription(to) })
 }

@@ -1,0 +1,71 @@
+import { setTimeout as delay } from 'node:timers/promises'
+import { CodedError } from '@windlass/errors/coded-error'
+import type { IDeployment } from 'kubernetes-models/apps/v1'
+import { listObjects, patchObject, readObject } from '../../api/live/collection.ts'
+import { isTerminating, type Live } from '../../api/live/live-object.ts'
+import { type LivePod, type NamedRequest, podsCollectionOf } from '../../pods/stateful-set.ts'
+import { podReadiness } from '../../readiness/pod.ts'
+
+type SurgeRequest = NamedRequest & { readonly restartBudget: number; readonly now: () => number }
+
+/** This is the annotation of `kubectl rollout restart`, which no deploy takes for a change. */
+const restartedAt = 'kubectl.kubernetes.io/restartedAt'
+const pollMs = 500
+const revertMs = 10_000
+
+/**
+ * Lets a Deployment replace its pods as in a deploy, and returns once the first old one stops. Its controller completes that even if
+ * the command is killed. Until then, the restart is taken back if there is no room for a further pod, which returns `false`, or if
+ * the new pod fails, which throws `CLUSTER_REPLICA_NOT_STARTED`.
+ */
+export async function restartWithSurge(
+  request: SurgeRequest,
+  deployment: Live<IDeployment>,
+  oldPods: readonly LivePod[],
+): Promise<boolean> {
+  const { connection, namespace, name, signal } = request
+  const path = `/apis/apps/v1/namespaces/${namespace}/deployments/${name}`
+  const mark = (time: string | null, within: AbortSignal) => {
+    const patch = { spec: { template: { metadata: { annotations: { [restartedAt]: time } } } } }
+    return patchObject(connection, path, patch, { signal: within })
+  }
+  const oldIds = oldPods.filter((pod) => !isTerminating(pod)).map(({ metadata }) => metadata.uid)
+  const readPods = async () => {
+    const pods = await listObjects<LivePod>({ ...podsCollectionOf(request, Object(deployment)), connection, signal })
+    const present = pods.filter((pod) => !isTerminating(pod))
+    return Object.groupBy(present, ({ metadata }) => (oldIds.includes(metadata.uid) ? 'old' : 'added'))
+  }
+  let hasTakenOver = false
+  await mark(new Date(request.now()).toISOString(), signal)
+  try {
+    for (;;) {
+      await delay(pollMs, undefined, { signal })
+      const { old = [], added = [] } = await readPods()
+      hasTakenOver = old.length < oldIds.length
+      if (hasTakenOver) return true
+      if (lacksRoom(await readObject<Live<IDeployment>>({ connection, path, signal }), added)) break
+      for (const pod of added) refuseFailed(pod, request)
+    }
+  } finally {
+    const before = deployment.spec?.template.metadata?.annotations?.[restartedAt] ?? null
+    if (!hasTakenOver) await mark(before, AbortSignal.timeout(revertMs))
+  }
+  // A waiting pod would take the room of the old one.
+  while ((await readPods()).added) await delay(pollMs, undefined, { signal })
+  return false
+}
+
+function lacksRoom(deployment: Live<IDeployment> | undefined, added: readonly LivePod[]): boolean {
+  return [deployment, ...added].some((object) =>
+    object?.status?.conditions?.some(({ reason }) => reason === 'FailedCreate' || reason === 'Unschedulable'),
+  )
+}
+
+function refuseFailed(pod: LivePod, { restartBudget, now }: SurgeRequest): void {
+  const { state, reason, detail } = podReadiness({ pod, events: [], restartBudget, nowMs: now() })
+  if (state !== 'failed') return
+  throw new CodedError('CLUSTER_REPLICA_NOT_STARTED', `${pod.metadata.name} could not be started: ${detail}`, {
+    hint: 'The old pods go on serving. Correct the cause, and restart again.',
+    details: { pod: pod.metadata.name, reason },
+  })
+}

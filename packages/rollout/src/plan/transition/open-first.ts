@@ -1,0 +1,118 @@
+import { canonicalJson } from '@windlass/target/canonical-json'
+import { processSetSchema, reloadsConfig } from '@windlass/target/process-set'
+import type { Resource } from '@windlass/target/resource'
+import { withoutOperations } from '../operation-graph.ts'
+import type { Operation, OperationOf } from '../plan.ts'
+import { appliedVersion, operationOn, type PlanContext, subjectOf } from '../plan-context.ts'
+import { planRemovals, removalPhase } from '../plan-removal.ts'
+import { formerPolicy, isFormerPolicy, isOwnPolicy, type Outgoing } from './former-policies.ts'
+import { wideEntry } from './wide-entry.ts'
+import { wideService } from './wide-services.ts'
+
+/** The phase in which the network opens for both releases. It precedes all phases of components. */
+const openingPhase = 'opening'
+/** The phase in which Services drop the ports of the earlier release. It follows all phases of components. */
+export const narrowingPhase = 'narrowing'
+
+/** Whether a resource tells an ingress controller how to handle requests. */
+export function isRouting(id: string): boolean {
+  return /\/(Ingress|IngressRoute|HTTPRoute|Middleware|TraefikService)\//.test(id)
+}
+
+/**
+ * Rearranges a plan so that the network serves both releases while it runs. Policies, Services and Caddy's routes open before any
+ * replica changes, and narrow after the last one. The result depends only on what is observed, so it also completes a killed run.
+ */
+export function withOpenNetwork(context: PlanContext, planned: readonly Operation[]): readonly Operation[] {
+  const { rendered, observation, observed } = context
+  if (!observation.resources.some(({ replicas }) => replicas.length > 0)) return planned
+  const applies = new Map(planned.flatMap((one) => (one.kind === 'apply' ? [[one.resource, one] as const] : [])))
+  const changed = rendered.resources.filter(({ id }) => applies.has(id))
+  const outgoing = outgoingIn(context, planned)
+  const widening = changed.flatMap((desired): OperationOf<'apply'> | [] => {
+    const version = transitionalVersion(context, desired, outgoing)
+    if (version === undefined) return []
+    return {
+      id: `open:${version.id}`,
+      kind: 'apply',
+      ...operationOn({ ...version, phase: openingPhase }, []),
+      reason: `${subjectOf(context, desired)} serves both releases until the old replicas are gone`,
+      replicas: 'all',
+      takes: version.id === desired.id ? applies.get(desired.id)?.takes : undefined,
+      version,
+    }
+  })
+  const widened = widening.map(({ resource }) => resource)
+  const policies = changed.filter(isOwnPolicy).map(({ id }) => id)
+  const services = widened.filter((id) => id.startsWith('v1/Service/'))
+  const former = [...new Set([...observed.keys(), ...widened])].filter(isFormerPolicy)
+  if (widening.length + policies.length + former.length === 0) return planned
+
+  const moved = [...policies, ...services, ...former]
+  const rest = withoutOperations(planned, ({ resource }) => moved.includes(resource))
+  const inPhase = (phase: string, ids: readonly string[]) =>
+    ids.flatMap((id) => withoutOperations(planned, ({ resource }) => resource !== id)).map((one) => ({ ...one, phase }))
+  const opening = inSequence(widening, inPhase(openingPhase, policies))
+  const changing = inSequence(opening, rest)
+  const kept = withoutOperations(changing, ({ phase }) => phase === removalPhase)
+  const narrowing = inSequence(kept, inPhase(narrowingPhase, services)).slice(kept.length)
+  const closing = planRemovals({
+    ids: former,
+    known: widening.flatMap(({ version }) => version ?? []),
+    rendered: rendered.resources,
+    observation,
+    after: [],
+    volumes: 'keep',
+    reason: 'is removed, which closes the connections of the old pods',
+  })
+  return inSequence([...changing, ...narrowing], closing)
+}
+
+/** Appends operations that start only after all earlier ones have finished. */
+function inSequence(earlier: readonly Operation[], later: readonly Operation[]): readonly Operation[] {
+  const awaited = new Set(earlier.flatMap(({ after }) => after))
+  const after = earlier.map(({ id }) => id).filter((id) => !awaited.has(id))
+  return [...earlier, ...later.map((one) => (one.after.length > 0 ? one : { ...one, after }))]
+}
+
+function transitionalVersion(context: PlanContext, desired: Resource, outgoing: Outgoing): Resource | undefined {
+  const applied = appliedVersion(context, desired.id)
+  if (applied && isOwnPolicy(desired)) return formerPolicy(applied, desired, outgoing)
+  if (applied && reloadsConfig(desired.body)) return wideEntry(applied, desired, movedPorts(context))
+  const service = wideService(context, desired)
+  if (service === undefined || context.gates !== 'none') return service
+  context.warnings.push(
+    `${subjectOf(context, desired)} changes its ports at once, because no gate is awaited. Its old callers may fail.`,
+  )
+  return undefined
+}
+
+function outgoingIn(context: PlanContext, planned: readonly Operation[]): Outgoing {
+  const { rendered, observation, differences, versions } = context
+  const replaced = observation.resources.filter(({ id, digest, replicas }) => {
+    const desired = rendered.resources.find((one) => one.id === id)
+    if (desired === undefined) return replicas.length > 0 || id.includes('/CronJob/')
+    if (id.includes('/CronJob/')) return desired.digest !== digest
+    const restarts = desired.digest !== digest && differences.get(id)?.replicas !== 'stay'
+    return replicas.some((replica) => restarts || replica.digest !== digest)
+  })
+  const selectors = [...versions.values()]
+    .flat()
+    .filter((one) => isOwnPolicy(one) && replaced.some(({ component }) => component === one.component))
+    .map(({ body }) => canonicalJson(Object(body).spec.podSelector))
+  return {
+    hasOldPods: (selector) => selector !== undefined && selectors.includes(canonicalJson(selector)),
+    hasOldRoutes: planned.some(({ kind, resource }) => kind !== 'gate' && isRouting(resource)),
+  }
+}
+
+/** Pairs each port that a process set on one machine gives up with each port that it gains. */
+function movedPorts(context: PlanContext): Parameters<typeof wideEntry>[2] {
+  const portsOf = (resource: Resource | undefined) =>
+    Object.values(processSetSchema.safeParse(resource?.body).data?.replicas[0]?.ports ?? {})
+  return context.rendered.resources.flatMap((desired) => {
+    const [before, next] = [portsOf(appliedVersion(context, desired.id)), portsOf(desired)]
+    const gained = next.filter((port) => !before.includes(port))
+    return before.filter((port) => !next.includes(port)).flatMap((from) => gained.map((to) => ({ from, to })))
+  })
+}

@@ -1,0 +1,37 @@
+import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
+import { hasEffect } from '../plan/operation-effect.ts'
+import { removalPhase } from '../plan/plan-removal.ts'
+import type { TargetContext } from '../plan/target-context.ts'
+import { isRouting, narrowingPhase } from '../plan/transition/open-first.ts'
+
+type WaitContext = TargetContext & { readonly plan: RunnablePlan }
+
+const pollMs = 500
+/** Traefik and ingress-nginx collect changes for two to three seconds, and no object says when they have loaded them. */
+const controllerDelayMs = 4_000
+
+/** Waits, before an operation takes a connection away, until the old pods have finished their requests. */
+export async function awaitDrainedPods(
+  { phase, kind, resource }: AnyOperation,
+  { plan, target, clock, signal }: WaitContext,
+  report: (reason: string) => void,
+): Promise<void> {
+  const removesConnection = phase === removalPhase && /\/(NetworkPolicy|Service)\//.test(resource)
+  if (plan.intent?.kind === 'remove' || kind === 'gate' || (phase !== narrowingPhase && !removesConnection)) return
+  // Pods that begin to stop later are of the new release.
+  let pods = (await target.drainingPods?.(signal)) ?? []
+  while (pods.length > 0) {
+    report(`${pods.join(', ')} may still use it`)
+    await clock.sleep({ ms: pollMs, signal })
+    const draining = await target.drainingPods?.(signal)
+    pods = pods.filter((name) => draining?.includes(name))
+  }
+}
+
+/** Gives the ingress controller time to follow an operation that changes routes in use. A canary has gates for that. */
+export async function awaitController(operation: AnyOperation, { plan, clock, signal }: WaitContext): Promise<void> {
+  const isOwn = plan.rendered.resources.some(({ id, isGuest }) => id === operation.resource && !isGuest)
+  const changesRoutes = plan.operations.some((one) => isRouting(one.resource) && hasEffect(one, 'update'))
+  if (isOwn && changesRoutes && isRouting(operation.resource) && !('version' in operation))
+    await clock.sleep({ ms: controllerDelayMs, signal })
+}
