@@ -11,6 +11,14 @@ export const clusterSuites: readonly Suite[] = [
     place: 'cluster',
   },
   {
+    name: 'cluster-edits',
+    minutes: 25,
+    sources: ['packages/render/src/kubernetes/{ingress,network}', 'packages/rollout/src/plan', 'test/edits'],
+    tests: ['test/cluster/exhaustive/edits', 'test/cluster/team'],
+    needs: ['cluster'],
+    place: 'cluster',
+  },
+  {
     name: 'cluster-adoption',
     minutes: 9,
     sources: ['packages/render/src/charts', 'packages/cluster/src/change'],

@@ -8,7 +8,7 @@ export const suites: readonly Suite[] = [
   {
     name: 'newest-caddy',
     minutes: 1,
-    tests: ['test/server', 'test/exhaustive/entry'],
+    tests: ['test/server', 'test/exhaustive/{edits-sample,entry}'],
     needs: ['caddy'],
     place: 'newest_caddy',
     required: true,
@@ -33,7 +33,7 @@ export const suites: readonly Suite[] = [
   {
     name: 'cluster-smoke',
     minutes: 2,
-    tests: ['test/cluster/deploy-services'],
+    tests: ['test/cluster/{deploy-services,edits-sample}'],
     needs: ['cluster'],
     place: 'cluster',
     required: true,
@@ -110,6 +110,13 @@ export const suites: readonly Suite[] = [
     tests: ['test/exhaustive/{good-releases,test-requests}'],
     needs: ['caddy'],
     place: 'newest_caddy',
+  },
+  {
+    name: 'edits',
+    minutes: 10,
+    sources: ['packages/render/src/processes', 'packages/rollout/src/plan', 'test/edits'],
+    tests: ['test/exhaustive/edits-programs'],
+    place: 'loopback',
   },
   {
     name: 'load',
@@ -222,10 +229,18 @@ export const suites: readonly Suite[] = [
     place: 'docker',
   },
   {
+    name: 'docker-edits',
+    minutes: 10,
+    sources: ['packages/local/src/compose', 'test/edits'],
+    tests: ['test/exhaustive/edits-compose'],
+    needs: ['cluster', 'podman'],
+    place: 'docker',
+  },
+  {
     name: 'docker-server',
     minutes: 4,
     sources: ['packages/local/src/{images,launch,supervisor}', 'packages/windlass/src/release/adopt'],
-    tests: ['test/exhaustive/docker-{routine,unattended}'],
+    tests: ['test/exhaustive/docker-{habits,routine,unattended}'],
     needs: ['cluster', 'podman'],
     place: 'docker',
   },

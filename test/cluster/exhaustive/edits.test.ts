@@ -1,0 +1,15 @@
+import { test } from 'vitest'
+import { clusterProject } from '../../edits/cluster-project.ts'
+import { playEdits } from '../../edits/play.ts'
+
+/** Most of the time goes into waiting for pods, so several namespaces share the table. */
+const parts = [0, 1, 2]
+
+test('no edit in a cluster fails a request', { timeout: 7_200_000 }, async (context) => {
+  await Promise.all(
+    parts.map(async (part) => {
+      await using project = await clusterProject()
+      await playEdits(context, project, (_, index) => index % parts.length === part)
+    }),
+  )
+})

@@ -1,0 +1,12 @@
+import { test } from 'vitest'
+import { machineProject } from '../edits/machine-project.ts'
+import { playEdits } from '../edits/play.ts'
+import { needsProgram } from '../harness/needs-program.ts'
+
+const sample = ['release the frontend', 'scale down', 'move a routed port', 'add a route']
+
+test('a sample of the edits fails no request on one machine', async (context) => {
+  needsProgram(context, 'caddy')
+  await using project = await machineProject('programs')
+  await playEdits(context, project, ({ name }) => sample.includes(name))
+})
