@@ -1,4 +1,5 @@
-import { availableParallelism } from 'node:os'
+import { rmSync } from 'node:fs'
+import { availableParallelism, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { configDefaults, defineConfig } from 'vitest/config'
 import { simulationTests, slowTests } from './scripts/ci/slow-tests.ts'
@@ -85,6 +86,10 @@ process.env.NODE_COMPILE_CACHE ??= join(import.meta.dirname, 'node_modules/.cach
 process.env.WINDLASS_OBSERVE_SECONDS = '0'
 // Tests read the steps and details of a command. Those of the short output set this to 0.
 process.env.WINDLASS_VERBOSE = '1'
+// Release directories would otherwise stay in the user's home directory.
+const stateDirectory = join(tmpdir(), `windlass-test-state-${process.pid}`)
+process.env.XDG_STATE_HOME = stateDirectory
+process.once('exit', () => rmSync(stateDirectory, { recursive: true, force: true }))
 
 export default defineConfig({
   test: {

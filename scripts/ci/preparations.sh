@@ -134,16 +134,28 @@ prepare_tutorial() {
     npm install --silent --prefix "$work/tutorial" ethers@6 solc@0.8
 }
 
-# The guide of the dapp runs without a network, on npm's cache and a folder of wheels.
+# forge would download its compiler, so it gets the one from npm.
+prepare_dapp_tools() {
+  local tools=$work/dapp-tools
+  npm install --silent --prefix "$tools" pnpm@10 solc@0.8.28 @foundry-rs/forge@1 @foundry-rs/anvil@1 &&
+    mkdir -p "$work/tools" && cp "$servers/solc.cjs" "$tools" &&
+    ln -sf "$tools/node_modules/.bin/pnpm" "$tools"/node_modules/@foundry-rs/anvil-*/bin/anvil "$work/tools" &&
+    printf '#!/bin/sh\nFOUNDRY_OFFLINE=true FOUNDRY_SOLC=%q exec %q "$@"\n' \
+      "$tools/solc.cjs" "$tools"/node_modules/@foundry-rs/forge-*/bin/forge >"$work/tools/forge" &&
+    chmod +x "$work/tools/forge"
+}
+
+# The guide of the dapp runs without a network, on pnpm's store and a folder of wheels.
 prepare_dapp() {
-  local express
+  local packages project
   { compgen -G '/usr/lib/postgresql/*/bin/initdb' && python3 -c 'import ensurepip'; } >/dev/null 2>&1 ||
     apt-get install -y -qq --no-install-recommends postgresql python3-venv >/dev/null || return
-  prepare tutorial && python3 -m venv "$work/dapp/venv" || return
-  for express in express@4 express@5; do
-    # `npm ci` asks for other metadata than `npm install`.
-    npm install --silent --prefix "$work/dapp" ethers@6 solc@0.8 knex@3 pg@8 vite@6 "$express" &&
-      npm ci --silent --prefix "$work/dapp" || return
+  prepare dapp_tools && python3 -m venv "$work/dapp/venv" || return
+  # Under an older Node.js, pnpm would skip Hardhat's native package.
+  for packages in 'ethers@6 solc@0.8 knex@3 pg@8 vite@6 express@4' express@5 \
+    'hardhat@3 @nomicfoundation/hardhat-ignition@3 solc@0.8.28'; do
+    project=$(mktemp -d "$work/dapp/packages-XXXX") && echo '{}' >"$project/package.json" &&
+      PATH=$PWD/node_modules/.bin:$PATH xargs "$work/tools/pnpm" --silent --dir "$project" add <<<"$packages" || return
   done
   "$work/dapp/venv/bin/pip" download --quiet --dest "$work/dapp/wheels" itsdangerous==2.0.1 &&
     "$work/dapp/venv/bin/pip" download --quiet --dest "$work/dapp/wheels" itsdangerous==2.2.0

@@ -255,7 +255,7 @@ export const suites: readonly Suite[] = [
   {
     name: 'dapp-guide',
     minutes: 7,
-    sources: ['docs/setup/programs.md', 'packages/local/src/releases', 'packages/render/src/processes'],
+    sources: ['docs/setup/{programs,contracts}.md', 'packages/local/src/releases', 'packages/render/src/processes'],
     tests: ['test/guides/dapp'],
     needs: ['dapp'],
     place: 'offline',

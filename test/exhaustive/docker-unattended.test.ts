@@ -97,7 +97,7 @@ test('at boot only `service_healthy` waits for a slow node, and the outage is re
   place.write('flags/kept', '')
   place.write('compose.yaml', JSON.stringify({ services }))
   place.write('windlass.yaml', JSON.stringify({ name: 'shop', components }))
-  expect((await place.done(['up', '--detach'])).stderr.match(/no rate limits/g)).toHaveLength(1)
+  expect((await place.done(['up', '--detach'])).stderr).not.toContain('no rate limits')
   const running = () => Object.keys(replicaProcesses(place.home)).toSorted()
 
   await reboot(place.home, () => place.write('flags/syncing', ''))

@@ -49,8 +49,13 @@ test('a build that fails, times out or is killed replaces nothing', async () => 
   await windlass('deploy')
   place.write('api/page', 'two')
   place.write('api/.env', 'TOKEN=hidden-value\n')
-  place.write('api/build.sh', 'cat .env; echo no such module >&2; exit 7')
+  place.write('api/.npmrc', '//registry.example.com/:_authToken=registry-token\n')
+  place.write('api/build.sh', 'cat .env; cut -d= -f2 .npmrc; echo no such module >&2; exit 7')
   expect(await windlass('deploy')).toMatch(/^1 .*exited with code 7.*TOKEN=\*\*\*.*no such module/s)
+  expect(await windlass('status')).toMatch(/failed in the build of api.*TOKEN=\*\*\*.*no such module/s)
+  expect(await windlass('history')).toMatch(/build of api .* failed.*no such module/s)
+  const log = place.read('home/programs/releases/api/build.log')
+  expect(log).not.toMatch(/hidden-value|registry-token/)
 
   const [hold, pid] = [join(place.directory, 'hold'), join(place.directory, 'pid')]
   place.write('hold', '')
@@ -61,11 +66,15 @@ test('a build that fails, times out or is killed replaces nothing', async () => 
     const deploy = place.start(['deploy'])
     await expect.poll(() => place.read('pid')).not.toBe('')
     expect(await get()).toBe('one')
+    const status = await windlass('status')
+    expect(status).toContain('a deploy is building api')
+    expect(status).not.toContain('Not deployed')
     deploy.signal(signal)
     await deploy.ended
     await expect.poll(() => identifyProcess(Number(place.read('pid')))).toBeUndefined()
   }
   expect(await get()).toBe('one')
+  expect(await windlass('history')).toContain('was interrupted in the build of api')
   rmSync(hold)
   expect(await windlass('deploy')).toMatch(/^0 /)
   expect(await get()).toBe('two')
@@ -179,14 +188,4 @@ test('pruning spares the rollback target, shared paths and what a program wrote'
   const kept = join(place.home, 'programs/kept')
   expect(globSync(`${kept}/*/*`).map((path) => readFileSync(path, 'utf8'))).toEqual(['one'])
   rmSync(kept, { recursive: true })
-})
-
-test('a release that loads the packages of the project is not verified', async () => {
-  await using place = await Place.make()
-  const { describe, windlass } = programProject(place)
-  place.write('node_modules/greeting/index.js', "module.exports = 'hello'")
-  place.write('api/package.json', '{ "dependencies": { "greeting": "1" } }')
-  place.write('api/main.js', serverAnswering("require('greeting')"))
-  describe({ prepare: [] })
-  expect(await windlass('deploy')).toContain('not verified: api loads greeting from outside its release')
 })

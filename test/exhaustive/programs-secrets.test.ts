@@ -27,4 +27,11 @@ test('secrets come from the shell, else from --env-file, else from a .env that r
   expect(await get()).toBe('a2,b4,')
   await windlass('rollback')
   expect(await get()).toBe('a2,b2,')
+
+  await windlass('deploy', { SECOND: 'shell' })
+  await windlass('down --yes')
+  place.write('.env', 'FIRST=a5#cut\nSECOND=b4\n')
+  expect(await windlass('up --detach')).toMatch(/^1 .*\.env is ignored for SECOND,/s)
+  expect(await windlass('up --detach', { SECOND: 'shell' })).toMatch(/^0 .*FIRST in the env file is unquoted/s)
+  expect(await get()).toBe('a5,shell,')
 })

@@ -1,5 +1,6 @@
 import { globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { createPublicClient, getAddress, http, parseAbi } from 'viem'
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { statusesDuring } from '../harness/steady-client.ts'
@@ -23,12 +24,12 @@ test('clients get the old page, contract and packages after each rollback, and l
   await providePostgres(reader)
   const steps = readGuide(page)
   const startOf = (heading: string) => steps.findIndex(({ section }) => section === heading)
-  const [firstChange, stop] = [startOf('Roll back a page'), startOf('Stop it')]
+  const [firstChange, reset] = [startOf('Edit a README'), startOf('Reset the chain')]
   await reader.follow(steps.slice(0, firstChange))
 
   const addresses: string[] = []
   const statuses = await statusesDuring('http://localhost:8080/api/visits', async () => {
-    for (const step of steps.slice(firstChange, stop)) {
+    for (const step of steps.slice(firstChange, reset)) {
       await reader.follow([step])
       const { address } = JSON.parse(await reader.run('curl -s localhost:8080/api/book'))
       expect(await reader.run('curl -s localhost:8080')).toContain(`Contract ${address}`)
@@ -38,12 +39,27 @@ test('clients get the old page, contract and packages after each rollback, and l
   expect(statuses).toEqual([200])
   expect(addresses).toEqual([addresses[0], expect.any(String), addresses[0]])
 
-  await reader.run('npm install --prefix api express@4')
-  await reader.run('windlass stop node && rm -r .windlass/data/node-0')
-  await reader.run('windlass start node', 1)
-  expect(await reader.run('windlass deploy --observe 0')).toContain('contracts runs again')
-  expect(await reader.run('curl -s localhost:8080/api/book')).toContain('First edition')
-  await reader.follow(steps.slice(stop))
+  await reader.follow(steps.slice(reset))
+})
+
+test('Ignition and forge script deploy the edited contract on anvil, also after a reset', async () => {
+  const reader = new Reader()
+  const steps = readGuide('docs/setup/contracts.md')
+  const client = createPublicClient({ transport: http('http://127.0.0.1:8545') })
+  const abi = parseAbi(['function title() view returns (string)'])
+  const titles = async () => {
+    const addresses = (await reader.run('windlass status')).match(/0x[0-9a-f]{40}/gi) ?? []
+    return Promise.all(
+      addresses.map((address) => client.readContract({ address: getAddress(address), abi, functionName: 'title' })),
+    )
+  }
+  const changes = ['Change the contract', 'Reset the chain']
+  await reader.follow(steps.filter(({ section }) => !changes.includes(section)))
+  expect(await titles()).toEqual(['First edition', 'First edition'])
+  for (const change of changes) {
+    await reader.follow(steps.filter(({ section }) => section === change))
+    expect(await titles()).toEqual(['Second edition', 'Second edition'])
+  }
 })
 
 /** Version 2.1 of the package has removed its `json`. */

@@ -75,12 +75,12 @@ function fieldsOf(text: string): Fields | undefined {
 
 /** How many of the last lines {@link crashLines} needs. */
 export const readCrashLines = 200
-const shownLines = 10
+const defaultShownLines = 10
 const shownFrames = 2
 
 /** The last lines of a program that has crashed. Long stack traces are cut, so that the error above them is among them. */
-export function crashLines(lines: readonly string[]): readonly string[] {
-  const all = withOwnPythonFrames(lines.filter((line) => line.trim() !== ''))
+export function crashLines(lines: readonly string[], shownLines = defaultShownLines): readonly string[] {
+  const all = withOwnPythonFrames(withoutNpmHelp(withoutErrorFields(lines.filter((line) => line.trim() !== ''))))
   const isFrame = (line = '') => /^\s+at \S/.test(line)
   const isDeepFrame = (index: number) =>
     index >= shownFrames && all.slice(index - shownFrames, index + 1).every(isFrame)
@@ -89,8 +89,62 @@ export function crashLines(lines: readonly string[]): readonly string[] {
   const panic = kept.findLastIndex((line) => panicLine.test(line))
   if (panic >= 0 && panic < kept.length - shownLines) return kept.slice(panic, panic + shownLines / 2)
   const last = kept.slice(-shownLines)
-  const error = last.some(isError) ? undefined : kept.findLast(isError)
+  const error = last.some(isCause) ? undefined : kept.findLast(isCause)
   return error === undefined ? last : [error, '…', ...last.slice(2)]
+}
+
+/** Returns the line in which a program says why it ended: the last one that names an error, as causes follow their effects. */
+export function decisiveLine(lines: readonly string[]): string | undefined {
+  const named = /^(\S+ )*?(Caused by: )?[\w.$]*(Error|Exception)\b.*: \S|^(panic|fatal( error)?):/
+  const errorWords =
+    /\b(error|fatal|failed|cannot|could not|denied|refused|invalid|insufficient|missing|not (set|found))\b/i
+  const messages = lines.filter(
+    (line) => !/^(at |File "|throw |Node\.js v)|[{[]$/.test(line) && !closingLine.test(line),
+  )
+  const own = messages.filter((line) => !npmLine.test(line))
+  return (
+    messages.findLast((line) => named.test(line)) ??
+    own.findLast((line) => codedError.test(line)) ??
+    own.findLast((line) => errorWords.test(line)) ??
+    // npm begins with its message, and then gives advice.
+    messages.find((line) => npmLine.test(line))
+  )
+}
+
+/** tsc, rustc, pnpm and Vite give their errors a code. */
+const codedError = /\berror( TS\d+|\[E\d+\]): |\bERR_PNPM_[A-Z_]+\s|^\s*\[[A-Z]+_[A-Z_]+\] /
+/** Compilers and package managers end with these lines, which only say that something before them has failed. */
+const closingLine =
+  /^error: (aborting due to|could not compile)|^For more info|^Error HHE\d+: Compilation failed|ELIFECYCLE|ERR_PNPM_RECURSIVE_RUN|^error Command failed|^npm (error|ERR!) (code|path|errno|syscall|command|workspace|location|Lifecycle) /
+const npmLine = /^npm (error|ERR!)/
+
+function isCause(line: string): boolean {
+  return (isError(line) || codedError.test(line)) && !closingLine.test(line)
+}
+
+/** Node.js prints all fields of an error below its stack, 17 for one of `pg`. Only those that add to the message stay. */
+function withoutErrorFields(lines: readonly string[]): readonly string[] {
+  let end: string | undefined
+  return lines.filter((line) => {
+    if (end === undefined) {
+      const [, indent] = /^( *) {4}at .* \{$/.exec(line) ?? []
+      if (indent !== undefined) end = `${indent}}`
+      return true
+    }
+    if (line.startsWith(' ') && line !== end)
+      return /Error\b.*: |^\s+(code|detail|hint|reason|\w*[mM]essage): ['"`]/.test(line)
+    end = undefined
+    return line.trim() !== '}'
+  })
+}
+
+/** Leaves out the usage of a command, which npm prints below some errors, and the path of npm's own log. */
+function withoutNpmHelp(lines: readonly string[]): readonly string[] {
+  let isUsage = false
+  return lines.filter((line) => {
+    isUsage = npmLine.test(line) && (isUsage || line.endsWith(' Usage:'))
+    return !isUsage && !/^npm (error|ERR!)\s*($|A complete log)/.test(line)
+  })
 }
 
 /** Leaves out the frames of Python's libraries, and the lines that only underline a call. */
@@ -113,7 +167,7 @@ export function lacksPanic(lines: readonly string[]): boolean {
 /** The first lines of the last panic in a log, to be put above the end of that log. */
 export function panicAbove(lines: readonly string[]): readonly string[] {
   const panic = lines.findLastIndex((line) => panicLine.test(line))
-  return panic < 0 ? [] : [...lines.slice(panic, panic + shownLines), '…']
+  return panic < 0 ? [] : [...lines.slice(panic, panic + defaultShownLines), '…']
 }
 
 const panicLine = /^(panic: |fatal error: |thread '.*' .*panicked at )/

@@ -1,4 +1,5 @@
 import type { SourceStatus, StreamStatus } from '@windlass/contract/stream-status'
+import type { BuildAttempt } from '@windlass/target/builds'
 import type { BlockSummary } from './chain-records.ts'
 
 /**
@@ -32,6 +33,12 @@ export interface Overview {
   readonly release?: number | undefined
   /** Whether a release was being made when this was read. */
   readonly isChanging?: boolean | undefined
+  /** A deploy that is building, is between its releases, or has ended in a build. `summary` is a clause. */
+  readonly deploy?:
+    | { readonly isRunning: boolean; readonly summary: string; readonly build?: Build | undefined }
+    | undefined
+  /** The running build and the recent unsuccessful ones, the latest first. */
+  readonly builds?: readonly Build[] | undefined
   /**
    * `reading`: the components are known, but not yet what runs of them. `checking`: all replicas are ready, but have not
    * been asked yet whether they work.
@@ -49,6 +56,8 @@ export interface Overview {
   /** The keys of validators, grouped by their state. */
   readonly keys?: readonly { readonly isWell: boolean; readonly text: string }[] | undefined
 }
+
+export type Build = BuildAttempt
 
 export interface Reason {
   readonly state: 'degraded' | 'unhealthy' | 'unknown'
@@ -119,6 +128,7 @@ export interface Rollout {
   /** `deploy`, `set replicas of node to 4` */
   readonly what: string
   readonly by: string
+  readonly commit?: ReleaseRow['commit']
   /** `abandoned`: its command was killed. */
   readonly state: 'running' | 'succeeded' | 'failed' | 'rolled-back' | 'abandoned'
   readonly startedAtMs: number
@@ -172,7 +182,7 @@ export interface OperationProgress {
   readonly kind: 'apply' | 'replace-replica' | 'gate' | 'remove' | 'grow-volumes'
   readonly reason: string
   readonly state: StepState
-  /** The reason for the wait: a finding while it runs, before that the steps and components that come first. */
+  /** The reason for the wait: a finding while it runs, before that the components that come first. */
   readonly waiting?: string | undefined
 }
 

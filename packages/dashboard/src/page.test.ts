@@ -288,6 +288,29 @@ test('opens a rollback with its release, commit and files, and keeps its button 
   if (desktop !== null) await page.setViewportSize(desktop)
 })
 
+test('shows a running build with its log, and no finished release', async () => {
+  const startedAtMs = Date.now()
+  const build = {
+    component: 'web',
+    command: 'vite build',
+    state: 'running',
+    startedAtMs,
+    isSuperseded: false,
+    log: ['transforming'],
+  } as const
+  const source = simulatedSource(typical)
+  const overview: DashboardSource['live']['overview'] = async (...request) => ({
+    ...(await source.live.overview(...request)),
+    deploy: { isRunning: true, summary: 'a deploy is building web', build },
+  })
+  await withPage({ ...source, live: { ...source.live, overview } }, async () => {
+    await browser.page.getByText('transforming').waitFor()
+    const text = await browser.page.locator('body').innerText()
+    expect(text).toContain('A deploy is building web.')
+    expect(text).not.toContain('is verified')
+  })
+})
+
 test('copies what a wallet needs', async () => {
   const { page } = browser
   await withPage(simulatedSource(typical), async () => {

@@ -4,7 +4,7 @@ import type { FileChange } from '@windlass/target/observation'
 import { changesToUndo } from './code/changes-to-undo.ts'
 import { latestVersions, wasReleased } from './code/code-store.ts'
 import { earlierCode, writtenCopies } from './code/earlier-copies.ts'
-import { isDotenv, isSource } from './code/file-kinds.ts'
+import { isDatabase, isDotenv, isSource } from './code/file-kinds.ts'
 import { keptPlaces } from './code/kept-files.ts'
 import { chosenBy, codeLimits, declaredFiles } from './code/list-code.ts'
 import {
@@ -17,6 +17,7 @@ import {
 } from './code/manifest.ts'
 import { readCode, stampOf } from './code/read-code.ts'
 import { readRunState, replicasInRunDirectories } from './code/run-directory.ts'
+import { walkDirectory } from './code/walk-directory.ts'
 import type { WrittenFiles } from './code/written-files.ts'
 import { fileAt, ifReadable, isInside } from './files/file-facts.ts'
 import type { Home } from './files/home.ts'
@@ -185,7 +186,12 @@ export function codeNotes(home: Home, from: string, edits: EditNotes = 'per-repl
     const uncovered = Object.keys(state.mounted).filter(isUncovered).filter(differs).map(shown)
     if (uncovered.length > 0)
       return `${replica} runs stored code, but can read ${listed(uncovered)} as you have replaced it since. Deploy, or \`windlass restart ${replica}\`.`
-    const late = place === '' ? '' : ` A new SQLite file appears in your folder only after ${replica} stops.`
+    const hasNewDatabase =
+      place !== '' &&
+      [...walkDirectory(join(state.root, state.directory), 'writes')].some(
+        ({ path }) => isDatabase(path) && !existsSync(path.slice(state.root.length)),
+      )
+    const late = hasNewDatabase ? ` Its new database appears in your folder only after ${replica} stops.` : ''
     if (replaced.every((name) => edits !== 'per-replica' && isSource(name))) {
       for (const name of replaced) editedSources.add(shown(resolve(state.directory, name)))
       return place === '' ? [] : `${replica} runs a copy of your code${place}.${late}`

@@ -5,6 +5,7 @@ import type { Resource } from '@windlass/target/resource'
 import { ensureHome } from './files/home.ts'
 import { inheritedByBuilds } from './inherited-variables.ts'
 import { withInterpreter } from './interpreter.ts'
+import { readAttempts, supersedeAttempts } from './releases/build-attempts.ts'
 import { buildRelease } from './releases/build-release.ts'
 import type { PlannedBuild } from './releases/plan-build.ts'
 import { pruneReleases } from './releases/prune-releases.ts'
@@ -28,7 +29,10 @@ export function localBuilds(
         .filter((resource) => processSetOf(resource).prepare && !readBuiltRelease(pathOf(resource)))
         .map((resource) => ({ component: resource.component, canBuild: buildOf(resource) !== undefined })),
 
+    attempts: () => readAttempts(home),
+
     async build({ resources, report, signal }) {
+      supersedeAttempts(home)
       for (const build of resources.flatMap((resource) => buildOf(resource) ?? [])) {
         const { id, content, set, sources } = build
         const built = readBuiltRelease(releasePath(home, id, content))

@@ -1,5 +1,4 @@
 import { join } from 'node:path'
-import { setTimeout as delay } from 'node:timers/promises'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { NodeTask } from '@windlass/target/ethereum-operations'
 import type { Rendered } from '@windlass/target/resource'
@@ -18,7 +17,6 @@ import { giveBack, wantProject, wantTakeover } from './compose/want-project.ts'
 import { deleteVolumes } from './delete-volumes.ts'
 import { evidenceOf } from './evidence.ts'
 import { createFileRecords } from './file-records.ts'
-import { readFileIfPresent, writeFileAtomic } from './files/atomic-file.ts'
 import { hashFile, ifReadable } from './files/file-facts.ts'
 import { protectFromGitClean } from './files/git-protection.ts'
 import { homeAt, setNameOf, shortPath } from './files/home.ts'
@@ -31,6 +29,7 @@ import { localBuilds } from './local-builds.ts'
 import { keptLogs, readLogs } from './logs/read-logs.ts'
 import { acceptLossesOfApplied, findLostSetups, findRepeatedSetups, lostDataWarnings } from './lost-data.ts'
 import { findMissingPrograms } from './missing-programs.ts'
+import { runNodeTask } from './node-task.ts'
 import { forgottenProcessNotes, notesOf } from './notes.ts'
 import { observeHome, watchHome } from './observe.ts'
 import { createOneOff, type OneOff } from './one-off.ts'
@@ -45,9 +44,10 @@ import { removeHome } from './remove-home.ts'
 import { replaceReplica } from './replace-replica.ts'
 import { replicasToApply, secretsToApply } from './replicas-to-apply.ts'
 import { replicasToLoad } from './replicas-to-load.ts'
+import { findRerunCauses } from './rerun-causes.ts'
 import { differOnlyInPrograms } from './revision.ts'
 import type { AttachedCommand } from './run-program.ts'
-import { type SecretFiles, withSecretFiles } from './secret-variables.ts'
+import { findSecretVariable, recordAppliedSecrets, type SecretFiles, withSecretFiles } from './secret-variables.ts'
 import { checkNeeds } from './server/check-needs.ts'
 import { type ServerFacts, serverFacts } from './server/server-facts.ts'
 import { hasCurrentUnit, installUnit } from './server/systemd-unit.ts'
@@ -124,6 +124,8 @@ export interface LocalTarget extends Target, AsyncDisposable {
   oneOff(options: OneOff): Promise<AttachedCommand>
   /** Throws if a secret of a release has no value, or its containers cannot run or be backed up. */
   checkNeeds(rendered: Rendered): void
+  /** Finds the value of a secret's variable as a deploy would. `released` is the latest release. */
+  secretVariable(variable: string, released: Rendered | undefined): string | undefined
   /** When the last backup of a component began, or since when it has had a schedule. */
   backedUpAtMs(component: string): number | undefined
   /** The replicas that have a log, also those that no longer run. */
@@ -236,6 +238,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
 
     inspectData: async ({ claim }) => inspectData(home, claim),
     lostSetups: (resources) => findLostSetups(home, resources),
+    rerunCauses: async (id, versions) => prepared && findRerunCauses({ home, prepared }, id, versions),
     repeatedSetups: () => findRepeatedSetups(home),
     missingPrograms: (resource, clients) =>
       findMissingPrograms(resource, { home, path: inherited['PATH'], code: prepared?.codeOptions, clients }),
@@ -290,6 +293,8 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
       return backedUpAtMs(home, set ? setNameOf(set.id) : component)
     },
 
+    secretVariable: (variable, released) => findSecretVariable(revisionContext, released?.resources ?? [], variable),
+
     hide: (value) => values.hide(value),
 
     takeover: () => (prepared?.projects.takeover ? takeoverLines(prepared.projects.takeover) : []),
@@ -298,7 +303,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
 
     remains: () => remainsOfProjects(home),
 
-    async apply({ resource, replicas, hasRun, runsAgain, signal }) {
+    async apply({ resource, replicas, signal, ...completion }) {
       signal.throwIfAborted()
       const { id, component } = resource
       const set = processSetOf(resource)
@@ -308,15 +313,16 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
       const variables = withInterpreter(inherited, set, readDesiredSet(home, id))
       await takeOver(signal)
       // A later version must have ended, or it would overwrite the records.
-      if (hasRun) await target.remove({ id, volumes: 'keep', signal })
+      if (completion.hasRun) await target.remove({ id, volumes: 'keep', signal })
       recordApplied(home, resource)
       const { applied, secrets } = replicasToApply({ ...revisionContext, ...launch, probing, maxLogBytes })
-      for (const replica of applied) overrideCompletion(home, replica, { resource, hasRun, runsAgain })
+      for (const replica of applied) overrideCompletion(home, replica, { resource, ...completion })
       await acceptLossesOfApplied(home, id, applied)
       await wantProject(home, resource, applied, prepared?.projects.takeover)
       const change = { home, resource, set, secrets, applied, replicas, inherited: variables }
       await reloadEntry(change, orClosed(signal))
       const generation = wantApplied(change)
+      recordAppliedSecrets(revisionContext, resource)
       const reached = (status: SetStatus) => status.generation >= generation
       await supervision.until(id, reached, orClosed(signal))
     },
@@ -351,16 +357,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
 
     startReplicas: (choice) => startReplicas({ home, until }, choice, prepared?.projects.takeover),
 
-    async runTask({ id, ordinal, name, text, signal }) {
-      const file = join(home.data, name, 'task')
-      writeFileAtomic(file, `${text}\n`, { durable: true })
-      await replace({ id, ordinal, signal }, { restart: true })
-      for (;;) {
-        const result = readFileIfPresent(`${file}.result`)
-        if (result?.startsWith(`${text.split(' ')[0]} `)) return result
-        await delay(500, undefined, { signal })
-      }
-    },
+    runTask: (task) => runNodeTask(home, task, () => replace(task, { restart: true })),
 
     call: (request) => callProcess(home, request),
 

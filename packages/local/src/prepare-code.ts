@@ -42,8 +42,10 @@ export interface CodeOptions {
   readonly customChains?: readonly string[] | undefined
   /** Absolute paths that are never code: the stack file and secret files. */
   readonly excluded: readonly string[]
-  /** Absolute paths of the secret files of backups, which no release directory gets either. */
-  readonly backupSecrets?: readonly string[] | undefined
+  /** Absolute paths of the secret files and local repositories of backups, which no release directory gets either. */
+  readonly backupPaths?: readonly string[] | undefined
+  /** The `rerunOn` of jobs, by component. */
+  readonly rerunOn?: Readonly<Record<string, string[] | undefined>> | undefined
   /** The directory of the stack file, against which a relative `build` path is resolved. */
   readonly directory?: string | undefined
   /** The components whose changed code is deployed; all if omitted. The others keep the code that runs. */
@@ -128,7 +130,7 @@ function shownContent(manifest: Manifest, revisions: RevisionRecord): string | u
   return content && Object.keys(manifest.files).some(isDotenv) ? digestOf(revisions.fingerprint(content)) : content
 }
 
-function ruleOf(set: ProcessSet, component: string, { services, signers, excluded }: CodeOptions): CodeRule {
+function ruleOf(set: ProcessSet, component: string, { services, signers, excluded, rerunOn }: CodeOptions): CodeRule {
   const command = [set.program, ...set.arguments]
   const directory = codeDirectory(set.program, set.directory)
   const paths = ['PYTHONPATH', 'NODE_PATH'].flatMap((name) => set.environment[name]?.split(':') ?? [])
@@ -141,6 +143,7 @@ function ruleOf(set: ProcessSet, component: string, { services, signers, exclude
     directory,
     command: storesDotenv ? [...command, ...dotenvFiles] : command,
     follows: set.files ?? (followsDirectory ? 'directory' : 'command'),
+    listed: rerunOn?.[component],
     modules: modules.length > 0 ? modules : undefined,
     excluded: [...excluded],
   }

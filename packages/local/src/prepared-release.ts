@@ -5,6 +5,7 @@ import type { ProcessSet } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'
 import { withBackupSecrets } from './backups/backup-secrets.ts'
 import { recordLatest, storeCode } from './code/code-store.ts'
+import { chosenBy } from './code/list-code.ts'
 import { type CodeVersion, type Manifest, manifestPath, readManifestAt } from './code/manifest.ts'
 import { imageFiles, type WatchedCode } from './code/watched-code.ts'
 import { WrittenFiles } from './code/written-files.ts'
@@ -31,6 +32,7 @@ import {
   withRevisions,
 } from './revision.ts'
 import { type SecretContext, withSecretFiles } from './secret-variables.ts'
+import { recordAmbiguous } from './state/ambiguous-secrets.ts'
 import { readDesiredSet } from './state/desired-set.ts'
 import type { HiddenValues } from './state/hidden-values.ts'
 import { processSetOf } from './state/render-desired.ts'
@@ -88,6 +90,7 @@ async function readRelease(request: PrepareRequest): Promise<PreparedRelease> {
   const { home, environment, revisions } = request
   revisions.discard()
   const secrets = withSecretFiles(request, request.resources, request.missing)
+  recordAmbiguous(revisions, secrets.ambiguous, request.missing === 'refuse')
   const options = { ...request, environment: secrets.environment }
   const { projects: read = [], projectFiles: files = [], isPlanned = false, dropsWrites = false } = options.code
   const projects = await prepareProjects({
@@ -146,6 +149,7 @@ async function readRelease(request: PrepareRequest): Promise<PreparedRelease> {
     directory: options.code.directory,
     warnings: [
       ...secrets.warnings,
+      ...unmatchedRerunWarnings(revised, options.code),
       ...keptInterpreterWarnings(revised, options),
       ...revised.flatMap((resource) => revisionWarnings(resource, options)),
     ],
@@ -159,6 +163,17 @@ async function readRelease(request: PrepareRequest): Promise<PreparedRelease> {
   }
 }
 
+/** Warns of the entries of `rerunOn` that match no file, because a misspelt one would never run the job. */
+function unmatchedRerunWarnings(resources: readonly Resource[], { rerunOn }: CodeOptions): readonly string[] {
+  return resources.flatMap((resource) =>
+    (rerunOn?.[resource.component] ?? [])
+      .filter(
+        (entry) => !entry.startsWith('!') && chosenBy([entry], processSetOf(resource).directory ?? '.').length === 0,
+      )
+      .map((entry) => `No file in the directory of ${resource.component} matches ${entry} under \`rerunOn\`.`),
+  )
+}
+
 async function readBuild(
   resource: Resource,
   context: RevisionContext & { readonly code: CodeOptions },
@@ -167,7 +182,8 @@ async function readBuild(
   const { id, component } = resource
   const build = await planBuild(resource, {
     ...context,
-    excluded: [...code.excluded, ...(code.backupSecrets ?? [])],
+    excluded: [...code.excluded, ...(code.backupPaths ?? [])],
+    listed: code.rerunOn?.[component],
     maySign: code.signers?.includes(component) ?? false,
     keepsSources: code.changing?.includes(component) === false,
     interpreter: interpreterOf(processSetOf(resource), readDesiredSet(home, id), environment['PATH'])?.file,

@@ -4,11 +4,12 @@ import { jsonIn } from '@windlass/contract/json-text'
 import { deleteOwn } from '@windlass/data/own-files'
 import { digestOf } from '@windlass/target/canonical-json'
 import { z } from 'zod'
-import { isSameDirectory } from './code/former-homes.ts'
 import { manifestsOf } from './code/manifest.ts'
 import { listFiles, readFileIfPresent, writeFileAtomic } from './files/atomic-file.ts'
 import { giveUpClaim, readClaim } from './files/fenced-claim.ts'
+import { isSameDirectory } from './files/file-facts.ts'
 import type { Home } from './files/home.ts'
+import { claimBuilds } from './releases/build-location.ts'
 import { linkSharedPaths } from './releases/shared-paths.ts'
 import { type DesiredReplica, readDesiredSets, revisionOf, writeDesiredSet } from './state/desired-set.ts'
 import { keepFinishedAfterMove } from './state/finished-jobs.ts'
@@ -24,6 +25,7 @@ import { reclaimVolumes, recordedRoots } from './state/volumes.ts'
  * Does nothing if the home has not moved. If it is interrupted, the next call continues.
  */
 export function relocateHome(home: Home): void {
+  claimBuilds(home)
   const [replica] = readDesiredSets(home).flatMap(({ applied, replicas }) => [...applied, ...replicas])
   const running = replica ? [dirname(dirname(replica.launch.dataDirectory))] : []
   const formerRoots = [...new Set([...running, ...recordedRoots(home)])].filter(

@@ -123,7 +123,7 @@ export function hasOtherSource(id: string, secret: ProcessSecret, revisions: Rev
 }
 
 /** Names a secret with its source, but without a directory: the project may be moved. */
-function partOf({ name, source }: ProcessSecret): string {
+export function partOf({ name, source }: ProcessSecret): string {
   if (source.from === 'literal') return name
   return `${name}/${encodeURIComponent(source.from === 'env' ? source.variable : basename(source.path))}`
 }

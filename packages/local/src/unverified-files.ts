@@ -3,21 +3,21 @@ import { basename, dirname, join, relative, resolve } from 'node:path'
 import type { ComposeContainer } from '@windlass/contract/container-settings'
 import type { Target } from '@windlass/target/target'
 import { changesToUndo } from './code/changes-to-undo.ts'
-import { describesProject } from './code/file-kinds.ts'
+import { describesProject, isScript } from './code/file-kinds.ts'
 import { type Manifest, manifestPath, readManifestAt } from './code/manifest.ts'
-import { packageIn } from './code/named-files.ts'
 import { readCode } from './code/read-code.ts'
 import { readRunState } from './code/run-directory.ts'
 import { WrittenFiles } from './code/written-files.ts'
 import { listed } from './code-advice.ts'
 import { mountedScripts, overlaysOf, unheldSettings } from './compose/mounted-files.ts'
 import { mountedVersion } from './compose/prepare-project.ts'
-import { entriesOf, fileAt, hashFile, ifReadable, isDirectory, isInside, upFrom } from './files/file-facts.ts'
+import { entriesOf, fileAt, hashFile, ifReadable } from './files/file-facts.ts'
 import { type Home, homeAt } from './files/home.ts'
+import { borrowedDependencies, reachedWorkspace } from './releases/checkout-reach.ts'
 import { replacedLinks, sharedOnlyLater } from './releases/stranded-data.ts'
 import { appliedRelease, type DesiredReplica, readDesiredSets } from './state/desired-set.ts'
 import { finishedAtMs } from './state/finished-jobs.ts'
-import { appOf, type BuiltRelease } from './state/release-directories.ts'
+import type { BuiltRelease } from './state/release-directories.ts'
 import { readSetStatus } from './state/set-status.ts'
 
 type Found = Awaited<ReturnType<NonNullable<Target['unverifiedFiles']>>>
@@ -50,12 +50,22 @@ export async function unverifiedFiles(
     const release = appliedRelease(home, set)
     if (release === undefined) continue
     found.push(borrowedPackages(set.component, release), strandedData(home, set.component, release))
+    const isService = set.applied[0]?.care.restart.policy === 'always'
+    if (rollbackSinceMs !== undefined && isService) found.push(insideWorkspace(set.component, release))
     const unshared = rollbackSinceMs === undefined ? [] : sharedOnlyLater(home, release)
     const what = `${set.component} does not see ${listed(unshared)}, which only later releases share`
     if (unshared.length > 0)
       found.push([{ what, command: 'windlass deploy', kind: 'kept-files', subject: set.component }])
   }
   return found.flat()
+}
+
+function insideWorkspace(component: string, release: BuiltRelease): Found {
+  const root = reachedWorkspace(release)
+  const isJavaScript = Object.keys(release.sources.files).some((name) => name === 'package.json' || isScript(name))
+  if (root === undefined || !isJavaScript) return []
+  const what = `${component} may run your present files, because its release directory is inside the workspace ${root}. Check out the earlier code, and deploy that`
+  return [{ what, command: 'windlass deploy', kind: 'kept-files', subject: component }]
 }
 
 function strandedData(home: Home, component: string, release: BuiltRelease): Found {
@@ -69,10 +79,7 @@ function strandedData(home: Home, component: string, release: BuiltRelease): Fou
 
 /** Node.js also looks for packages above a release directory, where it may find those of the user's project. */
 function borrowedPackages(component: string, release: BuiltRelease): Found {
-  const borrowed = Object.keys(Object(packageIn(release.directory)['dependencies'])).filter((name) => {
-    const holder = upFrom(release.directory).find((above) => isDirectory(join(above, 'node_modules', name)))
-    return holder !== undefined && !isInside(holder, appOf(release.path))
-  })
+  const borrowed = borrowedDependencies(release)
   if (borrowed.length === 0) return []
   const what = `${component} loads ${listed(borrowed)} from outside its release until \`prepare\` installs its packages`
   return [{ what, command: 'windlass deploy', kind: 'changed-files', subject: component }]

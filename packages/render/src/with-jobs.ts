@@ -60,6 +60,7 @@ function programDigest(component: Component): string {
     remoteSigner: _______,
     replace: ________,
     checks: _checks,
+    rerunOn: _rerunOn,
     ...program
   } = withoutDefaults(component, defaultsOf(component.kind))
   return digestOf(program).slice(0, 12)

@@ -15,6 +15,8 @@ export interface StackFinding {
   readonly severity?: Severity
   /** `check` reports this warning as a note, which `--strict` ignores, because earlier versions accepted the file. */
   readonly isNote?: true
+  /** The warning describes a limit that no edit of the file lifts, so only `check` reports it. */
+  readonly isStanding?: true
   readonly allowed?: readonly string[] | undefined
   /** The allowed value or known name that was most likely intended. */
   readonly nearest?: string | undefined

@@ -1,6 +1,4 @@
 import { backupsIn, backupsOf, ignoresCommands } from './backups.ts'
-import { nameIn } from './former-name.ts'
-import { outputNamesOf } from './job-outputs.ts'
 import type { Stack } from './stack.ts'
 
 /** What the backups of a stack leave out, or may copy in a state that cannot be restored. */
@@ -36,16 +34,6 @@ function dataWarnings({ target, components }: Stack): readonly string[] {
         ({ part = name }) =>
           `The backups of ${part} copy its files while it writes them, so a copy may be unusable. Set \`before\` and \`after\`, or \`method: snapshot\`.`,
       )
-  })
-}
-
-/** Warns of each job that has outputs in the `latest` stack and runs again. */
-export function replacedOutputs(stack: Stack, latest: Stack, runs: (job: string) => boolean): readonly string[] {
-  return Object.keys(stack.components).flatMap((name) => {
-    const outputs = outputNamesOf(latest.components[nameIn(latest, stack, name) ?? ''])
-    return outputs.length > 0 && runs(name)
-      ? `${name} runs again, which replaces its outputs: ${outputs.join(', ')}.`
-      : []
   })
 }
 

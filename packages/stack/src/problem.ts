@@ -2,7 +2,8 @@ import { CodedError } from '@windlass/errors/coded-error'
 import { alternatives, type Severity, type StackFinding } from './finding.ts'
 
 /** One problem in a description, with its location. */
-export interface Problem extends Pick<StackFinding, 'message' | 'hint' | 'allowed' | 'nearest' | 'isNote'> {
+export interface Problem
+  extends Pick<StackFinding, 'message' | 'hint' | 'allowed' | 'nearest' | 'isNote' | 'isStanding'> {
   readonly severity: Severity
   readonly file: string
   /** From 1. Omitted if the location is unknown, as in a TypeScript file. */

@@ -13,3 +13,9 @@ export function routedAddresses(
     return entry.routes.filter(({ component }) => component === name).map(({ path }) => `${origin}${path}`)
   })
 }
+
+/** Lists the routes of all entries, except for those below another one. One Caddy serves them all. */
+export function entryUrls(components: Stack['components']): readonly string[] {
+  const urls = Object.keys(components).flatMap((name) => routedAddresses(name, { components, target: 'local' }))
+  return urls.filter((url) => !urls.some((other) => other !== url && other.endsWith('/') && url.startsWith(other)))
+}

@@ -28,6 +28,11 @@ export interface ReleaseQueries {
   whyUpgradeCannotStart?(node: UpgradedNode): string | undefined
   /** Finds the completed jobs that need one of these resources, if that has lost its data on all replicas since. */
   lostSetups?(resources: readonly Resource[]): Promise<readonly LostSetup[]>
+  /**
+   * Lists the changes between two versions of a job with outputs that call for another run: none if its outputs still hold.
+   * Returns `undefined` if the job has not completed.
+   */
+  rerunCauses?(id: string, versions: JobVersions): Promise<RerunCauses | undefined>
   /** Finds the jobs that have run again after such a loss. */
   repeatedSetups?(): readonly RepeatedSetup[]
   /** Compares the directory of a service that runs in place with its release, which was deployed at `sinceMs`. */
@@ -92,4 +97,17 @@ export interface UpgradedNode {
   readonly env: Readonly<Record<string, string>>
   readonly run?: readonly string[] | undefined
   readonly upgrade?: { readonly run?: readonly string[] | undefined } | undefined
+}
+
+/** All resources of the release in which a job has completed, and of the desired one. */
+export interface JobVersions {
+  readonly previous: readonly Resource[]
+  readonly desired: readonly Resource[]
+}
+
+export interface RerunCauses {
+  /** The changed files, relative to the directory of the job. */
+  readonly files: readonly string[]
+  /** The other changes in words, such as `its command`. */
+  readonly settings: readonly string[]
 }

@@ -94,6 +94,8 @@ export interface Target extends Caller, ReleaseQueries {
     readonly hasRun?: true | undefined
     /** Whether a job that was removed runs even if the target remembers that this revision has completed. */
     readonly runsAgain?: boolean | undefined
+    /** Whether the last run of a job counts for this revision too, as long as the data that it has set up exists. */
+    readonly keepsOutputs?: boolean | undefined
     readonly signal: AbortSignal
   }): Promise<void>
 

@@ -11,7 +11,7 @@ export function linksOf(
   stack: Pick<Stack, 'components' | 'target'>,
   replicas: readonly ReplicaStatus[],
 ): readonly string[] {
-  const routed = routedAddresses(name, stack)
+  const routed = replicas[0]?.urls ?? routedAddresses(name, stack)
   if (routed.length > 0 || stack.components[name]?.kind === 'detector') return routed
   return Object.entries(replicas[0]?.addresses ?? {}).flatMap(([port, at]) =>
     webPort.test(port) ? `http://${at}/` : [],

@@ -1,5 +1,6 @@
 import { firstLine } from '@windlass/contract/log-text'
 import { systemClock } from '@windlass/facts/clock'
+import { outputsInUse } from '@windlass/rollout/deploy-progress'
 import { expectedRelease } from '@windlass/rollout/history'
 import { readPublicOutputs } from '@windlass/rollout/public-outputs'
 import type { Release } from '@windlass/rollout/release'
@@ -37,7 +38,8 @@ export async function readOverview(options: OverviewOptions & { readonly show: S
     // An unreadable history is one of the reasons in the health.
     log.read().catch(() => []),
   ])
-  const outputs = await readPublicOutputs(target, expectedRelease(releases), signal)
+  const written = await readPublicOutputs(target, expectedRelease(releases), signal)
+  const outputs = status.deploy ? outputsInUse(written, expectedRelease(releases)) : written
   signal.throwIfAborted()
   const overview = overviewOf(options, { releases, status })
   return { ...overview, components: overview.components.map((one) => ({ ...one, outputs: outputs?.[one.name] })) }
@@ -88,6 +90,8 @@ function overviewOf(
     stack: stack ? nameOf(stack) : undefined,
     release: release?.number,
     isChanging: isChanging || undefined,
+    deploy: status?.deploy,
+    builds: target.builds?.attempts().toReversed(),
     state: status?.health.state ?? 'reading',
     reasons: (status?.problems ?? []).flatMap(({ state, component, cause, facts: reason }) =>
       state === 'healthy'

@@ -1,10 +1,10 @@
 import { runbookCommand } from '@windlass/rollout/advice'
 import { describePlan, type PlanDescription } from '@windlass/rollout/describe-plan'
-import { fieldDifference, shortenedChange } from '@windlass/rollout/field-difference'
+import { fieldDifference, shortenedChange, withoutDigests } from '@windlass/rollout/field-difference'
 import { isHalfway, readRelease, releaseSummary } from '@windlass/rollout/history'
 import { measurementLines } from '@windlass/rollout/measurement'
 import type { Release } from '@windlass/rollout/release'
-import type { ReleaseDetails } from '@windlass/rollout/release-details'
+import { type ReleaseDetails, readReleaseDetails, wholeTimeMs } from '@windlass/rollout/release-details'
 import { withoutContentHash } from '@windlass/rollout/secrets'
 import { migratedVerdict, readVerdicts, type Verdicts } from '@windlass/rollout/verdicts'
 import type { Target } from '@windlass/target/target'
@@ -24,12 +24,16 @@ export function releaseRows(
 ): readonly ReleaseRow[] {
   return releases
     .filter((release) => !isHalfway(release, releases))
-    .map((release) => ({ ...rowOf(release, releases, verdictOf), commit: detailsOf(release).commit }))
+    .map((release) => {
+      const row = rowOf(release, releases, verdictOf)
+      const { commit, startedAtMs = row.createdAtMs } = detailsOf(release)
+      return { ...row, commit, tookMs: wholeTimeMs(release, { startedAtMs }) }
+    })
     .toReversed()
 }
 
 function rowOf(release: Release, releases: readonly Release[], verdictOf: Verdicts): ReleaseRow {
-  const { intent, paragraph, finishedAtMs } = release
+  const { intent, paragraph } = release
   const row = {
     ...releaseSummary(release, releases, verdictOf(release)),
     paragraph,
@@ -43,7 +47,6 @@ function rowOf(release: Release, releases: readonly Release[], verdictOf: Verdic
     ...row,
     what,
     createdAtMs,
-    tookMs: finishedAtMs === undefined ? undefined : finishedAtMs - createdAtMs,
     changes: [...new Set([...changes, ...(row.changes ?? [])])],
     includes: [...includes, begun.number],
   }
@@ -88,6 +91,7 @@ export async function readReleaseDetail(options: {
       state: rolloutState(release, holder !== undefined),
       words,
       verdict: verdictOf(release),
+      details: (await readReleaseDetails({ records, signal }))(release),
     }),
     plan: plannedComponents(describePlan({ ...release, ...unstored })),
     evidence: [...files, ...more],
@@ -102,7 +106,7 @@ export function plannedComponents({ components }: PlanDescription): ReleaseDetai
     phase,
     changes: changes.map(({ reason, difference }) => ({
       reason,
-      fields: difference.slice(0, shownFields).map(readable),
+      fields: withoutDigests(difference).slice(0, shownFields).map(readable),
     })),
     gates,
   }))

@@ -4,6 +4,7 @@ import { intentText } from '@windlass/rollout/history'
 import { measurementLines } from '@windlass/rollout/measurement'
 import { partsOfFinding } from '@windlass/rollout/paragraph'
 import type { JournalEntry, Release } from '@windlass/rollout/release'
+import type { ReleaseDetails } from '@windlass/rollout/release-details'
 import { isRisk } from '@windlass/rollout/unverified'
 import type { Verdict } from '@windlass/rollout/verdict-schema'
 import type { Assurance, NextStep, Rollout } from '../dashboard-state.ts'
@@ -20,6 +21,7 @@ export interface ReleaseRecords {
 
 interface Described extends ReleaseRecords {
   readonly words: Words
+  readonly details?: ReleaseDetails | undefined
   /** `false` if there is no good release to go back to. */
   readonly canRollBack?: boolean
   /** A release that runs or was killed has no verdict. */
@@ -44,16 +46,17 @@ export function rolloutState({ status }: Release, isHeld: boolean): Rollout['sta
 
 /** A release with its steps, from its records and the last verdicts on the operations in progress. */
 export function rolloutOf(options: Described & { readonly verdicts?: ReadonlyMap<string, GateState> }): Rollout {
-  const { release, state, verdicts = new Map() } = options
+  const { release, state, details, verdicts = new Map() } = options
   const { number, by, createdAtMs, finishedAtMs, failure } = release
   const { forward, back } = stageRecords(options)
   const hasFailed = failure !== undefined || (state !== 'running' && state !== 'succeeded')
   return {
     release: number,
-    what: intentText(release),
+    what: release.intent.kind === 'deploy' ? 'deploy' : intentText(release),
+    commit: details?.commit,
     by,
     state,
-    startedAtMs: createdAtMs,
+    startedAtMs: details?.startedAtMs ?? createdAtMs,
     finishedAtMs,
     testRequests: measurementLines(options.verdict?.testRequests)[0],
     assurance: assuranceOf(options.verdict),

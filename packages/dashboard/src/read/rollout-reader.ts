@@ -4,6 +4,7 @@ import { readRelease } from '@windlass/rollout/history'
 import { operationWaits } from '@windlass/rollout/operation-waits'
 import type { Operation, Plan } from '@windlass/rollout/plan'
 import type { Release } from '@windlass/rollout/release'
+import { readReleaseDetails } from '@windlass/rollout/release-details'
 import { readStep } from '@windlass/rollout/traffic-decision'
 import { readVerdicts } from '@windlass/rollout/verdicts'
 import type { Target } from '@windlass/target/target'
@@ -44,7 +45,15 @@ export class RolloutReader {
     this.#follow(found, releases, signal)
     const canRollBack = releases.some((one) => one.status === 'deployed')
     const verdict = release.status === 'running' ? undefined : (await readVerdicts({ records, signal }))(release)
-    const rollout = rolloutOf({ ...found, verdict, verdicts: this.#waits.verdicts(), words: this.#words, canRollBack })
+    const details = (await readReleaseDetails({ records, signal }))(release)
+    const rollout = rolloutOf({
+      ...found,
+      details,
+      verdict,
+      verdicts: this.#waits.verdicts(),
+      words: this.#words,
+      canRollBack,
+    })
     // A command stores its verdict last, before it releases the lock.
     if (release.status !== 'running' && holder === undefined) this.#ended = { release, rollout }
     return { ...rollout, step: holder && (await readStep({ records, signal }, release)) }

@@ -71,8 +71,8 @@ describe('the progress of a release, from its records', () => {
       stageProgress({ ...stage, verdicts: new Map() })
         .flatMap(({ components }) => components)
         .flatMap(({ operations: own }) => own.map(({ waiting }) => waiting))
-    expect(waits(records({ a: 'begun' }))).toEqual(['has begun', 'after step 1', 'after node', 'after step 1'])
-    expect(waits(records({ a: 'finished' }))).toEqual([undefined, 'is being asked', 'after node', 'after step 1'])
+    expect(waits(records({ a: 'begun' }))).toEqual(['has begun', undefined, 'after node', undefined])
+    expect(waits(records({ a: 'finished' }))).toEqual([undefined, 'is being asked', 'after node', undefined])
     expect(waits(records({ a: 'finished' }, { isOver: true }))).toEqual([undefined, undefined, undefined, undefined])
   })
 

@@ -57,17 +57,10 @@ function componentProgress(
     const unmet = group.flatMap(({ after }) => after).filter((id) => states.get(id) !== 'done')
     return [...new Set(unmet.map((id) => componentOf.get(id) ?? ''))].filter((other) => other !== name)
   }
-  /** Names what has to be done before an operation. */
+  /** Names the other components that an operation waits for. The order of the list shows the rest. */
   const turnOf = (operation: Operation): string | undefined => {
-    const steps = own.flatMap(({ id }, index) =>
-      operation.after.includes(id) && ownStates[index] !== 'done' ? [index + 1] : [],
-    )
     const others = needed([operation])
-    const before = [
-      ...(steps.length > 0 ? [`step${steps.length > 1 ? 's' : ''} ${steps.join(', ')}`] : []),
-      ...(others.length > 0 ? [others.join(', ')] : []),
-    ]
-    return before.length === 0 ? undefined : `after ${before.join(' and ')}`
+    return others.length === 0 ? undefined : `after ${others.join(', ')}`
   }
   const shown = (operation: Operation, index: number): OperationProgress => {
     const { id, kind, reason } = operation

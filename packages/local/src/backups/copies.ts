@@ -4,6 +4,7 @@ import { type LocalBackup, localBackupSchema } from '@windlass/target/local-back
 import { type FoundBackup, newerFormat, otherMachine } from '@windlass/target/volumes'
 import { z } from 'zod'
 import { type Home, homeAt } from '../files/home.ts'
+import { refuseAmbiguousPassword } from '../state/ambiguous-secrets.ts'
 import type { HiddenValues } from '../state/hidden-values.ts'
 import { type Mark, markedId, originOf, ownTags, type Snapshot, snapshotsIn, tagValue } from './copy-tags.ts'
 import type { DumpKind } from './dump-commands.ts'
@@ -116,8 +117,10 @@ export async function openRepository(repository: Repository, run: ResticRun): Pr
   // Each call takes half a second to derive its key. If a lock stays, the backup reports it.
   const unlocked = restic(repository, ['unlock'], { ...run, limitMs: answerMs }).catch(() => undefined)
   const snapshots = await readSnapshots(repository, run).finally(() => unlocked)
-  if (snapshots === undefined) await restic(repository, ['init'], run)
-  return snapshots ?? []
+  if (snapshots !== undefined) return snapshots
+  refuseAmbiguousPassword(repository.home, repository.secrets['RESTIC_PASSWORD'])
+  await restic(repository, ['init'], run)
+  return []
 }
 
 /** All copies of this many days are kept. */

@@ -1,7 +1,6 @@
-import { existsSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { listFiles } from '../files/atomic-file.ts'
-import { ifReadable } from '../files/file-facts.ts'
+import { ifReadable, isSameDirectory } from '../files/file-facts.ts'
 import { type Home, homeAt } from '../files/home.ts'
 import { formerRootsOf } from '../state/moves.ts'
 
@@ -25,10 +24,4 @@ function hasHistory(root: string): boolean {
 
 function hasFiles(directory: string): boolean {
   return ifReadable(() => listFiles(directory).length > 0) ?? false
-}
-
-/** Whether two paths lead to the same directory, for example through a symbolic link. */
-export function isSameDirectory(one: string, other: string): boolean {
-  const [a, b] = [one, other].map((path) => (existsSync(path) ? statSync(path) : undefined))
-  return a !== undefined && b !== undefined && a.ino === b.ino && a.dev === b.dev
 }

@@ -42,8 +42,13 @@ export function mayBeCode(home: Home, { excluded }: Pick<CodeRule, 'excluded'>):
 }
 
 /** The files that `files` names one by one: they are code, whatever else is known of them. */
-export function declaredFiles({ directory, follows }: CodeRule): ReadonlySet<string> {
-  return new Set(Array.isArray(follows) ? follows.map((entry) => inRealDirectory(resolve(directory, entry))) : [])
+export function declaredFiles(rule: CodeRule): ReadonlySet<string> {
+  return new Set(entriesIn(rule).map((entry) => inRealDirectory(resolve(rule.directory, entry))))
+}
+
+/** Returns the paths and patterns that the user has listed. */
+function entriesIn({ follows, listed = [] }: CodeRule): readonly string[] {
+  return Array.isArray(follows) ? [...follows, ...listed] : listed
 }
 
 /** Lists the code of a program, except for files that are only found through imports. */
@@ -79,7 +84,7 @@ export function listCode(home: Home, rule: CodeRule, written: WrittenFiles): Cod
 
   const packages = follows === 'directory' ? linkedPackages(directory) : []
   for (const { link } of packages) addLink(link)
-  const chosen = Array.isArray(follows) ? chosenBy(follows, directory) : []
+  const chosen = chosenBy(entriesIn(rule), directory)
   const roots =
     follows === 'directory' ? [directory, ...packages.map((one) => one.directory)] : chosen.filter(isDirectory)
   const isWithinLimits = (places: readonly string[]) => places.map(realDirectory).every(addDirectory)

@@ -15,6 +15,8 @@ const codeRuleSchema = z.strictObject({
   command: z.array(z.string()),
   /** `directory`: all that it holds. `command`: only the files that the command names. A list: the user's `files`. */
   follows: z.union([z.enum(['directory', 'command']), z.array(z.string())]),
+  /** The `rerunOn` of a job, whose files are code in any case. */
+  listed: z.array(z.string()).optional(),
   /** Further directories with its modules: those of PYTHONPATH and NODE_PATH. */
   modules: z.array(z.string()).optional(),
   /** Absolute paths that never count: the stack file and secret files. */

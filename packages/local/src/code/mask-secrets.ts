@@ -13,12 +13,16 @@ import { isDotenv } from './file-kinds.ts'
 
 /** Masks every secret value of the home in a text, so that it can be shown and stored. */
 export function maskSecrets(home: Home, text: string): string {
+  return secretMask(home)(text)
+}
+
+/** Reads the secret values of the home once, and returns a function that masks them. */
+export function secretMask(home: Home): (text: string) => string {
   const files = listFiles(home.secrets).filter(secretOfFile)
   const values = files.flatMap((file) => readFileIfPresent(join(home.secrets, file)) ?? [])
-  return maskValues(maskValues(text, [...values, ...writtenSecretOutputs(home)], shortestMasked), [
-    ...storedHiddenValues(home),
-    ...(ifReadable(() => dotenvSecrets(home)) ?? []),
-  ])
+  const declared = [...values, ...writtenSecretOutputs(home)]
+  const others = [...storedHiddenValues(home), ...(ifReadable(() => dotenvSecrets(home)) ?? [])]
+  return (text) => maskValues(maskValues(text, declared, shortestMasked), others)
 }
 
 /** Returns the secrets in all deployed `.env` files. */
@@ -41,5 +45,5 @@ export function secretsInDotenv(path: string): readonly string[] {
   )
 }
 
-const shortestMasked = 4
+export const shortestMasked = 4
 const plainValue = /^([a-z]{1,12}|[\d.:]{1,21})$/

@@ -54,3 +54,9 @@ export async function hashFile(path: string, bytes = Number.POSITIVE_INFINITY): 
   for await (const part of createReadStream(path, { end: bytes - 1 })) hash.update(part)
   return hash.digest('hex')
 }
+
+/** Whether two paths lead to the same directory, for example through a symbolic link. */
+export function isSameDirectory(one: string, other: string): boolean {
+  const [a, b] = [one, other].map((path) => ifReadable(() => statSync(path)))
+  return a !== undefined && b !== undefined && a.ino === b.ino && a.dev === b.dev
+}

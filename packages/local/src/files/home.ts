@@ -41,7 +41,7 @@ const directories = [
  * | `programs/files/<hash>` | commands | one version of one file of the user's programs |
  * | `programs/manifests/`, `programs/latest.json` | commands | the files of each version of a program, and the latest versions |
  * | `programs/written.json` | supervisor | the user's files that programs write |
- * | `programs/releases/<component>/<hash>/` | commands | one build of a component with `prepare` |
+ * | `programs/releases/<component>/<hash>/` | commands | the records of one build, whose files are outside the project |
  * | `programs/run/<replica>/` | supervisor | where a replica runs while its own directory holds other code |
  * | `programs/kept/`, `programs/<hash>/` | processes | data that may exist nowhere else; the second is of format 3 |
  * | `secrets/<name>-<hash>` | commands | value of a secret, 0600 |

@@ -1,23 +1,29 @@
 import { execFile } from 'node:child_process'
-import { constants, copyFileSync, mkdirSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
+import { appendFileSync, constants, copyFileSync, mkdirSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { setImmediate as yieldToTimers } from 'node:timers/promises'
-import { promisify, stripVTControlCharacters } from 'node:util'
+import { promisify } from 'node:util'
 import { configFileVariable } from '@windlass/contract/process-environment'
-import { maskValues } from '@windlass/contract/secret-names'
 import { deleteOwnEntry } from '@windlass/data/own-files'
 import { CodedError } from '@windlass/errors/coded-error'
-import { isDotenv } from '../code/file-kinds.ts'
-import { maskSecrets, secretsInDotenv } from '../code/mask-secrets.ts'
+import { systemCode } from '@windlass/errors/describe-error'
 import { stampOf } from '../code/read-code.ts'
 import { fileAt } from '../files/file-facts.ts'
 import { dataDirectoryVariable, type Home } from '../files/home.ts'
-import { readRange, sizeOf } from '../logs/file-ranges.ts'
-import { appOf, recordBuiltRelease, releasePath, type SourceFile } from '../state/release-directories.ts'
+import {
+  appOf,
+  readBuildRecord,
+  recordBuiltRelease,
+  releasePath,
+  type SourceFile,
+} from '../state/release-directories.ts'
 import { expanded, withVariables } from '../state/render-desired.ts'
+import { buildLogOf, lastBuildLines, recordEnd, recordRunning } from './build-attempts.ts'
+import { createLocation } from './build-location.ts'
 import { writeInventory } from './inventory.ts'
+import { buildLogMask } from './mask-build-log.ts'
 import type { PlannedBuild } from './plan-build.ts'
-import { buildLogOf, deleteRelease, deleteTree, scratchOf } from './prune-releases.ts'
+import { deleteRelease, deleteTree, scratchOf } from './prune-releases.ts'
 import { hashSource } from './read-sources.ts'
 import { runBuildCommand } from './run-build-command.ts'
 import { linkSharedPaths } from './shared-paths.ts'
@@ -39,23 +45,47 @@ interface BuildContext {
 export async function buildRelease(build: PlannedBuild, context: BuildContext): Promise<void> {
   const { home, signal } = context
   const path = releasePath(home, build.id, build.content)
-  const directory = join(appOf(path), build.sources.subdirectory)
+  const earlier = readBuildRecord(path)
   await deleteRelease(home, path)
   try {
+    const location = placeBuild(path, build, context)
+    const directory = join(appOf(path), build.sources.subdirectory)
     mkdirSync(directory, { recursive: true })
-    // Tools that honour .gitignore would otherwise find that of the home, which ignores everything.
-    writeFileSync(join(path, '.gitignore'), '!*\n')
     await copySources(build, directory, signal)
     await runCommands(build, { path, directory }, context)
-    for (const name of build.sources.rule.shared) await deleteTree(join(directory, name), { within: path })
+    for (const name of build.sources.rule.shared) await deleteTree(join(directory, name), { within: location })
     linkSharedPaths(directory, build.sources.rule)
     await writeInventory(path)
-    await flushFileSystem(path, signal)
+    await flushFileSystem(location, signal)
     recordBuiltRelease(path, build.sources, Date.now())
   } catch (error) {
     await deleteRelease(home, path)
+    recordEnd(home, signal.aborted ? 'interrupted' : 'failed')
+    if (earlier) {
+      // The record of a missing build still says with which files its job has run.
+      mkdirSync(path)
+      recordBuiltRelease(path, earlier.sources, earlier.builtAtMs)
+    }
     throw error
   }
+  recordEnd(home, 'succeeded')
+}
+
+/** Creates the directory that will hold the files of a build, and returns its path. */
+function placeBuild(path: string, { component, buildsRoot }: PlannedBuild, { report }: BuildContext): string {
+  mkdirSync(path, { recursive: true })
+  try {
+    if (buildsRoot !== undefined) return createLocation(path, buildsRoot)
+  } catch (error) {
+    // A system account may have no home directory.
+    if (!['EACCES', 'EPERM', 'EROFS', 'ENOENT', 'ENOTDIR'].includes(systemCode(error) ?? '')) throw error
+    report(
+      `warning: ${component} is built in ${path}, because ${buildsRoot} cannot be written. Set XDG_STATE_HOME to a directory outside the project.`,
+    )
+  }
+  // Tools that honour .gitignore would otherwise find that of the home, which ignores everything.
+  writeFileSync(join(path, '.gitignore'), '!*\n')
+  return path
 }
 
 async function copySources({ sources, previous }: PlannedBuild, directory: string, signal: AbortSignal): Promise<void> {
@@ -96,7 +126,7 @@ async function runCommands(
   { path, directory }: { readonly path: string; readonly directory: string },
   { home, inherited, reveal, report, signal }: BuildContext,
 ): Promise<void> {
-  const { component, set, secretVariables } = build
+  const { id, component, set, secretVariables } = build
   const scratch = scratchOf(path)
   const configFile = join(path, 'config.json')
   mkdirSync(scratch)
@@ -107,34 +137,26 @@ async function runCommands(
   )
   const own = Object.fromEntries(Object.entries(variables).map(([name, value]) => [name, reveal(value)]))
   const logPath = buildLogOf(dirname(path))
+  const env = { ...inherited, ...own }
+  const mask = buildLogMask(home, build, env)
+  const log = (lines: string) => appendFileSync(logPath, mask(lines))
+  const startedAtMs = Date.now()
   for (const words of set.prepare ?? []) {
-    report(`preparing ${component}: ${words.join(' ')}`)
+    const shown = mask(words.join(' '))
+    writeFileSync(logPath, '', { mode: 0o600 })
+    recordRunning(home, { id, component, command: shown, startedAtMs })
+    report(`preparing ${component}: ${shown}`)
     const command = words.map((word) => withVariables(reveal(word), (name) => own[name]))
-    const failure = await runBuildCommand({ command, cwd: directory, env: { ...inherited, ...own }, logPath, signal })
+    const failure = await runBuildCommand({ command, cwd: directory, env, log, signal })
     if (failure === undefined) continue
-    const summary = `${component} could not be prepared, so nothing was replaced: \`${words.join(' ')}\` ${failure}.`
-    throw new CodedError('LOCAL_BUILD_FAILED', [summary, ...lastLines(home, build, logPath)].join('\n'), {
+    const summary = `${component} could not be prepared, so nothing was replaced: \`${shown}\` ${failure}.`
+    const lines = lastBuildLines(logPath).map((line) => `  ${line}`)
+    throw new CodedError('LOCAL_BUILD_FAILED', [summary, ...lines].join('\n'), {
       hint: `Correct the cause, and deploy again. The whole output is in ${logPath}.`,
       details: { component },
     })
   }
   await deleteTree(scratch, { within: path })
-}
-
-const shownLines = 20
-const readBytes = 16_384
-
-function lastLines(home: Home, { sources, secretVariables }: PlannedBuild, logPath: string): readonly string[] {
-  const size = sizeOf(logPath)
-  const output = stripVTControlCharacters(readRange(logPath, Math.max(0, size - readBytes), size).toString())
-  const ofDotenv = Object.keys(sources.files)
-    .filter(isDotenv)
-    .flatMap((name) => secretsInDotenv(join(sources.rule.directory, name)))
-  return maskSecrets(home, maskValues(output, [...Object.values(secretVariables), ...ofDotenv]))
-    .split('\n')
-    .filter((line) => line.trim() !== '' && !/^\s+at /.test(line))
-    .slice(-shownLines)
-    .map((line) => `  ${line}`)
 }
 
 /** Writes the build to disk, so that a power loss cannot leave a complete record beside empty files. */

@@ -30,8 +30,13 @@ export function writtenIn(release: string): (path: string) => boolean {
     const name = path.slice(prefixLength)
     if (inventory === undefined || cachePath.test(name)) return false
     const stamp = stampAt(path)
-    return stamp !== undefined && stamp !== inventory.stamps[name]
+    return stamp !== undefined && !matchesStamp(stamp, inventory.stamps[name])
   }
+}
+
+/** Compares a stamp with the recorded one. `tar` rounds the times of files down to whole seconds. */
+function matchesStamp(stamp: string, recorded: string | undefined): boolean {
+  return stamp === recorded || stamp === recorded?.replace(/\d{3}(\.\d+)?$/, '000')
 }
 
 /** Lists what a program has written in its release outside `node_modules`, relative to its working directory. */

@@ -2,8 +2,9 @@ import { spawnSync } from 'node:child_process'
 import { lstatSync } from 'node:fs'
 import { join, matchesGlob, relative, resolve } from 'node:path'
 import { CodedError } from '@windlass/errors/coded-error'
-import { dotenvFiles } from '../code/file-kinds.ts'
+import { dotenvFiles, isDotenv } from '../code/file-kinds.ts'
 import { chosenBy } from '../code/list-code.ts'
+import { packageIn } from '../code/named-files.ts'
 import { walkDirectory } from '../code/walk-directory.ts'
 import { fileAt, ifReadable, inRealDirectory, isInside, realDirectory, upFrom } from '../files/file-facts.ts'
 import type { Home } from '../files/home.ts'
@@ -13,7 +14,7 @@ const maxSourceFiles = 100_000
 
 /** Lists the absolute paths of the files and links that a rule selects. Throws `LOCAL_SOURCES_REFUSED` if they are too many. */
 export function listSources(home: Home, rule: SourceRule): readonly string[] {
-  const { directory, files } = rule
+  const { directory, files, listed = [] } = rule
   const isDefault = files === undefined || (files.length > 0 && files.every((entry) => entry.startsWith('!')))
   const chosen = isDefault
     ? [directory, ...dotenvFiles.map((name) => join(directory, name)).filter(fileAt)]
@@ -21,7 +22,7 @@ export function listSources(home: Home, rule: SourceRule): readonly string[] {
   const isForbidden = forbiddenPaths(home, rule)
   const isOmitted = omittedPaths(rule)
   const found = new Set<string>()
-  for (const root of chosen)
+  for (const root of [...chosen, ...chosenBy(listed, directory), ...workspaceFiles(rule)])
     for (const path of ifReadable(() => lstatSync(root))?.isDirectory() ? unignoredFiles(root) : [root]) {
       if (!isForbidden(path) && !isOmitted(path)) found.add(path)
       if (found.size > maxSourceFiles)
@@ -31,6 +32,34 @@ export function listSources(home: Home, rule: SourceRule): readonly string[] {
         )
     }
   return [...found]
+}
+
+/** Matches the manifests and the configuration in the root of a workspace, by their relative paths. */
+const rootFile = new RegExp(
+  `^(${[
+    /package(-lock)?\.json|npm-shrinkwrap\.json|pnpm-[\w-]+\.yaml|yarn\.lock|bun\.lockb?|\.pnpmfile\.[cm]js/,
+    /\.[\w-]+rc(\.\w+)?|\.gitignore|\.node-version|\.tool-versions|[\w.-]+\.config(\.\w+)+/,
+    /([jt]sconfig[\w.-]*|turbo|nx|lerna|biome)\.jsonc?|(foundry|bunfig)\.toml|remappings\.txt/,
+    /(patches|\.yarn\/(releases|plugins|patches|cache))\/.+/,
+  ]
+    .map(({ source }) => source)
+    .join('|')})$`,
+)
+
+/** Lists the files that a component takes from its workspace. They include neither ignored files nor a `.env`. */
+function workspaceFiles({ directory, workspace }: SourceRule): readonly string[] {
+  if (workspace === undefined) return []
+  const root = resolve(directory, workspace.root)
+  const scripts = Object(packageIn(root)['scripts'])
+  const installScripts = ['preinstall', 'install', 'postinstall', 'prepare']
+    .flatMap((name) => String(scripts[name] ?? '').split(/[\s;&|'"]+/))
+    .map((word) => resolve(root, word))
+  const needed = [...workspace.members, ...workspace.manifests].map((name) => resolve(directory, name))
+  const isNeeded = (path: string) =>
+    rootFile.test(relative(root, path)) ||
+    installScripts.includes(path) ||
+    (needed.some((place) => isInside(path, place)) && !isInside(path, directory))
+  return [...new Set(unignoredFiles(root))].filter((path) => isNeeded(path) && !isDotenv(path))
 }
 
 export function sourcesRefused(message: string, hint: string): CodedError {

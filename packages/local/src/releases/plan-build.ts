@@ -4,16 +4,27 @@ import { runsForVariable } from '@windlass/contract/process-environment'
 import { digestOf } from '@windlass/target/canonical-json'
 import type { ProcessSet } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'
+import { latestVersions } from '../code/code-store.ts'
 import { dotenvFiles } from '../code/file-kinds.ts'
 import { fileAt, ifReadable, isInside, realDirectory } from '../files/file-facts.ts'
 import type { Home } from '../files/home.ts'
 import { appliedRelease, type DesiredSet, readDesiredSet } from '../state/desired-set.ts'
-import type { BuiltRelease, SourceRule, Sources } from '../state/release-directories.ts'
+import {
+  type BuiltRelease,
+  readBuildRecord,
+  readBuiltRelease,
+  releasePath,
+  type SourceRule,
+  type Sources,
+} from '../state/release-directories.ts'
 import { processSetOf } from '../state/render-desired.ts'
 import type { RevisionRecord } from '../state/revision-record.ts'
 import { resolveSecrets, runningSecret } from '../state/secret-files.ts'
+import { buildsRootOf } from './build-location.ts'
+import { needsCheckout } from './checkout-reach.ts'
 import { sourcesRefused } from './list-sources.ts'
-import { type PresentSources, readSources } from './read-sources.ts'
+import { type PresentSources, readSources, sourceChanges } from './read-sources.ts'
+import { findWorkspace } from './workspace.ts'
 
 /** The inputs of one build. It holds secret values, so it is never stored. */
 export interface PlannedBuild extends PresentSources {
@@ -27,6 +38,8 @@ export interface PlannedBuild extends PresentSources {
   readonly secretVariables: Readonly<Record<string, string>>
   /** The release that the component runs now. */
   readonly previous: BuiltRelease | undefined
+  /** The directory below which it is built; undefined if it has to stay in the project. */
+  readonly buildsRoot: string | undefined
 }
 
 interface PlanBuildOptions {
@@ -34,6 +47,8 @@ interface PlanBuildOptions {
   readonly revisions: RevisionRecord
   readonly environment: Readonly<Record<string, string | undefined>>
   readonly excluded: readonly string[]
+  /** The `rerunOn` of a job. */
+  readonly listed: string[] | undefined
   readonly maySign: boolean
   /** Whether the command leaves edits undeployed, as `set` does. */
   readonly keepsSources: boolean
@@ -43,20 +58,60 @@ interface PlanBuildOptions {
 
 /** Reads the inputs of a component with `prepare`. Changes nothing. Throws `LOCAL_SOURCES_REFUSED`. */
 export async function planBuild(resource: Resource, options: PlanBuildOptions): Promise<PlannedBuild> {
-  const { home, revisions, keepsSources, interpreter } = options
+  const { home, keepsSources } = options
   const { id, component } = resource
   const set = processSetOf(resource)
   const running = readDesiredSet(home, id)
   const previous = appliedRelease(home, running)
-  const rule = ruleOf(set, options)
-  const { sources, keys } =
-    keepsSources && previous && selectionOf(previous.sources.rule) === selectionOf(rule)
-      ? { sources: previous.sources, keys: [] }
-      : await readSources(home, rule, previous?.sources)
+  const lastContent = (running?.applied[0]?.launch ?? latestVersions(home).find((one) => one.component === component))
+    ?.content
+  const last = readBuiltRelease(releasePath(home, id, lastContent))
+  const ownRule = ruleOf(set, options)
+  const workspace = await findWorkspace(ownRule.directory, set)
+  const kept =
+    keepsSources && previous && selectionOf(previous.sources.rule) === selectionOf(ownRule)
+      ? previous.sources
+      : undefined
+  // Sources that were read without their workspace cannot be built outside it.
+  const lacksWorkspace = kept !== undefined && workspace !== undefined && kept.rule.workspace === undefined
+  const staysInProject = lacksWorkspace || (last !== undefined && needsCheckout(last, set, workspace !== undefined))
+  const rule = staysInProject ? ownRule : { ...ownRule, workspace }
+  const { sources, keys } = kept ? { sources: kept, keys: [] } : await readSources(home, rule, last?.sources)
   refuseAbsolutePaths(component, set, sources)
-  const { [runsForVariable]: _, [outputsFileVariable]: outputsFile, ...own } = set.environment
+  const { [runsForVariable]: _, [outputsFileVariable]: __, ...own } = set.environment
   const variables = { ...own, ...set.replicas[0]?.environment }
   const secretVariables = secretVariablesOf({ component, set, running }, options)
+  const buildsRoot = staysInProject ? undefined : buildsRootOf(options.environment)
+  const inputs = { id, component, set, sources, keys, variables, secretVariables, previous, buildsRoot }
+  const build = { ...inputs, content: contentOf(inputs, options) }
+  const mayPredateWorkspaces =
+    rule.workspace !== undefined && lastContent !== undefined && lastContent !== build.content
+  return mayPredateWorkspaces ? keepIfUnchanged(build, lastContent, options) : build
+}
+
+/** Keeps the digest of an unchanged build that version 0.3.0 made without the workspace, so that an upgrade restarts nothing. */
+async function keepIfUnchanged(build: PlannedBuild, content: string, options: PlanBuildOptions): Promise<PlannedBuild> {
+  const { home } = options
+  const { rule, files } = build.sources
+  const { sources } = await readSources(home, { ...rule, workspace: undefined }, build.sources)
+  if (contentOf({ ...build, sources }, options) !== content) return build
+  const path = releasePath(home, build.id, content)
+  const record = readBuildRecord(path)
+  // A missing build is made again under its former digest, but with the workspace.
+  if (record?.sources.rule.workspace)
+    return sourceChanges(record.sources, build.sources).length > 0 ? build : { ...build, content }
+  const built = readBuiltRelease(path)
+  if (built === undefined) return { ...build, content }
+  const isEdited = (name: string) =>
+    !(name in sources.files) && (fileAt(join(rule.directory, name))?.mtimeMs ?? 0) > built.builtAtMs
+  return Object.keys(files).some(isEdited) ? build : { ...build, sources, content }
+}
+
+function contentOf(
+  { set, sources, variables, secretVariables }: Omit<PlannedBuild, 'content'>,
+  { home, revisions, interpreter }: PlanBuildOptions,
+): string {
+  const { rule } = sources
   const inputs = digestOf({
     files: Object.entries(sources.files)
       .map(([name, { hash, isExecutable }]) => `${name} ${hash} ${isExecutable}`)
@@ -68,12 +123,11 @@ export async function planBuild(resource: Resource, options: PlanBuildOptions): 
     config: set.config,
     variables,
     // A new build runs a job again. No secret may do that to a job with outputs, and no interpreter to any job.
-    secretVariables: outputsFile === undefined ? secretVariables : undefined,
+    secretVariables: outputsFileVariable in set.environment ? undefined : secretVariables,
     interpreter: set.restart.policy === 'always' ? interpreter : undefined,
   })
   // The digest appears in plans, so it is keyed: nobody can use it to guess a secret.
-  const content = digestOf(revisions.fingerprint(inputs))
-  return { id, component, set, content, sources, keys, variables, secretVariables, previous }
+  return digestOf(revisions.fingerprint(inputs))
 }
 
 function ruleOf({ directory = '.', files, shared = [] }: ProcessSet, options: PlanBuildOptions): SourceRule {
@@ -82,8 +136,9 @@ function ruleOf({ directory = '.', files, shared = [] }: ProcessSet, options: Pl
   return {
     directory: realDirectory(directory),
     files,
+    listed: options.listed,
     shared: [...new Set([...shared, ...dotenv])].toSorted(),
-    excluded: [...options.excluded],
+    excluded: [...options.excluded, buildsRootOf(options.environment)],
   }
 }
 

@@ -1,7 +1,8 @@
-import { chmodSync, existsSync, lstatSync, mkdirSync, renameSync } from 'node:fs'
+import { chmodSync, cpSync, existsSync, lstatSync, mkdirSync, renameSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { setImmediate as yieldToTimers } from 'node:timers/promises'
 import { deleteOwnEntry } from '@windlass/data/own-files'
+import { systemCode } from '@windlass/errors/describe-error'
 import { wasReleased } from '../code/code-store.ts'
 import { keepingPlace } from '../code/kept-files.ts'
 import { syncDirectory } from '../files/atomic-file.ts'
@@ -12,19 +13,20 @@ import { processesOf } from '../processes/stray-processes.ts'
 import { readDesiredSets } from '../state/desired-set.ts'
 import {
   appOf,
+  externalDirectoryOf,
   listReleasePaths,
   readBuiltRelease,
   releasePath,
   releaseRecordOf,
   releasesOf,
 } from '../state/release-directories.ts'
+import { attemptsRecordOf, buildLogOf } from './build-attempts.ts'
 import { writtenIn } from './inventory.ts'
 
 /** Each component keeps this many of its newest directories, besides those that are in use. */
 const keptReleases = 5
 
 export const scratchOf = (release: string) => join(release, 'scratch')
-export const buildLogOf = (componentDirectory: string) => join(componentDirectory, 'build.log')
 
 /** Deletes old and incomplete release directories, except for those that run and the `spared` ones. Call it under the lock. */
 export async function pruneReleases(home: Home, spared: readonly string[]): Promise<void> {
@@ -50,6 +52,7 @@ export async function deleteReleases(home: Home): Promise<void> {
     deleteOwnEntry(buildLogOf(join(parentPath, name)))
     deleteOwnEntry(join(parentPath, name))
   }
+  deleteOwnEntry(attemptsRecordOf(home))
   deleteOwnEntry(releasesOf(home))
 }
 
@@ -61,12 +64,19 @@ export async function deleteRelease(home: Home, path: string): Promise<void> {
     signalProcess(leftover, 'SIGKILL')
   deleteOwnEntry(releaseRecordOf(path))
   syncDirectory(path)
-  await deleteTree(appOf(path), { within: path, isSpared: writtenIn(path) })
+  const external = externalDirectoryOf(path)
+  await deleteTree(appOf(path), { within: external ?? path, isSpared: writtenIn(path) })
   if (existsSync(appOf(path))) {
     const kept = keepingPlace(home, `${basename(dirname(path))}-${basename(path)}`)
     mkdirSync(dirname(kept), { recursive: true, mode: 0o700 })
-    renameSync(appOf(path), kept)
+    try {
+      renameSync(appOf(path), kept)
+    } catch (error) {
+      if (systemCode(error) !== 'EXDEV') throw error
+      cpSync(appOf(path), kept, { recursive: true, preserveTimestamps: true })
+    }
   }
+  if (external) await deleteTree(external, { within: dirname(external) })
   await deleteTree(path, { within: dirname(path) })
 }
 

@@ -1,6 +1,7 @@
 import { lstatSync, mkdirSync, symlinkSync } from 'node:fs'
 import { dirname, extname, resolve } from 'node:path'
 import { deleteOwnEntry } from '@windlass/data/own-files'
+import { CodedError } from '@windlass/errors/coded-error'
 import { isInside } from '../files/file-facts.ts'
 import type { Home } from '../files/home.ts'
 import type { Launch } from '../state/desired-set.ts'
@@ -25,10 +26,17 @@ export function linkSharedPaths(releaseDirectory: string, { directory, shared }:
   }
 }
 
-/** Creates the links that a program or the user has removed from a release, so that it does not start without its data. */
+/**
+ * Creates the links that a program or the user has removed from a release, so that it does not start without its data.
+ * Throws `LOCAL_BUILD_MISSING` if the whole release directory is gone.
+ */
 export function restoreSharedLinks(home: Home, id: string, launch: Launch): void {
-  const release = runsFromRelease(launch) ? readBuiltRelease(releasePath(home, id, launch.content)) : undefined
-  if (release === undefined) return
+  if (!runsFromRelease(launch)) return
+  const release = readBuiltRelease(releasePath(home, id, launch.content))
+  if (release === undefined)
+    throw new CodedError('LOCAL_BUILD_MISSING', 'its release directory is missing; `windlass deploy` builds it again', {
+      hint: 'Run `windlass up` or `windlass deploy`.',
+    })
   const { directory, sources } = release
   const isMissing = (name: string) => !lstatSync(resolve(directory, name), { throwIfNoEntry: false })
   if (sources.rule.shared.some(isMissing)) linkSharedPaths(directory, sources.rule)

@@ -3,7 +3,13 @@ import { dirname, resolve } from 'node:path'
 import { CodedError } from '@windlass/errors/coded-error'
 import { inRealDirectory, isInside, realDirectory } from '../files/file-facts.ts'
 import type { Home } from '../files/home.ts'
-import { type BuiltRelease, listReleasePaths, readBuiltRelease, releasePath } from '../state/release-directories.ts'
+import {
+  appOf,
+  type BuiltRelease,
+  listReleasePaths,
+  readBuiltRelease,
+  releasePath,
+} from '../state/release-directories.ts'
 import type { PlannedBuild } from './plan-build.ts'
 
 /* Finds shared data that a release does not see. */
@@ -29,7 +35,7 @@ export function replacedLinks(home: Home, release: string): readonly ReplacedLin
       .map((name) => ({ release: root, path: resolve(directory, name), target: resolve(rule.directory, name) }))
       .filter(({ path }) => lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() === false)
       // A path within a shared directory has no link of its own.
-      .filter(({ path }) => isInside(inRealDirectory(path), realDirectory(root))),
+      .filter(({ path }) => isInside(inRealDirectory(path), realDirectory(appOf(root)))),
   )
 }
 

@@ -8,7 +8,7 @@ import { listFiles, writeFileAtomic } from '../files/atomic-file.ts'
 import type { Home } from '../files/home.ts'
 import { readDocument } from '../files/json-document.ts'
 import { type DesiredReplica, revisionOf } from './desired-set.ts'
-import { leaveOutputsToRelease } from './job-outputs.ts'
+import { holdsOutputsOf, leaveOutputsToRelease, shareOutputs } from './job-outputs.ts'
 import { formerRootsOf, inMovedHome, inMovedProject, withTexts } from './moves.ts'
 
 /* A job that has completed does not run again after `down` or a power loss, as long as its data and that of its needs exist. */
@@ -24,19 +24,38 @@ export function recordFinished(home: Home, replica: string, finished: z.infer<ty
   writeFileAtomic(recordOf(home, replica), JSON.stringify(finished), { durable: true })
 }
 
-/** Records that a rollback skips a job, or runs it although it counts as completed. */
+/** Records that a job keeps its outputs, that a rollback skips it, or that it runs although it counts as completed. */
 export function overrideCompletion(
   home: Home,
   replica: DesiredReplica,
-  { resource, hasRun, runsAgain }: Pick<Parameters<Target['apply']>[0], 'resource' | 'hasRun' | 'runsAgain'>,
+  {
+    resource,
+    hasRun,
+    runsAgain,
+    keepsOutputs,
+  }: Pick<Parameters<Target['apply']>[0], 'resource' | 'hasRun' | 'runsAgain' | 'keepsOutputs'>,
 ): void {
-  if (hasRun) countAsFinished(home, replica, resource)
+  if (keepsOutputs) keepLastRun(home, replica, resource)
+  else if (hasRun) countAsFinished(home, replica, resource)
   else if (runsAgain) forgetFinished(home, replica.name)
+}
+
+/** Counts the last run for a new revision. The record of that run is gone if its data is, and then the job runs after all. */
+function keepLastRun(home: Home, replica: DesiredReplica, resource: Resource): void {
+  const last = readDocument(recordOf(home, replica.name), finishedSchema)
+  if (last === undefined || hasFinished(home, replica) || !existsSync(replica.launch.dataDirectory)) return
+  shareOutputs(replica.launch, [last.revision, replica.revision])
+  countAsFinished(home, replica, resource)
+}
+
+/** Whether the last run of a job has succeeded, in any revision. */
+export function hasCompletedRun(home: Home, replica: string): boolean {
+  return existsSync(recordOf(home, replica)) && existsSync(join(home.data, replica))
 }
 
 function countAsFinished(home: Home, replica: DesiredReplica, { id, needs }: Resource): void {
   if (hasFinished(home, replica)) return
-  leaveOutputsToRelease(replica.launch)
+  if (!holdsOutputsOf(replica.launch, replica.revision)) leaveOutputsToRelease(replica.launch)
   const ranAtMs = finishedAtMs(home, replica.name)
   recordFinished(home, replica.name, { id, revision: replica.revision, needs: [...needs] })
   // The time of the record is that of the last real run.

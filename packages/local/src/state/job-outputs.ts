@@ -1,6 +1,7 @@
 import { chmodSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { outputsFileVariable, secretOutputsVariable, writtenOutputs } from '@windlass/contract/job-outputs'
+import { deleteOwnEntry } from '@windlass/data/own-files'
 import { listFiles, readFileIfPresent, writeFileAtomic } from '../files/atomic-file.ts'
 import { dataDirectoryOf, type Home } from '../files/home.ts'
 import { type DesiredSet, type Launch, readDesiredSets } from './desired-set.ts'
@@ -23,8 +24,26 @@ export function clearOutputs({ environment, dataDirectory }: Launch): void {
 
 const onRecord = '# A rollback has put this job back. Its outputs are in the release.\n'
 
+/** This file lists the revisions that share the present outputs, one per line. A rollback among them leaves the outputs alone. */
+const revisionsFileOf = (outputsFile: string) => `${outputsFile}.revisions`
+
+/** Records that the present outputs of a job hold for these revisions. */
+export function shareOutputs({ dataDirectory }: Launch, revisions: readonly string[]): void {
+  const file = revisionsFileOf(outputsFileOf(dataDirectory))
+  writeFileAtomic(file, `${readFileIfPresent(file) ?? ''}${revisions.join('\n')}\n`, { durable: true })
+}
+
+export function holdsOutputsOf({ dataDirectory }: Launch, revision: string): boolean {
+  return (
+    readFileIfPresent(revisionsFileOf(outputsFileOf(dataDirectory)))
+      ?.split('\n')
+      .includes(revision) ?? false
+  )
+}
+
 /** Keeps a copy of outputs that are about to be overwritten: a key in them may exist nowhere else. */
 function setAside(file: string, reason: 'replaced' | 'rolled-back'): void {
+  deleteOwnEntry(revisionsFileOf(file))
   const written = readFileIfPresent(file)
   if (written && written !== onRecord) writeFileAtomic(`${file}.${reason}-${Date.now()}`, written, { durable: true })
 }

@@ -1,19 +1,22 @@
-import { dirname, join } from 'node:path'
+import { dirname, join, relative, sep } from 'node:path'
 import { z } from 'zod'
-import { listFiles, readFileIfPresent, writeFileAtomic } from '../files/atomic-file.ts'
-import { entriesOf, isInside } from '../files/file-facts.ts'
+import { readFileIfPresent, writeFileAtomic } from '../files/atomic-file.ts'
+import { entriesOf, isDirectory, isInside, isSameDirectory } from '../files/file-facts.ts'
 import { type Home, homeAt, setNameOf } from '../files/home.ts'
-import { parseDocument, parserWithMemory } from '../files/json-document.ts'
+import { parseDocument, parserWithMemory, readDocument } from '../files/json-document.ts'
 
 /*
  * A component with `prepare` has one directory for each build, `programs/releases/<set>/<content>/`:
  *
  * | path | content |
  * |---|---|
+ * | `location.json` | the directory outside the project that holds `app/`; without it, `app/` is here |
  * | `app/` | the sources, packages and build output |
  * | `scratch/` | the data directory of the build, while it runs |
  * | `inventory.json` | all that `app/` held after the build, which tells it from what the program wrote later |
  * | `release.json` | the record below; it is written last and deleted first, so it marks a complete directory |
+ *
+ * A stored launch names `app/` as if it were here. So the real location is no part of a revision, and a new one reruns no job.
  */
 
 /** Selects the sources of a component. */
@@ -21,6 +24,18 @@ const sourceRuleSchema = z.object({
   /** The user's directory: absolute, and without links. */
   directory: z.string(),
   files: z.array(z.string()).optional(),
+  /** The `rerunOn` of a job, whose files are sources in any case. */
+  listed: z.array(z.string()).optional(),
+  /** What the component needs of the workspace around it. Paths are relative to `directory`. */
+  workspace: z
+    .object({
+      root: z.string(),
+      /** The members that it depends on. */
+      members: z.array(z.string()),
+      /** The manifests of other members, if the package manager cannot install without them. */
+      manifests: z.array(z.string()),
+    })
+    .optional(),
   /** The paths that stay in the user's directory, relative to it. */
   shared: z.array(z.string()),
   /** Absolute paths that are never copied: the stack file, secret files and keys. */
@@ -35,12 +50,21 @@ const sourcesSchema = z.object({
   files: z.record(z.string(), sourceFileSchema),
   /** Symbolic links, with their relative targets. */
   links: z.record(z.string(), z.string()),
-  /** The working directory within `app/`. It is empty unless `files` or `shared` reach above the user's directory. */
+  /** The working directory within `app/`. It is empty unless the sources or shared paths reach above the user's directory. */
   subdirectory: z.string(),
 })
 
 const recordSchema = z.object({ version: z.literal(1), builtAtMs: z.number(), sources: sourcesSchema })
 
+const locationSchema = z.object({
+  version: z.literal(1),
+  directory: z.string(),
+  /** The path and inode of the directory in which this file was written. They tell a move of the project from a copy. */
+  owner: z.string(),
+  ownerInode: z.number(),
+})
+
+export type BuildLocation = z.infer<typeof locationSchema>
 export type SourceRule = z.infer<typeof sourceRuleSchema>
 export type SourceFile = z.infer<typeof sourceFileSchema>
 export type Sources = z.infer<typeof sourcesSchema>
@@ -56,8 +80,19 @@ export interface BuiltRelease extends z.infer<typeof recordSchema> {
 const nameLength = 16
 
 export const releasesOf = (home: Home) => join(home.programs, 'releases')
-export const appOf = (release: string) => join(release, 'app')
+export const appOf = (release: string) => join(externalDirectoryOf(release) ?? release, 'app')
+export const locationRecordOf = (release: string) => join(release, 'location.json')
 export const releaseRecordOf = (release: string) => join(release, 'release.json')
+
+export function readLocation(release: string): BuildLocation | undefined {
+  return readDocument(locationRecordOf(release), locationSchema)
+}
+
+/** Returns the directory outside the project that belongs to a release. That of a copy's original does not count. */
+export function externalDirectoryOf(release: string): string | undefined {
+  const location = readLocation(release)
+  return location && isSameDirectory(location.owner, release) ? location.directory : undefined
+}
 
 /** Returns the path of the release directory for one `content` of a process set. */
 export function releasePath(home: Home, id: string, content = ''): string {
@@ -75,12 +110,24 @@ export function listReleasePaths(home: Home): readonly string[] {
 
 const parseRecord = parserWithMemory((text, place) => parseDocument(text, recordSchema, place))
 
+/** Reads the record of a build, which remains if its files outside the project are deleted. */
+export function readBuildRecord(path: string): z.infer<typeof recordSchema> | undefined {
+  const text = readFileIfPresent(releaseRecordOf(path))
+  return text === undefined ? undefined : parseRecord(text, releaseRecordOf(path))
+}
+
 /** Reads a release directory. Returns `undefined` if it is missing or incomplete. */
 export function readBuiltRelease(path: string): BuiltRelease | undefined {
-  const text = readFileIfPresent(releaseRecordOf(path))
-  if (text === undefined || !listFiles(path).includes('app')) return undefined
-  const record = parseRecord(text, releaseRecordOf(path))
+  const record = readBuildRecord(path)
+  if (record === undefined || !isDirectory(appOf(path))) return undefined
   return { ...record, path, directory: join(appOf(path), record.sources.subdirectory) }
+}
+
+/** Resolves the working directory of a stored launch to the real location of its build, if it has one. */
+export function builtDirectory(home: Home, directory: string): string {
+  if (!isInside(directory, releasesOf(home))) return directory
+  const [set = '', content = ''] = relative(releasesOf(home), directory).split(sep)
+  return readBuiltRelease(join(releasesOf(home), set, content))?.directory ?? directory
 }
 
 export function recordBuiltRelease(path: string, sources: Sources, builtAtMs: number): void {

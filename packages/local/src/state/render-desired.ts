@@ -8,7 +8,7 @@ import type { ContainerRuntime } from '../processes/container-runtime.ts'
 import { composeReplica } from './compose-replicas.ts'
 import { containerOf, newContainerName } from './container-records.ts'
 import { type DesiredReplica, type Launch, type Probing, revisionOf } from './desired-set.ts'
-import { appOf, readBuiltRelease, releasePath } from './release-directories.ts'
+import { readBuildRecord, releasePath } from './release-directories.ts'
 import type { ResolvedSecret } from './secret-files.ts'
 
 /** The process set in the body of a resource; throws `LOCAL_BODY_INVALID` for any other body. */
@@ -106,7 +106,7 @@ export function renderReplicas(options: {
 function workingDirectory(home: Home, id: string, { prepare, content, directory }: ProcessSet): string | undefined {
   if (prepare === undefined) return directory
   const path = releasePath(home, id, content)
-  return readBuiltRelease(path)?.directory ?? appOf(path)
+  return join(path, 'app', readBuildRecord(path)?.sources.subdirectory ?? '')
 }
 
 /** Replaces `$(NAME)` in the variables that the user has set, by any other variable, whichever comes first. */

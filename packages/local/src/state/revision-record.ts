@@ -50,6 +50,12 @@ export class RevisionRecord {
     this.#added.set(id, { parts: { ...parts, ...known.parts }, maySign: maySign || known.maySign })
   }
 
+  /** Replaces the parts under an id that no resource has. */
+  replace(id: string, parts: Baseline['parts']): void {
+    if (Object.keys({ ...parts, ...this.baselineOf(id).parts }).length > 0)
+      this.#added.set(id, { parts, maySign: false })
+  }
+
   /** Throws `LOCAL_PROGRAM_CHANGED` if another command has stored a key of its own meanwhile. */
   store(): void {
     const stored = this.#read()

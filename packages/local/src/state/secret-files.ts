@@ -8,6 +8,7 @@ import { listFiles, readFileIfPresent } from '../files/atomic-file.ts'
 import type { Home } from '../files/home.ts'
 import { type DesiredSet, type Launch, readDesiredSet } from './desired-set.ts'
 import { HiddenValues } from './hidden-values.ts'
+import { builtDirectory } from './release-directories.ts'
 
 /** A secret with its value, which exists only in memory and in its file. */
 export interface ResolvedSecret {
@@ -68,7 +69,7 @@ export function changedSecrets(
     .map(({ name }) => name)
   if (changed.length === 0) return []
   return [
-    `${component} has outputs, so it does not run again now for the new value of ${changed.join(', ')}. It does with its next change, or after \`down\` and \`up\`.`,
+    `${component} has outputs, so it does not run again for the new value of ${changed.join(', ')}. It gets that value with its next change.`,
   ]
 }
 
@@ -93,7 +94,10 @@ function readValue(secret: ProcessSecret, { component, environment }: Parameters
   }
 }
 
-/** A launch with its hidden values and those of its secret variables, also where others refer to them as `$(NAME)`. It is never stored. */
+/**
+ * Completes a launch for a start, with the real location of its build, its hidden values and those of its secret variables, also
+ * where others refer to them as `$(NAME)`. The result is never stored.
+ */
 export function withSecretVariables(home: Home, launch: Launch): Launch {
   const hidden = new HiddenValues(home)
   // Editors end a file with a line break.
@@ -106,6 +110,7 @@ export function withSecretVariables(home: Home, launch: Launch): Launch {
   const variables = Object.entries(launch.environment).map(([variable, value]) => [variable, filled(value)] as const)
   return {
     ...launch,
+    directory: launch.directory && builtDirectory(home, launch.directory),
     arguments: launch.arguments.map(filled),
     environment: Object.fromEntries([...variables, ...values]),
   }

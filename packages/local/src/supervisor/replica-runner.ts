@@ -217,7 +217,7 @@ export class ReplicaRunner {
       if (this.#wanted !== wanted) return
       if (obstacle !== undefined) return this.#holdBack(obstacle)
       const launch = withSecretVariables(home, wanted.launch)
-      restoreSharedLinks(home, this.#set.id, launch)
+      restoreSharedLinks(home, this.#set.id, wanted.launch)
       const program = await prepareProgram({ ...wanted, launch }, this.#context, { set: this.#set, place: this.#place })
       using _ = await this.#context.addresses.reserve(wanted, () => this.#run?.hasEnded === false)
       const lostVote = await findLostVote(home, wanted)
@@ -318,7 +318,7 @@ export class ReplicaRunner {
     const { name, stopGraceMs, stopSignal } = this.#status
     const graceMs = Math.max(stopGraceMs, this.#wanted?.care.stopGraceMs ?? 0)
     this.#draining = true
-    const detail = cause === 'exited' ? exitedDetail : `is draining; will be killed after ${graceMs} ms`
+    const detail = cause === 'exited' ? exitedDetail : `is draining, and has ${graceMs / 1000} s to stop`
     this.#find({ state: 'progressing', reason: 'Draining', detail })
     if (cause === 'stopped') this.#context.plannedStops.noteStop(this.#set.id, name)
     if (cause === 'exited') void recordEngineOutage(this.#context, run.launch, this.#status.startedAtMs ?? Date.now())

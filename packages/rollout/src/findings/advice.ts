@@ -55,5 +55,5 @@ export function runbookOf(cause: Cause): string | undefined {
 
 /** The command that prints the runbook with this path, which does not exist in the user's project. One machine has no pods. */
 export function runbookCommand(path: string): string {
-  return `windlass explain ${path.replace(/^.*\/|\.md$/g, '').replace(/^pod-/, 'replica-')}`
+  return `windlass explain ${path.replace(/^.*\/|\.md$/g, '').replace(/^pod-|^container-(?=restarting)/, 'replica-')}`
 }

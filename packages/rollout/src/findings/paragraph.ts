@@ -1,4 +1,4 @@
-import { firstLine } from '@windlass/contract/log-text'
+import { decisiveLine, firstLine } from '@windlass/contract/log-text'
 import type { ObservedChain } from '@windlass/facts/ask-chains'
 import { headAgeMs } from '@windlass/facts/chain-problems'
 import type { Unverified } from '@windlass/facts/gate-state'
@@ -90,7 +90,7 @@ export function partsOfFinding(diagnosis: Pick<Diagnosis, 'finding' | 'parts'>):
 } {
   const [found = '', ...lines] = diagnosis.finding.trim().split(/\s*\n/)
   const reason = firstLine(found).replace(/\.$/, '').replaceAll(restartPolicy, '')
-  const decisive = errorLine(lines.map((line) => line.trim()))
+  const decisive = decisiveLine(lines.map((line) => line.trim()))
   return {
     what: sentence(decisive === undefined ? reason : `${reason}: ${decisive}`),
     parts: decisive === undefined ? diagnosis.parts : { summary: sentence(reason), quote: decisive },
@@ -110,15 +110,6 @@ function withoutCommonIndent(lines: readonly string[]): readonly string[] {
 
 function quoted(heading: string, lines: readonly string[]): readonly string[] {
   return lines.length > 0 ? ['', `${heading}:`, ...lines.map((line) => `  ${line}`)] : []
-}
-
-/** The line in which a program says why it ended: the last one that names an error, as causes follow their effects. */
-function errorLine(lines: readonly string[]): string | undefined {
-  const named = /^(\S+ )*?(Caused by: )?[\w.$]*(Error|Exception)\b.*: \S|^(panic|fatal( error)?):/
-  const errorWords =
-    /\b(error|fatal|failed|cannot|could not|denied|refused|invalid|insufficient|missing|not (set|found))\b/i
-  const messages = lines.filter((line) => !/^(at |File "|throw |Node\.js v)|[{[]$/.test(line))
-  return messages.findLast((line) => named.test(line)) ?? messages.findLast((line) => errorWords.test(line))
 }
 
 /**

@@ -11,6 +11,7 @@ import { type Baseline, readBaseline } from '../gates/baseline-record.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
 import type { OpenChange } from '../plan/open-change.ts'
 import type { TargetContext } from '../plan/target-context.ts'
+import { type DeployProgress, readDeployProgress } from '../records/deploy-progress.ts'
 import { expectedRelease, readRecentReleases } from '../records/history.ts'
 import { type Release, watcherIn } from '../records/release.ts'
 import { readAbandonedChange } from '../records/standing-change.ts'
@@ -64,6 +65,7 @@ export interface ReleaseSnapshot {
   readonly holder: LeaseHolder | 'free' | undefined
   /** A change that has no verdict, and whose command is gone. */
   readonly openChange?: OpenChange | undefined
+  readonly deploy?: DeployProgress | undefined
   /** The verdict of the newest release that has ended. */
   readonly verdict?: Verdict | undefined
   /** The open checks of the running release. */
@@ -248,6 +250,7 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
     baseline,
     holder,
     openChange: await open,
+    deploy: await readDeployProgress(target, releases?.at(-1), signal).catch(() => undefined),
     verdict: await verdict,
     gaps,
   }

@@ -1,5 +1,6 @@
 import { answeringNodes } from '@windlass/facts/chain-facts'
 import { whyNotServing } from '@windlass/facts/chain-problems'
+import { entryUrls } from '@windlass/stack/routed-addresses'
 import {
   type Observation,
   type ObservedReplica,
@@ -42,6 +43,8 @@ export interface ReplicaStatus {
   readonly peers?: number | undefined
   /** Named ports as seen from this host. */
   readonly addresses: Readonly<Record<string, string>>
+  /** The entry of one machine answers only under the names of its hosts, at these addresses. */
+  readonly urls?: readonly string[] | undefined
 }
 
 /** One workload of a cluster, as a row of a table. A missing object has no readiness. */
@@ -71,6 +74,7 @@ export interface ReleaseStatusReport {
   /** The status of each monitor; omitted if there are none. */
   readonly monitors?: ReleaseSnapshot['monitors']
   readonly topics?: ReleaseSnapshot['topics']
+  readonly deploy?: ReleaseSnapshot['deploy']
 }
 
 export async function statusOf(
@@ -126,6 +130,7 @@ export function statusIn(seen: ReleaseSnapshot, releases = seen.releases ?? []):
     workloads: workloads.length > 0 ? workloads : undefined,
     monitors: seen.monitors,
     topics: seen.topics,
+    deploy: seen.deploy,
   }
 }
 
@@ -187,6 +192,8 @@ function externalRows({ chains = [], atMs }: ReleaseSnapshot): ReplicaStatus[] {
 
 function replicaRows(seen: ReleaseSnapshot, releases: readonly Release[]): ReplicaStatus[] {
   const order = expectedRelease(releases)?.rendered.resources.map((resource) => resource.id) ?? []
+  const { target, components } = Object(expectedRelease(releases)?.description)
+  const isEntry = (component: string) => target === 'local' && components?.[component]?.kind === 'ingress'
   const rank = (id: string) => (order.includes(id) ? order.indexOf(id) : order.length)
   const resources = (seen.observation?.resources ?? []).toSorted(
     (a, b) => rank(a.id) - rank(b.id) || (a.id < b.id ? -1 : 1),
@@ -214,6 +221,7 @@ function replicaRows(seen: ReleaseSnapshot, releases: readonly Release[]): Repli
           lagBlocks: position?.lagBlocks,
           peers: node?.status.peers.length,
           addresses,
+          urls: isEntry(resource.component) ? entryUrls(components) : undefined,
         }
       }),
   )

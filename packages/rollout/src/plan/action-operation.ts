@@ -86,7 +86,10 @@ export type AnyOperationOf<Kind extends AnyOperation['kind']> = Extract<AnyOpera
 
 /** The plan of a release or of an action. */
 export interface RunnablePlan
-  extends Pick<Plan, 'rendered' | 'warnings' | 'halted' | 'resuming' | 'bystanders' | 'rerunJobs' | 'clientSwitches'>,
+  extends Pick<
+      Plan,
+      'rendered' | 'warnings' | 'halted' | 'resuming' | 'bystanders' | 'rerunJobs' | 'keptJobs' | 'clientSwitches'
+    >,
     Partial<Pick<Plan, 'intent'>> {
   readonly operations: readonly AnyOperation[]
   /** The workloads with these ids get their new pods before the old ones stop. */

@@ -17,6 +17,7 @@ export interface PlanDescription {
   /** Programs read these operations, as the history stores them. Each starts once those in its `after` have finished. */
   readonly operations: readonly Operation[]
   readonly warnings: readonly string[]
+  readonly replacedOutputs?: Plan['replacedOutputs']
   readonly obstacles: readonly Obstacle[]
 }
 
@@ -70,7 +71,8 @@ export function describePlan(plan: Plan): PlanDescription {
     safety: gravity[Math.max(0, ...operations.map((operation) => gravity.indexOf(operation.safety)))] ?? 'reversible',
     components,
     operations: operations.map(storedOperation),
-    warnings: plan.warnings,
+    warnings: [...(plan.replacedOutputs ?? []).map(({ warning }) => warning), ...plan.warnings],
+    replacedOutputs: plan.replacedOutputs,
     obstacles: plan.obstacles,
   }
 }

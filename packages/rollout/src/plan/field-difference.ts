@@ -145,3 +145,28 @@ function alikeLength(one: string, other: string): number {
   while (length < one.length && one[length] === other[length]) length++
   return length
 }
+
+/** Replaces the digests in the changes of a local program with what they stand for. */
+export function withoutDigests(changes: readonly FieldChange[]): readonly FieldChange[] {
+  const changed = (path: string) => ({ path, from: 'previous', to: 'new' })
+  return changes.flatMap((change) => {
+    if (change.path === 'content') return changes.length > 1 ? [] : changed('code or build')
+    const parts = changedRevisionParts(change)
+    return parts.length === 0 ? change : parts.map((name) => changed(partInWords(name)))
+  })
+}
+
+/** On one machine, a variable lists the parts of a revision that are neither settings nor code, as `NAME@FINGERPRINT`. */
+export function changedRevisionParts({ path, from, to }: FieldChange): readonly string[] {
+  if (path !== 'environment.WINDLASS_REVISION') return []
+  const partsIn = (value = '') => new Set(value.match(/[^" ]+@[^" ]+/g))
+  const changed = [...partsIn(from).symmetricDifference(partsIn(to))]
+  return [...new Set(changed.map((part) => part.slice(0, part.indexOf('@'))))]
+}
+
+function partInWords(part: string): string {
+  return part
+    .replace(/^for:/, 'version of ')
+    .replace(/^program:/, 'program ')
+    .replace(/^(.+)\/.*/, 'secret $1')
+}

@@ -85,11 +85,13 @@ export function operationSequence(options: ChangeStep) {
       }
       const adopts = holder?.kind === 'others' || context.adopted.has(resource.id)
       const hasRun = isFinishedJob(options)
+      const isKept = context.runsOneTimeSteps && context.sparedJobs.has(resource.id)
+      const skipped = isKept ? 'keeps its outputs, and does not run again' : 'is put back without running again'
       add({
         id: `apply:${resource.id}`,
         kind: 'apply',
         ...operationOn(resource, after),
-        reason: `${subject} ${hasRun && !isRenamed(context, resource) ? 'is put back without running again' : reason}`,
+        reason: `${subject} ${hasRun && !isRenamed(context, resource) ? skipped : reason}`,
         difference: difference(),
         safety: programSafety(),
         replicas,

@@ -160,6 +160,9 @@ export interface Plan {
   readonly resuming?: readonly string[] | undefined
   /** The jobs with these ids run even if the target counts them as completed. */
   readonly rerunJobs?: readonly string[] | undefined
+  /** The jobs with these ids keep the outputs of their last run. */
+  readonly keptJobs?: readonly string[] | undefined
+  readonly replacedOutputs?: readonly OutputReplacement[] | undefined
   /** These validators start only some time after their predecessors have ended. */
   readonly clientSwitches?: readonly ClientSwitch[] | undefined
   /** Sentences to show before the plan runs. */
@@ -236,4 +239,16 @@ export function refuseObstacles({ obstacles }: Pick<Plan, 'obstacles'>): void {
     hint: [...new Set(obstacles.map(({ hint }) => hint))].join(' '),
     details: { ...first.details, obstacles },
   })
+}
+
+/** A job that runs again, and so replaces its outputs. */
+export interface OutputReplacement {
+  readonly component: string
+  readonly outputs: readonly string[]
+  /** The changed files that cause the run. */
+  readonly files: readonly string[]
+  /** Whether `--keep-outputs` would prevent the run. It does not if the outputs no longer hold, as after a reset of the chain. */
+  readonly canKeep: boolean
+  /** The replacement in words. */
+  readonly warning: string
 }

@@ -1,7 +1,7 @@
 import { jsonIn } from '@windlass/contract/json-text'
 import { comparableDescription } from '@windlass/stack/without-folders'
 import type { ProcessSet } from '@windlass/target/process-set'
-import { fieldDifference } from '../plan/field-difference.ts'
+import { changedRevisionParts, fieldDifference } from '../plan/field-difference.ts'
 import { isCreation } from '../plan/operation-effect.ts'
 import type { FieldChange, Operation } from '../plan/plan.ts'
 import { objectName } from '../plan/plan-context.ts'
@@ -19,15 +19,14 @@ const shownChanges = 3
  */
 export function releaseChanges(release: Release, releases: readonly Release[]): readonly string[] {
   if (release.intent.kind === 'remove') return []
-  const earlier = releases.findLast(
-    ({ number, status, intent }) => number < release.number && status !== 'rolled-back' && intent.kind !== 'remove',
-  )
-  const [before, now] = [componentsOf(earlier), componentsOf(release)]
+  const [before, now] = [componentsBefore(release, releases), componentsOf(release)]
   const operations = Map.groupBy(
     release.operations.filter((operation) => !isSideEffect(operation, release)),
     ({ component }) => component,
   )
-  const names = new Set([...operations.keys(), ...(before && now ? [...now.keys(), ...before.keys()] : [])])
+  // After `down` there is nothing to remove, and the release of a job lacks the components that wait for it.
+  const removable = followsRemoval(release, releases) ? [] : [...(before?.keys() ?? [])]
+  const names = new Set([...operations.keys(), ...(before && now ? [...now.keys(), ...removable] : [])])
   const changes = [...names].map((name) => {
     const settings = before && now ? { from: before.get(name), to: now.get(name) } : undefined
     return { name, text: shortList(componentChanges(settings, operations.get(name) ?? [])) }
@@ -43,6 +42,21 @@ function isSideEffect(operation: Operation, { rendered }: Release): boolean {
   if (kind === 'gate' || 'version' in operation) return true
   if (kind === 'remove') return rendered.resources.some((one) => one.component === component)
   return rendered.resources.some((one) => one.id === resource && isOwnPolicy(one))
+}
+
+function followsRemoval({ number }: Release, releases: readonly Release[]): boolean {
+  return releases.find((one) => one.number === number - 1)?.intent.kind === 'remove'
+}
+
+/** Returns the components as they were last deployed before a release. */
+function componentsBefore(release: Release, releases: readonly Release[]): ReadonlyMap<string, unknown> | undefined {
+  const earlier = releases.findLast(
+    ({ number, status, intent }) => number < release.number && status !== 'rolled-back' && intent.kind !== 'remove',
+  )
+  const components = componentsOf(earlier)
+  const isSecondPart = release.intent.kind === 'deploy' && release.intent.completes !== undefined
+  if (!earlier || !components || !isSecondPart || !followsRemoval(earlier, releases)) return components
+  return new Map([...(componentsBefore(earlier, releases) ?? []), ...components])
 }
 
 /** A release that was recovered from the running state has no description. */
@@ -136,14 +150,8 @@ function changedFile({ path, from, to }: FieldChange): string | undefined {
   return /^[0-9a-f]{12}\b/.test(to ?? from ?? '') ? path : undefined
 }
 
-/** On one machine, a variable lists the parts of a revision that are neither settings nor code, as `NAME@FINGERPRINT`. */
-function revisionChanges({ path, from, to }: FieldChange): readonly string[] {
-  if (path !== 'environment.WINDLASS_REVISION') return []
-  const partsIn = (value = '') => [...(value.match(/[^" ]+@[^" ]+/g) ?? [])]
-  const [before, now] = [partsIn(from), partsIn(to)]
-  const changed = [...before, ...now].filter((part) => before.includes(part) !== now.includes(part))
-  return changed.map((part) => {
-    const name = part.slice(0, part.indexOf('@'))
+function revisionChanges(change: FieldChange): readonly string[] {
+  return changedRevisionParts(change).map((name) => {
     if (name.startsWith('program:')) return `another ${name.slice('program:'.length).replaceAll('%2F', '/')}`
     if (name.startsWith('for:')) return 'run again'
     return name.includes('/') ? `secret ${name.slice(0, name.indexOf('/'))}` : name

@@ -14,6 +14,8 @@ const keptReleases = 100
 const detailsSchema = z.object({
   /** This version of Windlass has made the release. */
   windlass: z.object({ version: z.string(), commit: z.string().optional() }).optional(),
+  /** When the deploy began. Its builds and the releases of its jobs come before this release. */
+  startedAtMs: z.number().optional(),
   /** The Git commit that was checked out. `hasEdits` says that tracked files differed from it. */
   commit: z.object({ hash: z.string(), subject: z.string(), hasEdits: z.boolean() }).optional(),
 })
@@ -61,4 +63,12 @@ export async function writeReleaseDetails(
 /** Returns `commit 4f2a91c`, or `commit 4f2a91c with edits`. */
 export function commitText({ hash, hasEdits }: Commit): string {
   return `commit ${hash.slice(0, 7)}${hasEdits ? ' with edits' : ''}`
+}
+
+/** Returns the duration of a finished release, counted from the start of its deploy. */
+export function wholeTimeMs(
+  { createdAtMs, finishedAtMs }: Release,
+  { startedAtMs = createdAtMs }: ReleaseDetails,
+): number | undefined {
+  return finishedAtMs === undefined ? undefined : finishedAtMs - startedAtMs
 }

@@ -134,7 +134,17 @@ async function runApply(operation: OperationOf<'apply'>, context: OperationConte
   const { replicas, takes = [], joins: adopts, hasRun } = operation
   const signal = context.abandonSignal
   const runsAgain = context.plan.rerunJobs?.includes(resource.id)
-  const application = context.target.apply({ resource, replicas, takes, adopts, hasRun, runsAgain, signal })
+  const keepsOutputs = context.plan.keptJobs?.includes(resource.id)
+  const application = context.target.apply({
+    resource,
+    replicas,
+    takes,
+    adopts,
+    hasRun,
+    runsAgain,
+    keepsOutputs,
+    signal,
+  })
   await reporting(operation, context, application)
   await awaitController(operation, { ...context, signal })
   return { state: 'done' }

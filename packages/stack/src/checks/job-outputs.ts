@@ -21,7 +21,11 @@ export const checkOutputs = eachComponent(({ draft, system }) => {
     const hint = 'Declare it under `outputs` of a job of this environment.'
     return { path, severity, message: `\`${job}\` has no output \`${name}\``, hint, ...alternatives(name, names) }
   })
-  if (draft.kind !== 'job' || outputNamesOf(draft).length === 0) return references
+  if (draft.kind !== 'job') return references
+  if (outputNamesOf(draft).length === 0) {
+    const hint = 'Declare its `outputs`, or choose the code of the job with `files`.'
+    return [references, draft.rerunOn ? { path: ['rerunOn'], message: 'is only for a job with outputs', hint } : []]
+  }
   const inCluster = {
     path: ['secretOutputs'],
     message: 'would be readable in the status of the pod',

@@ -149,7 +149,11 @@ export function checkRateLimits({ drafts, tier }: System): Findings {
   if (path === undefined || tier === 'test') return []
   const names = new Set(unlimited.map(({ component }) => `\`${component}\``))
   const message = `does not limit the clients of ${[...names].join(', ')}: Caddy has no rate limits`
-  return { ...refusal(path, message, 'Let the component limit them by X-Forwarded-For.'), severity: 'warning' }
+  return {
+    ...refusal(path, message, 'Let the component limit them by X-Forwarded-For.'),
+    severity: 'warning',
+    isStanding: true,
+  }
 }
 
 /** Reports in a cluster what only one machine has. */

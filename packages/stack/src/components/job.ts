@@ -36,6 +36,14 @@ export const jobSchema = z
       'What it writes to the file in WINDLASS_OUTPUTS_FILE; others use it as $(JOB.NAME)',
     ),
     secretOutputs: outputNamesSchema.describe('On a local target: outputs that are stored apart from the release'),
+    rerunOn: z
+      .array(
+        z.string().regex(/^!?[^!/]/, 'expected a file, a directory or a pattern relative to `directory`: contracts'),
+      )
+      .optional()
+      .describe(
+        'On a local target, with outputs and `run`: the only files whose change runs the job again; may be empty',
+      ),
     retries: z.int().min(0).max(100).default(3).describe('Number of retries after a failure'),
     deadlineSeconds: z.int().min(1).max(86_400).default(600).describe('Time limit, including all retries'),
     ...workloadFields,

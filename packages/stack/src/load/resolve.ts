@@ -154,6 +154,7 @@ function settle(name: string, draft: Draft, { disabled, exists, target }: System
     component.directory &&= resolve(directory, component.directory)
   if (target !== 'local' && 'files' in component) component.files = undefined
   if (target !== 'local' && 'prepare' in component) component.prepare = undefined
+  if (target !== 'local' && 'rerunOn' in component) component.rerunOn = undefined
   if (target !== 'local' && 'shared' in component) component.shared = undefined
   if (target !== 'local' && 'replace' in component) component.replace = undefined
   if (target !== 'local' && 'stopSignal' in component) component.stopSignal = undefined

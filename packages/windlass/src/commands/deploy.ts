@@ -6,11 +6,13 @@ import { withRole } from '../release/clusters.ts'
 import { deployWithOutputs } from '../release/deploy-outputs.ts'
 import { deployResult } from '../release/deploy-result.ts'
 import type { DeployFlags } from '../release/deploy-stack.ts'
-import { routeLines, serviceAddresses, serviceAddressLines } from '../release/service-addresses.ts'
+import { sayWarningLines } from '../release/loss-warnings.ts'
+import { routeLines, serviceAddresses, serviceAddressLines, worthNaming } from '../release/service-addresses.ts'
 import { withOutputsShown } from '../release/shown-outputs.ts'
 import { stackFiles } from '../release/text-file.ts'
 import { loadWanted, runningStack, sayWarnings } from '../release/wanted-stack.ts'
 import { withImageLines } from '../reporters/image-reporter.ts'
+import { envFileWarnings } from '../target/env-files.ts'
 import { openTarget, sayTarget } from '../target/open-target.ts'
 
 /** The flags that select images and components. */
@@ -36,6 +38,7 @@ export async function deploy(options: DeployArguments, context: CommandContext):
   const command = options.dryRun === true ? 'plan' : 'deploy'
   sayTarget(target, context, command, options.file ?? loaded.stack.name)
   sayWarnings(loaded.warnings, context)
+  if (loaded.stack.target !== 'local') sayWarningLines(envFileWarnings(context), context)
   if (options.pull) await (await import('../release/pull-tags.ts')).pullTags(options, target, context)
   const { image: references = [], component: only, updateImages: update } = options
   const pinned = pinImages({ stack: loaded.stack, references, directory: context.directory, exists: stackFiles.exists })
@@ -66,7 +69,8 @@ export async function deploy(options: DeployArguments, context: CommandContext):
     return completed(deployResult(result, target, { ...context, addresses: routeLines(stack) }))
   const { resources } = await target.observe({ signal })
   const services = serviceAddresses(stack, resources)
-  const shown = deployResult(result, target, { ...context, addresses: serviceAddressLines(services) })
+  const named = context.isBrief ? serviceAddresses(stack, worthNaming(stack, result.plan, resources)) : services
+  const shown = deployResult(result, target, { ...context, addresses: serviceAddressLines(named) })
   return completed({ ...shown, data: { ...Object(shown.data), services } })
 }
 

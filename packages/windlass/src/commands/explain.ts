@@ -30,6 +30,7 @@ async function readRunbook(name: string): Promise<string | undefined> {
     text
       .toLowerCase()
       .replaceAll('-', '')
+      .replace(/^replica(?=restarting)/, 'container')
       .replace(/^replica/, 'pod')
   const file = (await readdir(shippedFile('docs/runbooks'))).find((one) => letters(one) === letters(`${name}.md`))
   if (file === undefined) return undefined

@@ -1,4 +1,5 @@
 import { type Action, readAction, readActions } from '@windlass/rollout/action-history'
+import { outputsInUse, readDeployProgress } from '@windlass/rollout/deploy-progress'
 import {
   type DamagedRecord,
   intentText,
@@ -14,7 +15,7 @@ import { readJobRuns } from '@windlass/rollout/job-runs'
 import { measurementLines } from '@windlass/rollout/measurement'
 import { readPublicOutputs } from '@windlass/rollout/public-outputs'
 import type { Release } from '@windlass/rollout/release'
-import { readReleaseDetails } from '@windlass/rollout/release-details'
+import { readReleaseDetails, wholeTimeMs } from '@windlass/rollout/release-details'
 import { withUnverified } from '@windlass/rollout/unverified'
 import { type Verdict, versionLines } from '@windlass/rollout/verdict-schema'
 import { readVerdicts } from '@windlass/rollout/verdicts'
@@ -25,6 +26,7 @@ import { jobRunLine } from '../release/kept-outputs.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
 import { outputLines } from '../release/shown-outputs.ts'
 import { briefHistoryLines, commitLines } from '../reporters/brief-history.ts'
+import { buildLines } from '../reporters/build-lines.ts'
 import { durationText } from '../reporters/duration-text.ts'
 import { tableWithNotes } from '../reporters/text-layout.ts'
 
@@ -87,7 +89,8 @@ async function historyOfTarget(
   const { releases, damaged } = await readHistory({ records, signal })
   const rows = releases.map((release) => {
     const verdict = verdictOf(release)
-    return { ...releaseSummary(release, releases, verdict), ...detailsOf(release), verdict }
+    const details = detailsOf(release)
+    return { ...releaseSummary(release, releases, verdict), ...details, tookMs: wholeTimeMs(release, details), verdict }
   })
   const actions = (await readActions({ records, signal })).map(({ operations: _, ...summary }) => ({
     ...summary,
@@ -96,11 +99,14 @@ async function historyOfTarget(
   const outputs = await readJobRuns(records, signal)
   // Only a cluster records every run.
   const current = outputs.length > 0 ? undefined : await readPublicOutputs(target, latestRelease(releases), signal)
+  const builds = target.builds?.attempts() ?? []
+  const deploy = await readDeployProgress(target, releases.at(-1), signal)
   return done(
     {
       target: target.description,
       releases: rows,
       actions: actions.length > 0 ? actions : undefined,
+      builds: builds.length > 0 ? builds : undefined,
       outputs: outputs.length > 0 ? outputs : undefined,
       damaged: damaged.length > 0 ? damaged.map(({ record, error }) => ({ record, reason: error.message })) : undefined,
     },
@@ -109,7 +115,9 @@ async function historyOfTarget(
         ? briefHistoryLines(rows, actions, Date.now())
         : [...releaseTable(rows), ...actionTable(actions)]),
       ...outputs.map(jobRunLine),
-      ...outputLines(current),
+      ...outputLines(deploy ? outputsInUse(current, latestRelease(releases)) : current),
+      ...(deploy ? [`Not finished: ${deploy.summary}.`] : []),
+      ...builds.flatMap((build) => buildLines(build, !context.isBrief || !build.isSuperseded)),
       ...damagedLines(damaged),
     ],
   )

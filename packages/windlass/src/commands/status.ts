@@ -1,4 +1,5 @@
 import { systemClock } from '@windlass/facts/clock'
+import { outputsInUse } from '@windlass/rollout/deploy-progress'
 import { overviewOf } from '@windlass/rollout/overview'
 import { readPublicOutputs } from '@windlass/rollout/public-outputs'
 import { checksBesideProblems, openChecksIn } from '@windlass/rollout/shown-checks'
@@ -17,6 +18,7 @@ import { outputLines, runningOutputs } from '../release/shown-outputs.ts'
 import { stackFileHere } from '../release/stack-file.ts'
 import { undeployedEdits } from '../release/undeployed-edits.ts'
 import { briefStatusLines, undeployedLines } from '../reporters/brief-status.ts'
+import { buildLines } from '../reporters/build-lines.ts'
 import { jointStatusLines, statusLines } from '../reporters/status-lines.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
 import { restoreNotes } from './health.ts'
@@ -80,10 +82,12 @@ async function statusOfTarget(
     workloads: report.workloads,
     monitors: report.monitors,
     topics: report.topics,
+    deploy: report.deploy,
     outputs: await runningOutputs(target, context.interruption.drain),
   }
   const lines = [
     ...statusLines(report),
+    ...(report.deploy ? [`note: ${report.deploy.summary}`, ...buildLines(report.deploy.build)] : []),
     ...checksBesideProblems(report.health).map(unverifiedLine),
     ...outputLines(data.outputs),
   ]
@@ -94,7 +98,7 @@ async function statusOfTarget(
 async function briefStatus(flags: RunningFlags, target: OpenedTarget, context: CommandContext): Promise<CommandResult> {
   const overview = await overviewOf({ target, clock: systemClock, signal: context.interruption.drain })
   const words = commandWords(flags, await stackOfRunning(flags, target, context), context)
-  const edits = overview.release ? await undeployedEdits(flags, target, context) : []
+  const edits = overview.release && !overview.deploy?.isRunning ? await undeployedEdits(flags, target, context) : []
   const notes = [
     ...(await restoreNotes(target, overview.health, context.interruption.drain)),
     ...(await replacedDataNotes(target, context)),
@@ -102,9 +106,10 @@ async function briefStatus(flags: RunningFlags, target: OpenedTarget, context: C
     ...(await checkoutNotes(flags, target, context)),
     ...(target.notes?.(context.directory, edits.length > 0 ? 'never' : 'once') ?? []),
   ]
+  const outputs = await readPublicOutputs(target, overview.release, context.interruption.drain)
   const lines = [
     ...briefStatusLines(overview, words),
-    ...outputLines(await readPublicOutputs(target, overview.release, context.interruption.drain)),
+    ...outputLines(overview.deploy ? outputsInUse(outputs, overview.release) : outputs),
     ...notes.map((note) => `note: ${note}`),
     ...undeployedLines(edits, words),
   ]

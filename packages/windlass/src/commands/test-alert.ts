@@ -5,9 +5,9 @@ import { systemClock as clock } from '@windlass/facts/clock'
 import { sightOfMonitor } from '@windlass/rollout/status'
 import { type CommandContext, type CommandResult, exitCode } from '../command.ts'
 import {
-  authorizationOf,
   callDetector,
   type DetectorFlags,
+  detectorAuthorization,
   detectorOf,
   explainOlder,
 } from '../release/call-detector.ts'
@@ -29,8 +29,12 @@ export async function testAlert(
 ): Promise<CommandResult> {
   await using target = await openRunningTarget(flags, context)
   const signal = context.interruption.drain
-  const component = detectorOf(await stackOfRunning(flags, target, context), flags.component)
-  const headers = { ...(await authorizationOf(flags, context)), 'content-type': 'application/json' }
+  const stack = await stackOfRunning(flags, target, context)
+  const component = detectorOf(stack, flags.component)
+  const headers = {
+    ...(await detectorAuthorization(stack, { ...flags, component }, context)),
+    'content-type': 'application/json',
+  }
   const request = { method: 'POST', path: testAlertPath, headers, body: JSON.stringify({ monitor, severity }) } as const
   const answer = await callDetector({ target, component, signal, request, callMs }).catch(explainOlder('test alerts'))
   const { alert, receivers: webhooks } = testAlertSchema.parse(answer)

@@ -31,7 +31,6 @@ interface UpFlags extends DeployFlags {
   readonly file: string | undefined
   readonly detach: boolean
   readonly allowChanges: boolean
-  readonly watch?: boolean
   readonly freePorts?: boolean
   readonly boot?: boolean
 }
@@ -71,7 +70,12 @@ export async function up(flags: UpFlags, context: CommandContext): Promise<Comma
     command: 'up',
     intent: { kind: 'deploy' },
     flags: options,
-    repeatedBy: commandOf('up', options.boot ? '--boot' : options.detach && '--detach', options.watch && '--watch'),
+    repeatedBy: commandOf(
+      'up',
+      options.boot ? '--boot' : options.detach && '--detach',
+      options.watch && '--watch',
+      options.keepOutputs && '--keep-outputs',
+    ),
     context,
     meanwhile: hasPage ? (say) => void page().then(({ url }) => say(`dashboard: ${url}`), failsLater) : undefined,
   })
@@ -132,11 +136,13 @@ export async function up(flags: UpFlags, context: CommandContext): Promise<Comma
   interruption.force.addEventListener('abort', () => target.kill(), { once: true })
   if (code === exitCode.done) {
     if (hasPage) terminal.stdout.write(`${[...outcome.lines, `dashboard: ${(await page()).url}`].join('\n')}\n`)
-    while ((await showUntilChanged(target, context, untilChanged)) === 'changed') {
+    let hasNewerEdit = false
+    while (hasNewerEdit || (await showUntilChanged(target, context, untilChanged)) === 'changed') {
       untilChanged = await watchCode()
       using edit = nextEdit(await watchCode())
       const watched = { ...context, verification: { ...context.verification, cutShort: edit.signal } }
       terminal.stdout.write(`${(await deployChanges({ ...options, file }, target, watched)).join('\n')}\n`)
+      hasNewerEdit = edit.signal.aborted && !interruption.drain.aborted
     }
     if (!interruption.drain.aborted) return { ...outcome, lines: ['another command has stopped the release'] }
   }
@@ -211,6 +217,10 @@ async function deployChanges(
     const { stack } = await loadWanted(options, context)
     const intent = { kind: 'deploy' } as const
     const result = await deployWithOutputs({ stack, target, command: 'up', intent, flags: options, context })
+    const isOvertaken =
+      result.state === 'deployed' && context.verification?.cutShort?.aborted && !result.remarks?.length
+    if (context.isBrief && isOvertaken && result.verdict.unverified.every(({ kind }) => kind === 'unobserved'))
+      return [`Release ${result.release.number} runs, and a newer edit follows.`]
     return withVerdictShown(deployResult(result, target, context), commandWords(options, undefined, context).windlass)
       .lines
   } catch (error) {

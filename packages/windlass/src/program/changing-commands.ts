@@ -11,11 +11,14 @@ import {
   wholeNumber,
 } from './shared-options.ts'
 
+const keepOutputsHelp = 'do not run changed jobs with outputs again, and deploy the rest'
+
 /** Commands that plan or make a release. */
 export function addChangingCommands(program: Command, run: Run): void {
   program.commandsGroup('Change:')
   choosing(deploying(program.command('plan')))
     .description('show what a deploy would change, without changing anything')
+    .option('--keep-outputs', keepOutputsHelp, false)
     .action(run(async () => onEveryCluster((await import('../commands/deploy.ts')).plan)))
 
   verifying(choosing(deploying(program.command('deploy'))))
@@ -24,7 +27,8 @@ export function addChangingCommands(program: Command, run: Run): void {
     .option('--at-halt', 'prepare `upgrade` for the watcher to perform; other components change now', false)
     .option('--pull [service...]', 'fetch moved image tags; those of databases and signers only when named')
     .option('--build-only', 'only build and push the images that the registry lacks', false)
-    .option('--yes', 'take over running containers of compose without asking', false)
+    .option('--yes', 'take over containers of compose, and replace outputs of jobs, without asking', false)
+    .option('--keep-outputs', keepOutputsHelp, false)
     .option('--wait <boolean>', 'false: return after applying, without verification', trueOrFalse, true)
     .option('--no-rollback', 'do not roll back a failed release')
     .option('--no-backup', 'do not back up data that the release may migrate')
@@ -32,7 +36,8 @@ export function addChangingCommands(program: Command, run: Run): void {
 
   verifying(deploying(program.command('up')))
     .description('deploy on this machine and show the status until Ctrl-C stops it')
-    .option('--yes', 'take over running containers of compose without asking', false)
+    .option('--yes', 'take over containers of compose, and replace outputs of jobs, without asking', false)
+    .option('--keep-outputs', keepOutputsHelp, false)
     .option('-d, --detach', 'return after the deploy and leave it running', false)
     .option('--boot', 'like --detach, and let systemd continue the release after a reboot', false)
     .option('--allow-changes', 'let the web page roll back, scale, deploy, verify and label', false)

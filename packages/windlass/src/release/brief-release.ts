@@ -2,10 +2,10 @@ import { runbookCommand } from '@windlass/rollout/advice'
 import { aftermathLines } from '@windlass/rollout/brief-failure'
 import { adoptionInWords, describePlan } from '@windlass/rollout/describe-plan'
 import { type Plan, skippedJobs } from '@windlass/rollout/plan'
-import type { DeployResult } from '@windlass/rollout/release-context'
 import { failureLines, servingLine, successLines } from '../reporters/brief-result.ts'
+import type { UpgradingResult } from './deploy-upgrade.ts'
 
-type Ended = Exclude<DeployResult, { state: 'planned' }>
+type Ended = Exclude<UpgradingResult, { state: 'planned' }>
 
 /** Tells the end of a release in few lines. Returns `undefined` if the detailed text is as short. */
 export function briefReleaseLines(result: Ended, addresses: readonly string[]): readonly string[] | undefined {
@@ -24,7 +24,7 @@ export function briefReleaseLines(result: Ended, addresses: readonly string[]): 
   return [
     ...[...(plan.leftBehind ?? []), ...remarks].map((text) => `note: ${text}`),
     ...(adoption === undefined ? [] : [`It ${adoptionInWords(adoption)}.`]),
-    ...successLines(subject + like, verdict, { tookMs: finishedAtMs - createdAtMs, addresses }),
+    ...successLines(subject + like, verdict, { tookMs: finishedAtMs - (result.startedAtMs ?? createdAtMs), addresses }),
   ]
 }
 

@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import type { CallRequest } from '@windlass/contract/caller'
+import { apiRoleSchema } from '@windlass/contract/service-settings'
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { systemClock } from '@windlass/facts/clock'
 import { callReplica, jsonBody } from '@windlass/facts/replica-call'
@@ -10,6 +11,7 @@ import type { Target } from '@windlass/target/target'
 import { z } from 'zod'
 import { type CommandContext, usageError } from '../command.ts'
 import { openRunningTarget, type RunningFlags, stackOfRunning } from './running-release.ts'
+import { readStackSecret } from './stack-secret.ts'
 
 /** Selects the detector that a command is about. */
 export interface DetectorFlags extends RunningFlags {
@@ -43,8 +45,9 @@ export async function withDetector<Result>(
   task: (ask: AskDetector) => Promise<Result>,
 ): Promise<Result> {
   await using target = await openRunningTarget(flags, context)
-  const component = detectorOf(await stackOfRunning(flags, target, context), flags.component)
-  const authorization = await authorizationOf(flags, context)
+  const stack = await stackOfRunning(flags, target, context)
+  const component = detectorOf(stack, flags.component)
+  const authorization = await detectorAuthorization(stack, { ...flags, component }, context)
   return await task(async ({ method, path, body, answer }) => {
     const headers = body === undefined ? authorization : { ...authorization, 'content-type': 'application/json' }
     const request =
@@ -98,6 +101,22 @@ export function detectorOf(stack: Stack | undefined, wanted: string | undefined)
     message,
     name === undefined ? 'Pass the stack file with --file.' : `Choose one with --component: ${names.join(', ')}.`,
   )
+}
+
+/** Returns the header with the key of `keyFile`, or else with the most privileged key of the stack that this machine has. */
+export async function detectorAuthorization(
+  stack: Stack | undefined,
+  flags: Pick<DetectorFlags, 'keyFile'> & { readonly component: string },
+  context: CommandContext,
+): Promise<Readonly<Record<string, string>>> {
+  const detector = stack?.components[flags.component]
+  if (flags.keyFile !== undefined || !stack || detector?.kind !== 'detector') return authorizationOf(flags, context)
+  const roles = apiRoleSchema.options
+  for (const { secret } of detector.apiKeys.toSorted((a, b) => roles.indexOf(b.role) - roles.indexOf(a.role))) {
+    const key = await readStackSecret(stack, detector.secrets[secret], context)
+    if (key !== undefined) return { authorization: `Bearer ${key}` }
+  }
+  return {}
 }
 
 /** The header with the key of `keyFile`, if there is one. Throws `WINDLASS_USAGE`. */

@@ -1,17 +1,19 @@
-import { dirname } from 'node:path'
+import { dirname, isAbsolute, join } from 'node:path'
 import { maySign, signingOf } from '@windlass/contract/signing'
 import type { CodeOptions } from '@windlass/local/prepare-code'
-import { backupSecretsOf } from '@windlass/stack/backups'
+import { backupSecretsOf, backupsOf, copiesIn } from '@windlass/stack/backups'
 import { checkSecretsOf } from '@windlass/stack/checked-workloads'
+import { originalNameOf } from '@windlass/stack/former-name'
 import { secretsOf } from '@windlass/stack/references'
 import type { Stack } from '@windlass/stack/stack'
 
 /** Reads the settings for the code of programs from a description. Only the components in `changing` may get new code. */
 export function codeOptionsOf(
-  { components }: Stack,
+  stack: Stack,
   stackFile: string | undefined,
   changing: readonly string[] | undefined,
 ): CodeOptions {
+  const { components } = stack
   const secretFiles = Object.values(components)
     .flatMap((component) => [...secretsOf(component).map(({ source }) => source), ...checkSecretsOf(component)])
     .flatMap((source) => (source.from === 'file' ? [source.path] : []))
@@ -21,7 +23,10 @@ export function codeOptionsOf(
     clients: Object.fromEntries(Object.entries(components).map(([name, component]) => [name, clientsOf(component)])),
     customChains: Object.entries(components).flatMap(([name, one]) => (one.kind === 'chain' && one.facts ? name : [])),
     excluded: [...(stackFile === undefined ? [] : [stackFile]), ...secretFiles],
-    backupSecrets: backupSecretsOf({ components }).flatMap((source) => (source.from === 'file' ? source.path : [])),
+    backupPaths: backupPathsOf(stack),
+    rerunOn: Object.fromEntries(
+      Object.entries(components).flatMap(([name, one]) => (one.kind === 'job' ? [[name, one.rerunOn]] : [])),
+    ),
     directory: stackFile && dirname(stackFile),
     changing,
   }
@@ -33,4 +38,13 @@ function clientsOf(component: Stack['components'][string]): readonly string[] {
   const beacon = component.kind === 'chain' ? component.beacon : undefined
   const hasOwnPath = 'PATH' in { ...component.env, ...beacon?.env }
   return [component.run, beacon?.run].flatMap((run) => run?.[0] ?? []).filter((one) => !hasOwnPath || one.includes('/'))
+}
+
+/** Lists the secret files of backups, and their repositories on this machine. The directory around a repository may hold code too. */
+function backupPathsOf(stack: Stack): readonly string[] {
+  const repositories = [...backupsOf(stack)].flatMap(([name, backup]) => {
+    const to = copiesIn(backup)?.to
+    return to !== undefined && isAbsolute(to) ? join(to, `${stack.name}-${originalNameOf(stack, name)}-backup`) : []
+  })
+  return [...repositories, ...backupSecretsOf(stack).flatMap((source) => (source.from === 'file' ? source.path : []))]
 }

@@ -1,9 +1,13 @@
 import { isDeepStrictEqual } from 'node:util'
 import { parseOutputs, writtenOutputs } from '@windlass/contract/job-outputs'
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
+import { commandText } from '@windlass/rollout/command'
 import { expectedRelease, latestRelease, readRecentReleases } from '@windlass/rollout/history'
+import { holdLocks } from '@windlass/rollout/hold-locks'
 import { readJobRuns, runsJob } from '@windlass/rollout/job-runs'
+import type { Plan } from '@windlass/rollout/plan'
 import { refuseMissingPrograms } from '@windlass/rollout/program-rule'
+import { readPublicOutputs } from '@windlass/rollout/public-outputs'
 import type { Release } from '@windlass/rollout/release'
 import type { DeployResult } from '@windlass/rollout/release-context'
 import { withUnverifiedChecks } from '@windlass/rollout/verdict-schema'
@@ -15,6 +19,9 @@ import { takeComponents } from '@windlass/stack/with-components'
 import { hasSecretVariables } from './compose-flags.ts'
 import { type DeployOptions, deployCommand, deployStack } from './deploy-stack.ts'
 import { deployAroundUpgrade, type UpgradingResult } from './deploy-upgrade.ts'
+import { sayWarningLines } from './loss-warnings.ts'
+import { delayReporter, procedureOf } from './procedure.ts'
+import { choosesToKeep, sameContractRemarks } from './replace-outputs.ts'
 import { runningStack } from './wanted-stack.ts'
 
 type Deployed = Exclude<DeployResult, { state: 'planned' }>
@@ -28,10 +35,55 @@ export function deployWithOutputs(options: DeployOptions): Promise<UpgradingResu
   const envFiles = hasSecretVariables(options.stack) ? options.context.envFiles : undefined
   // The arguments of `set` may be secret.
   const repeatedBy = options.intent.kind === 'deploy' ? deployCommand(options.flags, envFiles) : undefined
-  return deployAroundUpgrade({ repeatedBy, ...options }, deployInStages)
+  return deployAroundUpgrade({ repeatedBy, ...options }, deployAsOneChange)
 }
 
-async function deployInStages(options: DeployOptions): Promise<DeployResult> {
+/** Asks before it replaces outputs, and holds the lock from the first build to the last release. */
+async function deployAsOneChange(given: DeployOptions): Promise<UpgradingResult> {
+  const { stack, target, flags, command, context, hold } = given
+  if (flags.dryRun) return deployInStages(given)
+  if (Object.values(stack.components).every((component) => outputNamesOf(component).length === 0)) {
+    const startedAtMs = Date.now()
+    return { ...(await deployStack({ ...given, startedAtMs })), startedAtMs }
+  }
+  const signal = context.interruption.drain
+  const latest = latestRelease(await readRecentReleases({ records: target.records, signal }))
+  const planned = latest && (await deployInStages({ ...given, flags: { ...flags, dryRun: true } }))
+  const replaced = planned?.plan.replacedOutputs ?? []
+  const announced = new Set<string>()
+  const announce = ({ replacedOutputs = [] }: Plan) => {
+    for (const { component, warning } of replacedOutputs) {
+      if (!announced.has(component)) sayWarningLines([warning], context)
+      announced.add(component)
+    }
+  }
+  if (planned) announce(planned.plan)
+  const keepOutputs = await choosesToKeep(replaced, given)
+  const options = { ...(keepOutputs ? withKeptOutputs(given) : given), startedAtMs: Date.now() }
+  const { repeatedBy, intent, startedAtMs } = options
+  const before = await readPublicOutputs(target, latest, signal)
+  const changeContext = { ...procedureOf(command, target, context, delayReporter(context)), hold }
+  const heading = { what: repeatedBy ? commandText(repeatedBy) : intent.kind, command: repeatedBy, supersedes: true }
+  const result = await holdLocks([changeContext], heading, (held) =>
+    deployInStages({ ...options, hold: held }, announce),
+  )
+  if (result.state !== 'deployed') return result
+  const after = await readPublicOutputs(target, result.release, context.interruption.force)
+  const remarks = keepOutputs ? [] : sameContractRemarks(stack, replaced, { before, after })
+  return { ...result, startedAtMs, remarks: [...(result.remarks ?? []), ...remarks] }
+}
+
+/** Applies the user's answer, also to the command that is advised after a failure. */
+function withKeptOutputs({ flags, repeatedBy, ...options }: DeployOptions): DeployOptions {
+  return {
+    ...options,
+    flags: { ...flags, keepOutputs: true },
+    repeatedBy: repeatedBy && { ...repeatedBy, arguments: [...repeatedBy.arguments, '--keep-outputs'] },
+  }
+}
+
+/** `announce` gets the plan before each release, because new outputs may run further jobs again. */
+async function deployInStages(options: DeployOptions, announce?: (plan: Plan) => void): Promise<DeployResult> {
   const { stack, target, flags, context } = options
   const { components } = stack
   const usedBy = (name: string) => jobsUsedBy(components[name] ?? {}, (job) => components[job])
@@ -67,6 +119,7 @@ async function deployInStages(options: DeployOptions): Promise<DeployResult> {
   for (;;) {
     const wanted = { ...stack, outputs }
     const planned = await deployStack({ ...options, stack: wanted, flags: { ...flags, dryRun: true } })
+    announce?.(planned.plan)
     const open = jobs.filter(
       (job) => !done.has(job) && (runsJob(planned.plan, job, releases) || outputs[job] === undefined),
     )

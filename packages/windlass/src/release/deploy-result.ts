@@ -1,6 +1,6 @@
 import { runbookCommand } from '@windlass/rollout/advice'
 import { adoptionInWords, describePlan, type PlanDescription } from '@windlass/rollout/describe-plan'
-import { shortenedChange } from '@windlass/rollout/field-difference'
+import { shortenedChange, withoutDigests } from '@windlass/rollout/field-difference'
 import type { FieldChange } from '@windlass/rollout/plan'
 import type { DeployResult } from '@windlass/rollout/release-context'
 import { withUnverified } from '@windlass/rollout/unverified'
@@ -71,7 +71,7 @@ function releaseData(result: DeployResult): object {
   return { release: { number, status, intent, paragraph, runbook, evidence, failure, createdAtMs, finishedAtMs } }
 }
 
-function resultLines(result: DeployResult, target: string): readonly string[] {
+function resultLines(result: UpgradingResult, target: string): readonly string[] {
   switch (result.state) {
     case 'planned':
       return planLines(describePlan(result.plan))
@@ -83,7 +83,7 @@ function resultLines(result: DeployResult, target: string): readonly string[] {
     case 'deployed': {
       const { number, intent, createdAtMs, finishedAtMs = createdAtMs } = result.release
 
-      const took = durationText(finishedAtMs - createdAtMs)
+      const took = durationText(finishedAtMs - (result.startedAtMs ?? createdAtMs))
       const like = intent.kind === 'rollback' ? `, ${rollbackInWords(intent.to, result.plan)}` : ''
       const { adoption } = describePlan(result.plan)
       return [
@@ -120,13 +120,17 @@ const outcome = {
 
 /** A plan in words: the changes, their reasons and safety, and the gates that must pass afterwards. */
 export function planLines(plan: PlanDescription): readonly string[] {
+  const replaced = plan.replacedOutputs ?? []
   return [
+    ...replaced.map(({ warning, canKeep }) => (canKeep ? `${warning} To keep them, pass --keep-outputs.` : warning)),
     plan.headline,
     // Several obstacles often have the same remedy.
     ...plan.obstacles.map(({ why, hint }, index, all) =>
       hint === all[index + 1]?.hint ? `refused: ${why}.` : `refused: ${why}. ${hint}`,
     ),
-    ...plan.warnings.map((warning) => `warning: ${warning}`),
+    ...plan.warnings
+      .filter((text) => !replaced.some(({ warning }) => warning === text))
+      .map((warning) => `warning: ${warning}`),
     ...plan.components.flatMap((component) => [
       '',
       `${component.phase}: ${component.component}`,
@@ -145,7 +149,8 @@ const signs = { apply: '~', 'replace-replica': '↻', remove: '-', gate: '?', 'g
 /** Limit per resource: a new dashboard has thousands of fields, too many to read here. */
 const maxFields = 40
 
-function differenceLines(difference: readonly FieldChange[]): readonly string[] {
+function differenceLines(all: readonly FieldChange[]): readonly string[] {
+  const difference = withoutDigests(all)
   const more = difference.length - maxFields
   return [
     ...difference

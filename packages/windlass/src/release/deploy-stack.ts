@@ -41,8 +41,12 @@ export interface DeployFlags extends ConsentFlags {
   readonly dryRun?: boolean
   /** Whether to leave an upgrade at a halt height to the watcher. */
   readonly atHalt?: boolean
-  /** Agrees to take over the containers of compose. */
+  /** Agrees to take over the containers of compose, and to replace the outputs of jobs. */
   readonly yes?: boolean
+  /** Whether changed jobs keep their outputs instead of running again. */
+  readonly keepOutputs?: boolean
+  /** Whether each edit is deployed at once. */
+  readonly watch?: boolean
   /** Whether to back up data that the release may migrate. */
   readonly backup?: boolean
   /** The only components to change. */
@@ -68,6 +72,8 @@ export interface DeployOptions {
   readonly only?: readonly string[]
   /** The deploy is a part of the change that has this hold. */
   readonly hold?: Hold
+  /** When the whole deploy began, with its builds and earlier releases. */
+  readonly startedAtMs?: number
   /** This command repeats the whole deploy. */
   readonly repeatedBy?: Command | undefined
   /** This is called once, when the release first waits for what it has started. */
@@ -135,7 +141,7 @@ export async function deployStack(options: DeployOptions): Promise<DeployResult>
     followsRunning: standing?.relation === 'included',
     only: options.only,
     file: file && resolve(context.directory, file),
-    details: { commit },
+    details: { startedAtMs: options.startedAtMs, commit },
     environment: stack.environment,
     intent,
   }
@@ -155,6 +161,7 @@ export async function deployStack(options: DeployOptions): Promise<DeployResult>
     continues: isLocal ? ({ description }) => Object(description).name === stack.name : undefined,
     resumes: (command === 'up' || (target.takeover?.() ?? []).length > 0) && flags.component === undefined,
     until: flags.wait === false && !flags.dryRun ? 'applied' : 'verified',
+    keepsOutputs: flags.keepOutputs,
     rollbackOnFailure: flags.rollback ?? true,
     timeoutMs: flags.timeout === undefined ? undefined : flags.timeout * 1_000,
   })
@@ -167,7 +174,7 @@ export async function deployStack(options: DeployOptions): Promise<DeployResult>
 
 /** Returns the command that deploys the same stack again. */
 export function deployCommand(
-  { image = [], component = [], updateImages, atHalt, backup, rollback }: DeployFlags,
+  { image = [], component = [], updateImages, atHalt, backup, rollback, keepOutputs }: DeployFlags,
   envFiles: readonly string[] = [],
 ): Command {
   return commandOf(
@@ -176,6 +183,7 @@ export function deployCommand(
     ...component.flatMap((name) => ['--component', name]),
     ...envFiles.flatMap((file) => ['--env-file', file]),
     updateImages && '--update-images',
+    keepOutputs && '--keep-outputs',
     atHalt && '--at-halt',
     backup === false && '--no-backup',
     rollback === false && '--no-rollback',

@@ -27,6 +27,8 @@ import { stackFileHere } from './stack-file.ts'
 type Deploy = (options: DeployOptions) => Promise<DeployResult>
 
 export type UpgradingResult = DeployResult & {
+  /** When the whole deploy began, with its builds and earlier releases. */
+  readonly startedAtMs?: number
   /** The upgrade that the watcher is going to perform. */
   readonly prepared?: {
     readonly height: number

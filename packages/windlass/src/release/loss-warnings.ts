@@ -1,8 +1,7 @@
 import { changedGenesisFiles } from '@windlass/rollout/genesis-rule'
 import { latestRelease } from '@windlass/rollout/history'
-import { runsJob } from '@windlass/rollout/job-runs'
 import type { Preparation } from '@windlass/rollout/release-context'
-import { backupWarnings, forgottenAlerts, replacedOutputs } from '@windlass/stack/loss-warnings'
+import { backupWarnings, forgottenAlerts } from '@windlass/stack/loss-warnings'
 import { type Stack, stackSchema } from '@windlass/stack/stack'
 import {
   operatorVolumes,
@@ -39,7 +38,6 @@ export function lossWarnings(stack: Stack, warn: (text: string) => void): Prepar
         running.some(({ id }) => id === resource) && difference.some(({ path }) => path.startsWith('spec.template')),
     )
     const warnings = [
-      ...(latest ? replacedOutputs(stack, latest, (job) => runsJob(plan, job, releases)) : []),
       ...backupWarnings(stack).filter((text) => !known.includes(text)),
       ...(plan.intent.kind === 'rollback'
         ? keepSecretsAdvice(plan, current?.rendered)

@@ -7,10 +7,10 @@ import { invalidStack, unknownComponent } from '@windlass/stack/problem'
 import { localPort } from '@windlass/stack/replicas'
 import type { Stack } from '@windlass/stack/stack'
 import { type CommandContext, usageError } from '../command.ts'
-import { secretReader } from '../target/read-secret.ts'
 import type { DetectorFlags } from './call-detector.ts'
 import { withPortOffset } from './port-offset.ts'
 import { stackFileHere } from './stack-file.ts'
+import { readStackSecret } from './stack-secret.ts'
 import { stackFiles } from './text-file.ts'
 
 interface ScannedDetector {
@@ -67,7 +67,7 @@ export async function nodeOfDetector(
     throw usageError(`The detector follows ${source ? 'several chains' : 'no node'}.`, nodeHint)
   const { chainId } = source
   if (source.kind === 'node') return { chainId, urls: await urlsOfChain(stack, source.component, context) }
-  const secrets = [source.urlSecret ?? []].flat().map((name) => secretAddress(detector, name, context))
+  const secrets = [source.urlSecret ?? []].flat().map((name) => secretAddress(scanned, name, context))
   return { chainId, urls: [...source.urls, ...(await Promise.all(secrets))] }
 }
 
@@ -85,19 +85,19 @@ async function urlsOfChain(stack: Stack, name: string, context: CommandContext):
 }
 
 async function secretAddress(
-  { secrets }: ComponentOf<'detector'>,
+  { stack, detector }: ScannedDetector,
   name: string,
-  { environment }: CommandContext,
+  context: CommandContext,
 ): Promise<string> {
-  const source = secrets[name]
+  const source = detector.secrets[name]
   if (source?.from === 'literal') return source.value
   if (source?.from !== 'env' && source?.from !== 'file')
     throw usageError(`The secret ${name} with the node's address is in a cluster.`, nodeHint)
-  return await secretReader(environment)(source).catch(() => {
-    const place = source.from === 'env' ? `variable ${source.variable}` : `file ${source.path}`
-    throw usageError(
-      `The ${place} with the node's address is missing or empty.`,
-      'Set it, or pass an address with --node.',
-    )
-  })
+  const address = await readStackSecret(stack, source, context)
+  if (address !== undefined) return address
+  const place = source.from === 'env' ? `variable ${source.variable}` : `file ${source.path}`
+  throw usageError(
+    `The ${place} with the node's address is missing or empty.`,
+    'Set it, or pass an address with --node.',
+  )
 }

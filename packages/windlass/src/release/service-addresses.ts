@@ -1,5 +1,6 @@
+import type { Plan } from '@windlass/rollout/plan'
 import type { Component } from '@windlass/stack/component'
-import { routedAddresses } from '@windlass/stack/routed-addresses'
+import { entryUrls, routedAddresses } from '@windlass/stack/routed-addresses'
 import type { Stack } from '@windlass/stack/stack'
 import type { ObservedResource } from '@windlass/target/observation'
 
@@ -29,10 +30,17 @@ export function serviceAddresses(
     .filter(({ addresses }) => Object.keys(addresses).length > 0)
 }
 
-/** Lists the routes of all entries, except for those below another one. One Caddy serves them all. */
-function entryUrls(components: Stack['components']): readonly string[] {
-  const urls = Object.keys(components).flatMap((name) => routedAddresses(name, { components, target: 'local' }))
-  return urls.filter((url) => !urls.some((other) => other !== url && other.endsWith('/') && url.startsWith(other)))
+/** Selects the resources whose addresses a deploy repeats: the entry and what is new, or without an entry all that has changed. */
+export function worthNaming(
+  { components }: Stack,
+  { operations }: Plan,
+  resources: readonly ObservedResource[],
+): readonly ObservedResource[] {
+  const isEntry = ({ component }: ObservedResource) => components[component]?.kind === 'ingress'
+  const changes = operations.filter((one) =>
+    resources.some(isEntry) ? one.kind === 'apply' && one.effect === 'create' : one.kind !== 'gate',
+  )
+  return resources.filter((one) => isEntry(one) || changes.some(({ resource }) => resource === one.id))
 }
 
 /** The services of a compose project are no components of the stack file. */

@@ -121,9 +121,9 @@ export async function runningStack(records: RecordStore, signal: AbortSignal): P
   return release?.description ? parseStack(release.description) : undefined
 }
 
-/** Prints the warnings about a description to stderr. */
+/** Prints the warnings about a description to stderr, except for standing limits. */
 export function sayWarnings(warnings: readonly Problem[], { terminal, format }: CommandContext): void {
-  for (const warning of warnings)
+  for (const warning of warnings.filter(({ isStanding }) => !isStanding))
     terminal.stderr.write(
       `${format === 'json' ? JSON.stringify({ type: 'warning', ...warning }) : describeProblem(warning)}\n`,
     )

@@ -7,6 +7,7 @@ import { isRemark } from '@windlass/rollout/stored-checks'
 import { verdictLines, verified, versionLines } from '@windlass/rollout/verdict-schema'
 import type { Condition } from '@windlass/target/condition'
 import { startLine } from './brief-result.ts'
+import { buildLines } from './build-lines.ts'
 import { roughDurationText } from './duration-text.ts'
 import { keyLines } from './key-lines.ts'
 import { monitorLines } from './monitor-lines.ts'
@@ -18,9 +19,9 @@ const shownFiles = 5
 
 /** Shows the state and the release, one row for each replica, and each problem with its next step. */
 export function briefStatusLines(overview: Overview, words: CommandWords): readonly string[] {
-  const { health, release, replicas, workloads = [], monitors = [], rolledBack } = overview
+  const { health, release, replicas, workloads = [], monitors = [], rolledBack, deploy } = overview
   const name = release && `${Object(release.description).name ?? 'The stack'} (${release.environment})`
-  if (release && overview.isStopped) {
+  if (release && overview.isStopped && !deploy) {
     const start = startLine(words.windlass, words.kubectl !== undefined)
     return [`${name} is stopped: release ${release.number} ran last`, start]
   }
@@ -45,7 +46,9 @@ export function briefStatusLines(overview: Overview, words: CommandWords): reado
     ...(rolledBack
       ? [`Release ${rolledBack} failed and was rolled back: ${words.windlass(`history ${rolledBack}`)}`]
       : []),
-    ...allProblemLines(overview, words),
+    ...buildLines(deploy?.build),
+    // Before its first release, a running deploy would be advised to start.
+    ...(deploy?.isRunning && health.release === undefined ? [] : allProblemLines(overview, words)),
   ]
 }
 
@@ -61,8 +64,9 @@ function haltLine({ component, height, forMs, isCertain }: Overview['halts'][num
   return `The chain of ${component} ${isCertain ? 'has' : 'may have'} halted at height ${height}${age}.`
 }
 
-function releaseText({ health, release, verdict }: Overview): string {
+function releaseText({ deploy, health, release, verdict }: Overview): string {
   if (health.release === 'unseen') return 'cannot read the releases'
+  if (deploy && release?.status !== 'running') return deploy.summary
   if (health.release === undefined || release === undefined) return 'no release'
   const { number, status, finishedAtMs } = release
   if (finishedAtMs === undefined) return `release ${number}, not finished`
@@ -103,7 +107,8 @@ const wordsByCondition: Partial<Record<Condition['kind'], string>> = {
 }
 
 /** Returns the address that clients most likely use. Only the name of a port tells its protocol. */
-function addressOf({ addresses }: ReplicaStatus): string | undefined {
+function addressOf({ addresses, urls }: ReplicaStatus): string | undefined {
+  if (urls?.length) return urls.join(', ')
   const scheme = ['https', 'http'].find((port) => port in addresses)
   return scheme
     ? `${scheme}://${addresses[scheme]}`

@@ -4,10 +4,10 @@ import type { LocalTarget } from '@windlass/local/local-target'
 import { findPortHolder } from '@windlass/local/port-holder'
 import { resticFault, resticRemedy, type ServerFacts } from '@windlass/local/server-facts'
 import { renderStack } from '@windlass/render/render-stack'
+import { withSuppliers } from '@windlass/rollout/program-rule'
 import { bytes } from '@windlass/stack/quantity'
 import type { Stack } from '@windlass/stack/stack'
 import { processSetSchema } from '@windlass/target/process-set'
-import type { MissingProgram } from '@windlass/target/release-queries'
 import type { Rendered } from '@windlass/target/resource'
 import type { CommandContext } from '../command.ts'
 import { codeOptionsOf } from '../release/code-options.ts'
@@ -59,16 +59,17 @@ function programsOutcome(stack: Stack, { resources }: Rendered, target: LocalTar
   const absent = resources
     .filter(({ component }) => stack.components[component]?.kind !== 'ingress')
     .flatMap((resource) => target.missingPrograms?.(resource, clients?.[resource.component]) ?? [])
-  const maySupply = ({ isOfBuild }: MissingProgram) =>
-    Object.entries(stack.components).some(([name, one]) => {
-      const lacking = absent.filter(({ component }) => component === name)
-      if ('prepare' in one && one.prepare?.length) return !lacking.some((program) => program.isOfBuild)
-      return one.kind === 'job' && !isOfBuild && lacking.length === 0
-    })
-  const missing = absent.filter((program) => !(program.isOfProject && maySupply(program)))
+  const builds = resources
+    .filter(({ body }) => processSetSchema.parse(body).prepare?.length)
+    .map(({ component }) => component)
+  // Without a plan, the order is unknown, so every job that can start counts.
+  const earlierJobs = Object.keys(stack.components).filter(
+    (name) => stack.components[name]?.kind === 'job' && !absent.some(({ component }) => component === name),
+  )
+  const missing = absent.flatMap((program) => withSuppliers(program, stack, { builds, earlierJobs }) ?? [])
   if (missing.length === 0) return passes('none is missing; scripts and release directories were not examined')
   const detail = missing.map(({ component, reason }) => `${component}: ${reason}`).join('\n')
-  return missing.every(maySupply)
+  return missing.every(({ suppliers }) => suppliers.length > 0)
     ? warns(detail, 'Install them, unless a build or an earlier job of the stack does.')
     : fails(detail, 'Install them, or correct their names.')
 }

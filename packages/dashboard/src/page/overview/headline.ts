@@ -19,7 +19,13 @@ function stateHeadline({ state: { overview, rollout, actions = [] } }: Live): He
   // A drill leaves what runs alone, so it must not hide a problem.
   const action = actions.find(({ status, isDrill }) => status === 'running' && !isDrill)
   if (action) return { tone: 'busy', sentence: `In progress: ${action.what}.` }
-  return releaseHeadline(overview, rollout)
+  const { deploy } = overview
+  if (deploy === undefined || rollout?.state === 'running') return releaseHeadline(overview, rollout)
+  const summary = deploy.summary.replace(/^./, (letter) => letter.toUpperCase())
+  const outage = outageSentence(overview)
+  const sentence = `${summary}. ${outage ?? servingSentence(overview)}`
+  if (deploy.isRunning) return { tone: 'busy', sentence }
+  return { tone: outage || overview.state === 'unhealthy' ? 'bad' : 'warn', sentence }
 }
 
 function releaseHeadline(overview: Overview, rollout: Rollout | null | undefined): Headline {

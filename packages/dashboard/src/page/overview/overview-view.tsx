@@ -3,6 +3,7 @@ import { BlockGrid } from '../chain/block-grid.tsx'
 import { chainFindings } from '../chain/chain-findings.ts'
 import { AlertItem, byUrgency } from '../detector/alert-item.tsx'
 import { useLive } from '../live-state.ts'
+import { BuildPanel } from '../parts/build-panel.tsx'
 import { Mark } from '../parts/mark.tsx'
 import { Panel } from '../parts/panel.tsx'
 import { Pending } from '../parts/waiting.tsx'
@@ -22,7 +23,8 @@ export function OverviewView() {
   const { overview, rollout, chains = [], detectors = [], actions = [] } = useLive().state
   if (overview === undefined) return <Pending>Loading the release</Pending>
   const isRunning = rollout?.state === 'running'
-  const failed = rollout?.failure && rollout
+  const { deploy } = overview
+  const failed = deploy && !isRunning ? undefined : rollout?.failure && rollout
   // One that did not succeed stays until something else has happened.
   const current = actions.filter(
     ({ status, createdAtMs }, index) =>
@@ -31,7 +33,8 @@ export function OverviewView() {
   return (
     <div class="view">
       <HeadlineBanner overview={overview} failed={failed} />
-      {!isRunning && <EditsNotice />}
+      {deploy?.build && <BuildPanel build={deploy.build} />}
+      {!isRunning && !deploy?.isRunning && <EditsNotice />}
       <ClustersPanel />
       <ActionsPanel actions={current} />
       {isRunning && <RolloutPanel rollout={rollout} />}
@@ -50,7 +53,7 @@ export function OverviewView() {
       <BackupsPanel />
       <DrillsPanel />
       {chains.length > 0 && overview.isChanging !== true && <WalletPanels />}
-      {rollout != null && !isRunning && failed === undefined && <RolloutPanel rollout={rollout} />}
+      {rollout != null && !isRunning && !deploy && failed === undefined && <RolloutPanel rollout={rollout} />}
     </div>
   )
 }

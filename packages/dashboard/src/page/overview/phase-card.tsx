@@ -9,6 +9,13 @@ const tones: Readonly<Record<StepState, Tone>> = {
   failed: 'bad',
   stopped: 'warn',
 }
+const stateWords: Readonly<Record<StepState, string>> = {
+  waiting: 'is next',
+  running: 'is changing',
+  done: 'is done',
+  failed: 'has failed',
+  stopped: 'was not finished',
+}
 /** A phase may have hundreds of components: only the most urgent ones are shown. */
 const shownComponents = 12
 const urgency: readonly StepState[] = ['failed', 'running', 'stopped', 'waiting', 'done']
@@ -43,20 +50,18 @@ function restText(rest: readonly ComponentProgress[]): string {
 }
 
 function ComponentItem({ component }: { readonly component: ComponentProgress }) {
-  const { name, state, done, total, waitsFor, operations } = component
+  const { name, state, waitsFor, operations } = component
   return (
     <li>
       <Mark tone={tones[state]} label={state} />
       <div>
         <strong>{name}</strong>{' '}
-        <span class="faint">
-          {waitsFor.length > 0 ? `needs ${listText(waitsFor)}` : `${done} of ${total} steps done`}
-        </span>
+        <span class="faint">{waitsFor.length > 0 ? `needs ${listText(waitsFor)}` : stateWords[state]}</span>
         {state !== 'done' && state !== 'waiting' && (
           <ol class="operations">
-            {/* The steps that are done are counted: on a cluster, a component has dozens. */}
+            {/* The steps that are done are left out: on a cluster, a component has dozens. */}
             {operations.map((operation, index) =>
-              operation.state === 'done' ? null : <OperationItem key={index} step={index + 1} operation={operation} />,
+              operation.state === 'done' ? null : <OperationItem key={index} operation={operation} />,
             )}
           </ol>
         )}
@@ -65,13 +70,13 @@ function ComponentItem({ component }: { readonly component: ComponentProgress })
   )
 }
 
-function OperationItem({ step, operation }: { readonly step: number; readonly operation: OperationProgress }) {
-  const { kind, reason, state, waiting } = operation
+function OperationItem({ operation }: { readonly operation: OperationProgress }) {
+  const { reason, state, waiting } = operation
   return (
     <li class={state}>
       <Mark tone={tones[state]} label={state} />
       <span class="text">
-        <span class="faint">{step}</span> <span class="gate">{kind.split('-')[0]}</span> {reason}
+        {reason}
         {state === 'waiting' && ' '}
         {waiting !== undefined && <span class={state === 'waiting' ? 'faint' : 'wait'}>{inLines(waiting)}</span>}
       </span>

@@ -2,6 +2,7 @@ import type { Rollout, Stage } from '../../dashboard-state.ts'
 import { StepNotice } from '../actions/step-notice.tsx'
 import { Ago, Elapsed } from '../parts/ago.tsx'
 
+import { CommitLine } from '../parts/commit-line.tsx'
 import { Mark } from '../parts/mark.tsx'
 import { Panel } from '../parts/panel.tsx'
 
@@ -26,6 +27,7 @@ export function RolloutPanel({ rollout }: { readonly rollout: Rollout }) {
       class="wide"
       aside={<RolloutSummary rollout={rollout} />}
     >
+      {rollout.commit && <CommitLine commit={rollout.commit} />}
       {isRunning && <p class="about">Started by {by}. Each phase must work before the next begins.</p>}
       {rollout.testRequests !== undefined && <p class="text">{rollout.testRequests}</p>}
       {step !== undefined && <StepNotice key={step.gate} release={release} step={step} />}

@@ -14,12 +14,17 @@ export function WalletPanels() {
             <p class="about">The accounts have development ether. Their keys are public: use them only here.</p>
           )}
           <Facts facts={copied({ 'JSON-RPC': rpc, 'Chain ID': String(chainId), Mnemonic: mnemonic })} />
-          {accounts.map(({ address, privateKey }, index) => (
-            <Facts
-              key={address}
-              facts={copied({ [`Account ${index + 1}`]: address, [`Key ${index + 1}`]: privateKey })}
-            />
-          ))}
+          {accounts.length > 0 && (
+            <details>
+              <summary>Accounts and their keys</summary>
+              {accounts.map(({ address, privateKey }, index) => (
+                <Facts
+                  key={address}
+                  facts={copied({ [`Account ${index + 1}`]: address, [`Key ${index + 1}`]: privateKey })}
+                />
+              ))}
+            </details>
+          )}
         </Panel>
       ))}
     </>

@@ -3,6 +3,7 @@ import type { ReleaseRow } from '../../dashboard-state.ts'
 import { ActionButton } from '../actions/action-dialog.tsx'
 import { useLive } from '../live-state.ts'
 import { Ago } from '../parts/ago.tsx'
+import { BuildPanel } from '../parts/build-panel.tsx'
 import { CommitLine } from '../parts/commit-line.tsx'
 import { FailureText } from '../parts/failure-text.tsx'
 import { Mark, type Tone } from '../parts/mark.tsx'
@@ -17,11 +18,14 @@ import { ReleasePanel } from './release-panel.tsx'
 export function ReleasesView({ numbers }: { readonly numbers: readonly number[] }) {
   const { releases, overview, actions = [] } = useLive().state
   const [first, second] = numbers
+  const current = overview?.deploy?.build
+  const earlier = overview?.builds?.filter(({ startedAtMs }) => startedAtMs !== current?.startedAtMs) ?? []
   return (
     <div class="view">
       <h1 class="title">Releases</h1>
       {first !== undefined && second === undefined && <ReleasePanel key={first} number={first} />}
       {first !== undefined && second !== undefined && <ComparisonPanel from={first} to={second} />}
+      {current && <BuildPanel build={current} />}
       {releases?.length === 0 && <p class="faint">There is no release yet.</p>}
       {releases !== undefined && releases.length > 0 && (
         <Panel
@@ -37,6 +41,9 @@ export function ReleasesView({ numbers }: { readonly numbers: readonly number[] 
           </ol>
         </Panel>
       )}
+      {earlier.map((build) => (
+        <BuildPanel key={build.startedAtMs} build={build} />
+      ))}
       <ActionsPanel actions={actions} />
     </div>
   )

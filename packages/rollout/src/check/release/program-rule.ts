@@ -63,22 +63,32 @@ function missingPrograms(facts: ProgramFacts): readonly SuppliedProgram[] {
   const started = resources.filter((resource) => isStarted(resource, facts))
   const jobs = started.filter(({ component }) => stack.components[component]?.kind === 'job')
   return started.flatMap((resource) =>
-    (target.missingPrograms?.(resource) ?? []).flatMap((missing): SuppliedProgram | [] => {
-      const { component, program, isOfBuild, isOfProject } = missing
+    (target.missingPrograms?.(resource) ?? []).flatMap((missing) => {
       const before = resourcesBefore(plan, resource)
-      // All builds run before the first job.
-      const earlier = isOfBuild
-        ? builds.slice(0, builds.indexOf(component))
-        : [...builds, ...jobs.filter(({ id }) => before.has(id)).map((job) => job.component)]
-      if (stack.components[component]?.kind === 'ingress') {
-        // Nearly every job precedes the entry, so only one whose settings name its program counts.
-        const suppliers = earlier.filter((name) => commandsOf(stack, name).includes(program))
-        return { ...missing, reason: `\`${program}\` is not on the PATH`, suppliers }
-      }
-      // Creating the files of the project is what builds and jobs usually do, so that is not worth a warning.
-      return isOfProject && earlier.length > 0 ? [] : { ...missing, suppliers: [...new Set(earlier)] }
+      const earlierJobs = jobs.filter(({ id }) => before.has(id)).map((job) => job.component)
+      return withSuppliers(missing, stack, { builds, earlierJobs }) ?? []
     }),
   )
+}
+
+/**
+ * Finds the components that could still install a missing program. `builds` lists all that are built, in order. Returns `undefined`
+ * for a file of the project that one of them will probably create.
+ */
+export function withSuppliers(
+  missing: MissingProgram,
+  stack: Stack,
+  { builds, earlierJobs }: { readonly builds: readonly string[]; readonly earlierJobs: readonly string[] },
+): SuppliedProgram | undefined {
+  const { component, program, isOfBuild, isOfProject } = missing
+  // All builds run before the first job.
+  const earlier = isOfBuild ? builds.slice(0, builds.indexOf(component)) : [...builds, ...earlierJobs]
+  if (stack.components[component]?.kind === 'ingress') {
+    // Nearly every job precedes the entry, so only one whose settings name its program counts.
+    const suppliers = earlier.filter((name) => commandsOf(stack, name).includes(program))
+    return { ...missing, reason: `\`${program}\` is not on the PATH`, suppliers }
+  }
+  return isOfProject && earlier.length > 0 ? undefined : { ...missing, suppliers: [...new Set(earlier)] }
 }
 
 function commandsOf({ components }: Stack, name: string): string {

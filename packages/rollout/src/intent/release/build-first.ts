@@ -1,6 +1,8 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { stackSchema } from '@windlass/stack/stack'
-import type { Resource } from '@windlass/target/resource'
+import type { Observation } from '@windlass/target/observation'
+import { isJobWorkload, type Rendered, type Resource } from '@windlass/target/resource'
+import type { Target } from '@windlass/target/target'
 import { refuseMissingPrograms } from '../../check/release/program-rule.ts'
 import { currentRelease, isHalfway, readHistory } from '../../records/history.ts'
 import type { Preparation, PreparationFacts } from './release-context.ts'
@@ -44,4 +46,16 @@ async function rollbackTargets({ changeContext, releases: known }: PreparationFa
   const { releases } = await readHistory({ records: target.records, signal, known })
   const good = releases.filter((release) => release.status === 'deployed' && !isHalfway(release, releases))
   return [currentRelease(releases), ...good.slice(-2)].flatMap((release) => release?.rendered.resources ?? [])
+}
+
+/** Returns the ids of the unchanged services whose release directory is gone. They must restart in the one that is built again. */
+export function servicesWithoutBuild(
+  { builds }: Target,
+  rendered: Rendered,
+  observation: Observation,
+): readonly string[] {
+  return rendered.resources
+    .filter(({ id, digest }) => observation.resources.some((one) => one.id === id && one.digest === digest))
+    .filter((resource) => !isJobWorkload(rendered, resource.id) && builds?.missing([resource])[0]?.canBuild)
+    .map(({ id }) => id)
 }

@@ -44,12 +44,13 @@ import { openChecks } from '../../verdict/open-checks.ts'
 import { readStoredChecks, storeChecks } from '../../verdict/stored-checks.ts'
 import { stoppedValidators } from '../../verdict/unused-changes.ts'
 import { returnWarnings } from './abandoned-canary.ts'
-import { buildFirst } from './build-first.ts'
+import { buildFirst, servicesWithoutBuild } from './build-first.ts'
 import { completeAdoption } from './complete-adoption.ts'
 import { fallbackRelease, recoverRelease, runsWhole, stoppedFallback } from './fallback-release.ts'
 import { awaitHaltHeights } from './halt-height.ts'
 import { impatientProbes } from './impatient-probes.ts'
 import { outageWarnings } from './outage-warnings.ts'
+import { findOutputJobs, sparedAmong, withOutputJobs } from './output-jobs.ts'
 import { startRelease } from './record-release.ts'
 import type { LockedContext, Preparation, ReleaseEnd, WantedRelease } from './release-context.ts'
 import { restorableRelease } from './restorable-release.ts'
@@ -78,6 +79,8 @@ export interface RollOutOptions {
   readonly restored?: readonly string[] | undefined
   /** A rollback runs the jobs of these components, although they are assumed to migrate. */
   readonly reruns?: readonly string[]
+  /** Whether changed jobs keep their outputs instead of running again. */
+  readonly keepsOutputs?: boolean | undefined
   /** Time limit for all operations together. */
   readonly timeoutMs?: number | undefined
   /**
@@ -236,7 +239,7 @@ async function planFromState(
 ): Promise<Prepared> {
   const { target, signal } = context
   const { rendered, description, intent, warnings = [] } = wanted
-  const { consents, restored = [] } = options
+  const { consents, restored = [], keepsOutputs = false } = options
   const { records } = target
   const history = await readUsableReleases({ records, signal })
   const { releases } = history
@@ -274,6 +277,8 @@ async function planFromState(
           overdue,
         })
       : forcedRuns(rendered, [...overdue, ...setups.map(({ job }) => job)], observation)
+  const outputFacts = { target, signal, rendered, releases, observation, forced: jobs.rerunJobs, keepsOutputs }
+  const outputJobs = intent.kind === 'rollback' ? [] : await findOutputJobs(outputFacts)
   const planned = planRelease({
     rendered,
     collisions: findHandovers(situation),
@@ -289,7 +294,9 @@ async function planFromState(
       failedBefore: failedBefore((recovered ?? currentRelease(releases))?.rendered, observation),
       unproven: new Set([...restored, ...changedBy(unfinished)]),
       clientSwitches: findClientSwitches(situation, releases),
+      sparedJobs: sparedAmong(outputJobs),
       ...jobs,
+      stuckServices: [...jobs.stuckServices, ...servicesWithoutBuild(target, rendered, observation)],
     },
     policy: {
       gates: options.until === 'applied' ? 'none' : unfinished.length > 0 || isBegun ? 'all' : 'changed',
@@ -300,7 +307,7 @@ async function planFromState(
       owned: consents.has('conflicts') ? 'take' : 'refuse',
     },
   })
-  const kept = keepUnverified(planned, recovered ?? current, observation)
+  const kept = keepUnverified(withOutputJobs(planned, outputJobs, releases), recovered ?? current, observation)
   const isReplaced = current !== undefined && intent.kind === 'deploy'
   const takenBack = isReplaced
     ? await takenBackWarnings({

@@ -1,0 +1,92 @@
+import { join } from 'node:path'
+import { crashLines } from '@windlass/contract/log-text'
+import type { BuildAttempt } from '@windlass/target/builds'
+import { z } from 'zod'
+import { writeFileAtomic } from '../files/atomic-file.ts'
+import { ifReadable } from '../files/file-facts.ts'
+import { type Home, setNameOf } from '../files/home.ts'
+import { readDocument } from '../files/json-document.ts'
+import { readRange, sizeOf } from '../logs/file-ranges.ts'
+import { identifyProcess, isRunning, processIdentitySchema } from '../processes/process-identity.ts'
+import { releasesOf } from '../state/release-directories.ts'
+
+/* Records the builds that have not led to a release, so that other commands can show them. Write only under the lock. */
+
+const attemptSchema = z.object({
+  id: z.string(),
+  component: z.string(),
+  command: z.string(),
+  state: z.enum(['running', 'failed', 'interrupted']),
+  startedAtMs: z.number(),
+  isSuperseded: z.boolean(),
+  log: z.array(z.string()),
+  /** The process of the deploy. */
+  owner: processIdentitySchema.optional(),
+})
+const recordSchema = z.object({ version: z.literal(1), attempts: z.array(attemptSchema) })
+
+type StoredAttempt = z.infer<typeof attemptSchema>
+
+const keptAttempts = 10
+const keptLines = 20
+const readBytes = 32_768
+
+export const attemptsRecordOf = (home: Home) => join(releasesOf(home), 'attempts.json')
+export const buildLogOf = (componentDirectory: string) => join(componentDirectory, 'build.log')
+
+export function readAttempts(home: Home): readonly BuildAttempt[] {
+  return readStored(home).map(({ id: _, owner: __, ...attempt }) => attempt)
+}
+
+/** Marks all attempts as past. Call it before the builds of a deploy, which overwrite the logs. */
+export function supersedeAttempts(home: Home): void {
+  const attempts = readStored(home)
+  if (attempts.every(({ isSuperseded }) => isSuperseded)) return
+  write(
+    home,
+    attempts.map((attempt) => ({ ...attempt, isSuperseded: true })),
+  )
+}
+
+/** Records the command that a build is running. */
+export function recordRunning(
+  home: Home,
+  build: Pick<StoredAttempt, 'id' | 'component' | 'command' | 'startedAtMs'>,
+): void {
+  const ended = readStored(home).filter(({ state }) => state !== 'running')
+  write(home, [
+    ...ended,
+    { ...build, state: 'running', isSuperseded: false, log: [], owner: identifyProcess(process.pid) },
+  ])
+}
+
+/** Records the end of the running build. A successful one is dropped, because its release follows. */
+export function recordEnd(home: Home, state: 'succeeded' | 'failed' | 'interrupted'): void {
+  const attempts = readStored(home)
+  const last = attempts.at(-1)
+  if (last?.state !== 'running') return
+  write(home, state === 'succeeded' ? attempts.slice(0, -1) : attempts.with(-1, { ...last, state }))
+}
+
+/** Reads the end of a build's log, with the error that it reports. */
+export function lastBuildLines(logPath: string): string[] {
+  const size = sizeOf(logPath)
+  const text = readRange(logPath, Math.max(0, size - readBytes), size).toString()
+  return crashLines(text.split('\n'), keptLines).filter((line) => !/^\s+at /.test(line))
+}
+
+/** A damaged record counts as empty, because it must not prevent a deploy. */
+function readStored(home: Home): readonly StoredAttempt[] {
+  const { attempts = [] } = ifReadable(() => readDocument(attemptsRecordOf(home), recordSchema)) ?? {}
+  return attempts.map((attempt) => {
+    if (attempt.state !== 'running') return attempt
+    const log = lastBuildLines(buildLogOf(join(releasesOf(home), setNameOf(attempt.id))))
+    return { ...attempt, log, state: attempt.owner && isRunning(attempt.owner) ? 'running' : 'interrupted' }
+  })
+}
+
+function write(home: Home, attempts: readonly StoredAttempt[]): void {
+  writeFileAtomic(attemptsRecordOf(home), JSON.stringify({ version: 1, attempts: attempts.slice(-keptAttempts) }), {
+    durable: false,
+  })
+}

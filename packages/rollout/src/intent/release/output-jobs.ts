@@ -1,0 +1,135 @@
+import { parseOutputs } from '@windlass/contract/job-outputs'
+import { listed } from '@windlass/facts/node-finding'
+import type { Observation } from '@windlass/target/observation'
+import type { RerunCauses } from '@windlass/target/release-queries'
+import type { Rendered, Resource } from '@windlass/target/resource'
+import type { Target } from '@windlass/target/target'
+import type { OutputReplacement, Plan } from '../../plan/plan.ts'
+import { expectedRelease, latestRelease } from '../../records/history.ts'
+import { runsJob } from '../../records/job-runs.ts'
+import type { Release } from '../../records/release.ts'
+
+/* Decides for each job that has written outputs whether a deploy keeps or replaces them. */
+
+interface OutputFacts {
+  readonly target: Pick<Target, 'rerunCauses' | 'readOutputs'>
+  readonly signal: AbortSignal
+  readonly rendered: Rendered
+  readonly releases: readonly Release[]
+  readonly observation: Observation
+  /** The ids of the jobs that must run, because what they have set up is gone. */
+  readonly forced: readonly string[]
+  /** Whether the user has chosen to keep the outputs of changed jobs. */
+  readonly keepsOutputs: boolean
+}
+
+interface OutputJob extends RerunCauses {
+  readonly resource: Resource
+  readonly outputs: readonly string[]
+  readonly isChanged: boolean
+  readonly canKeep: boolean
+  readonly isKept: boolean
+}
+
+const shownCauses = 3
+
+/** Lists the jobs of a release that have outputs from an earlier one. */
+export async function findOutputJobs(facts: OutputFacts): Promise<readonly OutputJob[]> {
+  const { rendered } = facts
+  const jobs = rendered.resources.filter(({ id }) => outputsOf(rendered, id).length > 0)
+  return (await Promise.all(jobs.map((job) => judgeJob(job, facts)))).filter((job) => job !== undefined)
+}
+
+async function judgeJob(resource: Resource, facts: OutputFacts): Promise<OutputJob | undefined> {
+  const { target, rendered, releases, observation, forced, keepsOutputs } = facts
+  const { id } = resource
+  const observed = observation.resources.find((one) => one.id === id)
+  const digestIn = (release: Release) => release.rendered.resources.find((one) => one.id === id)?.digest
+  const applied = observed && releases.findLast((release) => digestIn(release) === observed.digest)
+  const previous = applied ?? latestRelease(releases)
+  const outputs = previous ? outputsOf(previous.rendered, id) : []
+  if (previous === undefined || outputs.length === 0) return undefined
+  const causes = await target.rerunCauses?.(id, { previous: previous.rendered.resources, desired: rendered.resources })
+  // A cluster may have cleaned up a completed Job.
+  const isDone = observed ? observed.readiness.state === 'ready' : expectedRelease(releases)?.status === 'deployed'
+  const hasCompleted = target.rerunCauses
+    ? causes !== undefined && (await hasWritten(resource, outputs, facts))
+    : isDone
+  const hasNewOutput = outputsOf(rendered, id).some((name) => !outputs.includes(name))
+  const isChanged = digestIn(previous) !== resource.digest
+  const { files = [], settings = isChanged && hasCompleted ? ['its image or its settings'] : [] } = causes ?? {}
+  const canKeep = hasCompleted && !hasNewOutput && !forced.includes(id)
+  const isKept = canKeep && (keepsOutputs || files.length + settings.length === 0)
+  return {
+    resource,
+    outputs,
+    files,
+    settings: hasNewOutput ? [...settings, 'its list of outputs'] : settings,
+    isChanged,
+    canKeep,
+    isKept,
+  }
+}
+
+/** A job may exit with 0 without writing its outputs. After a rollback, only the release has them. */
+async function hasWritten(
+  { id, component }: Resource,
+  names: readonly string[],
+  { target, signal }: OutputFacts,
+): Promise<boolean> {
+  const text = await target.readOutputs?.({ component, resource: id, signal })
+  return text === null || !('problem' in parseOutputs(text, names))
+}
+
+function outputsOf({ workloads }: Rendered, id: string): readonly string[] {
+  const gates = workloads.find(({ resource }) => resource === id)?.gates ?? []
+  return gates.flatMap((gate) => (gate.kind === 'job-outputs' ? gate.names : []))
+}
+
+/** Returns the ids of the jobs that get a new revision without a run. */
+export function sparedAmong(jobs: readonly OutputJob[]): ReadonlySet<string> {
+  return new Set(jobs.filter(({ isKept, isChanged }) => isKept && isChanged).map(({ resource }) => resource.id))
+}
+
+/** Adds to a plan which outputs it keeps and which it replaces. */
+export function withOutputJobs(plan: Plan, jobs: readonly OutputJob[], releases: readonly Release[]): Plan {
+  if (jobs.length === 0) return plan
+  const kept = jobs.filter(({ isKept }) => isKept)
+  const replaced = jobs
+    .filter(({ isKept, resource }) => !isKept && runsJob(plan, resource.component, releases))
+    .map(replacementOf)
+  return {
+    ...plan,
+    keptJobs: kept.map(({ resource }) => resource.id),
+    replacedOutputs: replaced.length > 0 ? replaced : undefined,
+    warnings: [...kept.flatMap(keptWarning), ...plan.warnings],
+  }
+}
+
+function replacementOf(job: OutputJob): OutputReplacement {
+  const {
+    resource: { component },
+    outputs,
+    files,
+    canKeep,
+  } = job
+  const causes = causesText(job)
+  const reason = causes ? ` The cause is a change to ${causes}.` : ''
+  const warning = `${component} runs again, which replaces its outputs: ${outputs.join(', ')}.${reason}`
+  return { component, outputs, files, canKeep, warning }
+}
+
+function keptWarning(job: OutputJob): readonly string[] {
+  const { component } = job.resource
+  const causes = causesText(job)
+  if (causes === undefined) return []
+  return [
+    `${component} keeps its outputs despite the change to ${causes}, and later deploys keep them too. To replace them, run \`windlass restart ${component}\`, and deploy.`,
+  ]
+}
+
+function causesText({ files, settings }: RerunCauses): string | undefined {
+  const causes = [...files, ...settings]
+  const more = causes.length > shownCauses ? [`${causes.length - shownCauses} more`] : []
+  return causes.length === 0 ? undefined : listed([...causes.slice(0, shownCauses), ...more])
+}

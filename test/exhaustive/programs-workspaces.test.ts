@@ -1,0 +1,85 @@
+import { cpSync, existsSync, globSync, rmSync, utimesSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { Place } from '../harness/place.ts'
+import { programProject, serverAnswering } from '../harness/program-project.ts'
+
+/** Without a usable state directory, builds go where version 0.3.0 had them. */
+const inProject = { XDG_STATE_HOME: '/dev/null' }
+
+test('a member of a workspace gets the root and its dependencies, and nothing else', async () => {
+  await using place = await Place.make()
+  const { describe, windlass, get } = programProject(place)
+  place.write('package.json', '{ "workspaces": ["api", "libs/*"] }')
+  place.write('api/package.json', '{ "name": "api", "dependencies": { "greeting": "*" } }')
+  place.write('api/main.js', serverAnswering("request.url === '/cwd' ? process.cwd() : require('greeting')"))
+  for (const name of ['greeting', 'other']) {
+    place.write(`libs/${name}/package.json`, JSON.stringify({ name, version: '1.0.0' }))
+    place.write(`libs/${name}/index.js`, "module.exports = 'one'")
+  }
+  place.write('.gitignore', 'local.config.js')
+  for (const name of ['.env', 'README.md', 'local.config.js', 'tsconfig.base.json']) place.write(name, '')
+  describe({ prepare: [['npm', 'install', '--offline', '--no-audit', '--no-package-lock']] })
+  expect(await windlass('deploy')).toMatch(/^0 /)
+  expect(
+    globSync(['*', '.env', 'libs/*'], { cwd: join(await get('/cwd'), '..') })
+      .toSorted()
+      .join(' '),
+  ).toBe('api libs libs/greeting node_modules package.json tsconfig.base.json')
+  expect(existsSync(join(place.directory, 'node_modules'))).toBe(false)
+
+  place.write('libs/other/index.js', '')
+  expect(await windlass('deploy')).toContain('nothing to do')
+  place.write('libs/greeting/index.js', "module.exports = 'two'")
+  await windlass('deploy')
+  expect(await get()).toBe('two')
+  expect(await windlass('rollback')).toContain('is verified')
+  expect(await get()).toBe('one')
+})
+
+test('a build is made again if it is missing, and only its own project deletes it', async () => {
+  await using place = await Place.make()
+  const { describe, windlass, get } = programProject(place)
+  place.write('api/main.js', serverAnswering('process.cwd()'))
+  describe({ prepare: [] })
+  await windlass('deploy')
+  expect(await get()).not.toContain(place.directory)
+  rmSync(await get(), { recursive: true })
+  expect(await windlass('deploy')).toMatch(/^0 /)
+  const directory = await get()
+
+  const copy = join(place.directory, 'copy/home')
+  cpSync(place.home, copy, { recursive: true })
+  expect(await windlass(`down --volumes --yes --home ${copy}`)).toMatch(/^0 /)
+  expect([existsSync(copy), existsSync(await get())]).toEqual([false, true])
+  await windlass('down --volumes --yes')
+  expect(existsSync(join(directory, '..'))).toBe(false)
+})
+
+test('a deployed component that loads the packages of the project stays there, and is not verified', async () => {
+  await using place = await Place.make()
+  const { describe, windlass } = programProject(place)
+  place.write('node_modules/greeting/index.js', "module.exports = 'hello'")
+  place.write('api/package.json', '{ "dependencies": { "greeting": "1" } }')
+  place.write('api/main.js', serverAnswering("require('greeting')"))
+  describe({ prepare: [] })
+  expect(await windlass('deploy', inProject)).toContain('Set XDG_STATE_HOME')
+  place.write('api/edit', '')
+  expect(await windlass('deploy')).toMatch(/^0 .*not verified: api loads greeting from outside its release/s)
+})
+
+test('a build without its workspace stays until it changes, and a rollback to it is not verified', async () => {
+  await using place = await Place.make()
+  const { describe, windlass, get } = programProject(place)
+  place.write('api/package.json', '{}')
+  place.write('api/main.js', serverAnswering('process.cwd()'))
+  describe({ prepare: [] })
+  await windlass('deploy', inProject)
+  place.write('pnpm-workspace.yaml', 'packages: [api]')
+  utimesSync(join(place.directory, 'pnpm-workspace.yaml'), 0, 0)
+  expect(await windlass('deploy')).toContain('nothing to do')
+  place.write('api/edit', '')
+  await windlass('deploy')
+  expect(await get()).not.toContain(place.directory)
+  expect(await windlass('rollback')).toMatch(/^0 .*not verified: api may run your present files/s)
+})
