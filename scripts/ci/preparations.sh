@@ -135,7 +135,7 @@ prepare_tutorial() {
 }
 
 # forge would download its compiler, so it gets the one from npm.
-prepare_dapp_tools() {
+install_dapp_tools() {
   local tools=$work/dapp-tools
   npm install --silent --prefix "$tools" pnpm@10 solc@0.8.28 @foundry-rs/forge@1 @foundry-rs/anvil@1 &&
     mkdir -p "$work/tools" && cp "$servers/solc.cjs" "$tools" &&
@@ -150,7 +150,7 @@ prepare_dapp() {
   local packages project
   { compgen -G '/usr/lib/postgresql/*/bin/initdb' && python3 -c 'import ensurepip'; } >/dev/null 2>&1 ||
     apt-get install -y -qq --no-install-recommends postgresql python3-venv >/dev/null || return
-  prepare dapp_tools && python3 -m venv "$work/dapp/venv" || return
+  install_dapp_tools && python3 -m venv "$work/dapp/venv" || return
   # Under an older Node.js, pnpm would skip Hardhat's native package.
   for packages in 'ethers@6 solc@0.8 knex@3 pg@8 vite@6 express@4' express@5 \
     'hardhat@3 @nomicfoundation/hardhat-ignition@3 solc@0.8.28'; do

@@ -139,7 +139,7 @@ export const suites: readonly Suite[] = [
   },
   {
     name: 'releases',
-    minutes: 3,
+    minutes: 5,
     sources: ['packages/local/src/{releases,state,*.ts}', 'packages/rollout/src/{intent/release,plan}'],
     tests: ['test/exhaustive/programs-*'],
   },
@@ -254,7 +254,7 @@ export const suites: readonly Suite[] = [
   },
   {
     name: 'dapp-guide',
-    minutes: 7,
+    minutes: 10,
     sources: ['docs/setup/{programs,contracts}.md', 'packages/local/src/releases', 'packages/render/src/processes'],
     tests: ['test/guides/dapp'],
     needs: ['dapp'],

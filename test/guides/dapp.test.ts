@@ -1,5 +1,5 @@
 import { globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { createPublicClient, getAddress, http, parseAbi } from 'viem'
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
@@ -44,6 +44,8 @@ test('clients get the old page, contract and packages after each rollback, and l
 
 test('Ignition and forge script deploy the edited contract on anvil, also after a reset', async () => {
   const reader = new Reader()
+  // Hardhat needs a recent Node.js.
+  await reader.run(`export PATH="${dirname(process.execPath)}:$PATH"`)
   const steps = readGuide('docs/setup/contracts.md')
   const client = createPublicClient({ transport: http('http://127.0.0.1:8545') })
   const abi = parseAbi(['function title() view returns (string)'])
