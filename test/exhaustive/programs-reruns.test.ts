@@ -46,7 +46,7 @@ test.each([{ prepare: [] }, {}])(
     expect(await addressAfter('up --detach')).toBe('1')
 
     const rerunOn = ['src']
-    describe({ rerunOn }, place.ports.ws)
+    describe({ rerunOn }, place.ports.p2p)
     place.write('README.md', 'new')
     expect(await addressAfter('deploy')).toBe('1')
 
@@ -60,7 +60,7 @@ test.each([{ prepare: [] }, {}])(
     rmSync(join(place.directory, 'state'), { recursive: true, force: true })
     expect(await addressAfter('deploy')).toBe('1')
 
-    describe({ rerunOn, env: { SUPPLY: '5' } }, place.ports.ws)
+    describe({ rerunOn, env: { SUPPLY: '5' } }, place.ports.p2p)
     expect(await addressAfter('deploy')).toBe('3')
   },
 )

@@ -159,8 +159,9 @@ export function withoutDigests(changes: readonly FieldChange[]): readonly FieldC
 /** On one machine, a variable lists the parts of a revision that are neither settings nor code, as `NAME@FINGERPRINT`. */
 export function changedRevisionParts({ path, from, to }: FieldChange): readonly string[] {
   if (path !== 'environment.WINDLASS_REVISION') return []
-  const partsIn = (value = '') => new Set(value.match(/[^" ]+@[^" ]+/g))
-  const changed = [...partsIn(from).symmetricDifference(partsIn(to))]
+  const partsIn = (value = '') => [...(value.match(/[^" ]+@[^" ]+/g) ?? [])]
+  const [before, now] = [partsIn(from), partsIn(to)]
+  const changed = [...before, ...now].filter((part) => before.includes(part) !== now.includes(part))
   return [...new Set(changed.map((part) => part.slice(0, part.indexOf('@'))))]
 }
 

@@ -309,7 +309,7 @@ export interface ReleaseSummary extends ReleaseDetails {
   readonly changes?: readonly string[]
   readonly by: string
   readonly createdAtMs: number
-  readonly tookMs?: number
+  readonly tookMs?: number | undefined
   /** An empty list is omitted. */
   readonly unverified?: readonly Unverified[]
 }

@@ -45,8 +45,6 @@ export interface DeployFlags extends ConsentFlags {
   readonly yes?: boolean
   /** Whether changed jobs keep their outputs instead of running again. */
   readonly keepOutputs?: boolean
-  /** Whether each edit is deployed at once. */
-  readonly watch?: boolean
   /** Whether to back up data that the release may migrate. */
   readonly backup?: boolean
   /** The only components to change. */
