@@ -607,7 +607,7 @@ http.createServer(({ url }, reply) => reply.end(JSON.stringify({ height: Math.fl
   expect(() => docker('start', `${project}-signer-1`)).toThrow('use-windlass-start')
   await place.done(['down', '--yes'])
   expect(docker('ps', '--all', '--quiet', '--filter', `name=${project}`)).toBe('')
-  expect((await place.run(['up', '--detach'])).stderr).toContain('WINDLASS_KEY_SIGNS')
+  expect((await place.run(['up', '--detach'])).stdout).toContain('signer-0 is stopped')
   expect(place.read('data/starts')).toBe('...')
 })
 

@@ -3,7 +3,7 @@
 /** Glob patterns of the simulations of the deployer, without `.test.ts`. */
 export const simulationTests = [
   'packages/rollout/src/change/change',
-  'packages/rollout/src/check/simulation',
+  'packages/rollout/src/check/{signs-elsewhere,simulation}',
   'packages/rollout/src/intent/move-data',
   'packages/rollout/src/intent/release/{bad-versions,foreign-network}',
   'packages/rollout/src/traffic/{canary,judge-traffic}',
@@ -18,5 +18,5 @@ export const slowTests = [
   'test/command-{beside,monitors,outputs}',
   'test/detector-{delivery,provider-faults,safe}',
   'test/{ethereum,libraries,programs-continue,programs-keep-data,rollback-builds,rollout}',
-  'test/{missing-programs,settings-have-effect,validator-switch}',
+  'test/{missing-programs,scheduled-jobs,settings-have-effect,validator-switch}',
 ]

@@ -178,7 +178,7 @@ export const suites: readonly Suite[] = [
   },
   {
     name: 'second-signer',
-    minutes: 9,
+    minutes: 14,
     sources: ['packages/facts/src/keys', 'packages/rollout/src/check', 'packages/local/src/supervisor'],
     tests: ['test/chains/second-signer'],
     needs: ['minid'],

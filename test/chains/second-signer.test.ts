@@ -1,10 +1,12 @@
-import { cpSync } from 'node:fs'
+import { cpSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { type Home, homeAt } from '../../packages/local/src/files/home.ts'
 import { startSupervisor } from '../../packages/local/src/launch/start-supervisor.ts'
 import { killGroup } from '../../packages/local/src/processes/process-identity.ts'
 import { findStrays } from '../../packages/local/src/processes/stray-processes.ts'
+import { readSetStatus } from '../../packages/local/src/state/set-status.ts'
+import { isHeldByVoteGuard } from '../../packages/local/src/state/stops.ts'
 import { presentSupervisor } from '../../packages/local/src/state/supervisor-claim.ts'
 import { CosmosNetwork } from '../harness/cosmos-network.ts'
 import { messageReceiver } from '../harness/message-receiver.ts'
@@ -23,6 +25,78 @@ function cutPower(home: Home): void {
   if (supervisor) killGroup(supervisor.process)
   for (const program of findStrays(home, new Set())) killGroup(program)
 }
+
+/** Kills the process of a replica, and waits until its supervisor has started another. */
+async function crash(place: Place, component: string, ordinal: number): Promise<void> {
+  const read = () => readSetStatus(homeAt(place.home), `processes/${component}`)?.replicas[ordinal]
+  const { process: running, run = 0 } = read() ?? {}
+  if (running) killGroup(running)
+  await expect.poll(read).toMatchObject({ run: run + 1, readiness: { state: 'ready' } })
+}
+
+test('a crashing validator is held beside a spare, through down and up', { timeout: 900_000 }, async (context) => {
+  needsProgram(context, 'minid')
+  await using network = await CosmosNetwork.start()
+  await using place = await Place.make()
+  const { sentry, validator } = network.components(place)
+  const run = ['sh', '-c', 'test ! -e "$WINDLASS_DATA_DIR/damaged" && exec "$@"', 'start', ...validator.run]
+  const components = {
+    sentry: { ...sentry, replicas: 1, observeBlocks: 1 },
+    validator: { ...validator, run, observeBlocks: 1 },
+  }
+  place.write('windlass.yaml', JSON.stringify({ name: 'cosmos', components }))
+  copyHome(network, place, 'validator-0')
+  await place.done(['up', '--detach'])
+  const home = homeAt(place.home)
+  place.write('home/data/validator-0/damaged', '')
+  for (const replica of readSetStatus(home, 'processes/validator')?.replicas ?? [])
+    if (replica.process) killGroup(replica.process)
+  {
+    await using _ = await network.startSpare()
+    await expect.poll(() => isHeldByVoteGuard(home, 'validator-0'), { timeout: 240_000 }).toBe(true)
+    rmSync(join(home.data, 'validator-0/damaged'))
+    await place.done(['down', '--yes'])
+    expect(await outcomeOf(place, ['up', '--detach'])).toEqual([0, expect.stringContaining('validator-0 is stopped')])
+    expect(await outcomeOf(place, ['start', 'validator'])).toEqual(refusal)
+  }
+  await place.done(['start', 'validator'])
+  expect(await network.doubleVotes()).toEqual([])
+})
+
+test('validators with a Windlass each go down and return together', { timeout: 900_000 }, async (context) => {
+  needsProgram(context, 'minid')
+  await using network = await CosmosNetwork.start()
+  await network.stopOthers()
+  await using large = await Place.make()
+  await using small = await Place.make()
+  const operators = [
+    { place: large, name: 'others', other: small, peer: 'validator-0' },
+    { place: small, name: 'validator-0', other: large, peer: 'others' },
+  ] as const
+  const writeStacks = (hasReference: boolean) => {
+    for (const { place, other, peer } of operators) {
+      const { sentry, validator } = network.components(place)
+      const reference = hasReference ? `http://127.0.0.1:${other.ports.rpc}` : undefined
+      const env = { DIAL: network.peerAt(peer, other.ports.p2p) }
+      const node = { ...validator, needs: [], ports: sentry.ports, reference, env, observeBlocks: 1 }
+      place.write('windlass.yaml', JSON.stringify({ name: 'cosmos', components: { node } }))
+    }
+  }
+  const together = (...words: string[]) => Promise.all(operators.map(({ place }) => place.done(words)))
+  for (const { place, name } of operators) copyHome(network, place, name, 'node-0')
+  writeStacks(false)
+  await together('up', '--detach')
+  writeStacks(true)
+  await together('down', '--yes')
+  await together('up', '--detach')
+
+  const lastVote = (place: Place) =>
+    Number(JSON.parse(place.read('home/data/node-0/data/priv_validator_state.json')).height)
+  for (const { place } of operators) cutPower(homeAt(place.home))
+  const height = lastVote(large)
+  for (const { place } of operators) startSupervisor(homeAt(place.home), { PATH: process.env['PATH'] ?? '' })
+  for (const { place } of operators) await expect.poll(() => lastVote(place)).toBeGreaterThan(height + 2)
+})
 
 test('no start doubles the votes of a spare', { timeout: 900_000 }, async (context) => {
   needsProgram(context, 'minid')
@@ -129,7 +203,7 @@ test('a whole network with a sentry returns after down', { timeout: 900_000 }, a
   expect(await outcomeOf(place, ['verify'])).toEqual([0, expect.not.stringContaining('could not check')])
 })
 
-test('twenty ordinary stops and starts meet no refusal', { timeout: 1_200_000 }, async (context) => {
+test('twenty ordinary stops, crashes and starts meet no refusal', { timeout: 1_200_000 }, async (context) => {
   needsProgram(context, 'minid')
   await using network = await CosmosNetwork.start()
   await network.stopOthers()
@@ -153,6 +227,7 @@ test('twenty ordinary stops and starts meet no refusal', { timeout: 1_200_000 },
   place.write('windlass.yaml', JSON.stringify({ name: 'cosmos', components: { node } }))
   await place.done(['up', '--detach'])
   for (const name of ['node', 'node-0', ...Array<string>(18).fill('node-1')]) {
+    await crash(place, 'node', name === 'node-0' ? 0 : 1)
     await place.done(['stop', name, '--accept-quorum-loss'])
     expect(await outcomeOf(place, ['start', name])).toEqual([0, expect.not.stringContaining('could not check')])
   }

@@ -81,3 +81,47 @@ test('a scheduled job gets a note until it has run, and a missing image fails it
   expect((await place.ends(3, 'deploy')).stdout).toContain('node:misspelt is not in its registry')
   expect((await place.ends(0, 'health')).stdout).toContain(note)
 })
+
+test('a scheduled job is suspended, run by hand and resumed, and only a success ends its failure', async () => {
+  const billing = { ...running('process.exit(4)'), kind: 'job', schedule: '0 0 1 1 *', retries: 0 }
+  await using place = await CommandPlace.make({ stack: { components: { billing } } })
+  const read = (...args: string[]) => kubectl(place.namespace, 'get', ...args)
+  const isSuspended = () => read('cronjobs', '-o=jsonpath={.items[0].spec.suspend}')
+  await place.ends(0, 'deploy')
+  await place.ends(0, 'restart')
+  expect(await read('jobs', '-o=name')).toBe('')
+  expect((await place.ends(1, 'restart', 'billing')).stdout).toContain('exited with code 4')
+  expect(await isSuspended()).toBe('false')
+
+  await place.ends(0, 'stop', 'billing')
+  place.write({ billing: running('0') })
+  await place.ends(0, 'deploy')
+  expect(await isSuspended()).toBe('true')
+  expect((await place.ends(0, 'start', 'billing')).stdout).toContain('No missed run')
+  expect(await isSuspended()).toBe('false')
+  expect((await place.run('health')).stdout).toContain('no run of billing has succeeded')
+
+  await place.ends(0, 'stop', 'billing')
+  await place.ends(0, 'restart', 'billing')
+  expect(await isSuspended()).toBe('true')
+  await place.ends(0, 'start', 'billing')
+  await place.ends(0, 'health')
+})
+
+test('the stop of a signer outlasts down, and that of a scheduled job does not', async () => {
+  const oracle = { ...indexer, env: {}, replicas: 1, signs: true }
+  const billing = { ...running('0'), kind: 'job', schedule: '0 0 1 1 *' }
+  await using place = await CommandPlace.make({ stack: { components: { oracle, billing } } })
+  const read = (kinds: string, field: string) =>
+    kubectl(place.namespace, 'get', kinds, `-o=jsonpath={.items[0].spec.${field}}`)
+  await place.ends(0, 'deploy')
+  await place.ends(0, 'stop', 'oracle', 'billing')
+  await place.ends(0, 'down', '--yes')
+  await place.ends(0, 'deploy')
+  expect([await read('deployments,statefulsets', 'replicas'), await read('cronjobs', 'suspend')]).toEqual([
+    '0',
+    'false',
+  ])
+  await place.ends(0, 'start', 'oracle')
+  expect(await read('deployments,statefulsets', 'replicas')).toBe('1')
+})

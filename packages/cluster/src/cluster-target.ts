@@ -27,6 +27,7 @@ import { completeAdoption } from './change/apply/complete-adoption.ts'
 import { listSigners, runTask } from './change/ethereum-operations.ts'
 import { removeResource } from './change/remove/remove-resource.ts'
 import { replacePod, restartPod, Turns } from './change/replace/replace-replica.ts'
+import { isCronJob, runCronJob } from './change/replace/scheduled-runs.ts'
 import { startPods, stopPods } from './change/replace/stop-replicas.ts'
 import { Mirror } from './observe/mirror.ts'
 import { appliedObjects, observeNamespace, readObjects } from './observe/observe-namespace.ts'
@@ -192,7 +193,8 @@ export function createClusterTarget(options: ClusterTargetOptions): ClusterTarge
       await replacePod(context, request).finally(() => mirror.renew(parseResourceId(request.id).kind))
     },
     async restartReplica(request) {
-      await restartPod(context, request).finally(() => mirror.renew(parseResourceId(request.id).kind))
+      const restart = isCronJob(request.id) ? runCronJob({ ...scope, ...request }) : restartPod(context, request)
+      await restart.finally(() => mirror.renew(parseResourceId(request.id).kind))
     },
     stopReplicas: (choice) => stopPods(scope, choice).finally(() => mirror.renew(parseResourceId(choice.id).kind)),
     startReplicas: (choice) => startPods(scope, choice).finally(() => mirror.renew(parseResourceId(choice.id).kind)),

@@ -9,6 +9,7 @@ interface Cosmovisor {
   /** The file names of the chain's program. */
   readonly programs: readonly string[]
   readonly downloads: boolean
+  readonly keepsCase: boolean
 }
 
 /** Reads the settings of Cosmovisor from the processes of a replica, because a start script may set them. */
@@ -25,6 +26,7 @@ function findCosmovisor(dataDirectory: string): Cosmovisor | undefined {
     folder,
     programs: name ? [name] : entriesOf(join(folder, 'current/bin')).map((entry) => entry.name),
     downloads: setting('DAEMON_ALLOW_DOWNLOAD_BINARIES')?.toLowerCase() === 'true',
+    keepsCase: setting('COSMOVISOR_DISABLE_RECASE')?.toLowerCase() === 'true',
   }
 }
 
@@ -42,12 +44,21 @@ export function stagedProgram(root: string, replica: string, plan: string): 'rea
   const cosmovisor = findCosmovisor(join(homeAt(root).data, replica))
   if (cosmovisor === undefined) return 'unknown'
   const { folder, programs, downloads } = cosmovisor
-  // Cosmovisor escapes the name as a URL path, and by default converts it to lower case.
-  const staged = entriesOf(join(folder, 'upgrades'))
-    .filter(({ name }) => [plan, plan.toLowerCase()].includes(ifReadable(() => decodeURIComponent(name)) ?? name))
-    .map(({ name }) => join(folder, 'upgrades', name, 'bin'))
-    .flatMap((bin) => entriesOf(bin).map(({ name }) => join(bin, name)))
+  const bin = join(folder, 'upgrades', folderNameOf(plan, cosmovisor), 'bin')
+  const staged = entriesOf(bin)
+    .map(({ name }) => join(bin, name))
     .filter((file) => programs.length === 0 || programs.includes(basename(file)))
     .flatMap((file) => fileAt(file) ?? [])
   return downloads || staged.some(isExecutable) ? 'ready' : 'missing'
+}
+
+/** Returns the name of the folder below `upgrades` that the Cosmovisor of a replica opens for a plan. */
+export function upgradeFolder(root: string, replica: string, plan: string): string {
+  return folderNameOf(plan, findCosmovisor(join(homeAt(root).data, replica)))
+}
+
+/** Cosmovisor converts the name to lower case by default, and escapes it with Go's `url.PathEscape`. */
+function folderNameOf(plan: string, cosmovisor: Cosmovisor | undefined): string {
+  const escaped = (text: string) => Buffer.from(text).toString('hex').toUpperCase().replace(/../g, '%$&')
+  return (cosmovisor?.keepsCase ? plan : plan.toLowerCase()).replace(/[^\w.~$&+:=@-]+/g, escaped)
 }

@@ -46,7 +46,9 @@ import { replicasToApply, secretsToApply } from './replicas-to-apply.ts'
 import { replicasToLoad } from './replicas-to-load.ts'
 import { findRerunCauses } from './rerun-causes.ts'
 import { differOnlyInPrograms } from './revision.ts'
+import { runNodeTask } from './run-node-task.ts'
 import type { AttachedCommand } from './run-program.ts'
+import { isScheduled, runScheduledJob } from './run-scheduled-job.ts'
 import { findSecretVariable, recordAppliedSecrets, type SecretFiles, withSecretFiles } from './secret-variables.ts'
 import { checkNeeds } from './server/check-needs.ts'
 import { type ServerFacts, serverFacts } from './server/server-facts.ts'
@@ -80,7 +82,7 @@ export interface LocalTargetOptions {
   readonly environment: Readonly<Record<string, string | undefined>>
   /** Reads the files with the secrets that `environment` lacks. */
   readonly readSecretFiles?: () => SecretFiles
-  /** Absolute path of the program that asks the chain about a validator key at boot. */
+  /** Absolute path of the program that asks the chain about a validator key before each start. */
   readonly bootCheckEntry?: () => string
   readonly probing?: Partial<Probing>
   /** Size above which the log of a run is rotated. */
@@ -303,7 +305,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
 
     remains: () => remainsOfProjects(home),
 
-    async apply({ resource, replicas, signal, ...completion }) {
+    async apply({ resource, replicas, stopped, signal, ...completion }) {
       signal.throwIfAborted()
       const { id, component } = resource
       const set = processSetOf(resource)
@@ -319,7 +321,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
       for (const replica of applied) overrideCompletion(home, replica, { resource, ...completion })
       await acceptLossesOfApplied(home, id, applied)
       await wantProject(home, resource, applied, prepared?.projects.takeover)
-      const change = { home, resource, set, secrets, applied, replicas, inherited: variables }
+      const change = { home, resource, set, secrets, applied, replicas, stopped, inherited: variables }
       await reloadEntry(change, orClosed(signal))
       const generation = wantApplied(change)
       recordAppliedSecrets(revisionContext, resource)
@@ -351,7 +353,8 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
 
     replaceReplica: (request) => replace(request, { restart: false }),
 
-    restartReplica: (request) => replace(request, { restart: true }),
+    restartReplica: (request) =>
+      isScheduled(home, request.id) ? runScheduledJob({ home, until }, request) : replace(request, { restart: true }),
 
     stopReplicas: (choice) => stopReplicas({ home, until }, choice),
 

@@ -17,8 +17,9 @@ import { isFrozen, measuredProcess } from './processes/containers.ts'
 import { isOfThisBoot, isRunning, sumOfTree } from './processes/process-identity.ts'
 import { type DesiredReplica, type DesiredSet, readDesiredSets } from './state/desired-set.ts'
 import { hasFoundDoppelganger } from './state/doppelgangers.ts'
+import { failedRunOf } from './state/failed-runs.ts'
 import { decodeReadiness, type ReplicaStatus, readSetStatuses, type SetStatus } from './state/set-status.ts'
-import { isHeldAtBoot, isStopped, isStoppedOutside } from './state/stops.ts'
+import { isHeldByVoteGuard, isStopped, isStoppedOutside } from './state/stops.ts'
 import { presentSupervisor, type Supervisor } from './state/supervisor-claim.ts'
 import { lostDataOf } from './supervisor/data-guard.ts'
 import { engineOutageAtMs } from './supervisor/engine-outage.ts'
@@ -99,7 +100,7 @@ async function observeReplica(view: ReplicaView): Promise<ObservedReplica> {
   // How the run before the current one ended, unless it was stopped for a change.
   const exit = seen?.exits.findLast(({ cause }) => cause !== 'stopped')
   const stop = seen?.exits.findLast(({ cause }) => cause === 'stopped')
-  const readiness = withFirstRun(await readinessOf(view), seen)
+  const readiness = withRuns(await readinessOf(view), view)
   const isDown = readiness.state === 'failed' || readiness.reason === stoppedReason
   const lostData = wanted && isDown ? await lostDataOf(view.home, wanted) : []
   const isPaused = readiness.state === 'ready' && wanted?.launch.container && measured && isFrozen(measured)
@@ -123,10 +124,13 @@ async function observeReplica(view: ReplicaView): Promise<ObservedReplica> {
   }
 }
 
-/** Marks a scheduled job that has not started since its revision changed. */
-function withFirstRun(readiness: Readiness, seen: ReplicaStatus | undefined): Readiness {
-  const isWaiting = readiness.reason === 'Scheduled' && seen?.startedAtMs === null
-  return isWaiting ? { ...readiness, condition: { kind: 'ready', awaitsFirstRun: true } } : readiness
+/** Adds whether a scheduled job has run since its revision changed, and a failure from before that. */
+function withRuns(readiness: Readiness, { home, wanted, seen }: ReplicaView): Readiness {
+  if (wanted?.care.schedule === undefined || seen === undefined || readiness.state !== 'ready') return readiness
+  const hasRun = seen.startedAtMs !== null || seen.exits.at(-1)?.digest === seen.digest
+  const earlierFailure = failedRunOf(home, wanted.name)
+  if (hasRun && earlierFailure === undefined) return readiness
+  return { ...readiness, condition: { kind: 'ready', awaitsFirstRun: !hasRun, earlierFailure } }
 }
 
 /**
@@ -143,7 +147,9 @@ function digestOf(running: ReplicaStatus | DesiredReplica | undefined, desired: 
 async function readinessOf(view: ReplicaView): Promise<Readiness> {
   const { wanted, seen, desired, status, supervisor, nowMs } = view
   const hasEnded = !seen?.process || !isOfThisBoot(seen.process)
-  if (wanted && hasEnded && (hasFoundDoppelganger(wanted) || isHeldAtBoot(view.home, wanted.name)))
+  if (wanted && hasEnded && isHeldByVoteGuard(view.home, wanted.name))
+    return stoppedReadiness(seen?.readiness.sinceMs ?? nowMs, 'vote-guard')
+  if (wanted && hasEnded && hasFoundDoppelganger(wanted))
     return stoppedReadiness(seen?.readiness.sinceMs ?? nowMs, 'doppelganger')
   if (wanted && hasEnded && isStopped(view.home, wanted.name)) return stoppedReadiness(seen?.readiness.sinceMs ?? nowMs)
   // The status that an earlier supervisor wrote may be outdated.

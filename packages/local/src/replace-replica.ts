@@ -3,6 +3,7 @@ import type { Home } from './files/home.ts'
 import { acceptLosses } from './lost-data.ts'
 import { readDesiredSet } from './state/desired-set.ts'
 import type { ReplicaStatus, SetStatus } from './state/set-status.ts'
+import { isHeldByVoteGuard } from './state/stops.ts'
 import { wantReplaced } from './state/want.ts'
 
 /** Asks the supervisor to replace a replica. Returns a test of whether its successor has started, which throws if it cannot. */
@@ -18,6 +19,7 @@ export async function replaceReplica(
   return (status) => {
     const seen = status.replicas.find((one) => one.ordinal === ordinal)
     if (status.generation < generation || seen?.revision !== replica.revision) return false
+    if (isHeldByVoteGuard(home, seen.name)) throw votesElsewhere(seen)
     if (seen.readiness.state === 'failed' && seen.startedAtMs === null) throw notStarted(seen)
     return seen.startedAtMs !== null
   }
@@ -28,4 +30,14 @@ function notStarted(seen: ReplicaStatus): CodedError {
     hint: 'Correct the cause, or roll back to the previous release.',
     details: { reason: seen.readiness.reason },
   })
+}
+
+function votesElsewhere({ name }: ReplicaStatus): CodedError {
+  return new CodedError(
+    'WINDLASS_KEY_SIGNS',
+    `Something else has signed with the key of ${name}, which stays stopped.`,
+    {
+      hint: `Stop that signer for good, and then run \`windlass start ${name}\`.`,
+    },
+  )
 }

@@ -1,5 +1,7 @@
+import { isDeepStrictEqual } from 'node:util'
 import type { UpgradedNode } from '@windlass/target/release-queries'
-import { scriptOf, whyUnusable } from './supervisor/start-failure.ts'
+import { hashFile } from './files/file-facts.ts'
+import { fileOf, scriptOf, whyUnusable } from './supervisor/start-failure.ts'
 
 /** Says why the program of an upgrade could not start with this `PATH`. Returns `undefined` if no reason is found. */
 export function whyUpgradeCannotStart(
@@ -24,6 +26,25 @@ export function whyUpgradeCannotStart(
   const named = upgrade?.run?.filter((word, index) => isProgram(word, index) && !word.includes('$(')) ?? []
   const started = named.flatMap((file) => binaryBehind({ file, directory, path }) ?? [])
   return [...named, ...started].map(whyNot).find(Boolean)
+}
+
+/** Whether an upgrade would run the same scripts and programs, by their content, with the same arguments. */
+export async function runsSameProgram(
+  { directory, run = [], upgrade }: Omit<UpgradedNode, 'env'>,
+  path: string | undefined,
+): Promise<boolean> {
+  if (directory === undefined) return false
+  const contentOf = async (file: string) => {
+    const found = fileOf({ file, directory, path })
+    return found === undefined ? file : hashFile(found).catch(() => file)
+  }
+  const identify = async (file: string) => {
+    const script = scriptOf({ file, directory, path })
+    const binary = script && likelyBinaryBehind({ file, directory, path })
+    return script && binary ? script.replaceAll(binary, await contentOf(binary)) : contentOf(file)
+  }
+  const [before, after] = await Promise.all([run, upgrade?.run ?? run].map((words) => Promise.all(words.map(identify))))
+  return isDeepStrictEqual(before, after)
 }
 
 const wrapper = /(^|\/)((ba|da|z)?sh|env|nice|ionice|taskset|sudo)$/

@@ -197,7 +197,12 @@ export const checkScenarios: Partial<Record<UnverifiedKind, CheckScenario>> = {
       const loss = { job: 'sim/seed', store: 'sim/app', atMs: clock.nowMs(), isUnmounted: true }
       const isLost = () =>
         world.processes().some(({ name, startedAtMs }) => name === 'seed-0' && startedAtMs < loss.atMs)
-      stack.extendTarget({ lostSetups: async () => (isLost() ? [loss] : []) })
+      stack.extendTarget({
+        lostSetups: async () => (isLost() ? [loss] : []),
+        forgetLostSetups: () => {
+          loss.atMs = 0
+        },
+      })
     },
   },
   'missing-setting': {

@@ -43,6 +43,8 @@ export class SimulatedCosmos {
   sentrySyncMs: number | undefined
   /** The voting power of the other validators. The key has 10. */
   othersPower = 90
+  /** Whether the vote file can be read, as on one machine. */
+  hasVoteFile = false
   hasSignedTwice = false
   /** Whether recent blocks hold evidence that the key has voted twice. */
   hasEvidence = false
@@ -53,16 +55,19 @@ export class SimulatedCosmos {
   #ownKey: string | undefined
   #hasSpare = false
   #isHalted = false
-  #cutOffHeight: number | undefined
+  /** The heights at which witnesses stand still, by name. */
+  readonly #frozen = new Map<string, number>()
+  #lastVoteHeight: number | undefined
 
   constructor() {
     const { world, target } = this.simulation
     world.call = ({ component, request }) =>
-      component === 'sentry' ? this.#respondAsSentry(request.path) : this.#respond(request.path)
+      component === 'sentry' ? this.#respondAsSentry(request.path) : this.#respondAsNode(request.path)
     world.storage.write('data-a-0', 1)
     world.changes.on('change', () => this.#followNode())
     Object.assign(target, {
-      findVoters: ({ kind, name }: Claim) => (kind === 'directory' && !name.startsWith('sentry') ? this.files : []),
+      findVoters: ({ kind, name }: Claim) =>
+        kind === 'directory' && !name.startsWith('sentry') ? this.#readFiles() : [],
       callReference: async (name: string, { path }: CallRequest) => this.#respondAs(name, path),
     })
   }
@@ -78,10 +83,15 @@ export class SimulatedCosmos {
     this.#isHalted = true
   }
 
-  /** Takes the peers from the sentry, which stays at its height. */
-  cutOffSentry(): void {
+  /** Keeps the sentry or a reference at its height, where it still answers and calls itself in sync. */
+  freeze(witness: string): void {
     this.#makeBlocks()
-    this.#cutOffHeight = this.#blocks.length
+    this.#frozen.set(witness, this.#blocks.length)
+  }
+
+  /** Makes the node crash until a command starts it again. */
+  crash(): void {
+    this.simulation.world.breakReplica('sim/a', 0)
   }
 
   /** Returns the outcome of a deploy, or the code of its refusal. */
@@ -122,7 +132,7 @@ export class SimulatedCosmos {
     this.#makeBlocks()
     const { world } = this.simulation
     const [process] = world.applied().some(({ id }) => id === 'sim/a')
-      ? world.processes().filter(({ name }) => name === 'a-0')
+      ? world.processes().filter(({ name, body }) => name === 'a-0' && body.behaviour !== 'crash')
       : []
     this.#ownKey = process && (this.files.find(({ isConfigured }) => isConfigured)?.id ?? 'KEY')
     if (process === undefined) return
@@ -135,6 +145,17 @@ export class SimulatedCosmos {
     const signers = ['OTHERS', this.#ownKey ?? '', this.#hasSpare ? 'KEY' : '']
     for (; this.#nextBlockMs <= this.simulation.clock.nowMs(); this.#nextBlockMs += blockMs)
       if (!this.#isHalted) this.#blocks.push({ atMs: this.#nextBlockMs, signers })
+    if (this.#ownKey) this.#lastVoteHeight = this.#blocks.length
+  }
+
+  #readFiles(): readonly VoterFile[] {
+    this.#makeBlocks()
+    return this.hasVoteFile ? this.files.map((file) => ({ ...file, lastVoteHeight: this.#lastVoteHeight })) : this.files
+  }
+
+  #respondAsNode(path: string): CallReply {
+    if (this.#ownKey === undefined) throw new Error('connection refused')
+    return this.#respond(path)
   }
 
   #respondAs(reference: string, path: string): CallReply | Promise<never> {
@@ -144,6 +165,8 @@ export class SimulatedCosmos {
     if (fault === 'is empty' || (fault === 'lacks commits' && path.startsWith('/commit')))
       return { status: 200, body: '{}' }
     if (fault === 'is of another chain') return this.#respond(path, { network: 'test', signers: ['OTHERS'] })
+    if (path === '/status' && this.#frozen.has(reference))
+      return this.#respond(`/status?height=${this.#frozen.get(reference)}`)
     const syncing = { sync_info: { latest_block_height: 20, catching_up: true }, time: 40 }
     return this.#respond(path, fault === 'syncs' ? syncing : {})
   }
@@ -154,9 +177,8 @@ export class SimulatedCosmos {
     const startedAtMs = world.processes().find(({ name }) => name === 'sentry-0')?.startedAtMs ?? 0
     const progress = (clock.nowMs() - startedAtMs) / (this.sentrySyncMs ?? 1)
     const identity = { id: 'SENTRY', power: 0 }
-    const peers = this.#cutOffHeight ? [] : [{ node_info: { id: 'PUBLIC' } }]
-    if (path === '/net_info') return this.#respond(path, { n_peers: String(peers.length), peers })
-    if (path === '/status' && this.#cutOffHeight) return this.#respond(`/status?height=${this.#cutOffHeight}`, identity)
+    const frozenHeight = this.#frozen.get('sentry')
+    if (path === '/status' && frozenHeight) return this.#respond(`/status?height=${frozenHeight}`, identity)
     if (progress >= 1 && !this.#isHalted) return this.#respond(path, identity)
     const height = this.#isHalted ? this.#blocks.length : 1 + Math.floor(progress * 100)
     const status = { ...identity, sync_info: { latest_block_height: height, catching_up: true } }

@@ -122,6 +122,7 @@ export const mistakes: Readonly<Record<RiskKind, Mistake>> = {
     beginFaults()
     await down()
     await deploy([signer])
+    await deploy([{ ...signer, name: 'b' }])
   },
 
   async 'lost-votes'({ auditor, beginFaults, deploy, down }) {

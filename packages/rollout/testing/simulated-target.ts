@@ -138,8 +138,8 @@ export class SimulatedTarget implements Target {
     }
   }
 
-  apply: Target['apply'] = ({ resource, replicas, signal }) =>
-    this.#change('apply', signal, () => this.#world.apply(resource, replicas))
+  apply: Target['apply'] = ({ resource, replicas, stopped, signal }) =>
+    this.#change('apply', signal, () => this.#world.apply(resource, replicas, stopped))
 
   remove: Target['remove'] = async ({ id, replicas, volumes, signal }) => {
     await this.#change('remove', signal, () => this.#world.drain(id, changeMs))

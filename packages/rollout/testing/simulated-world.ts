@@ -12,7 +12,7 @@ import {
 } from '@windlass/target/observation'
 import type { AppliedResource, Resource } from '@windlass/target/resource'
 import type { Survey } from '@windlass/target/survey'
-import type { LeaseHolder } from '@windlass/target/target'
+import type { KeptStop, LeaseHolder } from '@windlass/target/target'
 import { type SimulatedBody, type SimulatedReplica, sameProgram } from './simulated-body.ts'
 import type { SimulatedClock } from './simulated-clock.ts'
 import { SimulatedNetwork } from './simulated-network.ts'
@@ -104,7 +104,12 @@ export class SimulatedWorld {
     return coming.length > 0 ? Math.min(...coming) : undefined
   }
 
-  apply(resource: Resource, mode: 'all' | 'hold'): void {
+  apply(resource: Resource, mode: 'all' | 'hold', stopped: readonly KeptStop[] = []): void {
+    if (stopped.length > 0)
+      this.#stopped.set(
+        resource.id,
+        stopped.map(({ ordinal }) => ordinal),
+      )
     const body = resource.body as SimulatedBody
     const before = this.#sets.get(resource.id)
     const ordinals = Array.from({ length: body.replicas ?? 0 }, (_, ordinal) => ordinal)

@@ -21,8 +21,8 @@ export function parseSchedule(text: string): Schedule | undefined {
 }
 
 /** The first time of a schedule after `afterMs`; infinite if there is none. */
-export function nextRunMs(text: string, afterMs: number): number {
-  return parse(text)?.nextRun(new Date(afterMs))?.getTime() ?? Number.POSITIVE_INFINITY
+export function nextRunMs(text: string, afterMs: number, timeZone?: string): number {
+  return parse(text, timeZone)?.nextRun(new Date(afterMs))?.getTime() ?? Number.POSITIVE_INFINITY
 }
 
 function readSchedule(text: string): Schedule | undefined {
@@ -52,9 +52,9 @@ function longestStep(times: readonly number[]): number {
   return times.reduce((longest, time, index) => Math.max(longest, time - (times[index - 1] ?? time)), 0)
 }
 
-function parse(text: string): Cron | undefined {
+function parse(text: string, timezone = 'UTC'): Cron | undefined {
   try {
-    return new Cron(text, { mode: '5-part', timezone: 'UTC', paused: true })
+    return new Cron(text, { mode: '5-part', timezone, paused: true })
   } catch {
     return undefined
   }

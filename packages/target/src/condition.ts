@@ -7,6 +7,10 @@ export type Condition =
       readonly lastSuccessMs?: number
       /** Whether a scheduled job has not run since it was changed. */
       readonly awaitsFirstRun?: boolean
+      /** Why a run of an earlier version failed, if none has succeeded since. That must not fail the release that repairs the job. */
+      readonly earlierFailure?: string | undefined
+      /** When a stopped CronJob last started a scheduled run, or else was created. */
+      readonly lastScheduleMs?: number
     }
   | { readonly kind: 'starting' }
   /** Others deploy the node, so its process is unknown. */
@@ -30,7 +34,7 @@ export type Condition =
   /** No process runs, although one is desired. */
   | { readonly kind: 'down'; readonly hasNoSupervisor?: true }
   /** It stays stopped until `windlass start`. */
-  | { readonly kind: 'stopped'; readonly by: 'user' | 'doppelganger' }
+  | { readonly kind: 'stopped'; readonly by: 'user' | 'doppelganger' | 'vote-guard' }
   /** It was stopped through Docker, and the plan that is being made starts it again. */
   | { readonly kind: 'resuming' }
   | { readonly kind: 'blocked'; readonly by: Blocker }
@@ -146,8 +150,9 @@ export function crashOf({ readiness: { condition } }: Observed): Extract<Conditi
   return condition.kind === 'crashed' ? condition : undefined
 }
 
+/** Whether a validator is stopped because its own client, or the guard of its start, has found a second signer. */
 export function hasDoppelganger({ readiness: { condition } }: Observed): boolean {
-  return condition.kind === 'stopped' && condition.by === 'doppelganger'
+  return condition.kind === 'stopped' && condition.by !== 'user'
 }
 
 /** Whether the machine of a replica does not answer, so that the replica may have ended or may still run. */

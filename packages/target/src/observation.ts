@@ -117,7 +117,10 @@ export function withoutCondition({ condition: _, ...reported }: Readiness): Repo
 export const stoppedReason = 'StoppedByUser'
 
 /** The readiness of a replica that a user has stopped, or of a validator that has stopped itself. Plans treat both alike. */
-export function stoppedReadiness(sinceMs: number, by: 'user' | 'doppelganger' = 'user'): Readiness {
-  const detail = `${by === 'doppelganger' ? 'has found a doppelganger, and ' : ''}is stopped until \`windlass start\``
+export function stoppedReadiness(
+  sinceMs: number,
+  by: Extract<Condition, { kind: 'stopped' }>['by'] = 'user',
+): Readiness {
+  const detail = `${by !== 'user' ? 'has found a doppelganger, and ' : ''}is stopped until \`windlass start\``
   return { state: 'progressing', reason: stoppedReason, detail, sinceMs, condition: { kind: 'stopped', by } }
 }

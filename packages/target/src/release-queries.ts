@@ -33,6 +33,8 @@ export interface ReleaseQueries {
    * Returns `undefined` if the job has not completed.
    */
   rerunCauses?(id: string, versions: JobVersions): Promise<RerunCauses | undefined>
+  /** Forgets the losses of a job, whose work the user has found to be back. */
+  forgetLostSetups?(component: string): void
   /** Finds the jobs that have run again after such a loss. */
   repeatedSetups?(): readonly RepeatedSetup[]
   /** Compares the directory of a service that runs in place with its release, which was deployed at `sinceMs`. */

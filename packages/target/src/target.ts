@@ -60,8 +60,13 @@ export interface Target extends Caller, ReleaseQueries {
   /** The CometBFT keys in a place. Omitted like `findKeys`. */
   findVoters?(claim: Claim): readonly VoterFile[]
 
+  /** Whether the target itself compares the votes of a signer before each start of its process. */
+  readonly guardsStarts?: boolean
+
   /** Whether the Cosmovisor of a replica has the program for an upgrade plan. Omitted like `findKeys`. */
   stagedProgram?(replica: string, plan: string): 'ready' | 'missing' | 'unknown'
+  /** The name of the folder in which it looks for that program. */
+  upgradeFolder?(replica: string, plan: string): string
 
   /** The lasting pods of the namespace, also those of other deployers. */
   runningPods?(signal: AbortSignal): Promise<readonly RunningPod[] | 'unknown'>
@@ -96,6 +101,8 @@ export interface Target extends Caller, ReleaseQueries {
     readonly runsAgain?: boolean | undefined
     /** Whether the last run of a job counts for this revision too, as long as the data that it has set up exists. */
     readonly keepsOutputs?: boolean | undefined
+    /** These replicas do not exist yet, and are created as stopped. A cluster can do that only for all replicas of a workload. */
+    readonly stopped?: readonly KeptStop[] | undefined
     readonly signal: AbortSignal
   }): Promise<void>
 
@@ -169,6 +176,7 @@ export interface Target extends Caller, ReleaseQueries {
 
   /**
    * Drains and stops the replica `name`, and returns when its successor has started in the same revision. A job runs again.
+   * A scheduled job runs now, even if it is stopped: the call returns when that run has succeeded, and throws if it fails.
    */
   restartReplica(options: {
     readonly id: string
@@ -236,6 +244,11 @@ export interface ChosenReplicas {
   readonly id: string
   readonly ordinals: readonly number[]
   readonly signal: AbortSignal
+}
+
+/** A stop that outlasts the removal of its replica. */
+export interface KeptStop extends Pick<ReplicasToStop, 'guardsKey'> {
+  readonly ordinal: number
 }
 
 export interface ReplicasToStop extends ChosenReplicas {

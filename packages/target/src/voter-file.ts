@@ -4,6 +4,9 @@ export interface VoterFile {
   readonly id: string
   /** Whether the node's configuration names this file, as opposed to a backup beside it. */
   readonly isConfigured: boolean
+  /** Whether the node's configuration names a remote signer. */
+  readonly hasRemoteSigner?: boolean | undefined
+  /** It is undefined if the vote file cannot be read. */
   readonly lastVoteHeight?: number | undefined
   /** The chain ID of the genesis file. */
   readonly network?: string | undefined

@@ -42,7 +42,15 @@ export function isStartedOutside(workload: LiveObject): boolean {
 
 interface Scaled {
   readonly metadata: { readonly annotations?: Readonly<Record<string, string>> | undefined }
-  readonly spec?: { readonly replicas?: number }
+  readonly spec?: { readonly replicas?: number; readonly suspend?: boolean }
+}
+
+/** Annotation of a CronJob that Windlass has suspended, which says why. */
+export const suspendedMark = 'windlass.dev/suspended-for'
+
+/** Returns `stop` or `manual-run` for a CronJob that Windlass has suspended, and that others have not resumed since. */
+export function suspensionOf(object: LiveObject | undefined): string | undefined {
+  return (object as Scaled | undefined)?.spec?.suspend ? object?.metadata.annotations?.[suspendedMark] : undefined
 }
 
 /** A wanted object in the form that leaves a stopped workload stopped. */
@@ -50,8 +58,18 @@ export function keepingStopped<Wanted extends Pick<Scaled, 'metadata'>>(
   live: LiveObject | undefined,
   wanted: Wanted,
 ): Wanted {
+  const { metadata, spec } = wanted as Scaled
+  const suspension = suspensionOf(live)
+  if (suspension !== undefined) {
+    const annotations = { ...metadata.annotations, [suspendedMark]: suspension }
+    return { ...wanted, metadata: { ...metadata, annotations }, spec: { ...spec, suspend: true } }
+  }
   const count = stoppedCount(live)
-  if (count === undefined) return wanted
+  return count === undefined ? wanted : asStopped(wanted, count)
+}
+
+/** Returns a workload with no replicas, and with the mark of a stop. */
+export function asStopped<Wanted extends Pick<Scaled, 'metadata'>>(wanted: Wanted, count: number): Wanted {
   const { metadata, spec } = wanted as Scaled
   const annotations = { ...metadata.annotations, [stoppedMark]: String(spec?.replicas ?? count) }
   return { ...wanted, metadata: { ...metadata, annotations }, spec: { ...spec, replicas: 0 } }

@@ -1,6 +1,5 @@
 import type { ICustomResourceDefinition } from 'kubernetes-models/apiextensions.k8s.io/v1'
 import type { IHorizontalPodAutoscaler } from 'kubernetes-models/autoscaling/v2'
-import type { ICronJob } from 'kubernetes-models/batch/v1'
 import type { IIngress } from 'kubernetes-models/networking.k8s.io/v1'
 import type { IPodDisruptionBudget } from 'kubernetes-models/policy/v1'
 import type { INamespace, IPersistentVolumeClaim, IResourceQuota, IService } from 'kubernetes-models/v1'
@@ -9,7 +8,6 @@ import { appliedAtMs } from '../api/ownership.ts'
 import { failed, failsAfter, type Judge, progressing, ready } from './judge.ts'
 import type { ObjectIndex } from './object-index.ts'
 import { defaultLimits, isHopeless } from './pod.ts'
-import { judgeJob } from './workloads.ts'
 
 /** Set once provisioning of a volume starts; with some classes, only when the first pod mounts the claim. */
 const provisionerAnnotation = 'volume.kubernetes.io/storage-provisioner'
@@ -141,26 +139,6 @@ function unmeasuredSince(autoscaler: Autoscaler): { readonly message: string; re
   if (active?.status !== 'False' || active.reason === 'ScalingDisabled') return undefined
   const sinceMs = Math.max(timeMs(active.lastTransitionTime), appliedAtMs(autoscaler))
   return { message: active.message ?? '', sinceMs }
-}
-
-/** Ready if it is active and its last run since it was applied, if any, succeeded. */
-export const judgeCronJob: Judge<Live<ICronJob>> = (cronJob, index) => {
-  const appliedMs = appliedAtMs(cronJob)
-  // Teams suspend their own CronJobs on purpose. Those of Windlass make backups, which must not stop unnoticed.
-  const isOurs = cronJob.metadata.labels?.['app.kubernetes.io/managed-by'] === 'windlass'
-  if (cronJob.spec?.suspend)
-    return isOurs ? progressing('Suspended', 'is suspended', appliedMs) : ready('is suspended', appliedMs)
-  const runs = index
-    .jobsOf(cronJob)
-    .filter(({ metadata }) => timeMs(metadata.creationTimestamp) >= appliedMs)
-    .toSorted((a, b) => timeMs(b.metadata.creationTimestamp) - timeMs(a.metadata.creationTimestamp))
-    .map((job) => judgeJob(job, index).readiness)
-  const last = runs.find(({ state }) => state !== 'progressing')
-  if (last?.state === 'failed') return failed('LastRunFailed', last.detail, last.sinceMs)
-  const { lastSuccessfulTime } = cronJob.status ?? {}
-  const detail = lastSuccessfulTime ? `last succeeded at ${lastSuccessfulTime}` : 'has not run yet'
-  const lastSuccessMs = timeMs(lastSuccessfulTime)
-  return ready(detail, appliedMs, { kind: 'ready', lastSuccessMs, awaitsFirstRun: !last && lastSuccessMs < appliedMs })
 }
 
 /** Ready once the API server serves the kind that it defines. */

@@ -2,12 +2,12 @@ import { isTerminating, type LiveObject, timeMs } from '../api/live/live-object.
 import { groupOf } from '../api/live/served-kinds.ts'
 import { ownGroups } from '../api/live/silent-kinds.ts'
 import { appliedAtMs } from '../api/ownership.ts'
+import { judgeCronJob } from './cron-job.ts'
 import { failed, type Judge, type Judgement, progressing, ready, type WorkloadJudge } from './judge.ts'
 import type { AppliedObject, ObjectIndex } from './object-index.ts'
 import {
   judgeAutoscaler,
   judgeClaim,
-  judgeCronJob,
   judgeDefinition,
   judgeDisruptionBudget,
   judgeIngress,
@@ -132,7 +132,6 @@ const judges = {
   'apiextensions.k8s.io/CustomResourceDefinition': judgeDefinition,
   'apiregistration.k8s.io/APIService': judgeConditions,
   'autoscaling/HorizontalPodAutoscaler': judgeAutoscaler,
-  'batch/CronJob': judgeCronJob,
   'networking.k8s.io/Ingress': judgeIngress,
   'policy/PodDisruptionBudget': judgeDisruptionBudget,
 } as unknown as Readonly<Record<string, Judge<LiveObject>>>
@@ -142,6 +141,7 @@ const workloadJudges = {
   'apps/DaemonSet': judgeDaemonSet,
   'apps/Deployment': judgeDeployment,
   'apps/StatefulSet': judgeStatefulSet,
+  'batch/CronJob': judgeCronJob,
   'batch/Job': judgeJob,
 } as unknown as Readonly<Record<string, WorkloadJudge<LiveObject>>>
 

@@ -15,6 +15,7 @@ import {
 } from '../api/live/live-object.ts'
 import { appliedAtMs, digestAnnotation, restartBudgetAnnotation } from '../api/ownership.ts'
 import { inOrder, presentPods } from '../pods/component-pods.ts'
+import { hasJobEnded } from '../pods/job-runs.ts'
 import { type LiveStatefulSet, ordinalOf, revisionOf } from '../pods/stateful-set.ts'
 import {
   hasFoundDoppelganger,
@@ -123,7 +124,7 @@ function scaledToZero(workload: LiveObject, index: ObjectIndex): readonly Observ
   return Array.from({ length }, (_, ordinal) => stoppedReplica(workload, ordinal, appliedAtMs(workload)))
 }
 
-function stoppedReplica({ metadata }: LiveObject, ordinal: number, sinceMs: number): ObservedReplica {
+export function stoppedReplica({ metadata }: LiveObject, ordinal: number, sinceMs: number): ObservedReplica {
   const digest = metadata.annotations?.[digestAnnotation] ?? ''
   const name = `${metadata.name}-${ordinal}`
   return { ordinal, name, digest, readiness: stoppedReadiness(sinceMs), restarts: 0, addresses: {} }
@@ -157,17 +158,14 @@ function replicasOfJob(
   readiness: Readiness,
   replicas: readonly ObservedReplica[],
 ): readonly ObservedReplica[] {
-  const hasEnded = status?.conditions?.some(({ type, status }) => endings.has(type) && status === 'True')
   // Pods of a Job have no readiness probe, so the API server reports each running one as ready.
-  if (!hasEnded)
+  if (!hasJobEnded({ status }))
     return replicas.map((replica) => (replica.readiness.state === 'ready' ? { ...replica, readiness } : replica))
   const end = readiness.state === 'ready' ? withCondition({ ...readiness, reason: 'Completed' }) : readiness
   if (replicas.length > 0) return replicas.map((replica) => ({ ...replica, readiness: end }))
   const digest = metadata.annotations?.[digestAnnotation] ?? ''
   return [{ ordinal: 0, name: metadata.name, digest, readiness: end, restarts: status?.failed ?? 0, addresses: {} }]
 }
-
-const endings: ReadonlySet<string> = new Set(['Complete', 'Failed'])
 
 /** Readiness of a Job from its conditions; before it ends, from whatever keeps its pods from running. */
 function jobReadiness(job: Live<IJob>, replicas: readonly ObservedReplica[]): Readiness {

@@ -56,11 +56,12 @@ export const areAllWell: Question = async (chain) => {
 export function mayStop(node: NamedNode): Question {
   return async (chain) => {
     let observed = await observe(chain)
+    const following = await followingWithoutPeers(chain, observed.facts)
     // A validator that is not named shows only in later blocks that it has just stopped.
     const provenHeight = networkHeightOf(observed.facts) + signedBlocks + 2
     const endMs = observed.facts.atMs + chainSpanMs('stall', chain.spec)
     for (;;) {
-      const found = judgeStop(observed, node)
+      const found = judgeStop(observed, node, following)
       const isProven = networkHeightOf(observed.facts) >= provenHeight || !dependsOnUnnamed(observed, node)
       if (found.answer !== 'yes' || found.reasons.length > 0 || isProven) return found
       if (observed.facts.atMs > endMs)
@@ -71,7 +72,28 @@ export function mayStop(node: NamedNode): Question {
   }
 }
 
-function judgeStop(observed: ObservedChain, node: NamedNode): Answer {
+const longestBlockWaitMs = 30_000
+
+/** Finds the nodes whose only fault is a lack of peers, and that add blocks nevertheless, as through the Engine API. */
+async function followingWithoutPeers(chain: ExternalChain, first: ChainFacts): Promise<readonly number[]> {
+  const { spec, clock, signal } = chain
+  const lonely = answeringNodes(first).filter(
+    (node) => whyNotServing(node, first, spec) && !whyNotServing(node, first, { ...spec, minPeers: 0 }),
+  )
+  const endMs = clock.nowMs() + Math.min(longestBlockWaitMs, 3_000 * spec.blockTimeSeconds)
+  let following: readonly number[] = []
+  while (following.length < lonely.length && clock.nowMs() < endMs) {
+    await clock.sleep({ ms: sampleIntervalMs(spec), signal })
+    following = answeringNodes(await collectChainFacts({ ...chain, replicas: externalNodes(spec) }))
+      .filter((now) =>
+        lonely.some(({ ordinal, status }) => ordinal === now.ordinal && status.height < now.status.height),
+      )
+      .map(({ ordinal }) => ordinal)
+  }
+  return following
+}
+
+function judgeStop(observed: ObservedChain, node: NamedNode, following: readonly number[]): Answer {
   const { facts, spec } = observed
   if (answeringNodes(facts).length === 0 || isSplit(facts))
     return {
@@ -81,21 +103,27 @@ function judgeStop(observed: ObservedChain, node: NamedNode): Answer {
     }
   const own = facts.nodes[node.ordinal]
   // A node that does not serve may be the cause of a stall, and replacing it the remedy.
-  const problem = own && whyNotServing(own, facts, spec)
+  const problem = own && !following.includes(own.ordinal) ? whyNotServing(own, facts, spec) : undefined
   if (own?.state === 'silent' && own.isUnseen) return { answer: 'cannot-tell', reasons: [problem ?? own.reason], facts }
   // The same holds for a node without blocks whose chain is known to have enough other validators.
   const blocking = stallFindings(observed).filter(({ cause }) => cause !== 'no-blocks' || facts.voters === undefined)
   const stalls = problem === undefined ? blocking.map((finding) => finding.facts) : []
-  const need = needOf(observed, node)
+  const need = needOf(observed, node, following)
   const reasons = [...stalls, ...(need ? [needInWords(need, node.name)] : [])]
+  if (need?.of === 'replicas' && spec.quorum > 1 && spec.quorum >= facts.nodes.length)
+    reasons.push(`the quorum needs all ${facts.nodes.length} nodes; if they only serve clients, pass --quorum none`)
   if (reasons.length === 0) return { answer: 'yes', reasons: problem === undefined ? [] : [problem], facts }
   const isBlind = hasUnseen(facts) || (countsPower(spec) && facts.voters === undefined)
   return { answer: isBlind ? 'cannot-tell' : 'no', reasons, facts }
 }
 
 /** No target knows the readiness of external nodes, so only their answers count. */
-function needOf(chain: AskedChain, { ordinal }: NamedNode): Need | undefined {
-  const members = externalNodes(chain.spec).map((node) => ({ ...node, state: 'unknown' as const }))
+function needOf(chain: AskedChain, { ordinal }: NamedNode, following: readonly number[] = []): Need | undefined {
+  const members = externalNodes(chain.spec).map((node) => ({
+    ...node,
+    state: 'unknown' as const,
+    addsBlocks: following.includes(node.ordinal),
+  }))
   const group = { members, quorum: chain.spec.quorum, chain }
   // Windlass does not know whether the node comes back, so both cases must be safe.
   return (

@@ -89,7 +89,7 @@ export function describeStall(stall: NetworkStall): string {
   const who = stall.nodes.length === 1 ? 'the only node' : `any of the ${stall.nodes.length} nodes that answer`
   const seconds = Math.round(stall.forMs / 1000)
   if (!stall.isOfNetwork && seconds >= 0)
-    return `${stall.nodes.join(', ')} ${stall.nodes.length === 1 ? 'gets' : 'get'} no blocks after height ${stall.height}; without a \`reference\` on the same chain, Windlass cannot tell whether the network makes any`
+    return `${stall.nodes.join(', ')} ${stall.nodes.length === 1 ? 'gets' : 'get'} no blocks after height ${stall.height}; without a \`reference\` that answers on the same chain, Windlass cannot tell whether the network makes any`
   if (stall.height === 0 && seconds > 86_400) return `the network is stalled at height 0: there is no block on ${who}`
   if (seconds < 0)
     return `the network is stalled at height ${stall.height}: that block is ${-seconds} s in the future, so a clock was set back`

@@ -120,7 +120,7 @@ function whyAbsent(member: Member, { chain, returning }: Group): string | undefi
   const node = chain?.facts.nodes.find(({ ordinal }) => ordinal === member.ordinal)
   if (chain === undefined || node === undefined) return undefined
   const signs = node.state === 'answers' && voterOf(node, chain.facts)?.isSigning
-  return signs ? undefined : whyNotServing(node, chain.facts, chain.spec)
+  return signs || member.addsBlocks ? undefined : whyNotServing(node, chain.facts, chain.spec)
 }
 
 /** A ready member that could not be reached cannot be relied on, but it is not known to be down either. */
@@ -154,6 +154,8 @@ export interface Member {
   readonly state: 'ready' | 'unknown' | 'progressing' | 'failed' | 'missing' | 'stopped'
   /** Whether others must not count on it, although it may serve now. */
   readonly isUnreliable?: boolean | undefined
+  /** Whether it was seen to follow its chain, although it lacks peers. */
+  readonly addsBlocks?: boolean | undefined
 }
 
 export function mayServe({ state }: Member): boolean {

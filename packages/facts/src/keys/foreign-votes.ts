@@ -5,7 +5,7 @@ import type { AskedNode, Head } from '../ask/node-report.ts'
 import { sourceOf } from '../ask/node-source.ts'
 import { withDeadline } from '../clock.ts'
 import { askCommits, type Commit, isBlockAfter, newestVoteHeight } from './commits.ts'
-import { askStackPosition } from './stack-position.ts'
+import { isDispensable } from './stack-position.ts'
 
 /** A node that can report the commits of a CometBFT chain. */
 export type Witness = AskedNode & { readonly name: string }
@@ -21,19 +21,29 @@ export interface VoteQuery {
   readonly networks: readonly string[]
   /** All keys of the stack, which show whether the chain needs it. Without them, it is assumed to. */
   readonly stackKeys?: readonly string[] | undefined
+  /** Whether not even a halt counts as silence, because a better witness is starting. */
+  readonly needsBlock?: boolean | undefined
 }
 
 type Testimony =
-  | { readonly state: 'current' | 'halted'; readonly height: number; readonly foreignKeys: readonly string[] }
+  /** A `current` node has a recent head, and a `halted` one an old head. */
+  | {
+      readonly state: 'current' | 'halted'
+      readonly height: number
+      readonly hasAdvanced: boolean
+      readonly foreignKeys: readonly string[]
+    }
   /** A `joining` node is syncing and has a recent block. An `empty` one is syncing and has none. */
   | { readonly state: 'silent' | 'behind' | 'joining' | 'empty'; readonly reason: string }
   | { readonly state: 'unrelated' }
 
 /** A signer that misses some blocks still shows in this many. */
-const recentBlocks = 10
+export const recentBlocks = 10
 const watchedBlocks = 3
 export const longestCheckMs = 30_000
 const callLimitsMs = { least: 3_000, most: 8_000 }
+/** A round whose proposer is absent takes several seconds. */
+const leastPatienceMs = 10_000
 const leastHaltMs = 60_000
 const unknownSync: Testimony = { state: 'silent', reason: 'it does not say whether it is in sync' }
 
@@ -42,28 +52,55 @@ export function watchMsOf({ blockTimeSeconds }: ChainGateSpec): number {
   return Math.min(longestCheckMs, watchedBlocks * blockTimeSeconds * 1_000)
 }
 
-/** Asks all witnesses at once whether another node votes with one of the keys. Waits for at most three blocks or 30 s. */
-export async function askForeignVotes(
-  witnesses: readonly Witness[],
-  query: VoteQuery,
-  limitMs = longestCheckMs,
-): Promise<SignsElsewhere> {
-  const testimonies = await Promise.all(witnesses.map((witness) => askWitness(witness, query, limitMs)))
+/**
+ * Asks all witnesses at once whether another node votes with one of the keys. Only a witness that adds a block, or a confirmed
+ * halt, proves that none does. Waits for at most three blocks or 30 s.
+ */
+export async function askForeignVotes(witnesses: readonly Witness[], query: VoteQuery): Promise<SignsElsewhere> {
+  const hearing = { ...query, provenHeight: 0 }
+  const testimonies = await Promise.all(witnesses.map((witness) => askWitness(witness, hearing)))
   const answer = answerOf(witnesses, testimonies)
-  const { stackKeys } = query
-  const inState = (...states: Testimony['state'][]) =>
-    witnesses.filter((_, index) => states.some((state) => state === testimonies[index]?.state))
-  const [readable, lagging] = [inState('current', 'halted'), inState('behind', 'joining')]
-  const isConfirmed = readable.some(({ reference }) => reference !== undefined)
+  const { stackKeys, needsBlock } = query
   const isSettled = answer.state === 'yes' || (answer.state === 'unknown' && !answer.isPartial)
-  if (stackKeys === undefined || isConfirmed || isSettled) return answer
+  const bestHeight = Math.max(0, ...heightsOf(testimonies))
+  const isProven = hearing.provenHeight > 0 && hearing.provenHeight + recentBlocks >= bestHeight
+  if (stackKeys === undefined || isSettled || isProven) return answer
 
-  // If the chain runs without this stack, nodes that lag or are cut off have missed the blocks that matter.
-  const nodes = [...readable, ...lagging].map((node) => ({ ...node, callMs: callLimitsMs.least }))
-  const { isDispensable, isCutOff } = await askStackPosition(nodes, stackKeys)
-  if (!isDispensable || (readable.length > 0 && !isCutOff)) return answer
-  const reasons = readable.map(({ name }) => `${name}: it has no peer outside this stack`)
-  return { state: 'unknown', reason: [...reasonsOf(witnesses, testimonies), ...reasons].join('; '), isPartial: false }
+  const standing = testimonies.flatMap((one, index) =>
+    'height' in one ? `${witnesses[index]?.name}: it adds no block after height ${one.height}` : [],
+  )
+  const reason = [...reasonsOf(witnesses, testimonies), ...standing].join('; ')
+  const isNewChain = standing.length > 0 && bestHeight === 0 && !query.lastVoteHeight
+  if (reason === '' || isNewChain) return answer
+  const excused: SignsElsewhere = needsBlock ? { state: 'unknown', reason, isPartial: true } : answer
+  if (isHaltConfirmed(witnesses, testimonies)) return excused
+
+  // If the chain runs without this stack, nodes that lag or stand still have missed the blocks that matter.
+  const nodes = witnesses
+    .filter((_, index) => ['current', 'halted', 'behind', 'joining'].includes(testimonies[index]?.state ?? ''))
+    .map((node) => ({ ...node, callMs: callLimitsMs.least }))
+  return (await isDispensable(nodes, stackKeys)) ? { state: 'unknown', reason, isPartial: false } : excused
+}
+
+/** A query while its witnesses are being asked. */
+interface Hearing extends VoteQuery {
+  /** The best height of the witnesses that have added a block and finished. Those that stand below it are no longer awaited. */
+  provenHeight: number
+}
+
+function heightsOf(testimonies: readonly Testimony[]): readonly number[] {
+  return testimonies.flatMap((one) => ('height' in one ? one.height : []))
+}
+
+/** Whether a reference answers, and all witnesses stand at its height. Nodes of the stack may have exited at the halt. */
+function isHaltConfirmed(witnesses: readonly Witness[], testimonies: readonly Testimony[]): boolean {
+  const counted = testimonies.filter(
+    ({ state }, index) => witnesses[index]?.reference !== undefined || (state !== 'silent' && state !== 'unrelated'),
+  )
+  const heights = heightsOf(counted)
+  const hasReference = witnesses.some(({ reference }) => reference !== undefined)
+  // A program stops before or after the last block.
+  return hasReference && heights.length === counted.length && Math.max(...heights) - Math.min(...heights) <= 1
 }
 
 function reasonsOf(witnesses: readonly Witness[], testimonies: readonly Testimony[]): readonly string[] {
@@ -74,8 +111,8 @@ function reasonsOf(witnesses: readonly Witness[], testimonies: readonly Testimon
 function answerOf(witnesses: readonly Witness[], testimonies: readonly Testimony[]): SignsElsewhere {
   const readable = testimonies.filter((one) => 'height' in one)
   const bestHeight = Math.max(0, ...readable.map(({ height }) => height))
-  // A witness that has halted below the others knows only the past.
-  const credible = readable.filter(({ state, height }) => state === 'current' || height >= bestHeight - 1)
+  // A witness that stands below the others knows only the past.
+  const credible = readable.filter(({ hasAdvanced, height }) => hasAdvanced || height >= bestHeight - 1)
   const keys = [...new Set(credible.flatMap(({ foreignKeys }) => foreignKeys))]
   if (keys.length > 0) return { state: 'yes', keys }
 
@@ -91,8 +128,8 @@ function answerOf(witnesses: readonly Witness[], testimonies: readonly Testimony
     return { state: 'unknown', reason, isPartial }
   }
   // Sentries that are cut off look like a halted chain.
-  const isHaltConfirmed = ofReferences.length === 0 || ofReferences.some(({ state }) => state === 'halted')
-  return isHaltConfirmed ? { state: 'no' } : { state: 'unknown', reason, isPartial: true }
+  const isHalted = ofReferences.length === 0 || ofReferences.some(({ state }) => state === 'halted')
+  return isHalted ? { state: 'no' } : { state: 'unknown', reason, isPartial: true }
 }
 
 /** Whether these witnesses could settle a check now. */
@@ -106,19 +143,20 @@ export async function askIsSyncing(node: AskedNode): Promise<boolean | undefined
   return status.state === 'silent' ? undefined : status.values('result.sync_info.catching_up')[0] === true
 }
 
-async function askWitness(witness: Witness, query: VoteQuery, limitMs: number): Promise<Testimony> {
+async function askWitness(witness: Witness, query: Hearing): Promise<Testimony> {
   const { clock, signal, spec } = witness
   const callMs = Math.min(callLimitsMs.most, Math.max(callLimitsMs.least, watchMsOf(spec)))
-  let latest: Testimony = { state: 'silent', reason: 'no answer in time' }
+  let latest = { state: 'silent', reason: 'no answer in time' } as Testimony
   const task = async (limited: AbortSignal) => {
     for await (const testimony of testify({ ...witness, callMs, signal: limited }, query)) latest = testimony
   }
-  await withDeadline({ clock, ms: limitMs, signal, task })
+  await withDeadline({ clock, ms: longestCheckMs, signal, task })
+  if ('height' in latest && latest.hasAdvanced) query.provenHeight = Math.max(query.provenHeight, latest.height)
   return latest
 }
 
 /** Yields what a witness has shown so far, so that a vote still counts if the witness then fails or time runs out. */
-async function* testify(node: AskedNode, query: VoteQuery): AsyncGenerator<Testimony> {
+async function* testify(node: AskedNode, query: Hearing): AsyncGenerator<Testimony> {
   const [head, isSyncing] = await Promise.all([sourceOf(node.spec).head(node), askIsSyncing(node)])
   if (head.state === 'silent') return yield head
   const objection = whyUnfit(node, { ...head, isSyncing }, query)
@@ -131,24 +169,29 @@ async function* testify(node: AskedNode, query: VoteQuery): AsyncGenerator<Testi
       const voteHeight = newestVoteHeight(commits, id)
       return voteHeight > ownHeight && (voteHeight > head.height || !hasCeased(commits, voteHeight))
     })
-    if (foreignKeys.length > 0) return { state, height, foreignKeys }
+    const testimony = { state, height, hasAdvanced: height > head.height, foreignKeys } as const
+    if (foreignKeys.length > 0) return testimony
     // After a short downtime the head looks recent, but the blocks with a spare's votes are still missing.
     if (isSyncing) return { state: 'joining', reason: 'it is still syncing' }
     if (isSyncing === undefined) return unknownSync
     if (commits.length < Math.min(watchedBlocks, head.height - 1))
       return { state: 'silent', reason: 'it does not return the last commits' }
-    return { state, height, foreignKeys }
+    return testimony
   }
   yield testimonyAt(head.height)
 
   // The other signer may have just been stopped, or a fresh last vote may have been copied from one that still runs.
   const voteHeight = Math.max(0, ...query.keys.map((id) => newestVoteHeight(commits, id)))
-  if (state === 'halted' || voteHeight === 0 || (isSyncing && voteHeight <= ownHeight)) return
+  if (state === 'halted' || query.keys.length === 0 || (isSyncing && voteHeight <= ownHeight)) return
   const fromHeight = voteHeight > ownHeight ? head.height : Math.min(head.height, ownHeight)
   // A round whose proposer has just been stopped takes longer, which must not end in a refusal.
-  const patienceMs = voteHeight > ownHeight && !hasCeased(commits, voteHeight) ? longestCheckMs : watchMsOf(node.spec)
+  const patienceMs =
+    voteHeight > ownHeight && !hasCeased(commits, voteHeight)
+      ? longestCheckMs
+      : Math.max(leastPatienceMs, watchMsOf(node.spec))
+  const untilHeight = Math.max(head.height + 1, voteHeight === 0 ? 0 : fromHeight + watchedBlocks)
   let readHeight = head.height
-  for await (const height of newHeights(node, head.height, { untilHeight: fromHeight + watchedBlocks, patienceMs })) {
+  for await (const height of newHeights(node, head.height, { untilHeight, patienceMs, hearing: query })) {
     // The commit of a head lacks late signatures, so the previous head is read again.
     commits.push(...(await askCommits(node, height, Math.min(recentBlocks, height - readHeight + 1))))
     readHeight = height
@@ -196,11 +239,15 @@ async function ownHeightOf(node: AskedNode, commits: readonly Commit[], query: V
 
 const pollsPerBlock = 4
 
-/** Yields each new head up to `untilHeight`. Ends early if the chain adds no block for `patienceMs`. */
+/** Yields each new head up to `untilHeight`. Ends early if the node adds no block for `patienceMs`, or another has proven that height. */
 async function* newHeights(
   node: AskedNode,
   fromHeight: number,
-  { untilHeight, patienceMs }: { readonly untilHeight: number; readonly patienceMs: number },
+  {
+    untilHeight,
+    patienceMs,
+    hearing,
+  }: { readonly untilHeight: number; readonly patienceMs: number; readonly hearing: Hearing },
 ): AsyncGenerator<number> {
   const { clock, signal, spec } = node
   let height = fromHeight
@@ -208,7 +255,10 @@ async function* newHeights(
   while (height < untilHeight && clock.nowMs() - advancedAtMs < patienceMs) {
     await clock.sleep({ ms: (spec.blockTimeSeconds * 1_000) / pollsPerBlock, signal })
     const head = await sourceOf(spec).head(node)
-    if (head.state === 'silent' || head.height <= height) continue
+    if (head.state === 'silent' || head.height <= height) {
+      if (hearing.provenHeight >= untilHeight) return
+      continue
+    }
     height = head.height
     advancedAtMs = clock.nowMs()
     yield height

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { readdirSync, readFileSync } from 'node:fs'
-import { basename, dirname, join } from 'node:path'
+import { basename, dirname, join, resolve } from 'node:path'
 import { jsonIn } from '@windlass/contract/json-text'
 import { voteIn } from '@windlass/data/vote'
 import type { Claim } from '@windlass/target/claim'
@@ -70,17 +70,19 @@ const readBytes = 65_536
 
 function homeAround(keyFile: string): Omit<VoterFile, 'id'> {
   const read = (path: string) =>
-    ifReadable(() => readRange(join(dirname(keyFile), path), 0, readBytes).toString()) ?? ''
+    ifReadable(() => readRange(resolve(dirname(keyFile), path), 0, readBytes).toString()) ?? ''
   const config = read('config.toml')
   const setting = (key: string) => new RegExp(`^${key}\\s*=\\s*["']([^"'\\n]+)`, 'm').exec(config)?.[1]
   // The state of the application names other chains too.
   const [genesis = ''] = read('genesis.json').split('"app_state"')
   const field = (key: string) => new RegExp(`"${key}"\\s*:\\s*"([^"]+)`).exec(genesis)?.[1]
   const configured = basename(setting('priv_validator_key_file') ?? 'priv_validator_key.json')
+  const stateFile = setting('priv_validator_state_file') ?? 'data/priv_validator_state.json'
   const isInHome = config !== '' || basename(dirname(keyFile)) === 'config'
   return {
     isConfigured: isInHome && basename(keyFile) === configured && setting('priv_validator_laddr') === undefined,
-    lastVoteHeight: voteIn(read('../data/priv_validator_state.json'))?.height,
+    hasRemoteSigner: setting('priv_validator_laddr') === undefined ? undefined : true,
+    lastVoteHeight: voteIn(read(resolve(dirname(keyFile), '..', stateFile)))?.height,
     network: field('chain_id'),
     genesisAtMs: Date.parse(field('genesis_time') ?? '') || undefined,
   }

@@ -34,10 +34,11 @@ const directories = [
  * | `volumes/<replica>.finished` | supervisor | the revision of a job that has completed |
  * | `volumes/<replica>.lost` | both | the data that a completed job had set up has vanished |
  * | `volumes/<replica>.paused` | commands | why a replica must not start now |
- * | `volumes/<replica>.stopped` | commands | a user has stopped the replica |
+ * | `volumes/<replica>.stopped` | both | the mark of a stop |
+ * | `volumes/<replica>.failed` | supervisor | why the last run of a scheduled job failed |
  * | `volumes/<replica>.held`, `.vote` | supervisor | where it had data, and its highest vote |
  * | `secrets/hidden-values.json` | commands | values that releases know only by a number |
- * | `secrets/boot-check.json` | commands | how the supervisor checks validator keys at boot |
+ * | `secrets/boot-check.json` | commands | how the supervisor checks validator keys before each start |
  * | `programs/files/<hash>` | commands | one version of one file of the user's programs |
  * | `programs/manifests/`, `programs/latest.json` | commands | the files of each version of a program, and the latest versions |
  * | `programs/written.json` | supervisor | the user's files that programs write |

@@ -28,7 +28,7 @@ interface CommandFacts {
   readonly environment: Readonly<Record<string, string | undefined>>
 }
 
-/** Stores what a supervisor needs to check the keys of these workloads at boot. Earlier entries stay for a rollback. */
+/** Stores what a supervisor needs to check the keys of these workloads before each start. Earlier entries stay for a rollback. */
 export function recordBootCheck(home: Home, workloads: readonly Workload[], command: CommandFacts): void {
   const chains = workloads.flatMap(({ resource, gates }) =>
     gates.flatMap((gate) => (gate.kind === 'chain' && gate.custom?.requests.signers ? { resource, ...gate } : [])),

@@ -148,3 +148,6 @@ export function writeDesiredSet(home: Home, set: DesiredSet): void {
 export function revisionOf(value: unknown): string {
   return digestOf(value).slice(0, 16)
 }
+
+/** Ends the revision with which a command requests one run of a scheduled job. */
+export const manualRunSuffix = '.run'

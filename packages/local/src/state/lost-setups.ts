@@ -2,8 +2,9 @@ import { basename, join } from 'node:path'
 import { deleteOwn } from '@windlass/data/own-files'
 import { z } from 'zod'
 import { listFiles, writeFileAtomic } from '../files/atomic-file.ts'
-import type { Home } from '../files/home.ts'
+import { type Home, homeAt } from '../files/home.ts'
 import { readDocument } from '../files/json-document.ts'
+import { readDesiredSets } from './desired-set.ts'
 
 /* Once a component has started without its data, only these records tell that the work of a completed job is missing. */
 
@@ -73,4 +74,11 @@ export function recordSetupRepeated(home: Home, replica: string): void {
 export function forgetSetupLosses(home: Home, replica: string): void {
   deleteOwn(repeatedRecordOf(home, replica))
   deleteOwn(recordOf(home, replica))
+}
+
+/** Forgets the losses of the jobs of a component. */
+export function forgetLostSetups(root: string, component: string): void {
+  const home = homeAt(root)
+  const sets = readDesiredSets(home).filter((set) => set.component === component)
+  for (const { name } of sets.flatMap(({ replicas }) => replicas)) forgetSetupLosses(home, name)
 }

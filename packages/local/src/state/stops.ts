@@ -2,13 +2,16 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { jsonIn } from '@windlass/contract/json-text'
 import { deleteOwn } from '@windlass/data/own-files'
+import type { KeptStop } from '@windlass/target/target'
 import { readFileIfPresent, writeFileAtomic } from '../files/atomic-file.ts'
 import type { Home } from '../files/home.ts'
+import type { DesiredReplica } from './desired-set.ts'
 
-/* That a user has stopped a replica is recorded beside its wanted state, so that no deploy overwrites it. */
+/* The mark that enforces a stop. It lies beside the desired state, so that no deploy overwrites it. */
 
 const recordOf = (home: Home, replica: string) => join(home.volumes, `${replica}.stopped`)
 
+/** `boot-guard` is the stored name of the vote guard, which earlier versions ran only at boot. */
 type Author = 'windlass' | 'engine' | 'key-guard' | 'boot-guard'
 
 export function recordStop(home: Home, replica: string, by: Author = 'windlass'): void {
@@ -34,11 +37,19 @@ export function isStoppedForKey(home: Home, replica: string): boolean {
   return authorOf(home, replica) === 'key-guard'
 }
 
-/** Whether the replica was held back at boot, because its key voted elsewhere. */
-export function isHeldAtBoot(home: Home, replica: string): boolean {
+/** Whether the replica was held back at its start, because its key voted elsewhere. */
+export function isHeldByVoteGuard(home: Home, replica: string): boolean {
   return authorOf(home, replica) === 'boot-guard'
 }
 
 function authorOf(home: Home, replica: string): unknown {
   return Object(jsonIn(readFileIfPresent(recordOf(home, replica)) ?? '')).by
+}
+
+/** Marks replicas as stopped before they are created. */
+export function keepStops(home: Home, replicas: readonly DesiredReplica[], stops: readonly KeptStop[] = []): void {
+  for (const { name, ordinal } of replicas) {
+    const stop = stops.find((one) => one.ordinal === ordinal)
+    if (stop && !isStopped(home, name)) recordStop(home, name, stop.guardsKey ? 'key-guard' : 'windlass')
+  }
 }

@@ -5,6 +5,7 @@ import { deleteOwn } from '@windlass/data/own-files'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { ProcessSet } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'
+import type { KeptStop } from '@windlass/target/target'
 import { writeFileAtomic } from '../files/atomic-file.ts'
 import { ensureHome, fileOfName, type Home, setNameOf } from '../files/home.ts'
 import { backedUpAtMs, recordBackedUp } from './backup-times.ts'
@@ -17,13 +18,14 @@ import {
   readDesiredSets,
   writeDesiredSet,
 } from './desired-set.ts'
+import { forgetFailedRun } from './failed-runs.ts'
 import { hiddenValuesFile } from './hidden-values.ts'
 import { configFileOf, holdReplicas } from './render-desired.ts'
 import { revisionRecordFile } from './revision-record.ts'
 import { type ResolvedSecret, secretOfFile } from './secret-files.ts'
 import { readSetStatus, statusPath } from './set-status.ts'
 import { isStateFile } from './state-files.ts'
-import { forgetStop } from './stops.ts'
+import { forgetStop, keepStops } from './stops.ts'
 import { claimedVolumes, claimVolumes } from './volumes.ts'
 
 /*
@@ -39,6 +41,7 @@ export function wantApplied(options: {
   readonly secrets: readonly ResolvedSecret[]
   readonly applied: readonly DesiredReplica[]
   readonly replicas: 'all' | 'hold'
+  readonly stopped?: readonly KeptStop[] | undefined
   readonly inherited: Readonly<Record<string, string>>
 }): number {
   const { home, resource, set, secrets, inherited } = options
@@ -52,6 +55,7 @@ export function wantApplied(options: {
   const replicas = options.replicas === 'hold' ? holdReplicas(applied, before?.replicas ?? []) : applied
   const directories = replicas.map((replica) => replica.launch.dataDirectory)
   claimVolumes(home, id, directories)
+  keepStops(home, applied, options.stopped)
   for (const directory of set.backup ? directories : []) mkdirSync(directory, { recursive: true, mode: 0o700 })
   for (const { launch } of replicas) if (launch.container) recordContainer(launch.dataDirectory, launch.container)
   const { runtime, mounts = [] } = applied[0]?.launch.container ?? {}
@@ -78,7 +82,12 @@ export function wantApplied(options: {
  * Sets one replica to the applied version; with `restart` it starts again even if it already runs that. Returns the
  * replica and the generation to wait for.
  */
-export function wantReplaced(home: Home, id: string, ordinal: number, { restart }: { readonly restart: boolean }) {
+export function wantReplaced(
+  home: Home,
+  id: string,
+  ordinal: number,
+  { restart, suffix = '' }: { readonly restart: boolean; readonly suffix?: string },
+) {
   const before = readDesiredSet(home, id)
   const found = before?.applied.find((candidate) => candidate.ordinal === ordinal)
   if (before === undefined || found === undefined) {
@@ -86,7 +95,9 @@ export function wantReplaced(home: Home, id: string, ordinal: number, { restart 
       hint: 'Apply the resource first; `windlass status` shows what is running.',
     })
   }
-  const replica = restart ? { ...found, revision: `${found.revision.replace(/\+.*/, '')}+${Date.now()}` } : found
+  const replica = restart
+    ? { ...found, revision: `${found.revision.replace(/\+.*/, '')}+${Date.now()}${suffix}` }
+    : found
   const generation = nextGeneration(home, id, before)
   const changed = (present: DesiredReplica) => (present.ordinal === ordinal ? replica : present)
   writeDesiredSet(home, {
@@ -148,6 +159,7 @@ export function forgetSet(home: Home, id: string): void {
   for (const directory of claimedVolumes(home, id)) {
     forgetStop(home, basename(directory))
     for (const mark of [unreadyMark, mixedMark]) deleteOwn(join(home.status, mark(basename(directory))))
+    forgetFailedRun(home, basename(directory))
   }
   deleteOwn(join(home.desired, fileOfName(id)))
   deleteOwn(statusPath(home, id))

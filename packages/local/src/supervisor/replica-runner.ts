@@ -15,7 +15,6 @@ import { recordSetupRepeated } from '../state/lost-setups.ts'
 import { withSecretVariables } from '../state/secret-files.ts'
 import { exitedDetail, type ProcessExit, type ReplicaStatus } from '../state/set-status.ts'
 import { isStopped, isStoppedOutside } from '../state/stops.ts'
-import { guardBoot } from './boot-guard.ts'
 import { endPredecessors } from './compose-obstacle.ts'
 import { containerChecks } from './container-checks.ts'
 import { findLostVote, rememberData } from './data-guard.ts'
@@ -38,9 +37,10 @@ import {
   startProcess,
 } from './run-process.ts'
 import type { RunnerContext, SetFacts, StartObstacle } from './runner-context.ts'
-import { untilNextRun } from './schedule.ts'
+import { JobSchedule } from './schedule.ts'
 import { hasLostNetwork } from './shared-network.ts'
 import { findHold, findStartObstacle } from './start-obstacle.ts'
+import { guardVotes } from './vote-guard.ts'
 import { type HealthFinding, starting, unprobed, watchHealth } from './watch-health.ts'
 
 const keptExits = 20
@@ -58,6 +58,7 @@ export class ReplicaRunner {
   readonly #onGone: () => void
   readonly #wakeup = createWakeup()
   readonly #place: ProgramPlace
+  readonly #job: JobSchedule
   #working = false
   #status: ReplicaStatus
   #wanted: DesiredReplica | undefined
@@ -70,10 +71,6 @@ export class ReplicaRunner {
   #budgetFromMs = 0
   /** The number of consecutive retries since the replica used up its restart budget. */
   #loops = 0
-  /** Whether a scheduled job starts once its rest is over. */
-  #isDue = false
-  /** The failure of a scheduled job, which stands until a run has succeeded. */
-  #failedRun: HealthFinding | undefined
 
   /** Continues from `status`, with its process if that still runs, as soon as `want` is called. */
   constructor(options: {
@@ -90,7 +87,7 @@ export class ReplicaRunner {
     const { name, process, revision, readiness } = options.status
     this.#place = new ProgramPlace(options.context, name)
     const sinceMs = Date.now()
-    if (readiness.reason === 'RunFailed') this.#failedRun = readiness
+    this.#job = new JobSchedule(options.context, options.status)
     if (process === null) this.#restUntilMs = restsForGood(readiness) ? forever : 0
     // The end of the machine is no crash of the program.
     else if (!isOfThisBoot(process))
@@ -191,9 +188,7 @@ export class ReplicaRunner {
   #begin(wanted: DesiredReplica): void {
     const { digest, revision } = wanted
     this.#forgetCrashes()
-    this.#failedRun = undefined
-    // `restart` runs a scheduled job now.
-    this.#isDue = revision !== this.#status.revision && revision.includes('+')
+    this.#job.begin(revision, this.#status.revision)
     const changes = { digest, revision, startedAtMs: null, restarts: 0 }
     this.#find(starting, changes)
   }
@@ -202,16 +197,15 @@ export class ReplicaRunner {
     if (wanted.revision !== this.#status.revision) this.#begin(wanted)
     const { home } = this.#context
     const { name, care } = wanted
-    if (care.schedule !== undefined && !this.#isDue) return this.#find(this.#schedule(care.schedule, this.#failedRun))
+    if (care.schedule !== undefined && !this.#job.isDue) return this.#find(this.#schedule(care.schedule))
     try {
       const mayFinish = care.schedule === undefined && (care.restart.policy === 'on-failure' || care.restart.mayEnd)
       if (mayFinish && hasFinished(home, wanted)) {
         this.#restUntilMs = forever
         return this.#find(completed, { startedAtMs: Date.now() })
       }
-      await guardBoot(this.#context, this.#set, name)
       const obstacle =
-        (await findHold(home, wanted)) ??
+        (await findHold(home, wanted, { ignoresStop: this.#job.isManual })) ??
         (await endPredecessors(home, this.#set.id, wanted)) ??
         (await findStartObstacle(home, wanted, this.#context.running))
       if (this.#wanted !== wanted) return
@@ -220,13 +214,14 @@ export class ReplicaRunner {
       restoreSharedLinks(home, this.#set.id, wanted.launch)
       const program = await prepareProgram({ ...wanted, launch }, this.#context, { set: this.#set, place: this.#place })
       using _ = await this.#context.addresses.reserve(wanted, () => this.#run?.hasEnded === false)
-      const lostVote = await findLostVote(home, wanted)
+      const start = { set: this.#set, wanted, status: this.#status }
+      const voteObstacle = (await findLostVote(home, wanted)) ?? (await guardVotes(this.#context, start))
       if (this.#wanted?.revision !== wanted.revision) return this.#place.close()
-      if (lostVote !== undefined) {
+      if (voteObstacle !== undefined) {
         this.#place.close()
         if (!launch.container?.compose) stopContainer(home, name)
         await reserveName(home, wanted)
-        return this.#holdBack(lostVote)
+        return this.#holdBack(voteObstacle)
       }
       forgetFinished(home, name)
       const run = beginRun(home, name, this.#status.run)
@@ -235,24 +230,26 @@ export class ReplicaRunner {
     } catch (error) {
       this.#context.log('start failed', { replica: name, error: describeError(error) })
       void recordEngineOutage(this.#context, wanted.launch, Date.now())
-      this.#restUntilMs = Date.now() + failedStartRetryMs
-      this.#find({ state: 'failed', reason: 'StartFailed', detail: maskSecrets(home, describeError(error).message) })
+      const detail = maskSecrets(home, describeError(error).message)
+      this.#holdBack({ finding: { state: 'failed', reason: 'StartFailed', detail }, retryMs: failedStartRetryMs })
     }
   }
 
   #holdBack({ finding, retryMs }: StartObstacle): void {
     this.#restUntilMs = Date.now() + retryMs
-    this.#find(finding)
+    const schedule = finding.state === 'failed' ? this.#wanted?.care.schedule : undefined
+    if (schedule) this.#job.noteResult(finding)
+    // A manual run must not start later, after its command has reported the failure.
+    this.#find(schedule && this.#job.isManual ? this.#schedule(schedule) : finding)
   }
 
   /** Rests until the next time of a schedule, and returns the state until then. */
-  #schedule(schedule: string, last: HealthFinding | undefined): HealthFinding {
-    const { atMs, finding } = untilNextRun(schedule, last)
+  #schedule(schedule: string, result?: HealthFinding): HealthFinding {
+    if (result) this.#job.noteResult(result)
+    const { atMs, finding } = this.#job.planNext(schedule)
     this.#restUntilMs = atMs
     this.#budgetFromMs = atMs
     this.#loops = 0
-    this.#isDue = true
-    this.#failedRun = finding.state === 'failed' ? finding : undefined
     return finding
   }
 
@@ -343,7 +340,8 @@ export class ReplicaRunner {
     const exits = [...this.#status.exits, exit].slice(-keptExits)
     const changes = { process: null, exits }
     const wanted = this.#wanted
-    if (cause === 'stopped' || isStopped(this.#context.home, name) || wanted?.revision !== revision) {
+    const isHeld = isStopped(this.#context.home, name) && !this.#job.isManual
+    if (cause === 'stopped' || isHeld || wanted?.revision !== revision) {
       this.#find({ state: 'progressing', reason: 'Stopped', detail: 'was stopped' }, changes)
       return
     }
@@ -382,7 +380,7 @@ export class ReplicaRunner {
   }
 
   #find(found: HealthFinding, changes: Partial<ReplicaStatus> = {}): void {
-    const finding = found.state === 'failed' ? found : (this.#failedRun ?? found)
+    const finding = found.state === 'failed' ? found : (this.#job.failure ?? found)
     const { state, reason, sinceMs } = this.#status.readiness
     const same = state === finding.state && reason === finding.reason
     this.#update({ ...changes, readiness: { ...finding, sinceMs: same ? sinceMs : Date.now() } })

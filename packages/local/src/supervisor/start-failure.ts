@@ -20,7 +20,8 @@ export function explainStartFailure(start: FailedStart): unknown {
 
 type Program = Omit<FailedStart, 'cause'>
 
-function fileOf({ file, directory, path = '' }: Program): string | undefined {
+/** Finds the file of a program, as a start would. */
+export function fileOf({ file, directory, path = '' }: Program): string | undefined {
   const places = file.includes('/') ? [directory] : path.split(delimiter)
   return places.map((place) => resolve(directory, place, file)).find((candidate) => fileAt(candidate))
 }

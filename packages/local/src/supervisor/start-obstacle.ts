@@ -23,11 +23,16 @@ const stopped = withoutCondition(stoppedReadiness(0))
 const engineRetryMs = 2_000
 
 /** Says that a command holds a replica back: for work on its data, or because a user has stopped it. */
-export async function findHold(home: Home, wanted: DesiredReplica): Promise<StartObstacle | undefined> {
+export async function findHold(
+  home: Home,
+  wanted: DesiredReplica,
+  { ignoresStop = false } = {},
+): Promise<StartObstacle | undefined> {
   const { name: replica, launch } = wanted
   const pause = pauseOf(home, replica)
   if (pause !== undefined)
     return { finding: { state: 'progressing', reason: 'Paused', detail: pause }, retryMs: pauseRetryMs }
+  if (ignoresStop) return undefined
   if (hasFoundDoppelganger(wanted)) return { finding: stopped, retryMs: pauseRetryMs }
   if (isStopped(home, replica)) await followOutsideStart(home, wanted)
   const retryMs = launch.container?.compose ? engineRetryMs : pauseRetryMs

@@ -21,6 +21,7 @@ import { excusedDisputes } from './excused-disputes.ts'
 import { holdLocks } from './hold-locks.ts'
 import type { Ending, Intent } from './intent.ts'
 import { planAndCheck } from './plan-and-check.ts'
+import { overriddenStopWarnings, recordStopsAfter, recordStopsBefore } from './record-stops.ts'
 import { type KeySharingChange, secondSignersIntent, stopByHand } from './second-signers.ts'
 import { traceRun } from './trace-run.ts'
 
@@ -59,6 +60,7 @@ export async function change<Plan extends RunnablePlan, Result>(
     const interruptions = interruptionsOf(plan, draft.situation.observation)
     const warnings = [
       ...plan.warnings,
+      ...overriddenStopWarnings(draft.situation),
       ...(await dutyWarnings(at, interruptions, waits)),
       ...(await switchWarnings(at, plan)),
     ]
@@ -75,18 +77,22 @@ export async function change<Plan extends RunnablePlan, Result>(
     const locked = { ...held, signal: hold.lost }
     const planning = { ...held, signal: AbortSignal.any([changeContext.signal, hold.lost]) }
     const { draft, plan, interruptions, report } = await propose(planning)
+    const planned = { ...report, atMs: changeContext.clock.nowMs(), isAccepted: consents.has('double-signing') }
     const declined = await draft.ask?.(plan)
     if (declined) return { plan, ...declined, verdict: { ...failed, left: 'unchanged' } }
     if (plan.operations.length > 0) await hold.open()
     await draft.prepare?.(planning, plan)
     const before = draft.situation.observation
     const disputed = await excusedDisputes(planning, plan, { before, consents })
+    const facts = { changeContext: locked, plan, situation: draft.situation }
+    // A full disk must not prevent a stop. The marks and the record of signers then stand in for the record.
+    if (!intent.lock) await recordStopsBefore(facts).catch(() => hold.lost.throwIfAborted())
     const begun = await draft.begin(held, plan)
     if ('verdict' in begun) return { plan, ...begun.result, verdict: begun.verdict }
 
     // A wait must not use up the time limit of the change.
     const mostWaitMs = (begun.settings.timeoutMs ?? Number.POSITIVE_INFINITY) / 2
-    const witnesses = new LateWitnesses({ changeContext: held, plan, situation: draft.situation }, report, mostWaitMs)
+    const witnesses = new LateWitnesses({ changeContext: held, plan, situation: draft.situation }, planned, mostWaitMs)
     const awaitProposals = awaitingProposals(held, waits ? interruptions : [], mostWaitMs)
     const awaitPredecessors = awaitingPredecessors(held, plan)
     const awaitMoment: RunPlanOptions['awaitMoment'] = async (operation, say, signal) => {
@@ -109,6 +115,8 @@ export async function change<Plan extends RunnablePlan, Result>(
       awaitMoment,
       ...begun.settings,
     })
+    if (!intent.lock) await recordStopsAfter(facts, traced.ran.state === 'completed').catch(() => undefined)
+    await witnesses.finish(hold.lost).catch(() => undefined)
     const found = witnesses.remaining(traced.unverified)
     const unverified =
       traced.ran.state === 'completed'

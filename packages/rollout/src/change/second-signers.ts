@@ -1,11 +1,14 @@
 import { hadKeyIn, type KeyedNode, whySharingKey } from '@windlass/facts/shared-keys'
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
+import { stopOf } from '../check/decode-stops.ts'
 import { readSituation } from '../check/read-situation.ts'
-import { readBaseline, updateBaseline } from '../gates/baseline-record.ts'
+import type { Situation } from '../check/situation.ts'
+import { readBaseline } from '../gates/baseline-record.ts'
 import { askKeys, whyKeyOfStopped } from '../gates/reported-keys.ts'
 import type { AnyOperationOf, RunnablePlan } from '../plan/action-operation.ts'
 import { operationOn } from '../plan/plan-context.ts'
+import { updateStopRecord } from '../plan/stop-record.ts'
 import type { Release } from '../records/release.ts'
 import type { RunResult } from '../run/run-plan.ts'
 import { ranAt } from '../verdict/new-replicas.ts'
@@ -43,28 +46,35 @@ export function secondSignersIntent(failed: KeySharingChange): Intent<RunnablePl
     async draft(changeContext) {
       const operations = await stopsOf(changeContext, failed)
       const observation = await changeContext.target.observe({ isQuick: true, signal: changeContext.signal })
+      const situation = await readSituation(changeContext, {
+        wanted: release,
+        releases: release ? [release] : [],
+        observation,
+      })
       return {
         plan: { rendered, operations, warnings: [] },
-        situation: await readSituation(changeContext, {
-          wanted: release,
-          releases: release ? [release] : [],
-          observation,
-        }),
+        situation,
         begin: async () => ({
           settings: { stage: 'action', release, onFailure: 'go-on' },
           async end({ ran }) {
-            // If the user has to stop one, `signs: false` must not let it start unasked.
-            const denying = failed.sharers.filter(({ spec }) => spec.custom?.signs === false).map(({ name }) => name)
-            const suspects = operations.length > 0 ? namesIn(operations) : denying
-            await updateBaseline(changeContext.target.records, changeContext.signal, ({ stoppedForKey = [] }) => ({
-              stoppedForKey: [...new Set([...stoppedForKey, ...suspects])],
-            }))
+            if (operations.length === 0) await recordSuspects(changeContext, situation, failed.sharers)
             return { result: { hint: hintAfter(ran, operations) } }
           },
         }),
       }
     },
   }
+}
+
+/** If the user has to stop one node of a pair, `signs: false` must not let it start unasked. */
+function recordSuspects(context: ChangeContext, situation: Situation, sharers: readonly KeyedNode[]): Promise<void> {
+  const denying = sharers.filter(({ spec }) => spec.custom?.signs === false).map(({ name }) => name)
+  const suspects = situation.observation.resources.flatMap(({ id, replicas }) =>
+    replicas
+      .filter(({ name }) => denying.includes(name))
+      .map((replica) => stopOf(context, situation, { ...replica, resource: id, by: 'key-guard' })),
+  )
+  return updateStopRecord(context, (stops) => [...suspects, ...stops])
 }
 
 function hintAfter(ran: RunResult, stops: readonly Stop[]): string {

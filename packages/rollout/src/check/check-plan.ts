@@ -160,9 +160,10 @@ function clear({ kind, resource }: AnyOperation, review: Review): ClearedOperati
   const running = present.filter((one) => stops && replicasOf(situation, one).length > 0)
   const stopped = running.filter(({ signs }) => maySign(signs)).map((holder) => asPastSigner(situation, holder))
   const handovers = started.flatMap((holder) => effects.handoversTo(holder))
+  const isKept = situation.stops?.some((stop) => stop.resource === resource && effects.keeps(stop))
   const withStop = (signer: PastSigner) => ({
     ...signer,
-    wasStopped: kind === 'stop-replicas' || (kind !== 'start-replicas' && hasStopped(situation, signer)),
+    wasStopped: isKept || kind === 'stop-replicas' || (kind !== 'start-replicas' && hasStopped(situation, signer)),
   })
   return {
     requires: handovers.flatMap((handover) => effects.removalFor(handover) ?? []),

@@ -1,27 +1,23 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { hadKeyIn, stoppedTwinOf } from '@windlass/facts/shared-keys'
-import { readBaseline, updateBaseline } from '../gates/baseline-record.ts'
+import { readBaseline } from '../gates/baseline-record.ts'
 import { askKeys } from '../gates/reported-keys.ts'
-import type { RunnablePlan } from '../plan/action-operation.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
-import type { TargetContext } from '../plan/target-context.ts'
-import type { Rule } from './apply-rules.ts'
+import type { ChangeFacts, Rule } from './apply-rules.ts'
+import { hadToStopForKey } from './situation.ts'
 
 /** A stopped node does not start while another votes with its last known key. A gate would notice that only after both have run. */
-export const keyInUse: Rule<{ readonly changeContext: TargetContext; readonly plan: RunnablePlan }> = {
+export const keyInUse: Rule<ChangeFacts> = {
   consent: 'double-signing',
-  async riskOf({ changeContext, plan: { operations, rendered } }) {
+  async riskOf({ changeContext, situation, plan: { operations, rendered } }) {
     const started = operations.flatMap((operation) => {
       const custom = chainGateOf(rendered.workloads.find(({ resource }) => resource === operation.resource))?.custom
       if (operation.kind !== 'start-replicas' || custom === undefined) return []
       return operation.replicas.map(({ name }) => ({ name, deniesKey: custom.signs === false }))
     })
     if (started.length === 0) return undefined
-    const { nodes: recorded, stoppedForKey = [] } = await readBaseline(
-      changeContext.target.records,
-      changeContext.signal,
-    )
-    const second = started.find(({ name }) => stoppedForKey.includes(name))?.name
+    const { nodes: recorded } = await readBaseline(changeContext.target.records, changeContext.signal)
+    const second = started.find(({ name }) => hadToStopForKey(situation, name))?.name
     if (second !== undefined)
       return new CodedError(
         'WINDLASS_KEY_SIGNS',
@@ -42,14 +38,4 @@ export const keyInUse: Rule<{ readonly changeContext: TargetContext; readonly pl
     }
     return undefined
   },
-}
-
-/** Forgets why these replicas were stopped, once they have passed their gates with keys of their own. */
-export function forgetSharedKeys(
-  { target, signal }: Pick<TargetContext, 'target' | 'signal'>,
-  started: readonly string[],
-): Promise<void> {
-  return updateBaseline(target.records, signal, ({ stoppedForKey }) => ({
-    stoppedForKey: stoppedForKey?.filter((name) => !started.includes(name)),
-  }))
 }

@@ -1,5 +1,6 @@
 import type { SignsElsewhere } from '@windlass/contract/safety-answer'
 import type { Holder } from '@windlass/target/claim'
+import { hasCondition } from '@windlass/target/condition'
 import type { ObservedReplica } from '@windlass/target/observation'
 import type { AnyOperation } from '../plan/action-operation.ts'
 import type { ChangeFacts } from './apply-rules.ts'
@@ -14,12 +15,16 @@ export interface KeyStart {
   readonly needsAnswer: boolean
   /** What to do after the other signer has been stopped. */
   readonly remedy: string
+  /** Whether the replica runs, or may start by itself, although its key signs elsewhere. */
+  readonly isUnstopped?: boolean
 }
 
 /** A replica that a plan starts. If it is neither running nor stopped, it is new or its stack was down. */
 export interface StartingReplica {
   readonly name: string
   readonly isRunning: boolean
+  /** Whether it is meant to run, but has crashed or cannot start. */
+  readonly isDown: boolean
   readonly stopped: ObservedReplica | undefined
 }
 
@@ -33,7 +38,10 @@ export function startingReplicas({ plan, situation }: ChangeFacts, holder: Holde
   const named = holder.addresses.filter(({ kind }) => kind === 'replica')
   // The pods of a cluster have no names before they exist.
   const candidates = [named, observed].find((list) => list.length > 0) ?? [holder]
+  const kept = plan.keptStops?.filter((stop) => stop.holder === holder.id) ?? []
+  if (kept.length > 0 && kept.length >= holder.replicas) return []
   return candidates.flatMap(({ name }) => {
+    if (kept.some((stop) => stop.name === name)) return []
     const replica = observed.find((one) => one.name === name)
     const isStopped = replica !== undefined && stopped.includes(replica)
     const starts = (operation: AnyOperation) => {
@@ -42,8 +50,12 @@ export function startingReplicas({ plan, situation }: ChangeFacts, holder: Holde
     }
     if (!operations.some(starts)) return []
     const isRunning = replica !== undefined && !isStopped && !situation.observation.isAllStopped
-    return { name, isRunning, stopped: isStopped ? replica : undefined }
+    return { name, isRunning, isDown: isRunning && isDown(replica), stopped: isStopped ? replica : undefined }
   })
+}
+
+export function isDown(replica: ObservedReplica): boolean {
+  return hasCondition(replica, 'crashed', 'exited', 'down', 'blocked')
 }
 
 /** The known keys of the holders that run. Their signatures are this stack's own. */

@@ -1,29 +1,43 @@
 import type { Unverified } from '@windlass/facts/gate-state'
 import type { Holder } from '@windlass/target/claim'
+import { settleVotes } from '../gates/own-votes.ts'
+import { holdsVotingKeys } from '../gates/voter-witnesses.ts'
 import type { AnyOperation } from '../plan/action-operation.ts'
+import { chainGateOf } from '../plan/chain-gate.ts'
 import type { ChangeFacts, RuleReport } from './apply-rules.ts'
-import { startingReplicas } from './key-start.ts'
+import { isDown, startingReplicas } from './key-start.ts'
 import { startsReplicas } from './plan-effects.ts'
 import { refusalOfStarts, reportOfStarts } from './signs-elsewhere.ts'
-import { replicasOf } from './situation.ts'
+import { mayHaveVoted, replicasOf } from './situation.ts'
 import { awaitCatchUp, awaitedSentries } from './starting-sentries.ts'
 import { recordKeyChecks } from './unchecked-keys.ts'
 import { askVoterStarts, hasKnownKey } from './voter-starts.ts'
 
 const longestCatchUpMs = 600_000
 
+/** A spare may have started since an older answer, as during the download of a resync. */
+const freshMs = 60_000
+
+interface PlannedCheck extends RuleReport {
+  /** When the witnesses gave their answers. */
+  readonly atMs: number
+  /** Whether the user has accepted the risk, so that no witness was asked. */
+  readonly isAccepted: boolean
+}
+
 type Report = (reason: string) => void
 
 /** Completes the check for a second signer while a plan runs: asks the sentries that it starts, and records the result. */
 export class LateWitnesses {
   readonly #facts: ChangeFacts
-  readonly #planned: RuleReport
+  readonly #planned: PlannedCheck
   readonly #mostWaitMs: number
   readonly #checks = new Map<Holder, Promise<void>>()
   readonly #unchecked: Unverified[] = []
+  readonly #accepted: string[] = []
   #recorded: Promise<unknown> = Promise.resolve()
 
-  constructor(facts: ChangeFacts, planned: RuleReport, mostWaitMs: number) {
+  constructor(facts: ChangeFacts, planned: PlannedCheck, mostWaitMs: number) {
     this.#facts = facts
     this.#planned = planned
     this.#mostWaitMs = Math.min(mostWaitMs, longestCatchUpMs)
@@ -40,6 +54,12 @@ export class LateWitnesses {
     }
   }
 
+  /** Ends the consent of this command, so that the guard judges later votes again. */
+  async finish(signal: AbortSignal): Promise<void> {
+    const { changeContext } = this.#facts
+    await settleVotes({ ...changeContext, signal }, this.#accepted, changeContext.clock.nowMs())
+  }
+
   /** Replaces the plan's entries about keys with those of the keys that did start unchecked. */
   remaining(unverified: readonly Unverified[]): readonly Unverified[] {
     return [...this.#unchecked, ...unverified.filter(({ kind }) => kind !== 'unchecked-key')]
@@ -52,13 +72,35 @@ export class LateWitnesses {
       unverified: this.#planned.unverified.filter(({ replica }) => replica !== undefined && names.includes(replica)),
       checkedReplicas: this.#planned.checkedReplicas?.filter((name) => names.includes(name)) ?? [],
     }
+    if (this.#planned.isAccepted) return this.#accept(facts, holder)
+    const { clock } = facts.changeContext
+    if (clock.nowMs() - this.#planned.atMs > freshMs) await refuseNewVotes(facts, holder)
     if (planned.unverified.length + planned.checkedReplicas.length === 0) return
     const result = await this.#askSentries({ ...facts, holder }, planned, report)
-    // The record precedes the start, so that it survives a killed command.
-    const recorded = this.#recorded.then(() => recordKeyChecks(facts.changeContext, result))
-    this.#recorded = recorded.catch(() => undefined)
-    await recorded
+    const checkedAtMs = result === planned ? this.#planned.atMs : clock.nowMs()
+    // The records precede the start, so that they survive a killed command.
+    await this.#record(async () => {
+      await recordKeyChecks(facts.changeContext, result)
+      if (!holder.slashingHistory) await settleVotes(facts.changeContext, result.checkedReplicas ?? [], checkedAtMs)
+    })
     this.#unchecked.push(...result.unverified)
+  }
+
+  /** Passes the user's consent to the guard of the target. */
+  async #accept(facts: ChangeFacts, holder: Holder): Promise<void> {
+    const { changeContext, plan } = facts
+    if (!holdsVotingKeys(chainGateOf(plan.rendered.workloads.find(({ resource }) => resource === holder.resource))))
+      return
+    const names = startingReplicas(facts, holder).map(({ name }) => name)
+    this.#accepted.push(...names)
+    await this.#record(() => settleVotes(changeContext, names, changeContext.clock.nowMs() + freshMs))
+  }
+
+  /** Runs the writes of several holders one after the other. */
+  #record(write: () => Promise<void>): Promise<void> {
+    const recorded = this.#recorded.then(write)
+    this.#recorded = recorded.catch(() => undefined)
+    return recorded
   }
 
   /** Asks again only about unchecked keys, and only if the plan brings a new witness. */
@@ -79,7 +121,9 @@ export class LateWitnesses {
     const hasCaughtUp = await awaitCatchUp(facts, sentries, clock.nowMs() + this.#mostWaitMs)
     const observation = await target.observe({ isQuick: true, signal })
     // Commits do not show which machine has voted, so only an idle replica can be checked.
-    const running = replicasOf({ observation }, holder).flatMap(({ name }) => [name, holder.name])
+    const running = replicasOf({ observation }, holder)
+      .filter((replica) => !isDown(replica))
+      .flatMap(({ name }) => [name, holder.name])
     const replicas = open.filter((name) => !running.includes(name))
     const starts = await askVoterStarts(facts, holder, { replicas, observation, hasCaughtUp })
     const refusal = refusalOfStarts(starts)
@@ -91,4 +135,14 @@ export class LateWitnesses {
       checkedReplicas: [...(planned.checkedReplicas ?? []), ...checkedReplicas],
     }
   }
+}
+
+/** Asks again just before a start, unless the target does that itself. Only a foreign vote counts. */
+async function refuseNewVotes(facts: ChangeFacts, holder: Holder): Promise<void> {
+  const { target, signal } = facts.changeContext
+  if (target.guardsStarts || !holder.isChain || !mayHaveVoted(holder)) return
+  const situation = { ...facts.situation, observation: await target.observe({ isQuick: true, signal }) }
+  const starts = await askVoterStarts({ ...facts, situation }, holder)
+  const refusal = refusalOfStarts(starts.filter(({ answer }) => answer.state === 'yes'))
+  if (refusal) throw refusal
 }

@@ -1,9 +1,9 @@
 import { maySign } from '@windlass/contract/signing'
 import { type Claim, claimsExcept, type Holder, sharedClaims } from '@windlass/target/claim'
 import type { PastSigner } from '../plan/signer-record.ts'
+import { stopState } from '../plan/stop-record.ts'
 import {
   dataExcept,
-  hasStopped,
   haveOtherKeys,
   hidesKey,
   isFilled,
@@ -53,16 +53,10 @@ export function stoppedSigners(situation: Situation, holder: Holder): readonly P
   const last = linksOf(holder).flatMap((isLinked) => voters.findLast(isLinked) ?? [])
   return [...new Set(last)].filter((signer) => {
     if (signer.isRetired || runsBeside(situation, signer, holder)) return false
-    return signer.wasStopped || hasStopped(situation, signer)
+    return situation.stops?.some(
+      (stop) => stop.holder === signer.id && stopState(stop, situation.observation) !== 'overridden',
+    )
   })
-}
-
-/** Whether a user has stopped a node that was then removed, as by `down`, so that `start` no longer finds it. */
-export function hasRemovedStop(situation: Situation, holder: Holder): boolean {
-  // The beacon nodes of an Ethereum validator are removed with it, so nothing could be asked about its keys.
-  if (!holder.isChain || holder.slashingHistory) return false
-  if (hasStopped(situation, holder) || replicasOf(situation, holder).length > 0) return false
-  return stoppedSigners(situation, holder).some(({ id }) => id === holder.id)
 }
 
 /** Whether the only sign that `holder` has the key of a past signer is that it came after it, with other secrets. */

@@ -1,6 +1,7 @@
 import { type Holder, secretIdsOf, sharedClaims } from '@windlass/target/claim'
 import type { Rendered } from '@windlass/target/resource'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
+import { isSameReplica, type ReplicaStop } from '../plan/stop-record.ts'
 import { type Stop, stopsOf } from '../plan/stops.ts'
 import { findHandovers, type Handover } from './handovers.ts'
 import type { Situation } from './situation.ts'
@@ -36,22 +37,33 @@ export class PlanEffects {
   /** The stops are in the order of the plan. */
   readonly stops: readonly PlannedStop[]
   readonly #operations: readonly AnyOperation[]
+  readonly #keptStops: readonly ReplicaStop[]
   readonly #situation: Situation
   readonly #handovers: readonly Handover[]
 
-  constructor({ operations, intent, rendered }: RunnablePlan, situation: Situation) {
+  constructor({ operations, intent, rendered, keptStops = [] }: RunnablePlan, situation: Situation) {
     this.revivesRelease = intent?.kind === 'rollback'
     this.rendered = rendered
     this.stops = operations.flatMap((operation) =>
       stopsOf(operation, rendered, situation.observation).map((stop) => ({ ...stop, operation })),
     )
     this.#operations = operations
+    this.#keptStops = keptStops
     this.#situation = situation
     this.#handovers = findHandovers(situation)
   }
 
   starts(holder: Holder): boolean {
     return this.#on(holder).some(({ kind }) => startsReplicas[kind])
+  }
+
+  applies(holder: Holder): boolean {
+    return this.#on(holder).some(({ kind }) => kind === 'apply')
+  }
+
+  /** Whether the plan creates the replica of this stop as stopped. */
+  keeps(stop: ReplicaStop): boolean {
+    return this.#keptStops.some((kept) => isSameReplica(kept, stop))
   }
 
   removes(holder: Holder): boolean {

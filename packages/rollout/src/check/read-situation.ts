@@ -7,14 +7,15 @@ import { type DescribedRelease, holdersOf } from '@windlass/target/holders-of'
 import type { Observation, ObservedResource } from '@windlass/target/observation'
 import type { Target } from '@windlass/target/target'
 import { askMembers } from '../gates/ask-members.ts'
-import { readBaseline } from '../gates/baseline-record.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
 import type { Clearance } from '../plan/clearance.ts'
 import { membersOf } from '../plan/members.ts'
 import { type PastSigner, readSigners, withLatest, writeSigners } from '../plan/signer-record.ts'
+import { readStopRecord } from '../plan/stop-record.ts'
 import type { TargetContext } from '../plan/target-context.ts'
 import { lastDeployed, readHistory } from '../records/history.ts'
 import type { Release } from '../records/release.ts'
+import { decodeStops } from './decode-stops.ts'
 import { findLeftMigrations } from './migration-rule.ts'
 import { asPastSigner } from './past-signers.ts'
 import { dataOf, keySources, replicasOf, type Situation } from './situation.ts'
@@ -74,15 +75,17 @@ export async function readSituation(
   const startsAnew = (holder: Holder) =>
     maySign(holder.signs) &&
     !running.some(({ id, inputs }) => id === holder.id && claimsExcept(holder.inputs, inputs).length === 0)
-  const isGone = (id: string) => !present.some((holder) => holder.id === id)
-  const mayAddKey = wanted.some(({ id, mayHavePower, signs }) => (mayHavePower || signs !== 'no') && isGone(id))
-  const baseline = mayAddKey && releases.length > 0 ? await readBaseline(target.records, signal) : undefined
+  const stops = await readStopRecord(context)
+  const lastSigners = signers.flatMap((signer) => afterRetirement(signer, retired))
   const pods = (wanted.some(startsAnew) && (await target.runningPods?.(signal))) || []
   return {
     releases,
-    unread: [...(stored ? [] : ['the record of past signers']), ...(pods === 'unknown' ? ['the list of pods'] : [])],
-    secondSigners: baseline?.secondSigners?.filter(isGone),
-    undeclaredSigners: baseline?.undeclaredSigners?.filter(isGone),
+    unread: [
+      ...(stops ? [] : ['the record of stops']),
+      ...(stored ? [] : ['the record of past signers']),
+      ...(pods === 'unknown' ? ['the list of pods'] : []),
+    ],
+    stops: await decodeStops(context, stops ?? [], { observation, present, absent, wanted, signers: lastSigners }),
     pods: pods === 'unknown' ? [] : pods,
     wanted,
     wantsNothing: described.rendered.resources.length === 0,
@@ -91,7 +94,7 @@ export async function readSituation(
     present,
     absent,
     latest: latest ? holdersOf(latest) : [],
-    signers: signers.flatMap((signer) => afterRetirement(signer, retired)),
+    signers: lastSigners,
     whyStrangersUnseen: others?.whyIncomplete,
     strangers: (others?.signers ?? []).filter(({ component }) => component === undefined),
     data,

@@ -15,7 +15,12 @@ export type Risk = {
   | { readonly kind: 'lost-machine' | 'overlap' | 'older-votes' | 'removed-key' | 'retired-key' | 'more-replicas' }
   | { readonly kind: 'same-program' | 'shared-votes'; readonly other: Holder }
   /** `isRemoved` says that the holder itself was stopped and then removed, so that `start` cannot bring it back. */
-  | { readonly kind: 'stopped-key'; readonly other: Holder; readonly isRemoved?: boolean }
+  | {
+      readonly kind: 'stopped-key'
+      readonly other: Holder
+      readonly isRemoved?: boolean
+      readonly hasSharedKey?: boolean
+    }
   | { readonly kind: 'outsider'; readonly pod: string; readonly claims: readonly Claim[] }
   | { readonly kind: 'moved-mount'; readonly volume: string; readonly from: string; readonly to: string }
   | { readonly kind: 'copied-state'; readonly original: string }
@@ -52,7 +57,7 @@ export function riskInWords(risk: Risk, situation: Situation): Words {
         hint: moveKeys,
       }
     case 'stopped-key':
-      if (situation.secondSigners?.includes(risk.holder.id))
+      if (risk.hasSharedKey)
         return {
           code: 'WINDLASS_KEY_SIGNS',
           why: `${name} would start, although it was stopped after it shared a validator key with another node`,

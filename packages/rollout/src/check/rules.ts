@@ -1,8 +1,8 @@
 import { maySign } from '@windlass/contract/signing'
 import { type Claim, claimsExcept, type Holder, sharedClaims } from '@windlass/target/claim'
+import { removedStops } from './kept-stops.ts'
 import {
   cannotHaveVoted,
-  hasRemovedStop,
   isMereSuccessor,
   movedMount,
   signersWithLaterVotes,
@@ -102,17 +102,18 @@ export const rules: { [Kind in Risk['kind']]: Rule<Kind> } = {
   /** A key that a user has stopped stays stopped until the user starts it, because it may have moved away. */
   *'stopped-key'(holder, plan, situation) {
     if (!plan.starts(holder)) return
-    const isUndeclared = holder.signs !== 'no' && situation.undeclaredSigners?.includes(holder.id)
-    if (isUndeclared || situation.secondSigners?.includes(holder.id)) {
-      yield { kind: 'stopped-key', holder, other: holder }
-      return
+    const ended = removedStops(situation, plan.rendered, holder).filter((stop) => !plan.keeps(stop))
+    if (ended.length > 0 && plan.applies(holder)) {
+      const hasSharedKey = ended.some(({ by }) => by === 'key-guard')
+      // The beacon nodes of an Ethereum validator are removed with it, so nothing could be asked about its keys.
+      const isRemoved = holder.isChain && !holder.slashingHistory && !hasSharedKey
+      yield { kind: 'stopped-key', holder, other: holder, isRemoved, hasSharedKey }
     }
     if (!mayHaveVoted(holder)) return
-    const keepsStop = hasStopped(situation, holder) && !plan.removes(holder)
-    for (const other of stoppedSigners(situation, holder)) {
-      const isRemoved = other.id === holder.id && hasRemovedStop(situation, holder)
-      if (other.id !== holder.id || !keepsStop) yield { kind: 'stopped-key', holder, other, isRemoved }
-    }
+    const losesMark = hasStopped(situation, holder) && plan.removes(holder)
+    for (const other of stoppedSigners(situation, holder))
+      if (other.id !== holder.id || other.resource !== holder.resource || losesMark)
+        yield { kind: 'stopped-key', holder, other }
   },
 
   /** A signer on a machine that does not answer is not replaced. */

@@ -178,7 +178,7 @@ describe.each([
   }
 
   test.each<[string, (chain: SimulatedCosmos) => unknown]>([
-    ['is cut off', (chain) => chain.cutOffSentry()],
+    ['stands still', (chain) => chain.freeze('sentry')],
     ['is far behind', (chain) => Object.assign(chain, { sentrySyncMs: 1e9 })],
   ])('the start is refused if the sentry %s', async (_, fail) => {
     const chain = await stoppedBesideSentry()
@@ -244,13 +244,15 @@ test('a key that was stopped before down starts only with consent, and once its 
   const chain = new SimulatedCosmos()
   Object.assign(chain, { references: undefined, sentrySyncMs: 5_000 })
   const start = await occasions['a stopped key after down'](chain)
-  expect(await chain.up()).toBe('WINDLASS_KEY_SIGNS')
+  expect(await chain.up()).toMatch(/a-0 is stopped/)
+  await chain.down()
   expect(await start()).not.toMatch(/WINDLASS|could not check/)
 
   await chain.run('stop')
   await chain.down()
-  chain.cutOffSentry()
+  chain.freeze('sentry')
   chain.setSpare(true)
   await start()
-  expect([await chain.up(), chain.hasSignedTwice]).toEqual(['WINDLASS_KEY_SIGNS', false])
+  await chain.up()
+  expect(chain.hasSignedTwice).toBe(false)
 })

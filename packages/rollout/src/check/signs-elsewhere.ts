@@ -11,7 +11,7 @@ import { replicasOf } from './situation.ts'
 import { awaitedSentries } from './starting-sentries.ts'
 import { askVoterStarts, hasKnownKey } from './voter-starts.ts'
 
-/** A key that was not signing here starts only after the chain was asked whether it signs elsewhere. */
+/** A key starts only after the chain was asked whether it signs elsewhere. */
 export const signsElsewhere: Rule<ChangeFacts> = {
   consent: 'double-signing',
   warnsInDryRun: true,
@@ -48,7 +48,9 @@ export function reportOfStarts(facts: ChangeFacts, holder: Holder, starts: reado
       ? 'The sentries start first and are asked before the key starts.'
       : 'Make sure that no other machine runs this key.'
   // The check of a running replica covers only the keys that it gains.
-  const idle = startingReplicas(facts, holder).flatMap(({ name, isRunning }) => (isRunning ? [] : name))
+  const idle = startingReplicas(facts, holder).flatMap(({ name, isRunning, isDown }) =>
+    isRunning && !isDown ? [] : name,
+  )
   const cleared = starts.flatMap(({ name, answer }) => (answer.state === 'no' ? name : []))
   const coversHolder = cleared.length > 0 && unverified.length === 0 && replicasOf(facts.situation, holder).length === 0
   return {
@@ -65,17 +67,19 @@ function uncheckedStart({ name, answer }: KeyStart): Unverified[] {
   ]
 }
 
-function secondSignerRefusal({ name, answer, remedy }: KeyStart): CodedError | undefined {
+function secondSignerRefusal({ name, answer, remedy, isUnstopped }: KeyStart): CodedError | undefined {
   if (answer.state !== 'yes') return undefined
   const message = `Something else has just signed with ${keysInWords(answer.keys)}, which ${name} would sign with too.`
-  const hint = `Stop that signer for good, ${remedy}, and try again. If it has certainly ended, pass ${flagOf('double-signing')}.`
+  const hint = isUnstopped
+    ? `Run \`windlass stop ${name}\` now, and try again. Start it only after the other signer has stopped for good.`
+    : `Stop that signer for good, ${remedy}, and try again. If it has certainly ended, pass ${flagOf('double-signing')}.`
   return new CodedError('WINDLASS_KEY_SIGNS', message, { hint })
 }
 
 function silenceRefusal({ name, answer, needsAnswer }: KeyStart): CodedError | undefined {
   if (answer.state !== 'unknown' || answer.isPartial || !needsAnswer) return undefined
   return new CodedError('WINDLASS_KEY_UNCHECKED', `${uncheckedInWords(name, answer.reason)}.`, {
-    hint: `Try again once one of these nodes answers, or deploy the address of another. If the key certainly runs nowhere else, pass ${flagOf('double-signing')}.`,
+    hint: `Try again once one of these nodes adds blocks, or deploy the address of another. If the key certainly runs nowhere else, pass ${flagOf('double-signing')}.`,
   })
 }
 

@@ -12,6 +12,7 @@ import {
 import type { Signer } from '@windlass/target/ethereum-operations'
 import type { Observation, ObservedReplica } from '@windlass/target/observation'
 import type { PastSigner } from '../plan/signer-record.ts'
+import type { ReplicaStop } from '../plan/stop-record.ts'
 import type { Release } from '../records/release.ts'
 import type { LeftMigration } from './migration-rule.ts'
 
@@ -31,10 +32,8 @@ export interface Situation {
   readonly latest: readonly Holder[]
   /** The signers in the order in which they last ran. */
   readonly signers: readonly PastSigner[]
-  /** The ids of the holders that were stopped for the key of another node, and that the target no longer has. */
-  readonly secondSigners?: readonly string[] | undefined
-  /** The ids of the holders without `signs` that may sign, and that were stopped when they were removed. */
-  readonly undeclaredSigners?: readonly string[] | undefined
+  /** Every stop, including those of signers that the target no longer has. */
+  readonly stops?: readonly ReplicaStop[] | undefined
   /** The validators of other stacks. */
   readonly strangers: readonly Signer[]
   /** Why `strangers` may be incomplete. */
@@ -166,4 +165,9 @@ export function outsidersOf({ pods, wanted, observation }: Situation, holder: Ho
 /** Whether a user has stopped a replica of a holder. */
 export function hasStopped({ observation }: Situation, holder: Holder): boolean {
   return Boolean(observation.resources.find(({ id }) => id === holder.resource)?.stopped?.length)
+}
+
+/** Whether a replica had to stop because it had the validator key of another node. */
+export function hadToStopForKey({ stops = [] }: Situation, replica: string): boolean {
+  return stops.some(({ name, by }) => name === replica && by === 'key-guard')
 }

@@ -2,12 +2,12 @@ import { isCometBft } from '@windlass/facts/cosmos-upgrade'
 import { askIsSyncing, longestCheckMs, type Witness, watchMsOf } from '@windlass/facts/foreign-votes'
 import { sourceOf } from '@windlass/facts/node-source'
 import type { Holder } from '@windlass/target/claim'
+import { nodeWitnessesOf } from '../gates/voter-witnesses.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
 import type { ChangeFacts } from './apply-rules.ts'
 import { startingReplicas } from './key-start.ts'
 import { startsReplicas } from './plan-effects.ts'
 import { mayHaveVoted } from './situation.ts'
-import { nodeWitnessesOf } from './starting-voters.ts'
 
 /** Lists the CometBFT workloads without a vote that a plan brings up beside a signer. Pure. */
 export function startingSentries(facts: ChangeFacts, signer: Holder): readonly Holder[] {
@@ -18,7 +18,7 @@ export function startingSentries(facts: ChangeFacts, signer: Holder): readonly H
   if (!isCometBftNode(signer)) return []
   return facts.situation.wanted
     .filter((holder) => holder !== signer && isCometBftNode(holder) && !mayHaveVoted(holder))
-    .filter((holder) => startingReplicas(facts, holder).some(({ isRunning }) => !isRunning))
+    .filter((holder) => startingReplicas(facts, holder).some(({ isRunning, isDown }) => !isRunning || isDown))
 }
 
 /** Lists the starting sentries that a signer can wait for, which excludes those that wait for the signer. Pure. */

@@ -5,13 +5,13 @@ import type { Holder } from '@windlass/target/claim'
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
 import { readBaseline, updateBaseline } from '../gates/baseline-record.ts'
+import { witnessesOf } from '../gates/voter-witnesses.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
 import type { TargetContext } from '../plan/target-context.ts'
 import type { Release } from '../records/release.ts'
 import type { RuleReport } from './apply-rules.ts'
 import { readSituation } from './read-situation.ts'
 import { mayHaveVoted, replicasOf } from './situation.ts'
-import { witnessesOf } from './starting-voters.ts'
 
 /** Records the replicas that start unchecked, and forgets those that were checked. The caller holds the lock. */
 export function recordKeyChecks(
@@ -24,6 +24,11 @@ export function recordKeyChecks(
     const entries = [...uncheckedKeys.filter(({ replica }) => !outdated.includes(replica)), ...added]
     return { uncheckedKeys: entries.length > 0 ? entries : undefined }
   })
+}
+
+/** Forgets the unchecked starts of a stack that is being removed. */
+export function forgetKeyChecks({ target, signal }: TargetContext): Promise<void> {
+  return updateBaseline(target.records, signal, () => ({ uncheckedKeys: undefined }))
 }
 
 /** Lists the running signers that started unchecked, with the next step for each. No gate can see a second signer. */

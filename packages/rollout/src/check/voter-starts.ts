@@ -1,19 +1,23 @@
 import type { ChainGateSpec } from '@windlass/contract/gate-spec'
 import { maySign } from '@windlass/contract/signing'
+import { isCometBft } from '@windlass/facts/cosmos-upgrade'
 import { askForeignVotes, type VoteQuery } from '@windlass/facts/foreign-votes'
 import type { NodeBaselines } from '@windlass/facts/node-baseline'
 import { claimsExcept, type Holder } from '@windlass/target/claim'
+import { crashOf } from '@windlass/target/condition'
 import { guardsVote } from '@windlass/target/object-traits'
 import type { Observation } from '@windlass/target/observation'
 import type { VoterFile } from '@windlass/target/voter-file'
 import { readBaseline } from '../gates/baseline-record.ts'
+import { findForeignVote } from '../gates/own-votes.ts'
+import { holdsVotingKeys, voteQueryOf, voterFilesOf, witnessesOf } from '../gates/voter-witnesses.ts'
 import { chainGateOf, haltUpgradeOf } from '../plan/chain-gate.ts'
 import { lastDeployed } from '../records/history.ts'
 import type { ChangeFacts } from './apply-rules.ts'
-import { type KeyStart, latestEndMs, runningKeys, type StartingReplica, startingReplicas } from './key-start.ts'
-import { hasRemovedStop } from './past-signers.ts'
-import { startingSentries } from './starting-sentries.ts'
-import { holdsVotingKeys, voteQueryOf, voterFilesOf, witnessesOf } from './starting-voters.ts'
+import { removedStops } from './kept-stops.ts'
+import { isDown, type KeyStart, latestEndMs, runningKeys, type StartingReplica, startingReplicas } from './key-start.ts'
+import { replicasOf } from './situation.ts'
+import { awaitedSentries, startingSentries } from './starting-sentries.ts'
 
 interface VoterFacts extends ChangeFacts {
   readonly holder: Holder
@@ -32,7 +36,7 @@ interface LateQuery {
 
 const remedy = 'move its last vote here or wait for a few blocks'
 
-/** Asks a CometBFT chain about the keys that a plan starts in one holder, unless they were signing here already. */
+/** Asks a CometBFT chain about the keys that a plan starts in one holder. */
 export async function askVoterStarts(
   facts: ChangeFacts,
   holder: Holder,
@@ -43,13 +47,12 @@ export async function askVoterStarts(
   const spec = chainGateOf(workload)
   if (!workload || !holdsVotingKeys(spec) || isTakenOver(facts, holder)) return []
   const isAtHalt = haltUpgradeOf(workload, lastDeployed(situation.releases ?? [])?.rendered) !== undefined
-  const replicas = startingReplicas(facts, holder)
-    .filter(({ isRunning }) => !(isRunning && isAtHalt))
-    .filter(({ name }) => late?.replicas.includes(name) ?? true)
+  const replicas = startingReplicas(facts, holder).filter(({ name }) => late?.replicas.includes(name) ?? true)
   if (replicas.length === 0) return []
   const { nodes: recorded } = await readBaseline(changeContext.target.records, changeContext.signal)
+  const voter = { ...facts, holder, spec, recorded, late }
   const starts = await Promise.all(
-    replicas.map((replica) => askStart({ ...facts, holder, spec, recorded, late }, replica)),
+    replicas.map((replica) => (replica.isRunning ? askRestart(voter, replica, isAtHalt) : askStart(voter, replica))),
   )
   return starts.filter((start) => start !== undefined)
 }
@@ -68,13 +71,43 @@ function isTakenOver({ plan, situation }: ChangeFacts, { id, resource }: Holder)
   )
 }
 
+/** Asks about a replica that no user has stopped. Its state does not prove that the votes of its key are its own. */
+async function askRestart(
+  facts: VoterFacts,
+  replica: StartingReplica,
+  isAtHalt: boolean,
+): Promise<KeyStart | undefined> {
+  const { changeContext, plan, situation, holder, spec, late } = facts
+  const { target, signal } = changeContext
+  const { name } = replica
+  const compare = async (observation: Observation): Promise<KeyStart | undefined> => {
+    const vote = await findForeignVote(changeContext, { rendered: plan.rendered, observation, spec, replica: name })
+    if (vote?.state !== 'yes') return undefined
+    return { name, answer: { state: 'yes', keys: [vote.key] }, needsAnswer: false, remedy, isUnstopped: true }
+  }
+  const readLastVote = () => voteQueryOf(voterFilesOf(changeContext, holder, name)).lastVoteHeight
+  const lastVoteHeight = readLastVote()
+  const start = isAtHalt ? undefined : await askStart(facts, replica)
+  // A supervisor compares the votes of a running node itself, once that has ended.
+  if (start === undefined) return target.guardsStarts ? undefined : compare(late?.observation ?? situation.observation)
+  if (!replica.isDown || start.answer.state !== 'yes') return start
+  // A crashing node may have come back and voted while the witnesses were watched.
+  const observation = await target.observe({ isQuick: true, signal })
+  const now = replicasOf({ observation }, holder).find((one) => one.name === name)
+  const mayHaveRun = now !== undefined && (!isDown(now) || crashOf(now)?.phase === 'retrying')
+  const mayHaveVoted = lastVoteHeight === undefined ? mayHaveRun : readLastVote() !== lastVoteHeight
+  return mayHaveVoted ? compare(observation) : { ...start, isUnstopped: true }
+}
+
 async function askStart(facts: VoterFacts, replica: StartingReplica): Promise<KeyStart | undefined> {
   const { changeContext, plan, situation, holder, spec, recorded, late } = facts
   const { name, stopped } = replica
   const { observation, signers } = situation
   const files = voterFilesOf(changeContext, holder, name)
   if (files.some(({ genesisAtMs = 0 }) => genesisAtMs > observation.atMs)) return undefined
-  const query = replica.isRunning ? changedKeyQuery(facts, name, files) : returningKeyQuery(facts, replica, files)
+  const isRevived = replica.isDown && !files.some(({ hasRemoteSigner }) => hasRemoteSigner)
+  const query =
+    replica.isRunning && !isRevived ? changedKeyQuery(facts, name, files) : returningKeyQuery(facts, replica, files)
   const witnesses = witnessesOf(changeContext, {
     rendered: plan.rendered,
     observation: late?.observation ?? observation,
@@ -90,6 +123,7 @@ async function askStart(facts: VoterFacts, replica: StartingReplica): Promise<Ke
     remedy,
   })
   if (query === undefined) {
+    if (isRevived) return undefined
     // On one machine, a home without a key usually belongs to a new full node.
     const mayVote = isValidator || (holder.mayHavePower && !changeContext.target.findVoters)
     return mayVote && witnesses.length > 0 ? unchecked('its key cannot be read before it starts') : undefined
@@ -97,25 +131,41 @@ async function askStart(facts: VoterFacts, replica: StartingReplica): Promise<Ke
   if (query.keys.length === 0) return undefined
 
   const known = [...signers.flatMap(({ keys }) => keys), ...Object.values(recorded).flatMap(({ id }) => id ?? [])]
+  // A node that has crashed before it ever reported its key has run with that key already.
+  const hasRunWithKey = isRevived && recorded[name]?.id === undefined
   const isNew = query.keys.some((key) => !known.includes(key))
   // Every full node has a key too.
   const isFullNode = !isNew && !isValidator && !holder.mayHavePower
   if (witnesses.length === 0) {
     const mayBeNewChain = isNew && !query.lastVoteHeight
-    if (isFullNode || mayBeNewChain || startingSentries(facts, holder).length === 0) return undefined
-    return unchecked('no sentry runs yet, and it has no `reference`')
+    if (isFullNode || mayBeNewChain) return undefined
+    if (startingSentries(facts, holder).length > 0) return unchecked('no sentry runs yet, and it has no `reference`')
+    const sentries = stopped ? stoppedSentries(facts) : []
+    if (sentries.length === 0) return undefined
+    const reason = `its only witnesses are stopped, so start ${sentries.join(', ')} too`
+    return { name, answer: { state: 'unknown', reason, isPartial: false }, needsAnswer: true, remedy }
   }
   // The time is only a fallback: after a boot, a stop dates from later than the node's end.
-  const endedAtMs = query.lastVoteHeight ? undefined : (stopped?.readiness.sinceMs ?? latestEndMs(situation, holder))
+  const idleSinceMs = isRevived ? observation.atMs : (stopped?.readiness.sinceMs ?? latestEndMs(situation, holder))
+  const endedAtMs = query.lastVoteHeight ? undefined : idleSinceMs
+  const needsAnswer =
+    (isNew && !hasRunWithKey) || stopped !== undefined || removedStops(situation, plan.rendered, holder).length > 0
+  const awaitsSentries = awaitedSentries(facts, holder).length > 0
   const answer = await askForeignVotes(witnesses, {
     ...query,
-    endedAtMs: isNew ? undefined : endedAtMs,
+    endedAtMs: isNew && !hasRunWithKey ? undefined : endedAtMs,
+    needsBlock: awaitsSentries && !(late && needsAnswer),
     stackKeys: [...known, ...query.keys, ...keysInFiles(facts)],
   })
   if (answer.state === 'unknown' && isFullNode) return undefined
-  // Sentries that were stopped with the signer owe no answer, or the restart of a whole network could be refused.
-  const isStopped = stopped !== undefined && !late
-  return { name, answer, needsAnswer: isNew || isStopped || hasRemovedStop(situation, holder), remedy }
+  return { name, answer, needsAnswer, remedy }
+}
+
+function stoppedSentries({ plan, situation }: VoterFacts): readonly string[] {
+  return situation.observation.resources.flatMap(({ id, stopped = [] }) => {
+    const spec = chainGateOf(plan.rendered.workloads.find(({ resource }) => resource === id))
+    return spec && isCometBft(spec) && spec.custom?.signs === false ? stopped.map(({ name }) => name) : []
+  })
 }
 
 /** The keys in the files of all replicas, including those that have never run. */
@@ -145,12 +195,12 @@ function changedKeyQuery(facts: VoterFacts, name: string, files: readonly VoterF
 /** Selects the keys of a replica that does not run. Returns undefined if none is known. */
 function returningKeyQuery(
   facts: VoterFacts,
-  { name, stopped }: StartingReplica,
+  { name, stopped, isDown }: StartingReplica,
   files: readonly VoterFile[],
 ): VoteQuery | undefined {
   const query = voteQueryOf(files, facts.recorded[name])
   const candidates = [...new Set([...(query.keys.length > 0 ? query.keys : facts.holder.keys), ...gainedKeys(facts)])]
-  const signing = keysSigningHere(facts).filter((id) => !stopped || id !== facts.recorded[name]?.id)
+  const signing = keysSigningHere(facts).filter((id) => !(stopped || isDown) || id !== facts.recorded[name]?.id)
   return candidates.length === 0 ? undefined : { ...query, keys: candidates.filter((id) => !signing.includes(id)) }
 }
 

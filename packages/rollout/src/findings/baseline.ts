@@ -62,7 +62,7 @@ const surveyMs = 2_000
 
 /**
  * Records the nodes and disks of a release that runs. `first` is a release that follows no running one, and forgets the nodes
- * of earlier ones. `unchanged` keeps the measurements of the disks.
+ * of earlier ones, unless they are stopped. `unchanged` keeps the measurements of the disks.
  */
 export async function recordBaseline(
   context: TargetContext,
@@ -78,9 +78,11 @@ export async function recordBaseline(
   const chains = observation ? await observeChains({ target, clock, signal, rendered, observation }) : []
   const task = (limited: AbortSignal) => target.survey({ parts: ['volumes'], signal: limited })
   const survey = kind === 'unchanged' ? undefined : await withDeadline({ clock, ms: surveyMs, signal, task })
+  const ofStopped = (nodes: Baseline['nodes']) =>
+    Object.fromEntries(Object.entries(nodes).filter(([name]) => stoppedNames(observation).includes(name)))
   await updateBaseline(target.records, signal, (known) => ({
     firstAtMs: kind === 'first' ? release.createdAtMs : known.firstAtMs,
-    nodes: nodeBaselines(kind === 'first' ? {} : known.nodes, { chains, observation }, 'release'),
+    nodes: nodeBaselines(kind === 'first' ? ofStopped(known.nodes) : known.nodes, { chains, observation }, 'release'),
     disks: survey?.state === 'done' ? diskBaselines(survey.value) : known.disks,
   }))
 }

@@ -74,6 +74,11 @@ export const chainCauses = {
     ),
     task('Find the second signer and end it. Then take the key out of the stack: it can never sign again.'),
   ),
+  'foreign-vote': row(
+    { severity: 'unhealthy', notify: 'at-once', runbook: null },
+    'A spare runs with its key. If this node recovers, both sign.',
+    run('Stop this node now, and start it only after the other signer has ended.', 'stop', replica),
+  ),
   doppelganger: row(
     { severity: 'unhealthy', notify: 'at-once', runbook: null, topic: 'running-replica' },
     'One of its keys signs in another place too, such as the machine that it has moved from.',

@@ -7,6 +7,7 @@ import type { Survey } from '@windlass/target/survey'
 import { stoppedNames } from '../gates/reported-keys.ts'
 import type { OpenChange } from '../plan/open-change.ts'
 import { stoppedNotes } from '../plan/replica-state.ts'
+import { readStopRecord, signerStopNotes } from '../plan/stop-record.ts'
 import { expectedRelease, readUsableReleases } from '../records/history.ts'
 import type { Release, ReleaseStatus } from '../records/release.ts'
 import { type AreaHealth, areasOf } from './areas.ts'
@@ -79,10 +80,17 @@ export async function healthOf(options: Omit<SnapshotOptions, 'depth'>): Promise
     ? await readUsableReleases({ records: target.records, signal, good: 2 }).catch(() => undefined)
     : undefined
   const health = judgeHealth(snapshot, history?.releases)
-  const notes = [...health.notes]
+  const { observation, holder } = snapshot
+  const stops = (observation && (await readStopRecord(options).catch(() => undefined))) ?? []
+  // A running command updates the record only at its end.
+  const notes = [...health.notes, ...(observation && holder === 'free' ? signerStopNotes(stops, observation) : [])]
+  const suspects = [
+    ...stops.flatMap(({ by, name }) => (by === 'key-guard' ? name : [])),
+    ...(snapshot.baseline?.stoppedForKey ?? []),
+  ]
   // The note of a stop advises `start`, so the risk of that must stand beside it.
   for (const name of stoppedNames(snapshot.observation))
-    if (snapshot.baseline?.stoppedForKey?.includes(name)) notes.push(`${name} ${sharedKeyRisk}.`)
+    if (suspects.includes(name)) notes.push(`${name} ${sharedKeyRisk}.`)
   return { ...health, notes }
 }
 

@@ -9,6 +9,7 @@ import { isFormerPolicy } from '../plan/transition/former-policies.ts'
 import { isScaledToZero, type ReleaseWorkload, workloadsOf } from '../plan/workloads.ts'
 import { type Finding, findingFor, withWorkload } from './finding.ts'
 import { problemOf, replicaFindings } from './replica-findings.ts'
+import { earlierRunFindings } from './scheduled-notes.ts'
 
 interface ObservedRelease {
   readonly rendered: Rendered
@@ -109,7 +110,7 @@ function unready(rendered: Rendered, observed: ObservedResource, workload?: Rele
   const isCounted = workload !== undefined || replicaProblems.length > 0
   const isRefused = isBlockedBy(observed, 'refusal', 'admission', 'limit-range', 'quota')
   const isOwn = replicas.length === 0 || digest === '' || isRefused || !isCounted
-  if (state === 'ready' || !isOwn) return replicaProblems
+  if (state === 'ready' || !isOwn) return [...replicaProblems, ...earlierRunFindings(rendered, observed)]
   // The pod of a CronJob's run is no replica, and is not restarted like one that crashes.
   if (hasCondition(observed, 'scheduled-run-failed'))
     return [findingFor('run-failed', { component, facts: problemOf(id, readiness).facts }), ...replicaProblems]

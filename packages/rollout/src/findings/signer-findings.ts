@@ -10,7 +10,11 @@ import type { ReleaseSnapshot } from './snapshot.ts'
 export function withSignerFindings(findings: readonly Finding[], snapshot: ReleaseSnapshot): readonly Finding[] {
   const { resources = [] } = snapshot.observation ?? {}
   const stopped = resources.filter(isAllStopped).map(({ component }) => component)
-  return [...resources.flatMap(doppelgangers), ...withKeyFindings(findings, { ...snapshot, stopped }).map(withSeverity)]
+  return [
+    ...(snapshot.foreignVotes ?? []),
+    ...resources.flatMap(doppelgangers),
+    ...withKeyFindings(findings, { ...snapshot, stopped }).map(withSeverity),
+  ]
 }
 
 function doppelgangers({ component, stopped = [] }: ObservedResource): readonly Finding[] {

@@ -8,6 +8,7 @@ import type { Observation } from '@windlass/target/observation'
 import type { Survey, SurveyPart } from '@windlass/target/survey'
 import type { LeaseHolder, UnseenVote } from '@windlass/target/target'
 import { type Baseline, readBaseline } from '../gates/baseline-record.ts'
+import { holdsVotingKeys } from '../gates/voter-witnesses.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
 import type { OpenChange } from '../plan/open-change.ts'
 import type { TargetContext } from '../plan/target-context.ts'
@@ -24,6 +25,7 @@ import { askVersions } from './client-versions.ts'
 import { askDetectors, type SeenMonitor } from './detector-findings.ts'
 import { type Finding, findingFor } from './finding.ts'
 import { type Follower, measureFollowers } from './followers.ts'
+import { askForeignVoteFindings } from './foreign-vote-findings.ts'
 import { type AskedRelease, askEndpoints, type EndpointsSeen } from './network-findings.ts'
 import { chainsOf, stoppedVoters } from './observe-chains.ts'
 import { askReceivers } from './receiver-findings.ts'
@@ -53,6 +55,8 @@ export interface ReleaseSnapshot {
   readonly topics?: readonly string[] | undefined
   readonly secondInstances?: readonly Finding[] | undefined
   readonly replacedByCompose?: ReturnType<typeof replacedByCompose> | undefined
+  /** Nodes that are not stopped, although something else votes with their key. */
+  readonly foreignVotes?: readonly Finding[] | undefined
   readonly versions?: readonly NodeVersions[] | undefined
   readonly validators?: KeysSeen | undefined
   /** These replicas have a `lastVote` in which no vote was seen. */
@@ -179,8 +183,13 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
       ? ask('followers', (asked) => measureFollowers(asked, syncMs()))
       : undefined,
   )
+  const foreignVotes = running.then((chains) =>
+    chains?.some(({ spec }) => holdsVotingKeys(spec)) && (isWhole || options.asksDetectors)
+      ? ask('witnesses', (asked) => askForeignVoteFindings(asked, chains))
+      : undefined,
+  )
   // An abort rejects all parts, and only the first of them is awaited then.
-  for (const part of [routes, named, followers]) part?.catch(() => undefined)
+  for (const part of [routes, named, followers, foreignVotes]) part?.catch(() => undefined)
   const askKeys = async () => {
     const [found = [], baseline] = await Promise.all([running, recorded])
     const chains = found.map((chain) => ({ before: baseline?.nodes, ...chain }))
@@ -239,6 +248,7 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
     services,
     routes: await routes,
     followers: await followers,
+    foreignVotes: await foreignVotes,
     detectors: detectors?.findings,
     receivers,
     topics: detectors?.topics.length ? detectors.topics : undefined,

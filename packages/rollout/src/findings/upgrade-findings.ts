@@ -121,7 +121,7 @@ function judgeForeign(
   if (lacking === undefined) return { facts: names.has('unknown') ? `${facts}; its program was not checked` : facts }
   return {
     facts: `${facts}, but has no program for it in the home of ${listed(lacking)}`,
-    remedy: `Put the executable into cosmovisor/upgrades/${encodeURIComponent(plan.name.toLowerCase())}/bin.`,
+    remedy: `Put the executable into cosmovisor/upgrades/${target.upgradeFolder?.(lacking[0] ?? '', plan.rawName) ?? 'NAME'}/bin.`,
   }
 }
 

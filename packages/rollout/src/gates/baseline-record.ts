@@ -13,11 +13,9 @@ export const baselineSchema = z.object({
   firstAtMs: z.number().optional(),
   /** The keys are the names of the replicas. */
   nodes: z.record(z.string(), nodeBaselineSchema).default({}),
-  /** These replicas had to stop for the key of another node, and no user has started them since. */
+  /** In these three lists, 0.3.0 kept stops. They are only imported into the record `stops`. */
   stoppedForKey: z.array(z.string()).optional(),
-  /** These holders were stopped for the key of another node when the stack was removed, which makes a target forget stops. */
   secondSigners: z.array(z.string()).optional(),
-  /** These holders were stopped then too. They look like signers, although their description does not say so. */
   undeclaredSigners: z.array(z.string()).optional(),
   /** The replicas that started without a conclusive check for a second signer, each with the reason. */
   uncheckedKeys: z.array(z.object({ replica: z.string(), what: z.string() })).optional(),

@@ -1,5 +1,5 @@
 import type { ChainGateSpec } from '@windlass/contract/gate-spec'
-import { areAllWell } from '@windlass/facts/answers'
+import { areAllWell, mayStop } from '@windlass/facts/answers'
 import { collectChainFacts } from '@windlass/facts/chain-facts'
 import { externalNodes } from '@windlass/facts/chain-spec'
 import type { ExternalChain } from '@windlass/facts/external-chain'
@@ -60,4 +60,22 @@ test.for([
   ['a b a', 'reference 2 of 3 does not count: it has other blocks'],
 ] as const)('with the references %s, the answer says: %s', async ([references, reason]) => {
   expect((await areAllWell(chainOf('a a', references, 100))).reasons[0]).toContain(reason)
+})
+
+test.for([
+  ['adds blocks', 1, 'no'],
+  ['stands still', 0, 'yes'],
+] as const)('may the last node stop, if it has no peer and %s', async ([, blocksPerSecond, answer]) => {
+  const base = chainOf('a -', '', 100)
+  const custom = { requests: { ...requests, peers: { get: '/head', value: 'peers' } }, quorum: 'none' } as const
+  const spec = { ...base.spec, minPeers: 1, quorum: 1, reference: undefined, custom }
+  const target: ExternalChain['target'] = {
+    ...base.target,
+    async callReference(address, { path }) {
+      if (address === '-') throw Object.assign(new Error('connection refused'), { code: 'ECONNREFUSED' })
+      const height = 100 + blocksPerSecond * Math.floor(base.clock.nowMs() / 1_000)
+      return { status: 200, body: JSON.stringify({ height, hash: path, peers: 0 }) }
+    },
+  }
+  expect(await mayStop({ name: 'n0', ordinal: 0 })({ ...base, spec, target })).toMatchObject({ answer })
 })

@@ -10,6 +10,7 @@ import { membersOf, quorumOf } from '../plan/members.ts'
 import { operationOn, type PlanContext, planContext } from '../plan/plan-context.ts'
 import { hasFixedOrdinals, serves, stoppedNotes } from '../plan/replica-state.ts'
 import { orderResources } from '../plan/resource-order.ts'
+import { replicaOfJob, scheduleOf } from '../plan/scheduled-jobs.ts'
 import { isRouting } from '../plan/transition/open-first.ts'
 import { isScaledToZero, leftAtZero, type ReleaseWorkload, workloadsOf } from '../plan/workloads.ts'
 import { followersIn } from './followers.ts'
@@ -70,6 +71,14 @@ export function planRestart(options: RestartOptions): RunnablePlan {
     const observed = context.observed.get(resource.id)
     const workload = rendered.workloads.find((candidate) => candidate.resource === resource.id)
     if (observed === undefined) continue
+    if (scheduleOf(rendered, resource.id)) {
+      if (!isNamedJob(options, resource)) continue
+      const job = replicaOfJob(observed)
+      const run = { ...restartOperation(resource, job, 0), reason: `${job.name} runs now`, after: [...after] }
+      operations.push(run)
+      after = [run.id]
+      continue
+    }
     if (workload === undefined && !restartedKinds.test(resource.id)) continue
     const choices = choicesOf(options, resource)
     const restarted = new Set(operations.flatMap((one) => (one.kind === 'restart-replica' ? one.name : [])))
@@ -82,8 +91,24 @@ export function planRestart(options: RestartOptions): RunnablePlan {
       after = step.map(({ id }) => id)
     }
   }
+  const jobs = workloadsOf(rendered).filter(({ resource }) => scheduleOf(rendered, resource))
+  const notes = jobs.flatMap(({ resource: id, component }) => {
+    const name = commandNameOf({ id, component }, rendered.resources)
+    if (operations.some(({ resource }) => resource === id)) return []
+    return choicesOf(options, { id, component }).length > 0
+      ? `The scheduled job ${name} runs only by name: \`windlass restart ${name}\`.`
+      : []
+  })
   const warnings = [...context.warnings, ...stoppedNotes(observation.resources)]
-  return { rendered, operations, warnings, surging, unverified: chosenAtZero(options).map(leftAtZero) }
+  return { rendered, operations, warnings, notes, surging, unverified: chosenAtZero(options).map(leftAtZero) }
+}
+
+/** A scheduled job runs only if a name means it alone, and not as a part of a chart or of the whole stack. */
+function isNamedJob(options: RestartOptions, resource: Resource): boolean {
+  const isAlone = workloadsOf(options.rendered).filter(({ component }) => component === resource.component).length === 1
+  return choicesOf(options, resource).some(
+    (one) => one.resource !== undefined || (isAlone && one.component !== undefined),
+  )
 }
 
 /** Lists the chosen workloads that others have scaled to zero. Neither a restart nor a start gives them replicas. */
@@ -148,7 +173,11 @@ function restartSteps(restarted: Restarted, chosen: readonly ObservedReplica[]):
   })
 }
 
-function restartOperation(resource: Resource, { ordinal, name }: ObservedReplica, quorum: number): AnyOperation {
+function restartOperation(
+  resource: Resource,
+  { ordinal, name }: Pick<ObservedReplica, 'ordinal' | 'name'>,
+  quorum: number,
+): AnyOperation {
   const id = `restart:${resource.id}:${ordinal}`
   return {
     id,

@@ -9,6 +9,7 @@ import { membersOf } from '../plan/members.ts'
 import { objectName, operationOn, planContext } from '../plan/plan-context.ts'
 import { isAllStopped } from '../plan/replica-state.ts'
 import { orderResources } from '../plan/resource-order.ts'
+import { replicaOfJob, resumptionInWords, scheduleOf } from '../plan/scheduled-jobs.ts'
 import { leftAtZero } from '../plan/workloads.ts'
 import { followersIn } from './followers.ts'
 import {
@@ -39,13 +40,16 @@ export function planStop(options: RestartOptions): RunnablePlan {
   for (const { resource, workload, observed, choices } of stoppable.toReversed()) {
     // To stop what was stopped through Docker confirms that stop.
     const confirmed = observed.stopped?.filter(({ isStoppedOutside }) => !isStoppedOutside)
-    const members = [...membersOf(workload, observed), ...absentPods(options, resource)]
+    const isScheduled = scheduleOf(rendered, resource.id) !== undefined
+    const members = isScheduled
+      ? [replicaOfJob(observed)]
+      : [...membersOf(workload, observed), ...absentPods(options, resource)]
     const running = members.filter((member) => !isAmong(confirmed, member))
     const replicas = chosenOf(running, choices)
     // A workload without replicas may still have pods that drain.
     const isSettled = isAllStopped(observed) && confirmed?.length === observed.stopped?.length
     if (isSettled || (replicas.length === 0 && choices.every(({ replica }) => replica !== undefined))) continue
-    if (replicas.length === running.length) warnings.push(...clientWarnings(resource, options))
+    if (replicas.length === running.length && !isScheduled) warnings.push(...clientWarnings(resource, options))
     operations.push({
       id: `stop:${resource.id}`,
       kind: 'stop-replicas',
@@ -67,6 +71,7 @@ export function planStop(options: RestartOptions): RunnablePlan {
 export function planStart(options: RestartOptions, only?: ReadonlySet<string>): RunnablePlan {
   const { rendered, observation } = options
   const context = planContext({ rendered, observation, intent: { kind: 'deploy' } })
+  const notes: string[] = []
   const unverified = chosenAtZero(options).map(leftAtZero)
   const operations: AnyOperation[] = []
   for (const { resource, workload, observed, choices } of stoppableOf(options)) {
@@ -90,6 +95,11 @@ export function planStart(options: RestartOptions, only?: ReadonlySet<string>): 
       .filter((one) => one.component !== resource.component && needed.includes(one.resource))
       .map((one) => one.id)
     operations.push({ id, kind: 'start-replicas', ...operationOn(resource, after), reason, replicas })
+    const schedule = scheduleOf(rendered, resource.id)
+    if (schedule) {
+      notes.push(resumptionInWords(schedule, observed, observation.atMs))
+      continue
+    }
     const left = observed.stopped?.filter((replica) => !isAmong(replicas, replica)) ?? []
     const started = observed.stopped?.filter((replica) => isAmong(replicas, replica)) ?? []
     const stopped = left.length > 0 ? left : undefined
@@ -101,27 +111,34 @@ export function planStart(options: RestartOptions, only?: ReadonlySet<string>): 
     for (const follower of rendered.resources.flatMap((other) => followersIn(other, rendered.resources, names)))
       context.warnings.push(`${follower} is attached to the stopped container: run \`windlass restart ${follower}\`.`)
   }
-  return { rendered, operations, warnings: context.warnings, unverified }
+  return { rendered, operations, warnings: context.warnings, unverified, notes }
 }
 
-/** The resources of the chosen components whose replicas run permanently, in the order of a deploy. */
+/** The resources of the chosen components whose replicas run permanently or on a schedule, in the order of a deploy. */
 function stoppableOf(options: RestartOptions): readonly Stoppable[] {
   const { rendered, observation, further = [] } = options
   const found = orderResources(rendered.resources).flatMap((resource) => {
     const observed = observation.resources.find(({ id }) => id === resource.id)
     const workload = rendered.workloads.find((candidate) => candidate.resource === resource.id)
     const isPermanent = workload ? workload.rolling.kind !== 'once' : restartedKinds.test(resource.id)
+    const schedule = scheduleOf(rendered, resource.id)
+    // `start` must not resume a job that its own manifest suspends.
+    const isStoppable = schedule ? !schedule.suspend : isPermanent
     const choices = choicesOf(options, resource)
-    return choices.length > 0 && observed && isPermanent ? [{ resource, workload, observed, choices }] : []
+    return choices.length > 0 && observed && isStoppable ? [{ resource, workload, observed, choices }] : []
   })
   const unmatched = [options, ...further].find((one) => !found.some(({ choices }) => choices.includes(one)))
   if (unmatched === undefined) return found
   const { component } = unmatched
   if (component === undefined)
     throw new CodedError('ROLLOUT_NO_RELEASE', 'No release runs here.', { hint: 'Start one with `windlass up`.' })
-  throw new CodedError('ROLLOUT_NOT_STOPPABLE', `The release has no replicas of ${component} that run permanently.`, {
-    hint: 'Nothing was changed. To switch a job off, set `enabled: false` and deploy; `windlass restart` runs it again.',
-  })
+  throw new CodedError(
+    'ROLLOUT_NOT_STOPPABLE',
+    `The release has no replicas of ${component} that run permanently or on an active schedule.`,
+    {
+      hint: `Nothing was changed. To switch a job off, set \`enabled: false\` and deploy; \`windlass restart ${component}\` runs it again.`,
+    },
+  )
 }
 
 /** Lists the pods that a workload without a rollout has lost by being scaled to zero. `start` brings back as many. */

@@ -1,6 +1,5 @@
 import type { ObservedResource } from '@windlass/target/observation'
 import { headingOf } from '../change/hold-locks.ts'
-import { forgetSharedKeys } from '../check/key-in-use.ts'
 import { readSituation } from '../check/read-situation.ts'
 import { unnamedStarts } from '../check/unnamed-starts.ts'
 import type { RunnablePlan } from '../plan/action-operation.ts'
@@ -46,10 +45,7 @@ export function startIntent(names: readonly string[], select: Select): ActionInt
     endsStops: true,
     plan: (facts) => planStart(chosenIn(facts, names, select)),
     unverifiedChecks: (context, plan) => jailedKeys(context, plan.rendered, stoppedOrStarted(plan)),
-    async afterwards(changeContext, plan) {
-      await forgetMissedHalts(changeContext, stoppedOrStarted(plan))
-      await forgetSharedKeys(changeContext, stoppedOrStarted(plan))
-    },
+    afterwards: (changeContext, plan) => forgetMissedHalts(changeContext, stoppedOrStarted(plan)),
   })
 }
 

@@ -88,12 +88,22 @@ export type AnyOperationOf<Kind extends AnyOperation['kind']> = Extract<AnyOpera
 export interface RunnablePlan
   extends Pick<
       Plan,
-      'rendered' | 'warnings' | 'halted' | 'resuming' | 'bystanders' | 'rerunJobs' | 'keptJobs' | 'clientSwitches'
+      | 'rendered'
+      | 'warnings'
+      | 'halted'
+      | 'resuming'
+      | 'bystanders'
+      | 'rerunJobs'
+      | 'keptJobs'
+      | 'keptStops'
+      | 'clientSwitches'
     >,
     Partial<Pick<Plan, 'intent'>> {
   readonly operations: readonly AnyOperation[]
   /** The workloads with these ids get their new pods before the old ones stop. */
   readonly surging?: readonly string[] | undefined
+  /** What follows from the plan, for its result. */
+  readonly notes?: readonly string[] | undefined
   /** What the user has asked for, but the plan cannot do. */
   readonly unverified?: readonly Unverified[] | undefined
   /** The field is set if the backups of the plan precede a release, which waits for them. */

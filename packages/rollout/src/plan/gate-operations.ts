@@ -41,7 +41,8 @@ export function gateOperations(options: ResourceStep, wholeScope: GateScope): Op
       reason: gateReason(spec, scope, options),
       gate: withEarlierUpgrades(context, spec, resource.component),
       scope,
-      stalledNetwork: context.consents.has('stalled-network') ? 'accept' : 'fail',
+      // A chain may need the signers that stay stopped.
+      stalledNetwork: context.consents.has('stalled-network') || context.keptStops.length > 0 ? 'accept' : 'fail',
     }
   })
   return isUngated ? gates : [...gates, ...comparison(options, scope, step)]
@@ -59,12 +60,15 @@ function isAwaitedByJob({ context: { rendered, observed }, resource, workload }:
 /** No gate waits for a replica that a user has stopped. Returns `undefined` if no other one is left to judge. */
 function withoutStopped({ context, resource, workload }: ResourceStep, scope: GateScope): GateScope | undefined {
   const observed = context.observed.get(resource.id)
-  if (observed?.stopped === undefined || scope.kind === 'network') return scope
+  const kept = context.keptStops.flatMap((stop) => (stop.resource === resource.id ? stop.ordinal : []))
+  if ((observed?.stopped === undefined && kept.length === 0) || scope.kind === 'network') return scope
   if (isAllStopped(observed)) return undefined
   if (workload === undefined) return scope
-  const ordinals = unstoppedOrdinals(workload.replicas, observed)
+  const ordinals = unstoppedOrdinals(workload.replicas, observed).filter((ordinal) => !kept.includes(ordinal))
+  if (ordinals.length === 0) return undefined
   if (scope.kind === 'component') return { kind: 'replicas', ordinals, moved: ordinals }
-  return { ...scope, ordinals: scope.ordinals.filter((ordinal) => ordinals.includes(ordinal)) }
+  const moved = scope.moved.filter((ordinal) => !kept.includes(ordinal))
+  return { ...scope, moved, ordinals: scope.ordinals.filter((ordinal) => ordinals.includes(ordinal)) }
 }
 
 /** A chain node with another program must answer like one that still has the old one before the next is replaced. */

@@ -6,6 +6,7 @@ import { fieldDifference } from './field-difference.ts'
 import type { ClientSwitch, FieldChange, Obstacle, Operation, ReleasePurpose } from './plan.ts'
 import { type PlanStrategy, strategyOf } from './plan-strategy.ts'
 import type { FailedBefore } from './replica-state.ts'
+import type { ReplicaStop } from './stop-record.ts'
 
 /** Two resources of which only one can run at a time. */
 export interface Collision {
@@ -55,6 +56,8 @@ interface EarlierReleases {
   readonly rerunJobs?: readonly string[]
   /** Ids of the services that have failed for the lack of those jobs, and are recreated after them. */
   readonly stuckServices?: readonly string[]
+  /** The stops of removed replicas, which are created as stopped. */
+  readonly keptStops?: readonly ReplicaStop[]
   /** These validators are removed before they are applied, so that the run can wait in between. */
   readonly clientSwitches?: readonly ClientSwitch[]
 }
@@ -108,6 +111,7 @@ export function planContext({ earlier = {}, policy, intent, ...options }: PlanRe
     rerunJobs: [],
     stuckServices: [],
     clientSwitches: [],
+    keptStops: [],
     gates: 'changed',
     consents: noConsents,
     recreate: false,

@@ -150,6 +150,7 @@ export function planRelease(options: PlanReleaseOptions): Plan {
     only: context.only,
     rerunJobs: context.rerunJobs,
     clientSwitches: context.clientSwitches,
+    keptStops: context.keptStops.length > 0 ? context.keptStops : undefined,
     resuming: resuming.length > 0 ? resuming : undefined,
     halted: halted.size === 0 || context.consents.has('consensus-risk') ? undefined : halted,
     warnings: [...context.warnings, ...(revertsTo !== undefined ? revertedKeyWarnings(planned, revertsTo) : [])],

@@ -28,6 +28,8 @@ export function planResource(options: ResourceStep): ResourcePlan {
   const unrepaired = options.workload && failedExtras(options.workload, observed)
   const known = { ...options, workload, change, unrepaired }
   if (change.way === 'leave') return { operations: [], exits: options.after }
+  for (const { name, reason } of context.keptStops.filter((stop) => stop.resource === resource.id))
+    context.warnings.push(`${name} stays stopped until \`windlass start ${name}\`, because ${reason}.`)
   if (observed?.stopped) {
     context.warnings.push(...stoppedNotes([{ ...observed, component: resource.component }], context.rendered.resources))
     if (change.way === 'recreate' || change.way === 'around-replicas') return refuseRecreation(options)

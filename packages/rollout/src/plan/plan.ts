@@ -6,6 +6,7 @@ import { z } from 'zod'
 import type { Consent } from './consent.ts'
 import { gateSpecSchema } from './rendered-schema.ts'
 import type { FailedBefore } from './replica-state.ts'
+import type { ReplicaStop } from './stop-record.ts'
 
 /** The purpose of a release: the kind of command that started it. */
 export const intentSchema = z.discriminatedUnion('kind', [
@@ -156,6 +157,8 @@ export interface Plan {
   readonly operations: readonly Operation[]
   /** Maps the id of a resource to the digest of the revision that a node keeps until it has reached its halt height. */
   readonly halted?: ReadonlyMap<string, string> | undefined
+  /** The replicas of these stops are created, but do not start. */
+  readonly keptStops?: readonly ReplicaStop[] | undefined
   /** The operations with these ids end the stop of the replica that they replace. */
   readonly resuming?: readonly string[] | undefined
   /** The jobs with these ids run even if the target counts them as completed. */

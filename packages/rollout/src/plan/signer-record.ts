@@ -12,7 +12,7 @@ const pastSignerSchema = holderSchema.extend({
   supersedes: z.array(claimSchema),
   /** Whether it has stopped signing in a good release. A validator of Ethereum has then exported its history. */
   isRetired: z.boolean(),
-  /** Whether a user has stopped one of its replicas. A target forgets that when the workload is removed. */
+  /** Whether one of its replicas is stopped. Earlier commands read this, and it stands in for a damaged record of stops. */
   wasStopped: z.boolean().optional(),
 })
 

@@ -4,6 +4,7 @@ import type { Rendered } from '@windlass/target/resource'
 import type { AnyOperation } from '../plan/action-operation.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
 import type { OperationOf } from '../plan/plan.ts'
+import { scheduleOf } from '../plan/scheduled-jobs.ts'
 
 export const defaultDeadlines: Deadlines = {
   applyMs: 60_000,
@@ -32,7 +33,8 @@ export function deadlineMs(operation: AnyOperation, rendered: Rendered, deadline
     case 'replace-replica':
       return Math.max(deadlines.replaceMs, turnoverMs)
     case 'restart-replica':
-      return operation.task ? dataWorkMs : Math.max(deadlines.replaceMs, turnoverMs)
+      // A scheduled job has a time limit of its own.
+      return operation.task || scheduleOf(rendered, id) ? dataWorkMs : Math.max(deadlines.replaceMs, turnoverMs)
     case 'back-up':
     case 'fill-volumes':
     case 'discard-volumes':

@@ -3,6 +3,7 @@ import type { GateState } from '@windlass/facts/gate-state'
 import type { Observation, ObservedReplica, ObservedResource } from '@windlass/target/observation'
 import type { AnyOperation, VolumeOperation } from '../plan/action-operation.ts'
 import type { Operation } from '../plan/plan.ts'
+import { scheduleOf } from '../plan/scheduled-jobs.ts'
 import { runAnyGate } from '../traffic/canary-gates.ts'
 import { replacementDecisions, type WaitContext } from './replacement-decision.ts'
 
@@ -51,6 +52,7 @@ function reasonIn(operation: ChangeOperation, { resources }: Observation, { plan
       return `${replica.name} ${replica.digest === wanted ? 'has started' : 'still runs another revision'}`
     }
     case 'restart-replica': {
+      if (scheduleOf(plan.rendered, id)) return `the run of ${operation.name} has not ended yet`
       const replica = observed?.replicas.find(({ name }) => name === operation.name)
       return replica ? stateOf(replica.name, replica) : `the successor of ${operation.name} has not started yet`
     }

@@ -135,6 +135,9 @@ async function runApply(operation: OperationOf<'apply'>, context: OperationConte
   const signal = context.abandonSignal
   const runsAgain = context.plan.rerunJobs?.includes(resource.id)
   const keepsOutputs = context.plan.keptJobs?.includes(resource.id)
+  const stopped = context.plan.keptStops
+    ?.filter((stop) => stop.resource === resource.id)
+    .map(({ ordinal, by }) => ({ ordinal, guardsKey: by === 'key-guard' }))
   const application = context.target.apply({
     resource,
     replicas,
@@ -143,6 +146,7 @@ async function runApply(operation: OperationOf<'apply'>, context: OperationConte
     hasRun,
     runsAgain,
     keepsOutputs,
+    stopped,
     signal,
   })
   await reporting(operation, context, application)

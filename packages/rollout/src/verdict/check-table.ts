@@ -95,6 +95,10 @@ export const checkTable: Readonly<Record<UnverifiedKind, CheckRow>> = {
     next: '`windlass restart JOB`, then `windlass deploy`',
     find: (now) => unverifiedSetups(now, now.release),
     incidentCause: 'The data was deleted or replaced after the job had run.',
+    isCheckableByHand: true,
+    async forget({ target }, checks) {
+      for (const { subject } of checks) if (subject) target.forgetLostSetups?.(subject)
+    },
   },
   'outside-change': {
     lifetime: 'state',

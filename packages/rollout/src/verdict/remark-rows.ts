@@ -71,7 +71,7 @@ export const remarkRows = {
   'upgrade-program': {
     lifetime: 'remark',
     subject: 'component',
-    meaning: 'The program behind the start script of an upgrade was not found',
+    meaning: 'The program behind the start script of an upgrade was not found, or is the one that runs now',
     next: 'run that program by hand',
   },
 } as const satisfies Record<string, CheckRow>

@@ -8,6 +8,7 @@ import { chainGateOf } from '../plan/chain-gate.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { Release } from '../records/release.ts'
 import { type RunPlanOptions, runPlan } from '../run/run-plan.ts'
+import { duplicateVoteFailure } from './duplicate-vote-failure.ts'
 import { EntryGate } from './entry-gate.ts'
 import { FollowerGate } from './follower-gate.ts'
 import type { Trace } from './judge.ts'
@@ -94,6 +95,10 @@ async function runGated(
   }
   if (options.stage === 'removal') return { ran, unverified: found }
   try {
+    // A rollback has failed its command already, and must not be reported as incomplete.
+    const failure =
+      options.stage !== 'rollback' && (await duplicateVoteFailure(options, options.plan, options.before.atMs))
+    if (failure) return { ran: { state: 'failed', failure }, unverified: [] }
     const after = await options.target.observe({ isQuick: options.plan.ends === 'applied', signal: options.signal })
     return { ran, after, unverified: [...found, ...(await lastMeasurements(options, after, killed))] }
   } catch (error) {

@@ -18,7 +18,7 @@ export interface SharedStores {
 /** The only records that commands take from a watcher. Nothing is ever applied from them. */
 const ofWatcher = /^action-(record|journal)-/
 /** Records that are copied to the summary besides the releases. */
-const copied = /^(action-record-|baseline$|open-change$|traffic-step$)/
+const copied = /^(action-record-|baseline$|stops$|open-change$|traffic-step$)/
 
 /**
  * The records as commands use them. Once a release with a watcher has been read or written, changes also go to the summary.

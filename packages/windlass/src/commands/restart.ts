@@ -1,9 +1,10 @@
 import { change } from '@windlass/rollout/change'
 import { consentsOf } from '@windlass/rollout/consent'
 import { restartIntent } from '@windlass/rollout/replica-intents'
+import { scheduleOf } from '@windlass/rollout/scheduled-jobs'
 import { forgottenAlerts } from '@windlass/stack/loss-warnings'
 import type { ObservedResource } from '@windlass/target/observation'
-import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
+import { type CommandContext, type CommandResult, done } from '../command.ts'
 import { actionResult, withBriefEnd } from '../release/action-result.ts'
 import { commandWords } from '../release/command-words.ts'
 import { keepingOutputs } from '../release/kept-outputs.ts'
@@ -34,16 +35,21 @@ export async function restart(options: RestartFlags, context: CommandContext): P
   const changeContext = procedureOf('restart', keepingOutputs(target), context, reporter)
   const result = await change(changeContext, intent, { consents: consentsOf(options), isDryRun })
   const restarted = result.plan.operations.flatMap((one) => (one.kind === 'restart-replica' ? one.name : []))
+  const { operations, rendered, notes = [] } = result.plan
+  const runs = operations.filter(({ resource }) => scheduleOf(rendered, resource))
   const summary =
     restarted.length === 0
-      ? [names.length > 0 ? 'Nothing was restarted.' : 'Nothing is running.', ...result.plan.warnings].join(' ')
+      ? [
+          names.length + notes.length > 0 ? 'Nothing was restarted.' : 'Nothing is running.',
+          ...result.plan.warnings,
+        ].join(' ')
       : `restarted ${restarted.join(', ')}`
   const undeployed = result.state === 'done' ? await undeployedEdits(options, target, context) : []
   const words = commandWords(options, undefined, context)
   // The warnings name the replicas that only `start` starts.
-  const isDown = names.length + restarted.length + result.plan.warnings.length === 0
+  const isDown = names.length + notes.length + restarted.length + result.plan.warnings.length === 0
   const next = isDown ? [startLine(words.windlass, target.place !== undefined)] : undeployedLines(undeployed, words)
-  const lines = [summary, ...next]
+  const lines = [summary, ...runs.map(({ component }) => `The run of ${component} has succeeded.`), ...notes, ...next]
   const data = { target: target.description, restarted, undeployed: undeployed.length > 0 ? undeployed : undefined }
   return withBriefEnd(actionResult(result, target, done(data, lines)), result, context)
 }
@@ -64,11 +70,5 @@ export function replicaSelection(name: string | undefined, observed: readonly Ob
     .flatMap(({ replicas }) => replicas)
     .filter((one) => one.name.replace(/-\d+$/, '') === name)
   const only = ofService.length === 1 ? ofService[0] : undefined
-  const chosen = selection(isComponent ? name : ((short ?? only)?.name ?? name), resources)
-  if (chosen.resource?.startsWith('batch/'))
-    throw usageError(
-      `${name} is a CronJob, so it has no pods that run permanently.`,
-      'To pause it, set `suspend` in its manifest and deploy.',
-    )
-  return chosen
+  return selection(isComponent ? name : ((short ?? only)?.name ?? name), resources)
 }

@@ -80,8 +80,13 @@ async function stopOrStart(command: keyof typeof commands, options: StopFlags, c
     kind: 'left-stopped' as const,
   }))
   const shown = done(
-    { target: target.description, [outcome]: names, undeployed: edits.length > 0 ? edits : undefined },
-    [summary, ...next],
+    {
+      target: target.description,
+      [outcome]: names,
+      notes: result.plan.notes?.length ? result.plan.notes : undefined,
+      undeployed: edits.length > 0 ? edits : undefined,
+    },
+    [summary, ...(result.plan.notes ?? []), ...next],
   )
   return withBriefEnd(
     actionResult(result, target, { ...shown, unverifiedChecks: [...left, ...others] }),

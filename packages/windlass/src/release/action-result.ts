@@ -81,9 +81,9 @@ export function throwFailure(result: ActionResult, sequel = ''): void {
 }
 
 /** The steps of an action in the order in which they run. */
-function actionPlanLines({ operations, warnings }: RunnablePlan): readonly string[] {
+function actionPlanLines({ operations, warnings, notes = [] }: RunnablePlan): readonly string[] {
   if (operations.length + warnings.length === 0) return ['Nothing to do.']
-  return [...warnings.map((warning) => `warning: ${warning}`), ...operationLines(operations)]
+  return [...warnings.map((warning) => `warning: ${warning}`), ...operationLines(operations), ...notes]
 }
 
 export function operationLines(operations: RunnablePlan['operations']): readonly string[] {

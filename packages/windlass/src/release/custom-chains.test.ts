@@ -5,7 +5,7 @@ import { checkNewPrograms } from '@windlass/rollout/halt-rules'
 import type { Stack } from '@windlass/stack/stack'
 import { expect, test } from 'vitest'
 import { openLocal } from '../target/open-local.ts'
-import { uncheckedPrograms } from './custom-chains.ts'
+import { unchangedPrograms, uncheckedPrograms } from './custom-chains.ts'
 
 /** Checks an upgrade to the start script `v2`, and returns what is not verified. */
 function check(script: string, run = ['./v2']) {
@@ -31,4 +31,25 @@ test.each([
   ['', ['sh', '-c', 'chaind start']],
 ])('the program of %j or %j is not verified', (script, run) => {
   expect(check(script, run)).toMatchObject([{ what: expect.stringContaining('start script of node') }])
+})
+
+test.each([
+  ['the same script', 'old start', undefined, 1],
+  ['a copy of the program', 'copy start', undefined, 1],
+  ['another program', 'new start', undefined, 0],
+  ['another flag in the script', 'old start --fork', undefined, 0],
+  ['other arguments', 'old start', ['--fork'], 0],
+])('an upgrade with %s is compared with what runs', async (_, line, args, count) => {
+  using directory = mkdtempDisposableSync(join(tmpdir(), 'windlass-script-'))
+  const script = (words: string) => `#!/bin/sh\nexec ${directory.path}/${words}\n`
+  for (const [name, text] of Object.entries({
+    old: '1',
+    copy: '1',
+    new: '2',
+    v1: script('old start'),
+    v2: script(line),
+  }))
+    writeFileSync(join(directory.path, name), text, { mode: 0o755 })
+  const node = { kind: 'chain', directory: directory.path, env: {}, run: ['./v1'], upgrade: { run: ['./v2'], args } }
+  expect(await unchangedPrograms({ components: { node } } as unknown as Stack)).toHaveLength(count)
 })

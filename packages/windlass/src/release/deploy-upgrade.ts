@@ -19,7 +19,7 @@ import { lockedError } from '@windlass/rollout/with-lock'
 import type { Stack } from '@windlass/stack/stack'
 import { usageError } from '../command.ts'
 import { interruptUpgrade, lockingWatcher } from './cancel-upgrade.ts'
-import { uncheckedPrograms } from './custom-chains.ts'
+import { unchangedPrograms, uncheckedPrograms } from './custom-chains.ts'
 import type { DeployOptions } from './deploy-stack.ts'
 import { cannotPrepare, preparableHeight, prepareUpgrade, type Upgrades } from './prepare-upgrade.ts'
 import { stackFileHere } from './stack-file.ts'
@@ -91,7 +91,7 @@ async function deployAndPrepare(
     const notes = await prepareUpgrade({ ...options, flags: { ...flags, backup } }, result.release, upgrades)
     return {
       ...result,
-      verdict: withUnverifiedChecks(result.verdict, uncheckedPrograms(stack)),
+      verdict: withUnverifiedChecks(result.verdict, [...(await unchangedPrograms(stack)), ...uncheckedPrograms(stack)]),
       prepared: { ...prepared, notes },
     }
   } catch (cause) {

@@ -2,8 +2,9 @@ import { relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { CodedError } from '@windlass/errors/coded-error'
 import { caddyRoutes } from '@windlass/local/caddy-routes'
-import { stagedProgram } from '@windlass/local/cosmovisor'
+import { stagedProgram, upgradeFolder } from '@windlass/local/cosmovisor'
 import { createLocalTarget, type LocalTarget } from '@windlass/local/local-target'
+import { forgetLostSetups } from '@windlass/local/lost-setups'
 import { missingImages } from '@windlass/local/missing-images'
 import { probeReplica } from '@windlass/local/probe-replica'
 import { findReplacedData } from '@windlass/local/replaced-data'
@@ -46,12 +47,14 @@ export function openLocal(context: EnvFileContext, timeouts: Timeouts = {}): Loc
   const secrets = () => secretVariables(context, 'local')
   return {
     ...target,
+    guardsStarts: true,
     deadlines: deadlinesOf(timeouts),
     callReference: (...request) => referenceCaller(secrets())(...request),
     isWrongPassword: (path, password) => keystoreChecker(secrets())(path, password),
     whyUpgradeCannotStart: (node) => whyUpgradeCannotStart(node, node.env['PATH'] ?? process.env['PATH']),
     readSecret: (source) => secretReader(secrets())(source),
     stagedProgram: (replica, plan) => stagedProgram(home, replica, plan),
+    upgradeFolder: (replica, plan) => upgradeFolder(home, replica, plan),
     whyNoBackups() {
       const fault = resticFault(target.serverFacts())
       return fault && `restic ${fault}`
@@ -61,6 +64,7 @@ export function openLocal(context: EnvFileContext, timeouts: Timeouts = {}): Loc
     missingImages,
     probeReplica: (replica) => probeReplica(home, replica),
     unverifiedFiles: (options) => unverifiedFiles(home, options),
+    forgetLostSetups: (component) => forgetLostSetups(home, component),
     replacedData: () => findReplacedData(home),
     inPlaceChanges: (service, sinceMs) => inPlaceChanges(home, service, sinceMs),
     forget: (options) => target.deleteHome(options),

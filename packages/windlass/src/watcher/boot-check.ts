@@ -1,11 +1,13 @@
 import { dirname } from 'node:path'
 import { systemClock as clock } from '@windlass/facts/clock'
-import { askAtBoot } from '@windlass/rollout/boot-check'
+import { askBeforeStart } from '@windlass/rollout/start-check'
 import { openLocal } from '../target/open-local.ts'
 
-// The supervisor runs this program with a state directory and a replica. It prints as JSON whether that key votes elsewhere.
+// The supervisor runs this program before each start of a signer. It prints as JSON whether that key has voted elsewhere.
+// Running stacks have recorded its path, and the supervisor of 0.3.0 passes only the first two arguments.
 
-const [home = '', replica = ''] = process.argv.slice(2)
+const [home = '', replica = '', endedAtMs = Date.now(), occasion = 'boot'] = process.argv.slice(2)
 const target = openLocal({ home, directory: dirname(home), environment: process.env })
-const answer = await askAtBoot({ target, clock, signal: new AbortController().signal }, replica)
-process.stdout.write(JSON.stringify(answer), () => process.exit(0))
+const start = { replica, endedAtMs: Number(endedAtMs), isAtBoot: occasion === 'boot' }
+const answer = await askBeforeStart({ target, clock, signal: new AbortController().signal }, start)
+process.stdout.write(JSON.stringify(answer ?? { state: 'unknown' }), () => process.exit(0))

@@ -27,7 +27,7 @@ import {
   type UpdateStrategy,
   untilObserved,
 } from '../../pods/stateful-set.ts'
-import { hasFoundDoppelganger, isStoppedPod, keepingStopped } from '../../pods/stopped-pods.ts'
+import { asStopped, hasFoundDoppelganger, isStoppedPod, keepingStopped } from '../../pods/stopped-pods.ts'
 import { deletePod, listDetached } from '../remove/delete-exactly.ts'
 import { passOverStopped, removeGateFromTemplate, removeOutdatedMark } from '../replace/stop-replicas.ts'
 import { sizedClaims, withKeptSize } from './claim-sizes.ts'
@@ -47,7 +47,7 @@ interface ApplyContext {
  */
 export async function applyResource(
   { scope, kinds, inventory }: ApplyContext,
-  { resource, replicas, takes = [], adopts, hasRun, signal }: Parameters<Target['apply']>[0],
+  { resource, replicas, takes = [], adopts, hasRun, stopped = [], signal }: Parameters<Target['apply']>[0],
 ): Promise<LiveObject> {
   signal.throwIfAborted()
   const { apiVersion, kind, name } = parseResourceId(resource.id)
@@ -60,11 +60,12 @@ export async function applyResource(
   const claims = kind === 'PersistentVolumeClaim' ? await sizedClaims(scope, { object: described, signal }) : []
   const path = objectPath(served, namespace, name)
   const hasClaims = (described['spec'] as LiveStatefulSet['spec'])?.volumeClaimTemplates !== undefined
-  const mayBeStopped = kind === 'StatefulSet' || kind === 'Deployment'
+  const mayBeStopped = kind === 'StatefulSet' || kind === 'Deployment' || kind === 'CronJob'
   const before = adopts || hasClaims || mayBeStopped ? await readObject({ connection, path, signal }) : undefined
   if (before && !isTerminating(before)) await removeOutdatedMark({ connection, path, live: before, signal })
   const sized = withClaimsLike(before && !isTerminating(before) ? before : undefined, withKeptSize(described, claims))
-  const object = keepingStopped(before, adopts && before ? withFormerState(sized, before) : sized)
+  const adopted = adopts && before ? withFormerState(sized, before) : sized
+  const object = stopped.length > 0 ? asStopped(adopted, stopped.length) : keepingStopped(before, adopted)
   const request = { connection, path, object, takes, signal }
   const applyOnce = async (): Promise<LiveObject> => {
     await takeAddedFields(request)

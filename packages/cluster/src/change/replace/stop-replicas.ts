@@ -26,6 +26,7 @@ import {
   watchesDoppelganger,
 } from '../../pods/stopped-pods.ts'
 import { deleteAndWait, deletePod } from '../remove/delete-exactly.ts'
+import { isCronJob, resumeCronJob, suspendCronJob } from './scheduled-runs.ts'
 
 interface WorkloadRequest extends NamedRequest {
   readonly path: string
@@ -35,6 +36,7 @@ interface WorkloadRequest extends NamedRequest {
 
 /** Stops pods until {@link startPods}, and waits until they have ended. Throws `CLUSTER_CANNOT_STOP`. */
 export async function stopPods(scope: NamespaceScope, choice: ChosenReplicas): Promise<void> {
+  if (isCronJob(choice.id)) return suspendCronJob({ ...scope, ...choice })
   const request = await readWorkload(scope, choice)
   const { live, name, connection, signal } = request
   const { replicas = 1, podManagementPolicy, persistentVolumeClaimRetentionPolicy: retention } = live.spec ?? {}
@@ -54,6 +56,7 @@ export async function stopPods(scope: NamespaceScope, choice: ChosenReplicas): P
 
 /** Lets stopped pods start. Throws `CLUSTER_CANNOT_STOP`. */
 export async function startPods(scope: NamespaceScope, choice: ChosenReplicas): Promise<void> {
+  if (isCronJob(choice.id)) return resumeCronJob({ ...scope, ...choice })
   const request = await readWorkload(scope, choice)
   const replicas = stoppedCount(request.live)
   if (replicas === undefined) {

@@ -7,7 +7,8 @@ import { headingOf } from '../../change/hold-locks.ts'
 import type { Begun, Draft } from '../../change/intent.ts'
 import { readSituation } from '../../check/read-situation.ts'
 import { removalRules } from '../../check/release/removal-rules.ts'
-import { endedStopWarnings, rememberStops } from '../../check/unnamed-starts.ts'
+import { forgetKeyChecks } from '../../check/unchecked-keys.ts'
+import { endedStopWarnings } from '../../check/unnamed-starts.ts'
 import { sentence } from '../../findings/finding.ts'
 import { chainGateOf } from '../../plan/chain-gate.ts'
 import { hiddenRemovalWarnings } from '../../plan/hidden-resources.ts'
@@ -96,7 +97,7 @@ async function draftRemoval(options: RemoveOptions): Promise<Draft<Plan, Removal
     rules: removalRules({ changeContext: options, observation, releases }, options.leaves),
     begin: async (changeContext) => {
       if (isRemoved(prepared)) return { result: { state: 'unchanged' }, verdict: verified }
-      await rememberStops(changeContext, situation, options.volumes).catch(() => changeContext.signal.throwIfAborted())
+      await forgetKeyChecks(changeContext).catch(() => changeContext.signal.throwIfAborted())
       return beginRemoval({ ...options, ...changeContext }, prepared)
     },
   }

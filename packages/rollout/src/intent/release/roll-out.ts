@@ -8,6 +8,7 @@ import { arrivingKeyWarnings } from '../../check/attester-starts.ts'
 import type { Checked } from '../../check/check-plan.ts'
 import { findClientSwitches } from '../../check/client-switch.ts'
 import { findHandovers } from '../../check/handovers.ts'
+import { keptStops } from '../../check/kept-stops.ts'
 import { changedKeyWarnings } from '../../check/new-keys.ts'
 import { readSituation } from '../../check/read-situation.ts'
 import { haltAfter } from '../../check/release/halt-rules.ts'
@@ -293,6 +294,7 @@ async function planFromState(
       ]),
       failedBefore: failedBefore((recovered ?? currentRelease(releases))?.rendered, observation),
       unproven: new Set([...restored, ...changedBy(unfinished)]),
+      keptStops: keptStops(situation, rendered, consents),
       clientSwitches: findClientSwitches(situation, releases),
       sparedJobs: sparedAmong(outputJobs),
       ...jobs,

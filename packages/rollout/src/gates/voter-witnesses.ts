@@ -31,12 +31,12 @@ export function voteQueryOf(files: readonly VoterFile[], { id, network }: NodeBa
   const used = files.filter((file) => keys.includes(file.id))
   return {
     keys,
-    lastVoteHeight: Math.max(0, ...used.map(({ lastVoteHeight = 0 }) => lastVoteHeight)),
+    lastVoteHeight: Math.max(0, ...used.map(({ lastVoteHeight = 0 }) => lastVoteHeight)) || undefined,
     networks: [network, ...used.map((file) => file.network)].filter((name) => name !== undefined),
   }
 }
 
-interface WitnessSearch {
+export interface WitnessSearch {
   readonly rendered: Rendered
   readonly observation: Observation
   readonly spec: ChainGateSpec

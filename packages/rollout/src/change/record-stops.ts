@@ -1,0 +1,53 @@
+import type { ChangeFacts } from '../check/apply-rules.ts'
+import { stopOf } from '../check/decode-stops.ts'
+import { updateBaseline } from '../gates/baseline-record.ts'
+import { isSameReplica, overriddenInWords, type ReplicaStop, stopState, updateStopRecord } from '../plan/stop-record.ts'
+
+/** Warns of the signers whose stop another tool has ended. The change then removes these stops from the record. */
+export function overriddenStopWarnings({ stops = [], observation }: ChangeFacts['situation']): readonly string[] {
+  return stops
+    .filter((stop) => stop.by !== 'key-guard' && stopState(stop, observation) === 'overridden')
+    .map(overriddenInWords)
+}
+
+/** Records all stops before a plan runs, because a removal deletes their marks. */
+export async function recordStopsBefore({ changeContext, situation }: ChangeFacts): Promise<void> {
+  const { stops = [], observation } = situation
+  if (stops.length === 0) return
+  await updateStopRecord(changeContext, () =>
+    stops.filter((stop) => stop.by === 'key-guard' || stopState(stop, observation) !== 'overridden'),
+  )
+  const imported = { stoppedForKey: undefined, secondSigners: undefined, undeclaredSigners: undefined }
+  await updateBaseline(changeContext.target.records, changeContext.signal, () => imported)
+}
+
+/** Records the stops that a plan has made, and removes those that it has ended. */
+export async function recordStopsAfter(
+  { changeContext, situation, plan }: ChangeFacts,
+  isCompleted: boolean,
+): Promise<void> {
+  const { target, signal, holder: author } = changeContext
+  const made = plan.operations.flatMap((operation) => {
+    if (operation.kind !== 'stop-replicas') return []
+    const { resource, replicas, guardsKey } = operation
+    const by = guardsKey ? 'key-guard' : 'user'
+    return replicas.map((one) => ({ ...stopOf(changeContext, situation, { ...one, resource, by }), author }))
+  })
+  if (made.length === 0 && !situation.stops?.length) return
+  const observation = await target.observe({ isQuick: true, signal })
+  const stands = (stop: ReplicaStop) => {
+    const state = stopState(stop, observation)
+    if (state === 'missing') return stop.survivesDown && !deletesData(plan, stop)
+    // A node that had the key of another stays suspect until a start has passed its gates.
+    const isCleared = isCompleted && stopState(stop, situation.observation) !== 'overridden'
+    return state === 'stopped' || (stop.by === 'key-guard' && !isCleared)
+  }
+  await updateStopRecord(changeContext, (recorded) => {
+    const all = [...recorded.filter(({ by }) => by === 'key-guard'), ...made, ...recorded]
+    return all.filter((stop) => all.find((first) => isSameReplica(first, stop)) === stop).filter(stands)
+  })
+}
+
+function deletesData({ operations }: ChangeFacts['plan'], { resource }: ReplicaStop): boolean {
+  return operations.some((one) => one.kind === 'remove' && one.resource === resource && one.volumes === 'delete')
+}

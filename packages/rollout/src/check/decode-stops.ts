@@ -1,0 +1,101 @@
+import { sharedKeyRisk } from '@windlass/facts/shared-keys'
+import type { Holder } from '@windlass/target/claim'
+import type { ObservedReplica } from '@windlass/target/observation'
+import { readBaseline } from '../gates/baseline-record.ts'
+import { isSameReplica, type ReplicaStop, stopState } from '../plan/stop-record.ts'
+import type { TargetContext } from '../plan/target-context.ts'
+import { mayHaveVoted, type Situation } from './situation.ts'
+import { hasReplica, mayHoldKey } from './unnamed-starts.ts'
+
+type StopFacts = Pick<Situation, 'observation' | 'present' | 'absent' | 'wanted' | 'signers'>
+
+export const stopReasons: Readonly<Record<ReplicaStop['by'], string>> = {
+  user: 'a command has stopped it',
+  engine: 'it was stopped through Docker',
+  'key-guard': `it ${sharedKeyRisk}`,
+  'vote-guard': 'its key has voted elsewhere',
+  doppelganger: 'it has found a doppelganger',
+}
+
+/**
+ * Lists every stop: the recorded ones, and those that only a mark shows. A supervisor cannot write the record, and earlier
+ * versions kept their stops in the records `baseline` and `signers`.
+ */
+export async function decodeStops(
+  context: TargetContext,
+  recorded: readonly ReplicaStop[],
+  facts: StopFacts,
+): Promise<readonly ReplicaStop[]> {
+  const { observation } = facts
+  const lasting = recorded.filter((stop) => stop.survivesDown || stopState(stop, observation) === 'stopped')
+  const marked = observation.resources.flatMap(({ id, stopped = [] }) =>
+    stopped.map((replica) => stopOf(context, facts, { ...replica, resource: id, by: authorOfMark(replica) })),
+  )
+  const all = [...lasting, ...(await earlierStops(context, lasting, facts)), ...marked]
+  return all
+    .filter((stop) => all.find((first) => isSameReplica(first, stop)) === stop)
+    .map((stop) => {
+      // A deploy may have changed `signs` since the stop.
+      const mark = stop.by === 'key-guard' ? undefined : marked.find((one) => isSameReplica(one, stop))
+      return mark ? { ...stop, survivesDown: mark.survivesDown } : stop
+    })
+}
+
+/** Describes the stop of a replica that the target has. */
+export function stopOf(
+  context: TargetContext,
+  { present }: Pick<StopFacts, 'present'>,
+  { resource, ordinal, name, by }: Pick<ReplicaStop, 'resource' | 'ordinal' | 'name' | 'by'>,
+): ReplicaStop {
+  const holder = present.findLast((one) => one.resource === resource && hasReplica(one, name))
+  // The mark of a doppelganger is in the validator's data, and outlasts `down` by itself.
+  const survivesDown =
+    by === 'key-guard' || (by !== 'doppelganger' && holder !== undefined && keepsStop(context, holder))
+  return { resource, holder: holder?.id, ordinal, name, by, reason: stopReasons[by], survivesDown }
+}
+
+function keepsStop(context: TargetContext, holder: Holder): boolean {
+  return holder.signs === 'undeclared' ? mayHoldKey(context, holder) : mayHaveVoted(holder)
+}
+
+function authorOfMark({ isStoppedOutside, readiness: { condition } }: ObservedReplica): ReplicaStop['by'] {
+  if (isStoppedOutside) return 'engine'
+  return condition.kind === 'stopped' ? condition.by : 'user'
+}
+
+/** Imports the stops of 0.3.0. After `down`, that version knew only the holder, so all its replicas count as stopped. */
+async function earlierStops(
+  context: TargetContext,
+  recorded: readonly ReplicaStop[],
+  facts: StopFacts,
+): Promise<readonly ReplicaStop[]> {
+  const { observation, present, absent, wanted, signers } = facts
+  const baseline = await readBaseline(context.target.records, context.signal)
+  const { stoppedForKey = [], secondSigners = [], undeclaredSigners = [] } = baseline
+  const ofPresent = observation.resources.flatMap(({ id, replicas, stopped = [] }) =>
+    [...replicas, ...stopped]
+      .filter(({ name }) => stoppedForKey.includes(name))
+      .map((replica) => stopOf(context, facts, { ...replica, resource: id, by: 'key-guard' })),
+  )
+  const wasStopped = ({ id }: Holder) => {
+    const signer = signers.findLast((one) => one.id === id)
+    const isSigner = signer?.wasStopped && !signer.isRetired && mayHaveVoted(signer)
+    return isSigner || [...secondSigners, ...undeclaredSigners].includes(id)
+  }
+  const holders = [...new Map([...signers, ...wanted, ...absent].map((one) => [one.id, one])).values()]
+  const ofRemoved = holders
+    .filter(({ resource }) => ![...present, ...recorded].some((one) => one.resource === resource))
+    .filter(wasStopped)
+    .flatMap(({ id, resource, name }) => {
+      const by = secondSigners.includes(id) ? 'key-guard' : 'user'
+      const stop = { resource, holder: id, by, reason: stopReasons[by], survivesDown: true } as const
+      const length = replicaCountOf(holders, resource)
+      return Array.from({ length }, (_, ordinal) => ({ ...stop, ordinal, name: `${name}-${ordinal}` }))
+    })
+  return [...ofPresent, ...ofRemoved]
+}
+
+/** The compose services of one chain are several holders in one resource. */
+function replicaCountOf(holders: readonly Holder[], resource: string): number {
+  return holders.reduce((sum, holder) => sum + (holder.resource === resource ? holder.replicas : 0), 0)
+}

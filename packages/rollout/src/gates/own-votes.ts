@@ -1,0 +1,79 @@
+import { sourceOf } from '@windlass/facts/node-source'
+import { compareVotes, comparisonMs, type OwnVotes, type VoteComparison } from '@windlass/facts/vote-comparison'
+import { crashOf } from '@windlass/target/condition'
+import { z } from 'zod'
+import { isDamage } from '../plan/record-damage.ts'
+import type { TargetContext } from '../plan/target-context.ts'
+import { readBaseline } from './baseline-record.ts'
+import { voteQueryOf, type WitnessSearch, witnessesOf } from './voter-witnesses.ts'
+
+/** For each replica, the time up to which a command has settled the votes of its key. Unlike a height, it outlasts a new genesis. */
+const settledSchema = z.object({ version: z.literal(1), untilMs: z.record(z.string(), z.number()) })
+const settledRecord = 'settled-votes'
+
+async function readSettled({ target, signal }: TargetContext): Promise<Readonly<Record<string, number>>> {
+  const stored = await target.records.read({ name: settledRecord, signal }).catch((error: unknown) => {
+    if (!isDamage(error)) throw error
+  })
+  return settledSchema.safeParse(stored).data?.untilMs ?? {}
+}
+
+/** Records that votes up to this time have ceased or were accepted, so that they never hold these replicas again. */
+export async function settleVotes(context: TargetContext, replicas: readonly string[], atMs: number): Promise<void> {
+  if (replicas.length === 0) return
+  const untilMs = { ...(await readSettled(context)), ...Object.fromEntries(replicas.map((name) => [name, atMs])) }
+  await context.target.records.write({ name: settledRecord, value: { version: 1, untilMs }, signal: context.signal })
+}
+
+interface VoteSearch extends WitnessSearch {
+  /** When the last process of the replica ended, if the caller knows that none runs. */
+  readonly endedAtMs?: number | undefined
+  readonly limitMs?: number | undefined
+}
+
+/** Compares the votes of a replica's key on the chain with its own last vote. Returns undefined if it has no key or no witness. */
+export async function findForeignVote(context: TargetContext, search: VoteSearch): Promise<VoteComparison | undefined> {
+  const { target, signal } = context
+  const { replica } = search
+  const witnesses = witnessesOf(context, search)
+  const readFiles = () => target.findVoters?.({ kind: 'directory', name: replica }) ?? []
+  const files = witnesses.length > 0 ? readFiles() : undefined
+  if (files === undefined || files.some(({ hasRemoteSigner }) => hasRemoteSigner)) return undefined
+  const [{ nodes }, settled] = await Promise.all([readBaseline(target.records, signal), readSettled(context)])
+  const configured = files.filter(({ isConfigured }) => isConfigured)
+  const { keys, networks } = voteQueryOf(configured, nodes[replica])
+  if (keys.length === 0) return undefined
+
+  const readOwnVotes = async (): Promise<OwnVotes> => {
+    const { lastVoteHeight } = voteQueryOf(
+      readFiles().filter(({ id, isConfigured }) => isConfigured && keys.includes(id)),
+    )
+    if (lastVoteHeight) return { height: lastVoteHeight, untilMs: settled[replica] }
+    const { height, untilMs } = await estimateOwnVotes(context, search)
+    return untilMs === undefined ? {} : { height, untilMs: Math.max(untilMs, settled[replica] ?? 0) }
+  }
+  // After a new genesis, the chain that the node last reported may still run.
+  const ofGenesis = configured.flatMap(({ network }) => network ?? [])
+  return compareVotes(
+    witnesses,
+    { keys, networks: ofGenesis.length > 0 ? ofGenesis : networks, readOwnVotes },
+    search.limitMs,
+  )
+}
+
+/** Stands in for a vote file that cannot be read: a node votes only while it runs, and only for the block after its head. */
+async function estimateOwnVotes(context: TargetContext, search: VoteSearch): Promise<OwnVotes> {
+  const { observation, spec, endedAtMs } = search
+  if (endedAtMs !== undefined) return { untilMs: endedAtMs }
+  const replica = observation.resources
+    .flatMap(({ component, replicas }) => replicas.map((one) => ({ ...one, component })))
+    .find(({ name }) => name === search.replica)
+  if (replica === undefined) return {}
+  const { component, ordinal, readiness, lastEnd } = replica
+  const head = await sourceOf(spec).head({ ...context, spec, component, ordinal, callMs: comparisonMs / 3 })
+  // Before this run, the node may have had other data with a higher head.
+  if (head.state !== 'silent')
+    return { height: head.height + 1, untilMs: Math.max(readiness.sinceMs, lastEnd?.atMs ?? 0) }
+  const crash = crashOf(replica)
+  return crash && crash.phase !== 'retrying' ? { untilMs: lastEnd?.atMs ?? readiness.sinceMs } : {}
+}
