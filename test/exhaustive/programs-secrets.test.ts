@@ -8,7 +8,7 @@ test('secrets come from the shell, else from --env-file, else from a .env that r
   place.write('api/main.js', serverAnswering('[process.env.A, process.env.B, process.env.LC_UNDECLARED]'))
   const secrets = { a: { from: 'env', variable: 'FIRST' }, b: { from: 'env', variable: 'SECOND' } }
   describe({ prepare: [], secrets, secretEnv: { A: 'a', B: 'b' } })
-  expect(await windlass('plan')).toMatch(/^1 .*Set FIRST, SECOND/s)
+  expect(await windlass('deploy')).toMatch(/^1 .*Set FIRST, SECOND/s)
 
   place.write('.env', '\ufeffexport FIRST="a 1"\r\nSECOND=b1\r\nLC_UNDECLARED=x\r\n')
   await windlass('deploy', { SECOND: 'shell' })

@@ -305,7 +305,7 @@ test('shows a running build with its log, and no finished release', async () => 
   })
   await withPage({ ...source, live: { ...source.live, overview } }, async () => {
     await browser.page.getByText('transforming').waitFor()
-    const text = await browser.page.locator('body').innerText()
+    const text = await browser.page.locator('body').textContent()
     expect(text).toContain('A deploy is building web.')
     expect(text).not.toContain('is verified')
   })

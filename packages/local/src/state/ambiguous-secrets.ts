@@ -24,7 +24,7 @@ export function refuseAmbiguousPassword(homeRoot: string, password = ''): void {
   if (variable === undefined) return
   throw new CodedError(
     'LOCAL_PASSWORD_AMBIGUOUS',
-    `No backup repository was created: its password ${variable} is unquoted in the env file, and a shell would read it differently.`,
-    { hint: `Put the value of ${variable} in single quotes, deploy, and back up again.`, details: { variable } },
+    `No backup repository was created: its password ${variable} is unquoted in the env file, and a shell would read it differently. Put it in single quotes, and deploy.`,
+    { hint: 'Then back up again.', details: { variable } },
   )
 }
