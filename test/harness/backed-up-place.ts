@@ -1,12 +1,11 @@
-import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { expect, type TestContext } from 'vitest'
 import type { FoundBackup } from '../../packages/target/src/volumes.ts'
+import { needsProgram } from './needs-program.ts'
 import type { Place } from './place.ts'
 
-export function requirePrograms({ skip }: TestContext, ...programs: readonly string[]): void {
-  for (const program of ['restic', ...programs])
-    skip(spawnSync('sh', ['-c', `command -v ${program}`]).status !== 0, `needs ${program} on the PATH`)
+export function requirePrograms(context: TestContext, ...programs: readonly string[]): void {
+  for (const program of ['restic', ...programs]) needsProgram(context, program)
 }
 
 /** Returns a backup into the directory `copies` of a place. Its schedule does not come up during a test. */

@@ -5,6 +5,7 @@ import type { LostSetup, RepeatedSetup } from '@windlass/target/release-queries'
 import type { Resource } from '@windlass/target/resource'
 import type { Home } from './files/home.ts'
 import { isRunning } from './processes/process-identity.ts'
+import { recordLostData } from './state/backup-times.ts'
 import type { DesiredReplica } from './state/desired-set.ts'
 import { finishedJobsNeeding, forgetJobsNeeding } from './state/finished-jobs.ts'
 import { leaveOutputsToRelease, readOutputsSince } from './state/job-outputs.ts'
@@ -12,7 +13,7 @@ import { readRepeatedLosses, readSetupLosses, type SetupLoss } from './state/los
 import { processSetOf } from './state/render-desired.ts'
 import { readSetStatus } from './state/set-status.ts'
 import { isStopped } from './state/stops.ts'
-import { acceptLostData, isMounted, unmountedDisks } from './supervisor/held-data.ts'
+import { acceptLostData, findLostData, isMounted, unmountedDisks } from './supervisor/held-data.ts'
 import { unguardedVoteWarnings } from './supervisor/last-votes.ts'
 import { type DataOwner, findTotalLoss, lostPlacesOf, recordTotalLoss } from './supervisor/total-loss.ts'
 
@@ -72,7 +73,10 @@ export async function acceptLosses(
     ownerOf(name, container?.compose?.mounts ?? container?.mounts),
   )
   if (unstopped.length > 0) await recordTotalLoss(home, id, owners)
-  for (const { name } of unstopped) await acceptLostData(home, name)
+  for (const { name, care } of unstopped) {
+    if (care.isBackedUp && (await findLostData(home, name)).length > 0) recordLostData(home, name)
+    await acceptLostData(home, name)
+  }
 }
 
 /**

@@ -24,6 +24,17 @@ export interface BackedUpReplica {
   readonly claim: string
 }
 
+/** A moment from which a replica has data that does not continue its earlier data. */
+export const dataBreakSchema = z.object({
+  claim: z.string(),
+  kind: z.enum(['restore', 'undo', 'empty']),
+  atMs: z.number(),
+  /** The replica continues with the data that it had at this time. */
+  dataMs: z.number().optional(),
+})
+
+export type DataBreak = z.infer<typeof dataBreakSchema>
+
 /** A backup of one volume. */
 export interface FoundBackup {
   readonly claim: string
@@ -34,6 +45,10 @@ export interface FoundBackup {
   readonly atMs: number
   /** Size of the volume that a snapshot needs. */
   readonly size?: string | undefined
+  /** The size of the files or of the dump in a copy, if restic has recorded it. */
+  readonly sizeBytes?: number | undefined
+  /** The last break before it. */
+  readonly follows?: DataBreak | undefined
   /** Why the backup cannot be restored. */
   readonly problem?: string | undefined
   /** The name that the component had when it was taken, if that is another one. */
@@ -64,6 +79,8 @@ export interface VolumeRequest {
 }
 
 export interface BackupRequest extends VolumeRequest {
+  /** The known breaks in the data of the component. */
+  readonly breaks?: readonly DataBreak[]
   /** Leaves out the copies if there are snapshots. */
   readonly isQuick?: boolean
   /** Whether the chain stands at a halt height, where its old program does not become ready again. */
@@ -100,6 +117,27 @@ export interface VolumeBinding {
 export interface FilledVolume {
   readonly restored: string
   readonly replaced: string | undefined
+  /** The statements of a dump that were skipped, each with its error. */
+  readonly failedStatements?: string[] | undefined
+}
+
+export interface FillRequest extends VolumeRequest {
+  readonly backup: FoundBackup
+  readonly claim: string
+  /** Whether the load of a PostgreSQL dump continues after a failed statement. */
+  readonly skipsErrors?: boolean | undefined
+}
+
+export interface ExportRequest extends VolumeRequest {
+  readonly backup: FoundBackup
+  readonly path: string
+}
+
+export interface UseRequest extends VolumeRequest {
+  /** The replicas whose data is to be exchanged. */
+  readonly replicas: readonly BackedUpReplica[]
+  /** The names of all replicas that are stopped for the exchange. */
+  readonly stopping: readonly string[]
 }
 
 /** Where a resync gets the data of a node. */
@@ -191,6 +229,8 @@ export interface VolumeOperations<Restored> {
   lastScheduledBackupMs?(component: string, signal: AbortSignal): Promise<number | undefined>
   /** The backups in one place, the newest first. All but snapshots are read by a temporary pod. Throws if they are unknown. */
   listBackups(request: ListRequest): Promise<readonly FoundBackup[]>
+  /** Finds when the present volumes were created empty. It is for targets whose backups do not record what they follow. */
+  findEmptyStarts?(request: VolumeRequest): Promise<readonly DataBreak[]>
   /** Opens the copies with the secrets of a release that is not applied yet, and throws if that fails. */
   tryAccess(request: VolumeRequest): Promise<void>
   /** Takes a backup as the schedule does. */
@@ -204,7 +244,9 @@ export interface VolumeOperations<Restored> {
    * Creates the claim `claim` with the data of a backup. Returns its volume, and the one that the replica has now. Throws
    * `CLUSTER_BACKUP_POD_FAILED` if the backup cannot be read.
    */
-  fill(request: VolumeRequest & { readonly backup: FoundBackup; readonly claim: string }): Promise<FilledVolume>
+  fill(request: FillRequest): Promise<FilledVolume>
+  /** On one machine: writes a dump to a new file that only its owner can read. */
+  exportDump?(request: ExportRequest): Promise<void>
   /** Fills a volume with the data of a sibling or of an archive. It starts over each time. */
   fillFrom(request: SourceRequest): Promise<FetchedVolume>
   /** Runs a task of the data tool on the data of a node. Returns `undefined` if it has none, or none that can be read now. */
@@ -219,6 +261,8 @@ export interface VolumeOperations<Restored> {
   discard(request: { readonly claim: string; readonly signal: AbortSignal }): Promise<void>
   /** Forgets that the jobs which need a resource have completed, so that they run when they are applied. A cluster remembers none. */
   forgetJobs?(request: { readonly needing: string; readonly except: readonly string[] }): void
+  /** Throws if something uses the data of replicas that would keep running during an exchange. Changes nothing. */
+  refuseDataInUse?(request: UseRequest): Promise<void>
   /** Throws if an exchange would fail or do harm, before any replica is stopped for it. */
   checkExchange?(request: ExchangeRequest): Promise<void>
   /**

@@ -19,10 +19,10 @@ import { findBackupCronJob } from './backup-cron-job.ts'
 import { isVolumeDeleted } from './bind-volumes.ts'
 import { snapshotClassOf } from './donor-snapshot.ts'
 import { endDrill, publishDrill, startDrill } from './drill.ts'
-import { checkExchange, exchangeVolumes } from './exchange-volumes.ts'
+import { checkExchange, exchangeVolumes, refuseOtherPods } from './exchange-volumes.ts'
 import { deleteTransfer, fillFromSource } from './fill-from-source.ts'
 import { discardVolume, fillVolume } from './fill-volume.ts'
-import { holdSnapshots, listBackups } from './find-backups.ts'
+import { findEmptyStarts, holdSnapshots, listBackups } from './find-backups.ts'
 import { workOnData } from './node-data.ts'
 import { runAlone } from './run-alone.ts'
 import { runPod } from './run-pod.ts'
@@ -53,6 +53,7 @@ export function clusterVolumes(options: {
     preparation: preparationOf,
     changedAccess,
     listBackups: (request) => listBackups(scope, chosen(request), { ...request, dataOf }),
+    findEmptyStarts: (request) => findEmptyStarts(scope, dataSetOf(request), request.signal),
     async lastScheduledBackupMs(component, signal) {
       const time = (await findBackupCronJob(scope, component, signal))?.status?.lastSuccessfulTime
       return time ? Date.parse(time) : undefined
@@ -83,6 +84,12 @@ export function clusterVolumes(options: {
       await deleteTransfer(scope, claim, signal)
       await discardVolume(scope, claim, signal)
     },
+    refuseDataInUse: (request) =>
+      refuseOtherPods(
+        scope,
+        request.replicas.map(({ claim }) => claim),
+        request,
+      ),
     checkExchange: (request) => checkExchange(scope, dataSetOf(request), request),
     exchange: (request) => exchangeVolumes(scope, dataSetOf(request), { ...request, apply }),
     startDrill: (request) => startDrill(scope, chosen(request), { ...request, open }),

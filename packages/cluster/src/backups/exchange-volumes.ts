@@ -1,28 +1,62 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import type { Target } from '@windlass/target/target'
-import type { ExchangeRequest } from '@windlass/target/volumes'
-import { readObject } from '../api/live/collection.ts'
+import type { ExchangeRequest, UseRequest } from '@windlass/target/volumes'
+import { listCollection, readObject } from '../api/live/collection.ts'
 import { untilGone } from '../api/live/informer.ts'
-import type { LiveObject } from '../api/live/live-object.ts'
+import { isTerminating, type LiveObject } from '../api/live/live-object.ts'
 import { ServedKinds } from '../api/live/served-kinds.ts'
 import { claimOwnerLabel, type NamespaceScope } from '../api/ownership.ts'
 import { deletePod, detachPods, listDetached } from '../change/remove/delete-exactly.ts'
 import { stopPods } from '../change/replace/stop-replicas.ts'
 import { podsPath } from '../pods/component-pods.ts'
 import { type LivePod, type LiveStatefulSet, ordinalOf } from '../pods/stateful-set.ts'
-import { isStoppedPod, stoppedCount } from '../pods/stopped-pods.ts'
+import { hasPodEnded, isStoppedPod, stoppedCount } from '../pods/stopped-pods.ts'
 import { type DataSet, isClaimOf, replicaOf } from './backed-up.ts'
 import { bindVolumes, claimOfVolume, keepVolume, nodesOfClaim, volumeOfClaim } from './bind-volumes.ts'
-import { deleteTool, runTool } from './tool-pod.ts'
+import { deleteTool, runTool, toolLabels } from './tool-pod.ts'
 
 function readSet({ connection, namespace }: NamespaceScope, name: string, signal: AbortSignal) {
   const path = `/apis/apps/v1/namespaces/${namespace}/statefulsets/${name}`
   return readObject<LiveStatefulSet>({ connection, path, signal })
 }
 
+/** Throws `CLUSTER_DATA_FAILED` if a pod that keeps running mounts one of these claims, which could then not be released. */
+export async function refuseOtherPods(
+  scope: NamespaceScope,
+  claims: readonly string[],
+  { stopping, signal }: Pick<UseRequest, 'stopping' | 'signal'>,
+): Promise<void> {
+  const { connection, namespace } = scope
+  const { objects } = await listCollection({
+    connection,
+    collection: { path: podsPath(scope), detail: 'whole' },
+    signal,
+  })
+  for (const pod of objects as readonly LivePod[]) {
+    const { name } = pod.metadata
+    const mounted = pod.spec?.volumes?.map(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName)
+    const claim = claims.find((one) => mounted?.includes(one))
+    if (claim === undefined || stopping.includes(name) || endsByItself(pod) || isStoppedPod(pod)) continue
+    throw new CodedError('CLUSTER_DATA_FAILED', `The pod ${name} also uses ${claim}, so that cannot be exchanged.`, {
+      hint: `Stop its workload or run \`kubectl -n ${namespace} delete pod ${name}\`, and repeat the command.`,
+    })
+  }
+}
+
+/** An exchange waits for the pods with which Windlass copies data. */
+function endsByItself(pod: LivePod): boolean {
+  const isTool = Object.keys(toolLabels).some((label) => pod.metadata.labels?.[label])
+  return isTool || pod.spec?.containers[0]?.name === 'copies' || isTerminating(pod) || hasPodEnded(pod)
+}
+
 /** Throws if the StatefulSet would return with fewer replicas, or if no pod can carry a vote to a restored volume. */
 export async function checkExchange(scope: NamespaceScope, like: DataSet, request: ExchangeRequest): Promise<void> {
   const { bindings, carried, signal } = request
+  await refuseOtherPods(
+    scope,
+    bindings.map(({ claim }) => claim),
+    { stopping: request.restarted, signal },
+  )
   const live = like.set.isGuest ? (await readSet(scope, like.setName, signal))?.spec?.replicas : undefined
   if (live !== undefined && live > like.replicas)
     throw new CodedError(

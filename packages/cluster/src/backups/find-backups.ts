@@ -1,11 +1,18 @@
 import { jsonIn } from '@windlass/contract/json-text'
 import { CodedError } from '@windlass/errors/coded-error'
-import { type FoundBackup, type HoldRequest, type ListRequest, newerFormat } from '@windlass/target/volumes'
+import {
+  type DataBreak,
+  type FoundBackup,
+  type HoldRequest,
+  type ListRequest,
+  newerFormat,
+} from '@windlass/target/volumes'
 import { z } from 'zod'
 import { listCollection, patchObject } from '../api/live/collection.ts'
 import { type LiveObject, timeMs } from '../api/live/live-object.ts'
 import type { NamespaceScope } from '../api/ownership.ts'
-import { type BackedUp, claimOf, copiesUnder, isClaimOf } from './backed-up.ts'
+import { type BackedUp, claimOf, copiesUnder, type DataSet, isClaimOf } from './backed-up.ts'
+import { claimsPath, type LiveClaim } from './bind-volumes.ts'
 import { type LoneRun, runAlone } from './run-alone.ts'
 import { type PodRun, runPod } from './run-pod.ts'
 
@@ -42,6 +49,20 @@ export async function listBackups(
       formerName,
     }))
     .toSorted((one, other) => other.atMs - one.atMs)
+}
+
+/** Finds the claims whose volumes were provisioned empty. A restore binds its claims itself. */
+export async function findEmptyStarts(
+  scope: NamespaceScope,
+  dataSet: DataSet,
+  signal: AbortSignal,
+): Promise<readonly DataBreak[]> {
+  const collection = { path: claimsPath(scope), detail: 'whole' } as const
+  const { objects } = await listCollection({ connection: scope.connection, collection, signal })
+  return (objects as readonly LiveClaim[])
+    .filter(({ metadata, spec }) => isClaimOf(dataSet, metadata.name) && !spec?.dataSource)
+    .filter(({ metadata }) => metadata.annotations?.['volume.kubernetes.io/storage-provisioner'])
+    .map(({ metadata }) => ({ claim: metadata.name, kind: 'empty', atMs: timeMs(metadata.creationTimestamp) }))
 }
 
 /** Runs a pod that only reads. */
@@ -116,7 +137,13 @@ async function listArchives(
 }
 
 const entriesSchema = z.array(
-  z.object({ id: z.string(), time: z.string(), hostname: z.string(), tags: z.array(z.string()).default([]) }),
+  z.object({
+    id: z.string(),
+    time: z.string(),
+    hostname: z.string(),
+    tags: z.array(z.string()).default([]),
+    summary: z.object({ total_bytes_processed: z.number() }).optional(),
+  }),
 )
 
 /** Reads the result of `restic snapshots --json` from the log of a pod, which also holds its warnings. */
@@ -157,11 +184,12 @@ async function listCopies(
     }
     return (values['format'] ?? '1') === '1' ? undefined : newerFormat
   }
-  return entries.map(({ id, time, hostname: claim, tags }) => ({
+  return entries.map(({ id, time, hostname: claim, tags, summary }) => ({
     claim,
     from: 'copy',
     id,
     atMs: Date.parse(time),
+    sizeBytes: summary?.total_bytes_processed,
     problem: problemOf(id, tags),
   }))
 }

@@ -9,11 +9,13 @@ const isDiagnostic = matcherOf(['diagnostic.data', 'mongod.log', 'pg_stat_tmp', 
 export function fingerprint(directories: readonly string[]): Fingerprint {
   const hash = createHash('sha256')
   let newest = { path: '', mtimeMs: 0 }
+  let oldestMs = Date.now()
   for (const directory of directories)
     for (const { path, stats } of filesBelow(directory)) {
       if (stats.isDirectory() || isDiagnostic(path)) continue
       hash.update(`${path}\0${stats.ino} ${stats.size} ${stats.mtimeMs}\0`)
+      oldestMs = Math.min(oldestMs, stats.mtimeMs, stats.birthtimeMs || stats.mtimeMs)
       if (stats.mtimeMs > newest.mtimeMs) newest = { path, mtimeMs: stats.mtimeMs }
     }
-  return { digest: hash.digest('hex'), newest }
+  return { digest: hash.digest('hex'), newest, oldestMs }
 }

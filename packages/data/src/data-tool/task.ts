@@ -95,6 +95,8 @@ export interface Fingerprint {
   readonly digest: string
   /** The file that was written last. */
   readonly newest: { readonly path: string; readonly mtimeMs: number }
+  /** The earliest time at which one of the files was created or last written. */
+  readonly oldestMs: number
 }
 
 export type DataTask =

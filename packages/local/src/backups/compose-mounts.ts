@@ -11,7 +11,6 @@ import type { Home } from '../files/home.ts'
 import { ensureInEngine } from '../processes/container-network.ts'
 import { askRuntime, type ContainerRuntime, findContainerRuntime } from '../processes/container-runtime.ts'
 import { containerOf } from '../state/container-records.ts'
-import { readDesiredSets } from '../state/desired-set.ts'
 import { type DataPlace, engineCommand } from './data-place.ts'
 
 /** A container of a compose project, by the name of its replica. */
@@ -114,36 +113,6 @@ export function directoryOfVolume(runtime: ContainerRuntime, name: string): stri
   const { device, o: options = '' } = volume.Options ?? {}
   if (device === undefined) return volume.Mountpoint
   return /\br?bind\b/.test(options) ? realDirectory(device) : undefined
-}
-
-const usersSchema = z.array(
-  z.object({ Name: z.string(), Mounts: z.array(z.object({ Name: z.string().optional(), Source: z.string() })) }),
-)
-
-/**
- * Throws `LOCAL_DATA_SHARED` if another running container uses these directories, whether Windlass manages it or not.
- * Such a container would keep using the old files after they are replaced.
- */
-export function refuseOtherUsers(home: Home, stopped: readonly string[], directories: readonly string[]): void {
-  const runtime = findContainerRuntime('a compose service gets other data')
-  const replicas = readDesiredSets(home).flatMap((set) => set.replicas)
-  const ids = askRuntime(runtime, ['ps', '--quiet'])?.split('\n').filter(Boolean) ?? []
-  // Each container is inspected separately, because one that has been removed meanwhile would fail a joint request.
-  const users = ids.flatMap((id) => usersSchema.parse(jsonIn(askRuntime(runtime, ['inspect', id]) ?? '[]')))
-  for (const { Name, Mounts } of users) {
-    const container = Name.replace(/^\//, '')
-    const replica = replicas.find(({ launch }) => launch.container?.name === container)?.name
-    if (replica !== undefined && stopped.includes(replica)) continue
-    for (const { Name: volume, Source: path } of Mounts) {
-      const used = volume ? directoryOfVolume(runtime, volume) : path && realDirectory(path)
-      if (!used || !directories.some((directory) => isInside(used, directory))) continue
-      const message = `${replica ?? container} also uses ${volume ? `the volume ${volume}` : path}, and would keep the replaced files.`
-      const stop = replica ? `windlass stop ${replica}` : `${runtime} stop ${container}`
-      throw new CodedError('LOCAL_DATA_SHARED', message, {
-        hint: `Run \`${stop}\`, repeat the command, and then start it again.`,
-      })
-    }
-  }
 }
 
 function failed(message: string, hint: string): CodedError {

@@ -1,12 +1,21 @@
 import { existsSync, statSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { type LocalBackup, localBackupSchema } from '@windlass/target/local-backup'
-import { type FoundBackup, newerFormat, otherMachine } from '@windlass/target/volumes'
+import { type DataBreak, type FoundBackup, newerFormat, otherMachine } from '@windlass/target/volumes'
 import { z } from 'zod'
 import { type Home, homeAt } from '../files/home.ts'
 import { refuseAmbiguousPassword } from '../state/ambiguous-secrets.ts'
 import type { HiddenValues } from '../state/hidden-values.ts'
-import { type Mark, markedId, originOf, ownTags, type Snapshot, snapshotsIn, tagValue } from './copy-tags.ts'
+import {
+  breakBefore,
+  type Mark,
+  markedId,
+  originOf,
+  ownTags,
+  type Snapshot,
+  snapshotsIn,
+  tagValue,
+} from './copy-tags.ts'
 import type { DumpKind } from './dump-commands.ts'
 import { type Repository, type ResticRun, restic, resticExit } from './restic.ts'
 
@@ -48,7 +57,7 @@ export async function listCopies(repository: Repository, backup: LocalBackup, ru
   const neighbours = neighboursIn(copies, repository)
   const hasOwnCopies = copies.some((copy) => originOf(copy)?.home === repository.home)
   const problemOf = (copy: Snapshot) => {
-    if (dumpKindOf(copy) && copy.isEmpty) return 'the dump is empty'
+    if (dumpKindOf(copy) && copy.sizeBytes === 0) return 'the dump is empty'
     if (hasMark(copy, 'incomplete')) return 'restic could not read every file'
     const home = otherProjectIn(copy, repository)
     if (hasOwnCopies && home !== undefined) return `it is of the project in ${home}`
@@ -67,6 +76,8 @@ export async function listCopies(repository: Repository, backup: LocalBackup, ru
     from: 'copy',
     id: copy.id,
     atMs: copy.atMs,
+    sizeBytes: copy.sizeBytes,
+    follows: breakBefore(copy),
     problem: problemOf(copy),
     machine: tagValue(copy, 'machine'),
     isForeign: isForeign(copy),
@@ -130,7 +141,7 @@ const recentDays = 2
 export async function deleteOldCopies(
   repository: Repository,
   backup: LocalBackup,
-  run: ResticRun & { readonly earlier: readonly Snapshot[] },
+  run: ResticRun & { readonly earlier: readonly Snapshot[]; readonly breaks?: readonly DataBreak[] },
 ): Promise<void> {
   if (backup.keep === undefined) return
   const { days, weeks, months } = backup.keep
@@ -152,14 +163,30 @@ export async function deleteOldCopies(
     `--keep-weekly=${weeks}`,
     `--keep-monthly=${months}`,
   ]
-  await restic(
-    repository,
-    ['forget', '--quiet', ...filters, '--group-by', 'host', ...kept, '--keep-tag=held', '--prune'],
-    run,
-  )
+  const policy = ['forget', ...filters, '--group-by', 'host', ...kept, '--keep-tag=held']
+  const { output } = await restic(repository, [...policy, '--dry-run', '--json'], run)
+  const oldestMs = Date.now() - Math.max(days, weeks * 7, months * 31) * 86_400_000
+  const spared = lastBeforeBreaks(own, run.breaks ?? []).filter(({ atMs }) => atMs >= oldestMs)
+  const expired = removalsIn(output).filter((id) => !spared.some((copy) => copy.id === id))
+  if (expired.length > 0) await restic(repository, ['forget', '--quiet', '--prune', ...expired], run)
   const present = new Set(earlier.map(({ original }) => original))
   const orphanedMarks = earlier.filter((one) => !present.has(markedId(one) ?? one.original)).map(({ id }) => id)
   if (orphanedMarks.length > 0) await restic(repository, ['forget', '--quiet', ...orphanedMarks], run)
+}
+
+/** Returns the last copy before each break. No newer copy holds its data. */
+function lastBeforeBreaks(copies: readonly Snapshot[], recorded: readonly DataBreak[]): readonly Snapshot[] {
+  return [...recorded, ...copies.flatMap((copy) => breakBefore(copy) ?? [])].flatMap(
+    ({ claim, atMs }) => copies.find((copy) => copy.hostname === claim && copy.atMs < atMs) ?? [],
+  )
+}
+
+const forgetGroupsSchema = z.array(z.object({ remove: z.array(z.object({ id: z.string() })).nullish() }))
+
+/** Reads the IDs of the copies that `restic forget --json` would remove. */
+function removalsIn(output: string): readonly string[] {
+  const result = output.split('\n').find((line) => line.startsWith('[{')) ?? '[]'
+  return forgetGroupsSchema.parse(JSON.parse(result)).flatMap(({ remove }) => remove?.map(({ id }) => id) ?? [])
 }
 
 /** Returns the home of a copy if it is that of another project. A project that was moved has left nothing at its old place. */

@@ -1,6 +1,7 @@
 import { hostname } from 'node:os'
 import { jsonIn } from '@windlass/contract/json-text'
 import type { LocalBackup } from '@windlass/target/local-backup'
+import { type DataBreak, dataBreakSchema } from '@windlass/target/volumes'
 import { z } from 'zod'
 
 /*
@@ -13,6 +14,7 @@ import { z } from 'zod'
  * | `origin=` | see {@link Origin} |
  * | `files=` | `in-use` or `at-rest`; missing if an earlier version took it, which did not compare the files |
  * | `dump=` | the preset that wrote it, or `custom` |
+ * | `follows=` | the last break in the data before it, as `KIND:TIME` or `KIND:TIME:TIME OF THE DATA` |
  */
 
 const marks = ['incomplete', 'changed', 'unchanged'] as const
@@ -36,7 +38,7 @@ const snapshotSchema = z
     hostname,
     tags: tags ?? [],
     atMs: Date.parse(time),
-    isEmpty: summary?.total_bytes_processed === 0,
+    sizeBytes: summary?.total_bytes_processed,
   }))
 
 export type Snapshot = z.infer<typeof snapshotSchema>
@@ -85,4 +87,14 @@ export function originTagOf(origin: Origin): string {
 
 export function originOf(snapshot: Snapshot): Origin | undefined {
   return originSchema.safeParse(jsonIn(Buffer.from(tagValue(snapshot, 'origin') ?? '', 'base64url').toString())).data
+}
+
+export function breakTagOf({ kind, atMs, dataMs }: DataBreak): string {
+  return `follows=${kind}:${atMs}${dataMs === undefined ? '' : `:${dataMs}`}`
+}
+
+export function breakBefore(snapshot: Snapshot): DataBreak | undefined {
+  const [kind, ...times] = tagValue(snapshot, 'follows')?.split(':') ?? []
+  const [atMs, dataMs] = times.map(Number)
+  return dataBreakSchema.safeParse({ claim: snapshot.hostname, kind, atMs, dataMs }).data
 }

@@ -78,6 +78,7 @@ async function answer(request: AgentRequest): Promise<unknown> {
   }
 }
 
+/** Runs a command, and returns the end of its error output. */
 async function run({ command: [file = '', ...words], env, cwd }: PlacedCommand, input: 'ignore' | 'inherit') {
   const child = spawn(file, words, { env, cwd, stdio: [input, 'ignore', 'pipe'] })
   let problems = ''
@@ -86,9 +87,9 @@ async function run({ command: [file = '', ...words], env, cwd }: PlacedCommand, 
   })
   const closed = new Promise((resolve) => child.on('close', resolve))
   const [code, signal] = await once(child, 'exit')
-  if (code === 0) return
   // A server that the command has left behind may keep the error output open.
   await Promise.race([closed, delay(1_000)])
+  if (code === 0) return problems
   throw new Error(problems.trim().split('\n').slice(-4).join(' ') || (signal ?? `exit code ${code}`))
 }
 

@@ -13,9 +13,10 @@ import { endPause } from '../state/pauses.ts'
 import { recordStop } from '../state/stops.ts'
 import { claimVolumes } from '../state/volumes.ts'
 import { type BackupContext, pauseReplica, resumeReplicas, setOf } from './backup-context.ts'
-import { dataMountsOf, refuseOtherUsers } from './compose-mounts.ts'
+import { dataMountsOf } from './compose-mounts.ts'
 import { dataPlaceOf, presentPlaceOf } from './data-place.ts'
 import { dataTool } from './data-tool.ts'
+import { refuseOtherUsers } from './data-users.ts'
 import { partsOf, type VolumePart } from './staged-data.ts'
 
 interface Move extends VolumePart {
@@ -39,10 +40,13 @@ function movesOf(home: Home, request: ExchangeRequest): readonly Move[] {
   )
 }
 
-/** Throws `LOCAL_DATA_SHARED` if another container uses what an exchange would move. */
+/** Throws `LOCAL_DATA_SHARED` if another container or process uses what an exchange would move. */
 export function checkExchange(home: Home, request: ExchangeRequest): void {
-  const directories = movesOf(home, request).flatMap(({ mount, isTaken }) => (isTaken && mount?.directory) || [])
-  if (directories.length > 0) refuseOtherUsers(home, request.restarted, directories)
+  const pending = movesOf(home, request).filter(({ isTaken, path, to }) => isTaken && path !== to)
+  for (const [replica, moves] of Map.groupBy(pending, (move) => move.replica.name)) {
+    const directories = moves.flatMap(({ mount, to }) => (mount ?? presentPlaceOf(to))?.directory ?? [])
+    refuseOtherUsers(home, { replica, directories, stopping: request.restarted })
+  }
 }
 
 /**
@@ -64,6 +68,8 @@ export async function exchangeData(
   await Promise.all(
     replicas.map((replica) => pauseReplica(context, { ...replica, id }, { why, data: 'unfinished', signal })),
   )
+  // A stop takes time, and an interrupted exchange may be continued much later.
+  checkExchange(home, request)
   claimVolumes(
     home,
     id,

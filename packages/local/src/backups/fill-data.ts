@@ -6,30 +6,22 @@ import { join } from 'node:path'
 import type { DataResult, UnpackTask } from '@windlass/data/data-task'
 import { deleteOwn } from '@windlass/data/own-files'
 import { withUpload } from '@windlass/data/upload'
-import type {
-  DataSource,
-  FetchedVolume,
-  FilledVolume,
-  FoundBackup,
-  SourceRequest,
-  VolumeRequest,
-} from '@windlass/target/volumes'
+import type { DataSource, FetchedVolume, FilledVolume, FillRequest, SourceRequest } from '@windlass/target/volumes'
 import { containerRecordNames } from '../state/container-records.ts'
 import { type BackupContext, backedUpSet, pauseReplica, resumeReplicas, setOf } from './backup-context.ts'
-import { type DataMount, dataMountsOf, refuseOtherUsers } from './compose-mounts.ts'
+import { type DataMount, dataMountsOf } from './compose-mounts.ts'
 import { bytesOfCopy, contentsOfCopy } from './copies.ts'
 import type { Origin } from './copy-tags.ts'
 import { type DataPlace, dataPlaceOf, presentPlaceOf } from './data-place.ts'
 import { dataTool } from './data-tool.ts'
+import { refuseOtherUsers } from './data-users.ts'
 import { loaderOf } from './dump-commands.ts'
 import { loadDump } from './load-dump.ts'
 import { onlyMount } from './node-data.ts'
-import { refuseLinkedDirectory, refuseTooLarge } from './refusals.ts'
+import { recordUsed, refuseLinkedDirectory, refuseTooLarge } from './refusals.ts'
 import { type Repository, restic } from './restic.ts'
 import { stageData } from './staged-data.ts'
 import { nodeSnapshotFile } from './take-backup.ts'
-
-type FillRequest = VolumeRequest & { readonly backup: FoundBackup; readonly claim: string }
 
 interface Filling extends FillRequest {
   readonly repository: Repository
@@ -42,16 +34,19 @@ export async function fillFromCopy(context: BackupContext, request: FillRequest)
   const { backup: copy, claim, signal } = request
   const { resource, repository, backup } = backedUpSet(context, { ...request, formerName: copy.formerName })
   const { directories, dump } = await contentsOfCopy(repository, copy.id, request)
-  const loader = dump && loaderOf(dump, backup)
+  recordUsed(context.home, repository)
+  const load = dump && { id: copy.id, kind: dump, loader: loaderOf(dump, backup) }
   const targets = directories?.map(({ target }) => target) ?? ['']
-  return stageData(context, { ...request, replica: copy.claim, targets }, async (places) => {
+  let failed: string[] = []
+  const filled = await stageData(context, { ...request, replica: copy.claim, targets }, async (places) => {
     const filling = { ...request, repository, directories, places }
-    if (loader === undefined) return restoreFiles(context, filling)
+    if (load === undefined) return restoreFiles(context, filling)
     const replica = (await context.loadable(resource, signal)).find(({ name }) => name === copy.claim)
     if (replica === undefined) throw new Error(`The release has no replica ${copy.claim}.`)
     await restoreOwnership(context, filling)
-    await loadDump(context, { ...filling, id: copy.id, loader, replica, directory: join(context.home.data, claim) })
+    failed = await loadDump(context, { ...filling, ...load, replica, directory: join(context.home.data, claim) })
   })
+  return { ...filled, failedStatements: failed.length > 0 ? failed : undefined }
 }
 
 async function restoreFiles(context: BackupContext, filling: Filling): Promise<void> {
@@ -109,7 +104,8 @@ export async function fillFromSource(context: BackupContext, request: SourceRequ
         refuseLinkedDirectory(join(context.home.data, name), files.own)
       // The exchange also refuses data that other containers use, but only after the download.
       const suffix = request.claim.slice(replica.length)
-      if (target !== '') refuseOtherUsers(context.home, [replica], [to.slice(0, -suffix.length)])
+      if (target !== '')
+        refuseOtherUsers(context.home, { replica, stopping: [replica], directories: [to.slice(0, -suffix.length)] })
       fetched = await (source.kind === 'sibling'
         ? copySibling(context, { ...request, files, source }, { directory: to, prefix })
         : unpackArchive({ ...source, kind: 'unpack', to, files }, { ...request, prefix }))

@@ -27,7 +27,7 @@ export interface IsolatedReplica extends Agent {
   readonly ports: Readonly<Record<string, number>>
   /** Runs a command where the program runs. */
   run(command: readonly string[]): Promise<unknown>
-  /** Runs a command there that must read all of `input`. */
+  /** Runs a command there that must read all of `input`, and returns its error output. */
   load(command: ReplicaCommand): Promise<unknown>
   /** Stops the program, and throws unless it ends cleanly. */
   stop(care: Care): Promise<void>

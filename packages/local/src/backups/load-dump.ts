@@ -1,7 +1,9 @@
 import { statfsSync } from 'node:fs'
+import { PassThrough } from 'node:stream'
 import { CodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
-import type { VolumeRequest } from '@windlass/target/volumes'
+import type { FoundBackup, VolumeRequest } from '@windlass/target/volumes'
+import { maskSecrets } from '../code/mask-secrets.ts'
 import { listFiles } from '../files/atomic-file.ts'
 import { ifReadable } from '../files/file-facts.ts'
 import { askRuntime } from '../processes/container-runtime.ts'
@@ -11,10 +13,10 @@ import type { DataMount } from './compose-mounts.ts'
 import type { Loader } from './dump-commands.ts'
 import { until, untilReady } from './isolated-readiness.ts'
 import { type IsolatedReplica, loadContainerOf, removeIsolatedContainer, startIsolated } from './isolated-replica.ts'
+import { failedStatementsIn } from './postgres-script.ts'
+import { readDump, type StoredDump } from './read-dump.ts'
 import { dumpVariables } from './replica-command.ts'
-import { type Repository, restic } from './restic.ts'
 import { runOnKill } from './run-on-kill.ts'
-import { dumpFile } from './write-copy.ts'
 
 const startMs = 600_000
 /** A database has more to write after a load than at an ordinary stop. */
@@ -23,9 +25,8 @@ const leastStopMs = 120_000
 const reserveMiB = 128
 const diskCheckMs = 100
 
-interface LoadRequest extends Pick<VolumeRequest, 'report' | 'signal'> {
-  readonly repository: Repository
-  readonly id: string
+interface LoadRequest extends StoredDump, Pick<VolumeRequest, 'report' | 'signal'> {
+  readonly backup: FoundBackup
   readonly loader: Loader
   readonly replica: DesiredReplica
   /** The staged data directory. */
@@ -34,29 +35,44 @@ interface LoadRequest extends Pick<VolumeRequest, 'report' | 'signal'> {
   readonly places: readonly DataMount[]
 }
 
-/** Loads a dump into staged data, in an isolated instance of its replica. Throws `LOCAL_BACKUP_FAILED`. */
-export async function loadDump(context: BackupContext, request: LoadRequest): Promise<void> {
+/**
+ * Loads a dump into staged data, in an isolated instance of its replica. Returns the statements that it has skipped. Throws
+ * `LOCAL_BACKUP_FAILED`.
+ */
+export async function loadDump(context: BackupContext, request: LoadRequest): Promise<string[]> {
   const { replica, directory, places } = request
   const runtime = replica.launch.container?.runtime
   const name = loadContainerOf(directory)
   using _ = runtime && runOnKill([runtime, 'rm', '--force', '--volumes', name], { env: context.inherited })
   using disk = watchFreeSpace(places)
   try {
-    await loadInInstance(context, { ...request, signal: AbortSignal.any([request.signal, disk.signal]) })
+    const output = await loadInInstance(context, { ...request, signal: AbortSignal.any([request.signal, disk.signal]) })
     if (places.every((place) => place.prefix.length === 0 && listFiles(place.directory).length === 0))
       throw new Error('`load` wrote nothing to the data directory')
+    return request.kind === 'postgres' ? failedStatementsIn(maskSecrets(context.home, output)) : []
   } catch (error) {
     request.signal.throwIfAborted()
     const { message } = describeError(disk.signal.reason ?? error)
     throw new CodedError('LOCAL_BACKUP_FAILED', `The dump of ${replica.name} could not be loaded: ${message}`, {
-      hint: 'The present data is unchanged. Correct the cause and repeat the command, or restore an earlier backup with --at.',
+      hint: `The present data is unchanged. ${remedyFor(message, request)}`,
     })
   } finally {
     if (runtime) removeIsolatedContainer(runtime, name)
   }
 }
 
-async function loadInInstance(context: BackupContext, request: LoadRequest): Promise<void> {
+function remedyFor(problem: string, { backup, kind, skipsErrors }: LoadRequest): string {
+  const { claim, atMs, isForeign, machine, formerName } = backup
+  const source = `${isForeign ? ` --machine ${machine}` : ''}${formerName ? ` --former-name ${formerName}` : ''}`
+  const restore = `windlass restore ${claim} --at ${new Date(atMs).toISOString()}${source}`
+  const first =
+    kind === 'postgres' && !skipsErrors && problem.includes('STATEMENT:')
+      ? `To load everything else, with a list of what fails, run \`${restore} --beside\`.`
+      : 'Correct the cause and repeat the command, or restore an earlier backup with --at.'
+  return `${first} To get the dump as a file, run \`${restore} --dump-to ${claim}.dump\`.`
+}
+
+async function loadInInstance(context: BackupContext, request: LoadRequest): Promise<string> {
   const { replica, loader, report, signal } = request
   const { launch, care } = replica
   signal.throwIfAborted()
@@ -68,8 +84,9 @@ async function loadInInstance(context: BackupContext, request: LoadRequest): Pro
   const timer = setInterval(() => report(`still loading the dump of ${replica.name}`), 15_000)
   try {
     if (!loader.isOffline) await untilServing(instance, replica, signal)
-    await streamDump(instance, request, dumpVariables(context, launch, request.places))
+    const output = await streamDump(instance, request, dumpVariables(context, launch, request.places))
     if (!loader.isOffline) await instance.stop({ ...care, stopGraceMs: Math.max(care.stopGraceMs, leastStopMs) })
+    return output
   } finally {
     clearInterval(timer)
   }
@@ -101,16 +118,19 @@ function exposesPorts({ container, entry }: Launch): boolean {
   return askRuntime(container.runtime, words)?.includes('/tcp') ?? false
 }
 
-/** The input of `load` ends only if restic has read the whole dump. */
-async function streamDump(instance: IsolatedReplica, request: LoadRequest, variables: Record<string, string>) {
-  const { repository, id, loader } = request
+/** Feeds the dump to `load`, and returns the error output of that. */
+async function streamDump(instance: IsolatedReplica, request: LoadRequest, ofReplica: Record<string, string>) {
+  const { loader, skipsErrors } = request
   const finished = new AbortController()
-  const signal = AbortSignal.any([request.signal, finished.signal])
-  const read = async () => {
-    await restic(repository, ['dump', id, `/${dumpFile}`], { report() {}, signal, output: instance.input })
-    instance.input.end()
-  }
-  await Promise.all([read(), instance.load({ command: loader.command, variables })]).finally(() => finished.abort())
+  const variables = { ...ofReplica, WINDLASS_SKIP_ERRORS: skipsErrors ? '1' : '' }
+  // If the instance ends, `load` says why. A broken pipe would hide that.
+  const input = new PassThrough()
+  input.pipe(instance.input)
+  const [output] = await Promise.all([
+    instance.load({ command: loader.command, variables }),
+    readDump(request, input, AbortSignal.any([request.signal, finished.signal])),
+  ]).finally(() => finished.abort())
+  return String(output)
 }
 
 /** Returns a signal that aborts when a disk is nearly full. The size of a dump does not predict that of its data. */

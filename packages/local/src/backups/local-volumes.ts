@@ -7,9 +7,11 @@ import { forgetJobsNeeding } from '../state/finished-jobs.ts'
 import { processSetOf } from '../state/render-desired.ts'
 import { type BackupContext, backedUpSet } from './backup-context.ts'
 import { listCopies } from './copies.ts'
+import { refuseDataInUse } from './data-users.ts'
 import { checkExchange, exchangeData } from './exchange-data.ts'
 import { fillFromCopy, fillFromSource } from './fill-data.ts'
 import { workOnData } from './node-data.ts'
+import { exportDump } from './read-dump.ts'
 import { refuseMissingDisk } from './refusals.ts'
 import { restic } from './restic.ts'
 import { discardStaged, partsOf } from './staged-data.ts'
@@ -87,12 +89,14 @@ export function localVolumes(context: BackupContext, drillLock: LeaseLock, targe
 
     takeBackup: (request) => takeBackup(context, request),
     fill: (request) => fillFromCopy(context, request),
+    exportDump: (request) => exportDump(context, request),
     fillFrom: (request) => fillFromSource(context, request),
     workOnData: (request) => workOnData(home, request),
     pathsOf: (volume) => partsOf(home, volume).flatMap(({ path }) => path ?? []),
     isDeleted: async ({ volume }) => partsOf(home, volume).some(({ path }) => path === undefined),
     discard: ({ claim }) => discardStaged(home, claim),
     forgetJobs: ({ needing, except }) => forgetJobsNeeding(home, needing, except),
+    refuseDataInUse: async (request) => refuseDataInUse(home, request),
     checkExchange: async (request) => checkExchange(home, request),
     exchange: (request) => exchangeData(context, request, target()),
     startDrill: (request) => startDrill(context, target(), request),

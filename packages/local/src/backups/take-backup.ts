@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { deleteOwn } from '@windlass/data/own-files'
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { stoppedReason } from '@windlass/target/observation'
-import type { BackupRequest, VolumeRequest } from '@windlass/target/volumes'
+import type { BackupRequest, DataBreak, VolumeRequest } from '@windlass/target/volumes'
 import { maskSecrets } from '../code/mask-secrets.ts'
 import { listFiles } from '../files/atomic-file.ts'
 import { entriesOf } from '../files/file-facts.ts'
@@ -21,7 +21,9 @@ import { deleteOldCopies, openRepository } from './copies.ts'
 import type { Snapshot } from './copy-tags.ts'
 import { dataPlaceOf } from './data-place.ts'
 import { dataTool } from './data-tool.ts'
+import { dataInUse, findDataUsers } from './data-users.ts'
 import { type DumpKind, dumpCommandOf } from './dump-commands.ts'
+import { findLastBreak } from './last-break.ts'
 import { outsideLinks } from './outside-links.ts'
 import type { PlacedCommand } from './placed-command.ts'
 import { recordUsed, refuseDeletedMount, refuseLinkedData, refuseMissingDisk, refuseSeveralMounts } from './refusals.ts'
@@ -40,6 +42,7 @@ interface Work extends BackedUpSet, BackupRequest {
   readonly replica: DesiredReplica
   /** The snapshots that the repository had before. */
   readonly earlier: readonly Snapshot[]
+  readonly follows?: DataBreak | undefined
 }
 
 /** Copies each replica in turn, then deletes old copies. Throws `LOCAL_BACKUP_FAILED`. */
@@ -53,18 +56,38 @@ export async function takeBackup(context: BackupContext, request: BackupRequest)
   const earlier = await openRepository(repository, request)
   recordUsed(context.home, repository)
   const startedMs = Date.now()
-  const methods = { commands: copyInUse, node: copySnapshot, stop: copyStopped, dump }
+  const breaks = [...(request.breaks ?? [])]
   for (const replica of replicas) {
-    // The files of a stopped replica are at rest, and it could answer no request.
-    const isAtRest = readSetStatus(context.home, resource.id)?.replicas.some(
-      ({ name, readiness }) => name === replica.name && readiness.reason === stoppedReason,
-    )
-    const method = isAtRest ? copyAtRest : methods[backup.method]
+    const work = { ...backedUp, ...request, context, replica, earlier }
+    const method = chooseMethod(work)
     request.report(`${method === dump ? 'dumping' : 'copying'} ${replica.name}`)
-    await method({ ...backedUp, ...request, context, replica, earlier })
+    const follows = await findLastBreak(context.home, { ...work, claim: replica.name, places: placesOf(work) })
+    await method({ ...work, follows })
+    if (follows) breaks.push(follows)
   }
   recordBackedUp(context.home, setNameOf(resource.id), startedMs)
-  await deleteOldCopies(repository, backup, { ...request, earlier })
+  await deleteOldCopies(repository, backup, { ...request, earlier, breaks })
+}
+
+/** Chooses how to back up a replica. Throws `LOCAL_DATA_SHARED` if its data only seems to be at rest. */
+function chooseMethod(work: Work): (work: Work) => Promise<void> {
+  const { context, resource, backup, replica } = work
+  const described = { commands: copyInUse, node: copySnapshot, stop: copyStopped, dump }[backup.method]
+  const isStopped = readSetStatus(context.home, resource.id)?.replicas.some(
+    ({ name, readiness }) => name === replica.name && readiness.reason === stoppedReason,
+  )
+  if (!isStopped && backup.method !== 'stop') return described
+  const directories = placesOf(work).map(({ directory }) => directory)
+  const users = findDataUsers(context.home, { replica: replica.name, directories })
+  const instance = users.find(({ kind, name }) => kind === 'replacement' || name === replica.name)
+  // Commands reach a container by its name, no matter who has started it.
+  if (instance && backup.method !== 'stop') return described
+  // Beside a running replica, another container is a sidecar and no second instance. The copy notices if that writes.
+  const writer = users.find(
+    ({ kind, mayWrite }) => kind === 'replacement' || (isStopped && mayWrite && kind !== 'replica'),
+  )
+  if (writer) throw dataInUse(writer, `so the files of ${replica.name} are not at rest`)
+  return isStopped ? copyAtRest : described
 }
 
 /** Throws `LOCAL_BACKUP_FAILED` if the disk for the copies is missing, or if a copy would lack data. */
@@ -125,7 +148,7 @@ async function describeCopy(work: Work, places: readonly DataMount[]): Promise<N
     path: target === '' ? undefined : directory,
     ownership: ownerships[index],
   }))
-  return { repository: work.repository, backup: work.backup, replica: name, directories }
+  return { repository: work.repository, backup: work.backup, replica: name, directories, follows: work.follows }
 }
 
 /** Copies files, and compares their state before and after that. */

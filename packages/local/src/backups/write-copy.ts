@@ -1,6 +1,7 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import type { LocalBackup } from '@windlass/target/local-backup'
-import { type Mark, type Origin, originTagOf, ownTags, type Snapshot } from './copy-tags.ts'
+import type { DataBreak } from '@windlass/target/volumes'
+import { breakTagOf, type Mark, type Origin, originTagOf, ownTags, type Snapshot } from './copy-tags.ts'
 import type { PlacedCommand } from './placed-command.ts'
 import { type Repository, type ResticRun, restic, resticExit } from './restic.ts'
 
@@ -11,6 +12,7 @@ export interface NewCopy extends Pick<Origin, 'directories'> {
   readonly repository: Repository
   readonly backup: LocalBackup
   readonly replica: string
+  readonly follows?: DataBreak | undefined
 }
 
 /** Copies the directories with a path, or else that of `run`, and returns the ID. Throws `LOCAL_BACKUP_FAILED`. */
@@ -23,7 +25,7 @@ export async function writeFiles(
   // restic itself would overlook a parent with other tags, and read all files again.
   const parent = earlier.find(({ hostname, tags }) => hostname === replica && shared.every((tag) => tags.includes(tag)))
   const words = [
-    ...backupArguments(replica, [...shared, isInUse ? 'files=in-use' : 'files=at-rest']),
+    ...backupArguments(copy, [...shared, isInUse ? 'files=in-use' : 'files=at-rest']),
     ...(parent ? ['--parent', parent.id] : ['--force']),
     ...directories.map(({ path = '.' }) => path),
   ]
@@ -42,10 +44,10 @@ export async function writeFiles(
  * truncated dump. Throws `LOCAL_BACKUP_FAILED`.
  */
 export async function writeDump(copy: NewCopy, source: PlacedCommand, run: ResticRun): Promise<void> {
-  const { repository, backup, replica } = copy
+  const { repository, backup } = copy
   // Earlier versions refuse format 2. They would take the dump for a data directory.
   const tags = ['format=2', ...tagsOf(copy), `dump=${backup.preset ?? 'custom'}`]
-  const words = [...backupArguments(replica, tags), '--force', '--stdin-filename', dumpFile]
+  const words = [...backupArguments(copy, tags), '--force', '--stdin-filename', dumpFile]
   const { code, output } = await restic(repository, words, { ...run, source, allowed: [resticExit.incomplete] })
   if (code === 0) return
   await discard(repository, snapshotIdIn(output), run)
@@ -75,7 +77,8 @@ function tagsOf({ repository, backup, directories }: NewCopy): readonly string[]
   return [...ownTags(backup), originTagOf({ home: repository.home, directories })]
 }
 
-function backupArguments(replica: string, tags: readonly string[]): readonly string[] {
+function backupArguments({ replica, follows }: NewCopy, others: readonly string[]): readonly string[] {
+  const tags = follows ? [...others, breakTagOf(follows)] : others
   return ['backup', '--json', '--quiet', '--host', replica, '--tag', tags.join(',')]
 }
 

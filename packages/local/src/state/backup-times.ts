@@ -16,3 +16,14 @@ export function backedUpAtMs(home: Home, component: string): number | undefined 
 export function recordBackedUp(home: Home, component: string, atMs: number): void {
   writeFileAtomic(pathOf(home, component), JSON.stringify({ version: 1, atMs }), { durable: true })
 }
+
+const lossPathOf = (home: Home, replica: string) => join(home.records, `lost-data-${replica}.json`)
+
+/** When a replica with backups was last allowed to start without its data. */
+export function lostDataAtMs(home: Home, replica: string): number | undefined {
+  return readDocument(lossPathOf(home, replica), timesSchema)?.atMs
+}
+
+export function recordLostData(home: Home, replica: string): void {
+  writeFileAtomic(lossPathOf(home, replica), JSON.stringify({ version: 1, atMs: Date.now() }), { durable: true })
+}

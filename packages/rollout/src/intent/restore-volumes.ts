@@ -18,10 +18,12 @@ import {
   replicasOf,
 } from '../plan/restore-record.ts'
 import { readActions } from '../records/action-history.ts'
+import { breakWarning, readBreaks } from '../records/data-breaks.ts'
 import { isRolledBackSince } from '../records/data-release.ts'
 import { readHistory, releaseAt } from '../records/history.ts'
 import { upgradedSince } from '../records/missed-halts.ts'
 import { missedJobWarnings, unverifiedSchemaChanges } from '../records/restored-jobs.ts'
+import { unverifiedSecrets } from '../records/restored-secrets.ts'
 import { isWatcher } from '../records/with-lock.ts'
 import {
   type BackupChoice,
@@ -103,11 +105,18 @@ export async function restoreVolumes(
       // A damaged history must not fail a restore that has completed.
       const history = await readHistory({ records: target.records, signal }).catch(() => undefined)
       const actions = await readActions({ records: target.records, signal }).catch(() => [])
-      const ofSchemas = restores.flatMap(({ backedUp: { component }, restore: { startedAtMs, volumes } }) => {
-        const dataMs = mode === 'undo' ? startedAtMs : Math.min(...volumes.map(({ atMs }) => atMs))
-        return unverifiedSchemaChanges({ component, dataMs }, history?.releases ?? [], actions)
-      })
-      return [...ofCopies, ...ofSchemas]
+      const ofReleases = restores.flatMap(
+        ({ backedUp: { component, resource }, restore: { state, startedAtMs, volumes } }) => {
+          if (mode === 'undo' && state === 'filling') return []
+          const dataMs = mode === 'undo' ? startedAtMs : Math.min(...volumes.map(({ atMs }) => atMs))
+          const releases = history?.releases ?? []
+          return [
+            ...unverifiedSchemaChanges({ component, dataMs }, releases, actions),
+            ...unverifiedSecrets({ component, resource, dataMs }, releases),
+          ]
+        },
+      )
+      return [...ofCopies, ...ofReleases]
     },
     async plan(facts) {
       const planned = await planRestores(context, { ...request, parts, atMs }, facts)
@@ -241,13 +250,15 @@ async function releaseWarnings(step: ComponentStep, planned: ComponentRestore): 
   const { releases } = await readHistory({ records: target.records, signal })
   const dataMs = dataTimeMs(step, planned)
   const writer = releaseAt(releases, dataMs)
+  const ofSecrets = unverifiedSecrets({ component, resource: id, dataMs }, releases).map(({ what }) => `${what}.`)
   if (writer !== undefined && isRolledBackSince(writer, releases))
     return [
+      ...ofSecrets,
       `Release ${writer.number} wrote this data of ${component}, and was rolled back since. If it has migrated the data, run \`windlass rollback ${writer.number}\` first.`,
     ]
   // A node gets the transactions of a job from its peers again.
   const isNode = step.filesOf?.(component) !== undefined
-  return isNode ? [] : missedJobWarnings({ id, dataMs }, release.rendered, releases)
+  return isNode ? [] : [...ofSecrets, ...missedJobWarnings({ id, dataMs }, release.rendered, releases)]
 }
 
 function dataTimeMs({ mode }: ComponentStep, { restore }: ComponentRestore): number {
@@ -309,6 +320,12 @@ async function restoreToMake(step: ComponentStep): Promise<readonly ComponentRes
     if (!backedUp.replicas.every(({ claim }) => usable.some((backup) => backup.claim === claim))) return []
   }
   const claims = backedUp.replicas.map(({ claim }) => claim)
+  // A rollback has no choice of backups.
+  const breaks = step.rollbackId ? [] : await readBreaks({ ...step, ...release, component }, found)
+  const chosen = newestBackups(found, claims, step).map((backup) => {
+    const replica = backedUp.replicas.find(({ claim }) => claim === backup.claim)?.name ?? component
+    return { ...backup, warning: breakWarning(backup, { found, breaks, replica }) }
+  })
   const startedAtMs = volumes.nowMs()
   const restore = {
     version: 2 as const,
@@ -316,7 +333,7 @@ async function restoreToMake(step: ComponentStep): Promise<readonly ComponentRes
     startedAtMs,
     state: 'filling' as const,
     isDeployed: release.isApplied,
-    volumes: [...newestBackups(found, claims, step)],
+    volumes: chosen,
     previous: purpose === 'restore' ? last : undefined,
     toolImage: step.toolImage,
   }

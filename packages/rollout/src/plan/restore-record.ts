@@ -17,6 +17,10 @@ const volumeSchema = z.object({
   machine: z.string().optional(),
   isDump: z.boolean().optional(),
   consistency: z.enum(['changed', 'unchecked']).optional(),
+  /** Names an earlier backup that may hold more than this one. */
+  warning: z.string().optional(),
+  /** The statements of a dump that `--beside` has skipped. */
+  failedStatements: z.array(z.string()).optional(),
   /** Volume with the restored data, once it is complete. */
   restored: z.string().optional(),
   /** Volume that the claim had before. */

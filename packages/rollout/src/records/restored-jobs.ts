@@ -1,7 +1,7 @@
 import type { Unverified } from '@windlass/facts/gate-state'
 import type { DescribedRelease } from '@windlass/target/holders-of'
 import { isJobWorkload, type Rendered, type Resource } from '@windlass/target/resource'
-import { type Migrator, migratorsOf } from '../plan/may-migrate.ts'
+import { changedMigrators, type Migrator, migratorsOf } from '../plan/may-migrate.ts'
 import { readRestore } from '../plan/restore-record.ts'
 import type { TargetContext } from '../plan/target-context.ts'
 import type { Action } from './action-history.ts'
@@ -88,6 +88,19 @@ export function unverifiedSchemaChanges(
   return [
     { what, command: isOlder ? `windlass restart ${job}` : 'windlass logs', kind: 'restored-data', subject: component },
   ]
+}
+
+/** Returns the last release after `sinceMs` that has run a changed migration on the data of a component. */
+export function migrationSince(component: string, sinceMs: number, releases: readonly Release[]): Release | undefined {
+  return releases.findLast(
+    (release, index) =>
+      release.createdAtMs > sinceMs &&
+      changedMigrators(release, lastDeployed(releases.slice(0, index))).some(
+        ({ resource, others, kind }) =>
+          (others.includes(component) || (kind === 'declared' && resource.component === component)) &&
+          runsRevision(release, resource),
+      ),
+  )
 }
 
 function jobRunsSince(sinceMs: number, releases: readonly Release[]) {

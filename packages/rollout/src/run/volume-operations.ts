@@ -13,6 +13,7 @@ import {
   restoreSchema,
   writeRestore,
 } from '../plan/restore-record.ts'
+import { breaksOfExchange, readBreaks, writeBreaks } from '../records/data-breaks.ts'
 import { volumesOf } from './choose-backups.ts'
 
 /** An operation on the volumes of one component. */
@@ -47,7 +48,7 @@ export async function fillVolumes(
   const deleted = await deletedVolumes(restore, work)
   for (const backup of restore.volumes.filter(({ restored }) => restored === undefined || deleted.has(restored))) {
     const claim = restoredName(backup.claim, restore.id)
-    const filled = { ...backup, ...(await volumes.fill({ ...work, backup, claim })) }
+    const filled = { ...backup, ...(await volumes.fill({ ...work, backup, claim, skipsErrors: purpose === 'beside' })) }
     current = { ...current, volumes: current.volumes.map((other) => (other === backup ? filled : other)) }
     await writeRestore(record, current)
   }
@@ -95,8 +96,10 @@ export async function exchangeVolumes(operation: AnyOperationOf<'exchange-volume
   const restarted = isDeployed ? replicas.map(({ name }) => name) : []
   const request = { ...work, bindings, restarted, carried: carriedIn(operation, restore), toolImage: restore.toolImage }
   if (!hasBegun) await volumesOf(work.target).checkExchange?.(request)
+  const breaks = await readBreaks(work)
   await writeRestore(record, restore)
   const held = await volumesOf(work.target).exchange(request)
+  await writeBreaks(work, [...breaks, ...breaksOfExchange(restore, direction, volumesOf(work.target).nowMs())])
   await writeRestore(record, isUndo ? undefined : { ...restore, state: 'restored' })
   if (isUndo) requireReplaced(restore, deleted)
   if (held.length > 0) throw voteMissing(held, operation.keeps?.votes[0] ?? '')
@@ -149,9 +152,10 @@ export async function discardFilled(plan: RunnablePlan, target: Target, signal: 
 }
 
 /** A release waits for its backup, which therefore leaves out what can be done later. */
-export function takeBackup(
+export async function takeBackup(
   work: VolumeWork & BackupRequest,
   beforeRelease: RunnablePlan['beforeRelease'],
 ): Promise<void> {
-  return volumesOf(work.target).takeBackup(beforeRelease ? { ...work, ...beforeRelease, isQuick: true } : work)
+  const request = { ...work, breaks: await readBreaks(work) }
+  return volumesOf(work.target).takeBackup(beforeRelease ? { ...request, ...beforeRelease, isQuick: true } : request)
 }

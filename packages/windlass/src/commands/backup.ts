@@ -5,11 +5,12 @@ import type { Unverified } from '@windlass/facts/gate-state'
 import { backUp, prepareBackups } from '@windlass/rollout/back-up'
 import { chooseBackedUp } from '@windlass/rollout/choose-backups'
 import { type ConsentFlags, consentsOf } from '@windlass/rollout/consent'
+import { breakBefore, describeBreak, readBreaks } from '@windlass/rollout/data-breaks'
 import { readHistory, releaseAt } from '@windlass/rollout/history'
 import { verified, withUnverifiedChecks } from '@windlass/rollout/verdict-schema'
 import { backupsOf, copiesIn } from '@windlass/stack/backups'
 import { backupWarnings } from '@windlass/stack/loss-warnings'
-import { type FoundBackup, otherMachine } from '@windlass/target/volumes'
+import { type DataBreak, type FoundBackup, otherMachine } from '@windlass/target/volumes'
 import { type CommandContext, type CommandResult, done, FailedAction } from '../command.ts'
 import { errorLines } from '../error-report.ts'
 import { sayWarningLines } from '../release/loss-warnings.ts'
@@ -93,8 +94,15 @@ export async function backupList(
     signal: context.interruption.drain,
   }
   const found: FoundBackup[] = []
-  for (const { component, places } of chooseBackedUp(volumes.backedUp(release.rendered), options.component))
-    for (const from of places) found.push(...(await volumes.listBackups({ ...request, component, from })))
+  const breaks: DataBreak[] = []
+  for (const { component, places } of chooseBackedUp(volumes.backedUp(release.rendered), options.component)) {
+    const own: FoundBackup[] = []
+    for (const from of places) own.push(...(await volumes.listBackups({ ...request, component, from })))
+    // The first start of a replica breaks nothing.
+    const followsBackup = ({ claim, atMs }: DataBreak) => own.some((one) => one.claim === claim && one.atMs < atMs)
+    breaks.push(...(await readBreaks({ ...request, target, component }, own)).filter(followsBackup))
+    found.push(...own.map((one) => (one.problem ? one : { ...one, follows: breakBefore(one, breaks) })))
+  }
   const { releases } = await readHistory({ records: target.records, signal: request.signal })
   const hasMachines = found.some(({ machine }) => machine !== undefined)
   const heading = ['REPLICA', 'TIME', 'AGE', 'FROM', 'ID', 'RELEASE', ...(hasMachines ? ['MACHINE', 'CONTENT'] : [])]
@@ -108,10 +116,28 @@ export async function backupList(
     ...(hasMachines ? [machine, isDump ? 'dump' : `${consistency ?? ''} files`.trim()] : []),
   ])
   const notes = new Set(found.flatMap(({ consistency }) => (consistency ? consistencyNotes[consistency] : [])))
+  const [headingLine = '', ...rowLines] = tableLines([heading, ...rows])
+  const lines = found.flatMap((backup, index) => [
+    ...breaksAfter(backup, found, breaks).map(
+      (one) => `-- ${rows[index]?.[0]}, ${new Date(one.atMs).toISOString()}: ${describeBreak(one, breaks)}`,
+    ),
+    rowLines[index] ?? '',
+  ])
   return done(
-    { target: target.description, backups: found },
-    rows.length === 0 ? ['there are no backups'] : [...tableLines([heading, ...rows]), ...notes],
+    { target: target.description, backups: found, breaks },
+    rows.length === 0 ? ['there are no backups'] : [headingLine, ...lines, ...notes],
   )
+}
+
+/** Returns the breaks between a backup and the next one in its place, the newest first. */
+function breaksAfter(
+  backup: FoundBackup,
+  all: readonly FoundBackup[],
+  breaks: readonly DataBreak[],
+): readonly DataBreak[] {
+  const lastBefore = ({ claim, atMs }: DataBreak) =>
+    all.find((one) => one.claim === claim && one.from === backup.from && one.atMs < atMs)
+  return breaks.filter((one) => lastBefore(one) === backup).toReversed()
 }
 
 /** Creates the passwords of copies that the description expects in Secrets, and shows each of them this once. */

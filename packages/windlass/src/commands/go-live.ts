@@ -8,11 +8,11 @@ import type { Release } from '@windlass/rollout/release'
 import { ruleRecommendations } from '@windlass/stack/namespace-rules'
 import type { Stack } from '@windlass/stack/stack'
 import { uncheckedRouteAdvice } from '@windlass/stack/unchecked-services'
-import { type Drill, isGoodDrill } from '@windlass/target/drill'
+import { isGoodDrill } from '@windlass/target/drill'
 import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
 import { withImages } from '../images/with-images.ts'
 import { readSourcesAt } from '../release/adopt/read-sources.ts'
-import { drillText, readDrills } from '../release/drills.ts'
+import { type DatedDrill, drillText, readDrills } from '../release/drills.ts'
 import { currentUser } from '../release/procedure.ts'
 import { loadWanted, releasedStack } from '../release/wanted-stack.ts'
 import { checkLines } from '../reporters/check-lines.ts'
@@ -159,7 +159,7 @@ function printed({ remedy, ...result }: CheckResult): GoLiveResult {
 }
 
 /** The last drill of a component replaces the confirmation that its backup was restored, until the component changes. */
-function withDrill(result: CheckResult, drill: Drill, releases: readonly Release[]): CheckResult {
+function withDrill(result: CheckResult, drill: DatedDrill, releases: readonly Release[]): CheckResult {
   const detail = `${drillText(drill)}, on ${new Date(drill.atMs).toISOString().slice(0, 10)}`
   const remedy = `Run \`windlass drill ${drill.component}\` again.`
   if (drill.unverified) {
@@ -167,6 +167,7 @@ function withDrill(result: CheckResult, drill: Drill, releases: readonly Release
     return { ...result, state: 'fail', detail, remedy: `${cure} ${remedy}` }
   }
   if (!isGoodDrill(drill)) return { ...result, state: 'fail', detail, remedy }
+  if (drill.migratedBy) return { ...result, detail, remedy: `Take a new backup. ${remedy}` }
   const [then, now] = [releases.filter(({ createdAtMs }) => createdAtMs <= drill.atMs), releases].map((known) =>
     expectedRelease(known)
       ?.rendered.resources.flatMap(({ component, digest }) => (component === drill.component ? [digest] : []))

@@ -18,6 +18,7 @@ import { type CommandContext, type CommandResult, done, exitCode, usageError } f
 import { throwFailure, undoneResult } from '../release/action-result.ts'
 import { agrees } from '../release/agrees.ts'
 import { commandWords } from '../release/command-words.ts'
+import { exportDump } from '../release/export-dump.ts'
 import { sayWarningLines } from '../release/loss-warnings.ts'
 import { type BackupFlags, type OpenedBackups, openBackups } from '../release/open-backups.ts'
 import { procedureOf } from '../release/procedure.ts'
@@ -33,6 +34,8 @@ interface RestoreFlags extends BackupFlags, ConsentFlags {
   readonly formerName?: string | undefined
   readonly machine?: string | undefined
   readonly toolImage?: string | undefined
+  /** The file that gets the dump, instead of a restore. */
+  readonly dumpTo?: string | undefined
   readonly beside: boolean
   readonly undo: boolean
   readonly dryRun: boolean
@@ -61,6 +64,12 @@ export async function restore(options: RestoreFlags, context: CommandContext): P
       'It returns to the volumes from before the last restore, and reads no backup. Pass either --undo or the others.',
     )
   await using opened = await openBackups(options, context, 'restore')
+  if (options.dumpTo !== undefined)
+    return await exportDump(
+      opened,
+      { name, file: options.dumpTo, atMs: options.at, from, formerName, machine },
+      context,
+    )
   const { target, volumes } = opened
   const signal = context.interruption.drain
   const chosen = options.beside ? [] : chooseBackedUp(volumes.backedUp(opened.release.rendered), name)
@@ -102,7 +111,13 @@ export async function restore(options: RestoreFlags, context: CommandContext): P
     const ended = await finished(opened, restores.map(recordOf), { options, context, action })
     const unverifiedChecks = 'verdict' in result ? result.verdict.unverified : []
     const verdict = ended.verdict ?? (unverifiedChecks.length > 0 ? verified : undefined)
-    return { ...ended, verdict: verdict && withUnverifiedChecks(verdict, unverifiedChecks) }
+    const warnings = mode === 'undo' ? [] : restores.flatMap(({ restore }) => restore.volumes.flatMap(breakLines))
+    return {
+      ...ended,
+      lines: [...ended.lines, ...warnings],
+      data: { restores: restores.map(recordOf), ...Object(ended.data) },
+      verdict: verdict && withUnverifiedChecks(verdict, unverifiedChecks),
+    }
   }
   if (result.state !== 'planned') return undone
   const backups = mode === 'undo' ? [] : backupLines(restores, volumes.nowMs())
@@ -121,6 +136,10 @@ function recordOf({ restore: { previous: _, ...record } }: ComponentRestore): Re
   return record
 }
 
+function breakLines({ warning }: Restore['volumes'][number]): readonly string[] {
+  return warning ? [`warning: ${warning}`] : []
+}
+
 function backupLines(restores: readonly ComponentRestore[], nowMs: number): readonly string[] {
   return restores.flatMap((one) =>
     one.restore.volumes.flatMap((backup) => {
@@ -130,6 +149,7 @@ function backupLines(restores: readonly ComponentRestore[], nowMs: number): read
       const source = machine ? `, from the machine ${machine}` : ''
       return [
         `${name}: ${isDump ? 'dump' : from} of ${new Date(atMs).toISOString()}, ${age} old${source}`,
+        ...breakLines(backup),
         ...unverifiedCopies([backup]).map(({ what }) => `warning: ${what}`),
         ...uncheckedCopyNotes([backup]).map((note) => `note: ${note}`),
       ]
@@ -155,7 +175,11 @@ async function finished(
     const lines = volumes.map(
       ({ claim, id, restored }) => `the data of ${claim} is in ${placeOf(restoredName(claim, id), restored)}`,
     )
-    return done({ state: 'beside', restores }, lines)
+    const failed = volumes.flatMap(({ failedStatements = [] }) => failedStatements.map((text) => `  ${text}`))
+    if (failed.length === 0) return done({ state: 'beside', restores }, lines)
+    const heading =
+      'it is incomplete, because these statements failed; load-errors.log in that directory has the details:'
+    return { exitCode: exitCode.failed, data: { state: 'partial', restores }, lines: [...lines, heading, ...failed] }
   }
   const kept = volumes.flatMap(({ claim, id, state, replaced }) => {
     if (options.undo) return state === 'filling' ? [] : restoredName(claim, id)

@@ -34,6 +34,13 @@ export function addBackupCommands(program: Command, run: Run): void {
     .option('--machine <name>', 'restore the copy of the server with this host name')
     .option('--tool-image <image>', 'in a cluster: image with Node.js 24 for the pod that carries a last vote')
     .option('--beside', 'only create volumes with the data; the release keeps its own', false)
+    .addOption(
+      new Option('--dump-to <file>', 'only write the dump to a new file that only you can read').conflicts([
+        'beside',
+        'undo',
+        'dryRun',
+      ]),
+    )
     .option('--undo', 'return to the data before the last restore, or before one that was interrupted', false)
     .option('--dry-run', 'only show what would be restored', false)
     .description('restore volumes from their backups; the replaced ones are kept')

@@ -18,7 +18,9 @@ trap 'exit 1' INT TERM PIPE
 
 # secret NAME: prints a variable, or else the file that NAME_FILE names, as the official images read them.
 secret() {
-  printenv "$1" || if file=$(printenv "$1_FILE"); then cat "$file"; fi
+  value='' file=''
+  eval "value=\${$1-} file=\${$1_FILE-}"
+  if [ -n "$value" ]; then printf '%s\n' "$value"; elif [ -n "$file" ]; then cat "$file"; fi
 }
 
 # find_server NAME FILE: prints the directory with the lock file of the running server.

@@ -1,6 +1,7 @@
 #!/bin/sh
 # Creates a cluster in the empty WINDLASS_DATA_DIR from the output of postgres-dump.sh. It runs a server of its own, so that
 # neither the init scripts of an image nor an archive_command run.
+# If WINDLASS_SKIP_ERRORS is set, it continues after a failed statement, and keeps all errors in the file load-errors.log.
 read_header
 : "${scratch:?}"
 variable=${PGDATA-}
@@ -43,23 +44,42 @@ skip_first_role() {
   cat
 }
 
+run_script() {
+  LANGUAGE=en psql --no-psqlrc --quiet --echo-errors --dbname postgres --output /dev/null "$@" >"$scratch/echoed" 2>"$scratch/errors"
+}
+
+# Prints each error with the first line of its statement. It leaves out rows, passwords and connection strings.
+summarise_errors() {
+  sed -n -e '/^STATEMENT: /s/ PASSWORD .*//' -e '/^STATEMENT: /s/ CONNECTION .*//' -e '/^ERROR: /p' -e '/^STATEMENT: /p' "$scratch/errors"
+}
+
 mkdir -p "$directory"
 restore_owner
 create_cluster </dev/null
 setting parameter >"$scratch/postgresql.conf"
 restore_owner
-as_owner postgres -D "$directory" -k "$scratch" -c config_file="$scratch/postgresql.conf" -c listen_addresses= \
+as_owner postgres -D "$directory" -k "$scratch" -c config_file="$scratch/postgresql.conf" -c listen_addresses= -c lc_messages=C \
   -c fsync=off -c full_page_writes=off -c autovacuum=off -c max_worker_processes=0 >"$scratch/log" 2>&1 &
 server=$!
 await_server "$server" pg_isready
 
-skip_first_role | psql --no-psqlrc --quiet --set ON_ERROR_STOP=1 --dbname postgres --output /dev/null >"$scratch/echoed"
+stops=on
+[ -z "${WINDLASS_SKIP_ERRORS-}" ] || stops=off
+status=0
+skip_first_role | run_script --set "ON_ERROR_STOP=$stops" || status=$?
+# psql exits with 3 after a failed statement.
+[ "$status" != 3 ] || fail "$(summarise_errors | tail -n 2 | grep . || tail -n 3 "$scratch/errors")"
+[ "$status" = 0 ] || fail "$(tail -n 3 "$scratch/errors")"
 [ "$(tail -n 1 "$scratch/echoed")" = 'end of dump' ] || fail 'the dump is truncated'
-# Without statistics, the first queries would get bad plans.
-vacuumdb --all --analyze-only --quiet
+# Without statistics, the first queries would get bad plans. This fails on an index whose function needs a search_path; autovacuum
+# then analyses the other tables.
+vacuumdb --all --analyze-only --quiet 2>/dev/null || true
 
 kill -INT "$(head -n 1 "$directory/postmaster.pid")"
 wait "$server" || fail "the server did not stop cleanly: $(tail -n 3 "$scratch/log")"
 restore_files
+if summarise_errors | grep . >&2; then
+  (umask 077 && cat "$scratch/errors" >load-errors.log)
+fi
 restore_owner
 sync -f .

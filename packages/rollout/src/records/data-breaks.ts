@@ -1,0 +1,129 @@
+import type { Target } from '@windlass/target/target'
+import { type DataBreak, dataBreakSchema, type FoundBackup, type VolumeRequest } from '@windlass/target/volumes'
+import { z } from 'zod'
+import { type Restore, readRestore } from '../plan/restore-record.ts'
+import { readActions } from './action-history.ts'
+
+/* Each backup continues the data of the one before it, except after a restore, an undo, or a start on empty data. */
+
+const recordSchema = z.object({ version: z.literal(1), breaks: z.array(dataBreakSchema) })
+const keptBreaks = 200
+
+interface BreakRequest extends VolumeRequest {
+  readonly target: Target
+}
+
+const nameOf = (component: string) => `data-breaks-of-${component}`
+
+/** Reads the breaks that the target knows and those that `backups` have recorded, the oldest first. */
+export async function readBreaks(
+  request: BreakRequest,
+  backups: readonly FoundBackup[] = [],
+): Promise<readonly DataBreak[]> {
+  const { target, component, signal } = request
+  const stored = recordSchema.safeParse(await target.records.read({ name: nameOf(component), signal })).data?.breaks
+  const all = [
+    ...(stored ?? (await unrecordedRestore(request))),
+    ...((await target.volumes?.findEmptyStarts?.(request)) ?? []),
+    ...backups.flatMap(({ claim, follows, problem }) => (follows && !problem ? { ...follows, claim } : [])),
+  ]
+  const distinct = new Map(all.map((one) => [`${one.claim} ${one.kind} ${one.atMs}`, one]))
+  return [...distinct.values()].toSorted((one, other) => one.atMs - other.atMs)
+}
+
+export function writeBreaks({ target, component, signal }: BreakRequest, breaks: readonly DataBreak[]): Promise<void> {
+  return target.records.write({
+    name: nameOf(component),
+    value: { version: 1, breaks: breaks.slice(-keptBreaks) },
+    signal,
+  })
+}
+
+/** Returns the breaks of an exchange that has ended at `atMs`. A resync continues no data of its own replica. */
+export function breaksOfExchange(restore: Restore, kind: 'restore' | 'undo', atMs: number): readonly DataBreak[] {
+  return restore.volumes.map(({ claim, atMs: backupMs }) => {
+    const restoredMs = restore.node === undefined ? backupMs : undefined
+    return { claim, kind, atMs, dataMs: kind === 'undo' ? restore.startedAtMs : restoredMs }
+  })
+}
+
+/** Finds the last restore of an earlier version, which recorded no breaks. */
+async function unrecordedRestore({ target: { records }, component, signal }: BreakRequest) {
+  // A damaged record must not prevent a backup.
+  const restore = await readRestore({ records, purpose: 'restore', component, signal }).catch(() => undefined)
+  if (restore?.state !== 'restored') return []
+  const action = (await readActions({ records, signal })).findLast(
+    ({ status, operations }) =>
+      status === 'done' && operations.some((one) => one.kind === 'exchange-volumes' && one.component === component),
+  )
+  return breaksOfExchange(restore, 'restore', action?.finishedAtMs ?? restore.startedAtMs)
+}
+
+/** Returns the last of these breaks before a backup. */
+export function breakBefore(
+  { claim, atMs }: Pick<FoundBackup, 'claim' | 'atMs'>,
+  breaks: readonly DataBreak[],
+): DataBreak | undefined {
+  return breaks.findLast((one) => one.claim === claim && one.atMs <= atMs)
+}
+
+/** Says what has happened at one of these breaks. */
+export function describeBreak(one: DataBreak, breaks: readonly DataBreak[]): string {
+  if (one.kind === 'empty') return 'a start on empty data'
+  if (one.kind === 'undo') return 'a return to the data from before the last restore'
+  if (isUndone(one, breaks)) return 'a restore that was undone'
+  return one.dataMs === undefined ? 'a resync' : `a restore of the backup of ${new Date(one.dataMs).toISOString()}`
+}
+
+function isUndone({ claim, kind, atMs }: DataBreak, breaks: readonly DataBreak[]): boolean {
+  const undoes = (other: DataBreak) => other.kind === 'undo' && other.atMs > atMs && (other.dataMs ?? 0) <= atMs
+  return kind === 'restore' && breaks.some((other) => other.claim === claim && undoes(other))
+}
+
+/** Traces data back through its restores, to a start on empty data or a restore that was undone. */
+function doubtfulOrigin(
+  data: Pick<FoundBackup, 'claim' | 'atMs'>,
+  breaks: readonly DataBreak[],
+): DataBreak | undefined {
+  const last = breakBefore(data, breaks)
+  if (last === undefined || last.kind === 'empty' || isUndone(last, breaks)) return last
+  const { claim, atMs, dataMs = atMs } = last
+  return dataMs < atMs ? doubtfulOrigin({ claim, atMs: dataMs }, breaks) : undefined
+}
+
+/** Warns if a backup may lack what an earlier one of `found` holds, and names that one. Pure. */
+export function breakWarning(
+  chosen: FoundBackup,
+  {
+    found,
+    breaks,
+    replica,
+  }: { readonly found: readonly FoundBackup[]; readonly breaks: readonly DataBreak[]; readonly replica: string },
+): string | undefined {
+  const origin = doubtfulOrigin(chosen, breaks)
+  if (origin === undefined) return undefined
+  const [earlier] = found
+    .filter(({ claim, atMs, problem }) => claim === chosen.claim && atMs < origin.atMs && problem === undefined)
+    .toSorted((one, other) => other.atMs - one.atMs)
+  if (earlier === undefined) return undefined
+  const timeOf = ({ atMs }: FoundBackup) => new Date(atMs).toISOString()
+  const machine = earlier.isForeign ? ` --machine ${earlier.machine}` : ''
+  const formerName = earlier.formerName ? ` --former-name ${earlier.formerName}` : ''
+  return [
+    `The ${chosen.from} of ${timeOf(chosen)} (${sizeOf(chosen, found)}) follows ${describeBreak(origin, breaks)}.`,
+    `The last ${earlier.from} before that (${sizeOf(earlier, found)}) may hold more:`,
+    `\`windlass restore ${replica} --at ${timeOf(earlier)}${machine}${formerName}\`.`,
+  ].join(' ')
+}
+
+/** A snapshot knows only the size of its volume, but its copy has the same time and knows that of the files. */
+function sizeOf({ claim, atMs, size }: FoundBackup, found: readonly FoundBackup[]): string {
+  const bytes = found.find((one) => one.claim === claim && one.atMs === atMs && one.sizeBytes !== undefined)?.sizeBytes
+  if (bytes === undefined) return size ? `a volume of ${size}` : 'size unknown'
+  const units = ['bytes', 'KiB', 'MiB', 'GiB', 'TiB']
+  const power = Math.max(
+    0,
+    units.findLastIndex((_, index) => bytes >= 1_024 ** index),
+  )
+  return `${Number((bytes / 1_024 ** power).toFixed(1))} ${units[power]}`
+}
