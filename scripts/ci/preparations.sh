@@ -51,6 +51,8 @@ prepare_caddy() { micromamba create -y -q -p "$work/newest-caddy" -c conda-forge
 prepare_databases() {
   micromamba create -y -q -p "$work/mongodb" -c conda-forge mongodb mongo-tools &&
     micromamba create -y -q -p "$work/postgresql" -c conda-forge postgresql &&
+    micromamba create -y -q -p "$work/older-postgresql" -c conda-forge postgresql=13 &&
+    export OLDER_POSTGRES=$work/older-postgresql/bin &&
     npm install --silent --ignore-scripts --no-audit --prefix "$work/mongosh" mongosh@2 &&
     ln -sf "$work"/mongodb/bin/mongo* "$work/mongosh/node_modules/.bin/mongosh" \
       "$work"/postgresql/bin/{initdb,pg*,postgres,psql,vacuumdb} "$work/tools"

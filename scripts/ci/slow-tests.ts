@@ -4,7 +4,7 @@
 export const simulationTests = [
   'packages/rollout/src/change/change',
   'packages/rollout/src/check/{signs-elsewhere,simulation}',
-  'packages/rollout/src/intent/move-data',
+  'packages/rollout/src/intent/{move-data,restore-clients}',
   'packages/rollout/src/intent/release/{bad-versions,foreign-network}',
   'packages/rollout/src/traffic/{canary,judge-traffic}',
   'packages/rollout/src/watch/watch',

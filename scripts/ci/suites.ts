@@ -152,6 +152,18 @@ export const suites: readonly Suite[] = [
     place: 'loopback',
   },
   {
+    name: 'restore-guide',
+    minutes: 5,
+    sources: [
+      'docs/operate/{backups,restore,roll-back}.md',
+      'packages/local/src/backups',
+      'packages/rollout/src/intent/*.ts',
+    ],
+    tests: ['test/guides/restores'],
+    needs: ['databases'],
+    place: 'offline',
+  },
+  {
     name: 'external-nodes',
     minutes: 6,
     sources: [

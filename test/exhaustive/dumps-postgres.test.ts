@@ -109,6 +109,28 @@ test('the preset keeps databases, roles and settings through a drill, an undo, a
   expect([await orders(), await settings()]).toEqual(['third', original])
 })
 
+test('a dump that needs a search_path loads, and one with a failing statement is handed out', async (context) => {
+  await using place = await Place.make()
+  const { sql } = await startPostgres(context, place)
+  await sql(`create function lowest() returns int language sql immutable as 'select 0';
+    create function is_valid(int) returns bool language plpgsql immutable as 'begin return $1 > lowest(); end';
+    create table amounts (amount int check (is_valid(amount))); insert into amounts values (5)`)
+  await place.done(['backup'])
+  await place.done(['drill'])
+
+  await sql("create or replace function lowest() returns int language sql immutable as 'select 9'")
+  await place.done(['backup'])
+  expect(await outputOf(place, ['restore', 'db', '--yes'], 1)).toMatch(
+    /ERROR: .*check constraint.*--beside.*--dump-to/s,
+  )
+  expect(await outputOf(place, ['restore', 'db', '--beside'], 1)).toMatch(/COPY public.amounts.*check constraint/)
+  expect(await outputOf(place, ['drill'], 1)).toContain('could not be restored')
+  await place.done(['restore', 'db', '--dump-to', 'db.sql'])
+  expect(await outputOf(place, ['restore', 'db', '--dump-to', 'db.sql'], 1)).toContain('already exists')
+  expect(place.read('db.sql')).toContain('COPY public.amounts (amount) FROM stdin;\n5\n')
+  expect(await sql('table amounts')).toBe('5')
+})
+
 test('a preset that cannot log in names the variables of its login', async (context) => {
   await using place = await Place.make()
   const { sql } = await startPostgres(context, place)

@@ -7,12 +7,12 @@ import type { ActionResult } from '../src/intent/action-intent.ts'
 import { backupFirst } from '../src/intent/backup-first.ts'
 import type { DeployResult, WantedRelease } from '../src/intent/release/release-context.ts'
 import { releaseIntent, returnTo } from '../src/intent/release-intent.ts'
-import { restartIntent } from '../src/intent/replica-intents.ts'
+import { restartIntent, stopIntent } from '../src/intent/replica-intents.ts'
 import { restoreVolumes } from '../src/intent/restore-volumes.ts'
 import { rollBackWithData } from '../src/intent/roll-back-data.ts'
 import type { Command } from '../src/plan/command.ts'
 import { rollbackDestination } from '../src/records/rollback-destination.ts'
-import type { Verdict } from '../src/records/verdict-schema.ts'
+import { type Verdict, verified } from '../src/records/verdict-schema.ts'
 import { goodBody, type SimulatedBody, simulatedResource } from './simulated-body.ts'
 import { stackOf, workload } from './simulated-release.ts'
 import { SimulatedTarget } from './simulated-target.ts'
@@ -63,11 +63,16 @@ export class SimulatedShop {
   /** The auditor adds a sentence for each harm. */
   readonly harms = new Set<string>()
   #commands = 0
+  /** The volumes that the databases had when the API started. */
+  #volumesOfApi: string | undefined
 
   constructor() {
     this.simulation.world.changes.on('change', () => {
       if (this.schemas.some((schema) => schema < (this.apiVersion ?? 0)))
         this.harms.add('A later API ran on earlier data.')
+      const volumes = stores.map((name) => this.simulation.world.storage.claims.get(`data-${name}-0`)).join()
+      this.#volumesOfApi = this.apiVersion === undefined ? undefined : (this.#volumesOfApi ?? volumes)
+      if ((this.#volumesOfApi ?? volumes) !== volumes) this.harms.add('The data was exchanged under the API.')
     })
   }
 
@@ -143,6 +148,19 @@ export class SimulatedShop {
           { consents },
         )
       ).verdict
+    if (command.name === 'stop')
+      return (
+        await change(
+          changeContext,
+          stopIntent(command.arguments, (component) => ({ component })),
+        )
+      ).verdict
+    if (command.name === 'backup') {
+      const { rendered } = releaseOf(this.file)
+      for (const component of stores)
+        await changeContext.target.volumes?.takeBackup({ ...changeContext, rendered, component, report() {} })
+      return verified
+    }
     if (command.name === 'restore') {
       const release = { ...releaseOf(this.file), isApplied: true }
       const { result } = await restoreVolumes(changeContext, {

@@ -237,6 +237,8 @@ export interface VolumeOperations<Restored> {
   takeBackup(request: BackupRequest): Promise<void>
   /** Throws if a backup would be refused before it begins. Changes nothing. */
   checkBackup?(request: VolumeRequest): Promise<void>
+  /** Says why replicas of an applied resource cannot start until their data is restored. */
+  whyDataIsMissing?(resource: string): Promise<string | undefined>
   /** Exempts backups from `keep`, or ends that. Their ids may change. */
   setHeld?(request: HoldRequest): Promise<void>
 

@@ -109,8 +109,9 @@ export class LabelStore {
       const received = entriesOf(entries)
       await this.#append(received.filter((entry) => this.#merge(entry)))
       if (isNew) {
-        const present = new Set(received.map(({ hash }) => hash))
-        this.#unshared = [...this.#entries.values()].filter(({ hash }) => !present.has(hash))
+        const versionOf = (entry: Entry) => `${entry.hash} ${timeOf(entry)}`
+        const present = new Set(received.map(versionOf))
+        this.#unshared = [...this.#entries.values()].filter((entry) => !present.has(versionOf(entry)))
         if (this.#unshared.length > 0)
           logger.warn({ labels: this.#unshared.length }, 'Redis lacks labels that this replica has; adding them')
       }

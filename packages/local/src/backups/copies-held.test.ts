@@ -45,4 +45,16 @@ test('a held copy outlives `keep` until its hold ends, and that of another proje
     copies = await listCopies(repository, backup, run)
     expect(copies).toHaveLength(isHeld ? 3 : 2)
   }
+
+  // The last copy before a break stays for the longest period, although a newer one of the same month exists.
+  const ownTags = `${tags},origin=${originOf(repository.home)}`
+  for (const time of ['2020-04-01 12:00:00', '2020-04-02 12:00:00', '2020-05-01 12:00:00'])
+    await restic(repository, ['backup', '--tag', ownTags, '--time', time, import.meta.filename], run)
+  const earlier = await openRepository(repository, run)
+  const atMs = earlier[2]?.atMs ?? expect.fail()
+  const breaks = [{ claim: hostname(), kind: 'empty', atMs: atMs + 1 }] as const
+  for (const months of [1_200, 2]) {
+    await deleteOldCopies(repository, { ...backup, keep: { days: 1, weeks: 0, months } }, { ...run, earlier, breaks })
+    expect((await listCopies(repository, backup, run)).some((copy) => copy.atMs === atMs)).toBe(months > 2)
+  }
 })

@@ -66,7 +66,8 @@ export async function findStartObstacle(
   return undefined
 }
 
-async function lostData(replica: string, { dataDirectory, container }: Launch): Promise<string | undefined> {
+/** Says that a replica with backups has lost its data directory or volume, and what to do. */
+export async function lostData(replica: string, { dataDirectory, container }: Launch): Promise<string | undefined> {
   const restore = `Run \`windlass restore ${replica}\``
   if (!existsSync(dataDirectory))
     return `Its data directory is gone. ${restore}, or create ${dataDirectory} to start it empty.`

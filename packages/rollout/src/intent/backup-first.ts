@@ -1,7 +1,8 @@
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
 import { nameIn, namesIn, originalNameOf } from '@windlass/stack/former-name'
-import type { BackedUpComponent } from '@windlass/target/volumes'
+import type { Volumes } from '@windlass/target/target'
+import type { BackedUpComponent, VolumeRequest } from '@windlass/target/volumes'
 import { hasData } from '../check/read-situation.ts'
 import { changedData } from '../plan/changed-data.ts'
 import type { Plan } from '../plan/plan.ts'
@@ -41,6 +42,15 @@ export const backupFirst: Preparation = async (facts) => {
     const subject = `${names.length > 1 ? 'Each of ' : ''}${names.join(', ')}`
     say(`${subject} lacks a backup to return to: ${why}. To take one, set \`backup\` and run \`windlass backup\`.`)
   }
+  for (const backedUp of isDryRun ? all : []) {
+    const { component, resource } = backedUp
+    const hasNewImage = plan.operations.some(
+      (one) => one.resource === resource && one.difference.some(({ path }) => /\bimage$/.test(path)),
+    )
+    if (!hasNewImage || [...changes.keys()].map(runningName).includes(component)) continue
+    const note = await lastBackupNote(volumes, backedUp, { rendered, component, report: say, signal })
+    say(`${component} gets a new image, and is not backed up first. ${note}`)
+  }
   for (const [wanted, { why, isLikely }] of changes) {
     const component = runningName(wanted)
     const backedUp = all.find((found) => found.component === component)
@@ -56,7 +66,7 @@ export const backupFirst: Preparation = async (facts) => {
     // A copy may stop a node for hours, so it is taken unasked only where a migration is likely.
     if (backedUp === undefined || !(isLikely || backedUp.places[0] === 'snapshot')) {
       // Only the reader of a plan can still follow this advice.
-      const advice = isDryRun ? ` If you have no recent backup, run \`windlass backup ${component}\`.` : ''
+      const advice = backedUp && isDryRun ? ` ${await lastBackupNote(volumes, backedUp, request)}` : ''
       if (backedUp) say(`${component} is not backed up first: ${why}.${advice}`)
       // After a failed release the newest backup may hold migrated data, and at a halt every second counts.
       if (backedUp && !isDryRun && !isRetry && !isHalted && plan.intent.kind !== 'rollback')
@@ -94,6 +104,32 @@ export const backupFirst: Preparation = async (facts) => {
     // A failed release may have migrated this data. Its backup must not replace the one from before that.
     if (plan.intent.kind === 'rollback' && plan.intent.to === current.number) continue
     await recordBackup({ volumes, records, backedUp, request }, owner, { isRetry })
+  }
+}
+
+const listingMs = 20_000
+
+/** Gives the age of the last backup, and the command for a new one. It starts no pod, and no plan depends on its answer. */
+async function lastBackupNote(
+  volumes: Volumes,
+  { places: [from = 'copy'] }: BackedUpComponent,
+  request: VolumeRequest,
+): Promise<string> {
+  const { component } = request
+  const signal = AbortSignal.any([request.signal, AbortSignal.timeout(listingMs)])
+  const advice = `For a new one, run \`windlass backup ${component}\`.`
+  try {
+    const atMs =
+      from === 'snapshot' || volumes.listsWithoutPod
+        ? (await volumes.listBackups({ ...request, from, isApplied: true, signal })).find(({ problem }) => !problem)
+            ?.atMs
+        : await volumes.lastScheduledBackupMs?.(component, signal)
+    if (atMs === undefined) return `It has no backup yet. ${advice}`
+    const minutes = Math.max(0, Math.round((volumes.nowMs() - atMs) / 60_000))
+    return `Its last backup is ${minutes < 120 ? `${minutes} min` : `${Math.round(minutes / 60)} h`} old. ${advice}`
+  } catch {
+    request.signal.throwIfAborted()
+    return `The age of its last backup cannot be read. ${advice}`
   }
 }
 

@@ -1,6 +1,4 @@
-import { CodedError } from '@windlass/errors/coded-error'
 import type { Rendered } from '@windlass/target/resource'
-import type { Target } from '@windlass/target/target'
 import type { BackedUpComponent } from '@windlass/target/volumes'
 import { type ChangeOptions, change } from '../change/change.ts'
 import type { ChangeContext } from '../change/change-context.ts'
@@ -8,37 +6,25 @@ import { headingOf } from '../change/hold-locks.ts'
 import type { RunnablePlan } from '../plan/action-operation.ts'
 import { type ConsentFlags, consentsOf } from '../plan/consent.ts'
 import { unverifiedCopies } from '../plan/copy-consistency.ts'
-import { readOpenChange, restoreIdOf, unfinishedChange, writeOpenChange } from '../plan/open-change.ts'
-import {
-  type ComponentRestore,
-  changeOf,
-  hasRestores,
-  openRestore,
-  readRestore,
-  replicasOf,
-} from '../plan/restore-record.ts'
+import { readOpenChange, restoreIdOf, writeOpenChange } from '../plan/open-change.ts'
+import { type ComponentRestore, hasRestores, readRestore, replicasOf } from '../plan/restore-record.ts'
 import { readActions } from '../records/action-history.ts'
-import { breakWarning, readBreaks } from '../records/data-breaks.ts'
 import { isRolledBackSince } from '../records/data-release.ts'
+import { readWaitingClients } from '../records/held-clients.ts'
 import { readHistory, releaseAt } from '../records/history.ts'
 import { upgradedSince } from '../records/missed-halts.ts'
 import { missedJobWarnings, unverifiedSchemaChanges } from '../records/restored-jobs.ts'
 import { unverifiedSecrets } from '../records/restored-secrets.ts'
 import { isWatcher } from '../records/with-lock.ts'
-import {
-  type BackupChoice,
-  chooseBackedUp,
-  findBackups,
-  newestBackups,
-  placesToSearch,
-  requireSnapshots,
-  volumesOf,
-} from '../run/choose-backups.ts'
-import { deletedVolumes, noRestore, requireReplaced } from '../run/volume-operations.ts'
+import { type BackupChoice, chooseBackedUp, volumesOf } from '../run/choose-backups.ts'
+import { noRestore } from '../run/volume-operations.ts'
 import { type ActionFacts, type ActionResult, actionIntent } from './action-intent.ts'
+import { appliedRendered } from './applied-rendered.ts'
+import { type RestoreChoice, restoreToMake, restoreToUndo, whole } from './choose-restore.ts'
 import { keptFilesOf } from './kept-files.ts'
 import { planRestore, planUndo, withPreparation } from './plan-restore.ts'
 import type { FilesOf } from './release/release-context.ts'
+import { type ClientHandling, leaveClientsStopped, withClients } from './restore-clients.ts'
 
 /** The release whose volumes a command works on. */
 export interface BackedUpRelease {
@@ -58,6 +44,9 @@ export interface RestoreRequest extends ConsentFlags, BackupChoice, Pick<ChangeO
   readonly mode: 'restore' | 'beside' | 'undo'
   /** If the restore is a part of a rollback to the release that wrote the backup, this is its ID. */
   readonly rollbackId?: string | undefined
+  /** The release that this rollback deploys next. */
+  readonly destination?: Rendered | undefined
+  readonly clients?: ClientHandling | undefined
   /**
    * Finds the files that nodes keep. If it is omitted, no last vote is carried over, so the safety rules refuse to
    * restore a signer.
@@ -65,7 +54,7 @@ export interface RestoreRequest extends ConsentFlags, BackupChoice, Pick<ChangeO
   readonly filesOf?: FilesOf | undefined
   readonly toolImage?: string | undefined
   /** Asks the user whether these restores may be made, or undone. */
-  readonly agrees?: (restores: readonly ComponentRestore[], warnings: readonly string[]) => Promise<boolean>
+  readonly agrees?: (restores: readonly ComponentRestore[], plan: RunnablePlan) => Promise<boolean>
   /** Receives what the planning waits for. */
   readonly report: (wait: string) => void
 }
@@ -90,8 +79,13 @@ export async function restoreVolumes(
     command: { ...command, arguments: [...command.arguments, ...choiceArguments(request)] },
     release: release.number,
     description: release.description,
-    agrees: agrees && (({ warnings }) => agrees(restores, warnings)),
+    agrees: agrees && ((plan) => agrees(restores, plan)),
     async afterwards({ signal }) {
+      if (request.clients === 'stopped')
+        await leaveClientsStopped(
+          { records: target.records, signal },
+          parts.map(({ backedUp }) => backedUp.component),
+        )
       if (mode === 'undo') return closeIfUndone({ target, signal })
       const recorded = restores.map(async ({ backedUp, restore }) => {
         const record = { records: target.records, purpose: mode, component: backedUp.component, signal }
@@ -139,8 +133,9 @@ async function timeBeforeWatcherWork({ target, signal }: ChangeContext): Promise
   return holder && isWatcher(holder) ? Math.floor(holder.acquiredAtMs / 1_000) * 1_000 - 1 : undefined
 }
 
-function choiceArguments({ atMs, from, formerName, machine }: BackupChoice): readonly string[] {
+function choiceArguments({ atMs, from, formerName, machine, clients }: RestoreRequest): readonly string[] {
   return [
+    ...(clients === undefined ? [] : ['--clients', clients]),
     ...(atMs === undefined ? [] : ['--at', new Date(atMs).toISOString()]),
     ...(from === undefined ? [] : ['--from', from]),
     ...(formerName === undefined ? [] : ['--former-name', formerName]),
@@ -170,8 +165,21 @@ export async function planRestores(
   const restores: ComponentRestore[] = []
   const warnings: string[] = []
   const id = request.rollbackId ?? restoreIdOf(facts.hold ?? { startedAtMs: context.clock.nowMs() })
+  const stored = { records: target.records, signal: facts.signal }
+  const chosen = request.parts.map(({ backedUp }) => backedUp.component)
+  const awaited = (await readWaitingClients(stored, facts.observation)).flatMap(({ stores }) => stores)
   for (const part of request.parts) {
-    const step = { ...request, ...part, id, target, warnings, signal: facts.signal, isDryRun: facts.isDryRun }
+    const hasWaitingClients = mode !== 'beside' && awaited.includes(part.backedUp.component)
+    const step = {
+      ...request,
+      ...part,
+      id,
+      target,
+      warnings,
+      hasWaitingClients,
+      signal: facts.signal,
+      isDryRun: facts.isDryRun,
+    }
     const [found] = await (mode === 'undo' ? restoreToUndo(step) : restoreToMake(step))
     if (found === undefined && mode === 'undo') continue
     const keeps = await keptBySigners(context, step, facts)
@@ -179,25 +187,50 @@ export async function planRestores(
     warnings.push(...(await nodeWarnings(step, found, keeps !== undefined)))
     if (found) warnings.push(...(await releaseWarnings(step, found)))
   }
-  if (mode === 'undo' && restores.length === 0) throw noRestore(name ?? 'the release')
+  if (mode === 'undo' && restores.length === 0 && !chosen.some((one) => awaited.includes(one)))
+    throw noRestore(name ?? 'the release')
   const open = restores.filter(({ restore }) => mode === 'undo' || restore.state !== 'restored')
   const options = { ...request, rendered, observation: facts.observation, restores: open, isBeside: mode === 'beside' }
   const planned = mode === 'undo' ? planUndo(options) : planRestore(options)
-  return {
-    plan: { ...withPreparation(planned, volumesOf(target).preparation(rendered, isApplied)), warnings },
+  const prepared = { ...withPreparation(planned, volumesOf(target).preparation(rendered, isApplied)), warnings }
+  if (mode === 'beside') return { plan: prepared, restores }
+  const plan = await withClients(prepared, {
+    ...stored,
+    rendered: appliedRendered(facts),
+    description: request.release.description,
+    observation: facts.observation,
+    backedUp: volumesOf(target).backedUp(rendered),
+    chosen,
     restores,
+    isUndo: mode === 'undo',
+    handling: request.clients,
+    destination: request.destination,
+  })
+  await refuseDataInUse({ plan, restores }, { ...facts, target, report: request.report })
+  return { plan, restores }
+}
+
+/** Refuses a plan that would exchange data under a program, before any volume is filled or any client stops. */
+async function refuseDataInUse(
+  { plan, restores }: { readonly plan: RunnablePlan; readonly restores: readonly ComponentRestore[] },
+  { target, observation, report, signal }: ActionFacts & Pick<ComponentStep, 'target' | 'report'>,
+): Promise<void> {
+  const { operations, rendered } = plan
+  const clients = observation.resources
+    .filter(({ id }) =>
+      operations.some(({ kind, resource }) => resource === id && (kind === 'stop-replicas' || kind === 'remove')),
+    )
+    .flatMap(({ replicas }) => replicas)
+  for (const restore of restores) {
+    const { component } = restore.backedUp
+    if (!operations.some((one) => one.kind === 'exchange-volumes' && one.component === component)) continue
+    const replicas = replicasOf(restore)
+    const stopping = [...replicas, ...clients].map(({ name }) => name)
+    await volumesOf(target).refuseDataInUse?.({ rendered, component, replicas, stopping, report, signal })
   }
 }
 
-interface ComponentStep extends RestoreRequest {
-  /** The ID of the restores that this change makes. */
-  readonly id: string
-  readonly target: Target
-  /** The component, limited to the chosen replicas. */
-  readonly backedUp: BackedUpComponent
-  readonly warnings: string[]
-  readonly signal: AbortSignal
-}
+type ComponentStep = RestoreRequest & RestoreChoice
 
 /** A signer keeps its keys and its last vote. Any other replica gets all files of its backup. */
 async function keptBySigners(context: ChangeContext, step: ComponentStep, facts: ActionFacts) {
@@ -263,79 +296,4 @@ async function releaseWarnings(step: ComponentStep, planned: ComponentRestore): 
 
 function dataTimeMs({ mode }: ComponentStep, { restore }: ComponentRestore): number {
   return mode === 'undo' ? restore.startedAtMs : Math.min(...restore.volumes.map(({ atMs }) => atMs))
-}
-
-/** A recorded restore may be of other replicas than those chosen now. */
-function whole({ target, release, backedUp }: ComponentStep): BackedUpComponent {
-  const all = volumesOf(target).backedUp(release.rendered)
-  return all.find(({ component }) => component === backedUp.component) ?? backedUp
-}
-
-async function restoreToUndo(step: ComponentStep): Promise<readonly ComponentRestore[]> {
-  const { target, backedUp, signal } = step
-  const { component } = backedUp
-  const restore = await readRestore({ records: target.records, purpose: 'restore', component, signal })
-  if (restore === undefined) return []
-  const undone = { backedUp: whole(step), restore }
-  const restored = replicasOf(undone)
-  if (restored.some(({ claim }) => !backedUp.replicas.some((chosen) => chosen.claim === claim))) {
-    const names = restored.map(({ ordinal }) => `${component}-${ordinal}`).join(', ')
-    throw new CodedError('CLUSTER_NO_RESTORE', `The last restore was of ${names}, and is undone only as a whole.`, {
-      hint: `Undo it with \`windlass restore ${component} --undo\`.`,
-    })
-  }
-  if (restore.state === 'restored') requireReplaced(restore, await deletedVolumes(restore, step))
-  return [undone]
-}
-
-async function restoreToMake(step: ComponentStep): Promise<readonly ComponentRestore[]> {
-  const { target, release, backedUp, mode, isDryRun, warnings, report, signal } = step
-  const { component } = backedUp
-  const purpose = mode === 'beside' ? mode : 'restore'
-  const last = await readRestore({ records: target.records, purpose, component, signal })
-  if (last?.state === 'undoing' || (last?.node && last.state !== 'restored')) throw openRestore(component, last)
-  // A change that is continued must not replace its own result, which would take the way back.
-  if (last?.id === step.id && last.state === 'restored') return [{ backedUp: whole(step), restore: last }]
-  const whose = last && last.id !== step.rollbackId && (await changeOf(last, { records: target.records, signal }))
-  if (whose) throw unfinishedChange(whose)
-  if (last !== undefined && last.state !== 'restored') {
-    // An unfinished restore of another command may be of another backup.
-    if (step.rollbackId && last.id !== step.rollbackId) throw openRestore(component, last)
-    report(`${component}: continuing the restore of ${new Date(last.startedAtMs).toISOString()}`)
-    return [{ backedUp: whole(step), restore: { ...last, toolImage: step.toolImage ?? last.toolImage } }]
-  }
-  const volumes = volumesOf(target)
-  const wanted = placesToSearch(backedUp, step)
-  // A backup from a known time is the same in every place.
-  const searched = step.sinceMs === undefined ? wanted : wanted.slice(0, 1)
-  const places = searched.filter((place) => !isDryRun || place === 'snapshot' || volumes.listsWithoutPod)
-  const found = await findBackups(volumes, places, { ...step, ...release, component })
-  requireSnapshots(backedUp, step, found)
-  if (places.length < searched.length) {
-    const until = step.atMs === undefined ? '' : ` up to ${new Date(step.atMs).toISOString()}`
-    warnings.push(
-      `${component}: a dry run starts no pod, so it cannot read the ${searched.includes('copy') ? 'copies' : 'archives'}. The newest backup${until} is restored; \`windlass backup list\` shows all.`,
-    )
-    const usable = found.filter(({ atMs, problem }) => problem === undefined && atMs <= (step.atMs ?? atMs))
-    if (!backedUp.replicas.every(({ claim }) => usable.some((backup) => backup.claim === claim))) return []
-  }
-  const claims = backedUp.replicas.map(({ claim }) => claim)
-  // A rollback has no choice of backups.
-  const breaks = step.rollbackId ? [] : await readBreaks({ ...step, ...release, component }, found)
-  const chosen = newestBackups(found, claims, step).map((backup) => {
-    const replica = backedUp.replicas.find(({ claim }) => claim === backup.claim)?.name ?? component
-    return { ...backup, warning: breakWarning(backup, { found, breaks, replica }) }
-  })
-  const startedAtMs = volumes.nowMs()
-  const restore = {
-    version: 2 as const,
-    id: step.id,
-    startedAtMs,
-    state: 'filling' as const,
-    isDeployed: release.isApplied,
-    volumes: chosen,
-    previous: purpose === 'restore' ? last : undefined,
-    toolImage: step.toolImage,
-  }
-  return [{ backedUp: whole(step), restore }]
 }

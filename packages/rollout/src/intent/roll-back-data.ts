@@ -2,40 +2,41 @@ import { CodedError } from '@windlass/errors/coded-error'
 import { currentNameOf } from '@windlass/stack/former-name'
 import { nodeFilesOf } from '@windlass/stack/node-files'
 import { parseStack } from '@windlass/stack/stack'
-import type { Observation } from '@windlass/target/observation'
-import type { Rendered, Resource } from '@windlass/target/resource'
+import type { Rendered } from '@windlass/target/resource'
 import type { RecordStore } from '@windlass/target/target'
 import { type ChangeOptions, change } from '../change/change.ts'
 import type { ChangeContext } from '../change/change-context.ts'
 import { headingOf, holdLocks } from '../change/hold-locks.ts'
 import { rehearse } from '../change/plan-and-check.ts'
 import { afterOrdinaryStarts } from '../check/migration-rule.ts'
-import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
-import { chainGateOf } from '../plan/chain-gate.ts'
+import type { RunnablePlan } from '../plan/action-operation.ts'
 import { noConsents } from '../plan/consent.ts'
 import { uncheckedCopyNotes, unverifiedCopies } from '../plan/copy-consistency.ts'
 import { restoreIdOf, type StoredRecords } from '../plan/open-change.ts'
-import { operationOn } from '../plan/plan-context.ts'
 import { hasRestores, type Restore } from '../plan/restore-record.ts'
 import { readActions } from '../records/action-history.ts'
+import { readHeldClients } from '../records/held-clients.ts'
 import { currentRelease, expectedRelease, latestRelease, readHistory, readUsableReleases } from '../records/history.ts'
 import type { Release } from '../records/release.ts'
 import { backupsFor } from '../records/release-backups.ts'
+import { unverifiedSecrets } from '../records/restored-secrets.ts'
 import { readStandingChange } from '../records/standing-change.ts'
 import { withUnverifiedChecks } from '../records/verdict-schema.ts'
 import { sumOfMeasurements } from '../routes/measurement.ts'
 import { chooseBackedUp, volumesOf } from '../run/choose-backups.ts'
-import { isJob } from '../verdict/new-replicas.ts'
 import { type ActionFacts, type ActionResult, actionIntent } from './action-intent.ts'
 import { appliedRendered } from './applied-rendered.ts'
+import { inSequence } from './plan-restore.ts'
 import type { DeployResult, ReleaseIntent } from './release/release-context.ts'
 import { verifyRelease } from './release/verify-release.ts'
+import { type ClientHandling, leaveClientsStopped, startOperations } from './restore-clients.ts'
 import { planRestores } from './restore-volumes.ts'
 
 export interface DataRollback {
   /** The number of the release to return to. */
   readonly to: number
   readonly destination: Rendered
+  readonly clients?: ClientHandling | undefined
   /** Makes the intent that returns the programs, once these resources have their data. */
   readonly programs: (restored: readonly string[]) => ReleaseIntent
   /** Receives what the planning waits for. */
@@ -71,7 +72,11 @@ export async function rollBackWithData(
 
   return holdLocks([changeContext], heading, async (hold) => {
     const held = { ...changeContext, hold }
-    const { intent, restored, unverifiedChecks } = await dataIntent(changeContext, rollback, restoreIdOf(hold))
+    const { intent, restored, components, unverifiedChecks } = await dataIntent(
+      changeContext,
+      rollback,
+      restoreIdOf(hold),
+    )
     await afterOrdinaryStarts(held, () => rehearse(held, rollback.programs(restored), consents))
     const data = await change(held, intent, { consents })
     if (data.state !== 'done' && data.state !== 'unchanged') {
@@ -81,8 +86,10 @@ export async function rollBackWithData(
     await hold.open()
     const programs = await change(held, rollback.programs(restored), { consents })
     if (programs.state !== 'deployed' && programs.state !== 'unchanged') return { data, programs }
+    const clients = await finishClients(held, rollback, components)
+    if (clients && clients.state !== 'done' && clients.state !== 'unchanged') return { data: clients }
     // After an automatic rollback the programs are back already, but no gate has seen them with this data.
-    const { verdict } = programs.state === 'unchanged' ? await verifyRelease(held) : programs
+    const { verdict } = programs.state === 'unchanged' || clients ? await verifyRelease(held) : programs
     await hold.close()
     const testRequests = sumOfMeasurements(data.verdict.testRequests, verdict.testRequests)
     return {
@@ -90,6 +97,23 @@ export async function rollBackWithData(
       programs: { ...programs, verdict: withUnverifiedChecks({ ...verdict, testRequests }, await unverifiedChecks()) },
     }
   })
+}
+
+/** Starts the clients that have waited for their earlier versions, if there are any, or leaves them to the user. */
+async function finishClients(
+  context: ChangeContext,
+  rollback: DataRollback,
+  components: readonly string[],
+): Promise<ActionResult | undefined> {
+  const stored = { records: context.target.records, signal: context.signal }
+  if (rollback.clients === 'stopped') await leaveClientsStopped(stored, components)
+  const clients = (await readHeldClients(stored)).filter(({ stores }) => stores.some((one) => components.includes(one)))
+  if (clients.length === 0) return undefined
+  const plan = (facts: ActionFacts) => {
+    const rendered = appliedRendered(facts)
+    return { rendered, operations: inSequence(startOperations(clients, { ...facts, rendered })), warnings: [] }
+  }
+  return change(context, actionIntent({ ...headingOf('rollback', rollback.to, '--restore'), plan }))
 }
 
 /** A second run of a rollback that has completed would only take away what was written since. */
@@ -128,7 +152,17 @@ async function dataIntent(changeContext: ChangeContext, rollback: DataRollback, 
   }
 
   let copies: Restore['volumes'] = []
-  const unverifiedChecks = async () => unverifiedCopies(copies)
+  let ofClients: RunnablePlan['unverified']
+  const ofCopies = async () => unverifiedCopies(copies)
+
+  /** Says what is not verified once the programs are back too. */
+  async function unverifiedChecks() {
+    const history = await readUsableReleases({ records, signal })
+    const ofSecrets = parts.flatMap(({ backedUp, atMs }) =>
+      unverifiedSecrets({ ...backedUp, dataMs: atMs }, history.releases),
+    )
+    return [...unverifiedCopies(copies), ...(ofClients ?? []), ...ofSecrets]
+  }
 
   async function plan(facts: ActionFacts): Promise<RunnablePlan> {
     const request = {
@@ -136,19 +170,24 @@ async function dataIntent(changeContext: ChangeContext, rollback: DataRollback, 
       parts,
       mode: 'restore',
       rollbackId: id,
+      destination,
+      clients: rollback.clients,
       filesOf: (component: string) => nodeFilesOf(parseStack(description), component),
       report,
     } as const
     const planned = await planRestores(changeContext, request, facts)
     copies = planned.restores.flatMap(({ restore }) => restore.volumes)
     const doubts = [...unverifiedCopies(copies).map(({ what }) => what), ...uncheckedCopyNotes(copies)]
-    return withClientsStopped(
-      { ...planned.plan, warnings: [...planned.plan.warnings, ...doubts] },
-      laterClients({ rendered: appliedRendered(facts), destination, restored }, facts.observation),
-    )
+    ofClients = planned.plan.unverified
+    return { ...planned.plan, warnings: [...planned.plan.warnings, ...doubts] }
   }
-  const intent = actionIntent({ ...headingOf('rollback', to, '--restore'), description, plan, unverifiedChecks })
-  return { restored, intent, unverifiedChecks }
+  const intent = actionIntent({
+    ...headingOf('rollback', to, '--restore'),
+    description,
+    plan,
+    unverifiedChecks: ofCopies,
+  })
+  return { restored, components: parts.map(({ backedUp }) => backedUp.component), intent, unverifiedChecks }
 }
 
 /** The owners of the data start with their earlier program, because the later one would convert it again. */
@@ -158,49 +197,6 @@ function startedAs(running: Rendered, destination: Rendered, restored: readonly 
     return earlier ? { ...earlier, component: resource.component } : resource
   })
   return { ...running, resources }
-}
-
-/** Returns the later versions of services that use the data. Adopted objects and stopped replicas cannot be removed and recreated. */
-function laterClients(
-  {
-    rendered,
-    destination,
-    restored,
-  }: Pick<DataRollback, 'destination'> & { readonly rendered: Rendered; readonly restored: readonly string[] },
-  observation: Observation,
-): readonly Resource[] {
-  const isChain = (id: string) => rendered.workloads.some((one) => one.resource === id && chainGateOf(one))
-  const stores = restored.filter((id) => !isChain(id))
-  return rendered.resources.filter(({ id, needs, isGuest }) => {
-    const seen = observation.resources.find((one) => one.id === id)
-    if (!seen?.replicas.length || seen.stopped || seen.isAdopted || isGuest) return false
-    const isService = !isChain(id) && !isJob(rendered, id) && !restored.includes(id)
-    const isLater = !destination.resources.some((one) => one.id === id && one.digest === seen.digest)
-    return isService && isLater && needs.some((need) => stores.includes(need))
-  })
-}
-
-/** Clients end after all volumes are filled and before any is exchanged, so that they never migrate or write the restored data. */
-function withClientsStopped(plan: RunnablePlan, clients: readonly Resource[]): RunnablePlan {
-  const first = plan.operations.findIndex(({ kind }) => kind === 'exchange-volumes')
-  if (first === -1) return plan
-  const fills = plan.operations.slice(0, first)
-  const stops = clients.map(
-    (client): AnyOperation => ({
-      id: `remove:${client.id}`,
-      kind: 'remove',
-      ...operationOn(
-        client,
-        fills.map(({ id }) => id),
-      ),
-      reason: `${client.component} stops until its earlier version is back`,
-      volumes: 'keep',
-    }),
-  )
-  const rest = plan.operations
-    .slice(first)
-    .map((one) => ({ ...one, after: [...one.after, ...stops.map(({ id }) => id)] }))
-  return { ...plan, operations: [...fills, ...stops, ...rest] }
 }
 
 /**

@@ -25,6 +25,8 @@ const actionOperationSchema = z.discriminatedUnion('kind', [
     ...operationFields,
     replicas: replicasSchema,
     guardsKey: z.boolean().optional(),
+    /** They stop only while the data of these components is exchanged. */
+    stores: z.array(z.string()).optional(),
   }),
   z.strictObject({ kind: z.literal('start-replicas'), ...operationFields, replicas: replicasSchema }),
   /** Takes a backup as the schedule does. */

@@ -10,3 +10,8 @@ const damageCodes: ReadonlySet<string> = new Set([
 export function isDamage(error: unknown): error is CodedError {
   return error instanceof CodedError && damageCodes.has(error.code)
 }
+
+/** Lets a damaged record count as missing, so that it blocks no recovery. Throws any other error again. */
+export function ignoreDamage(error: unknown): undefined {
+  if (!isDamage(error)) throw error
+}

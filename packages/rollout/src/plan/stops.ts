@@ -31,7 +31,7 @@ export function stopsOf(operation: AnyOperation, rendered: Rendered, observation
     case 'restart-replica':
       return stop([operation.ordinal], 'restarted', true)
     case 'stop-replicas':
-      return stop(ordinalsOf(operation.replicas), 'stay-stopped', true)
+      return stop(ordinalsOf(operation.replicas), 'stay-stopped', operation.stores === undefined)
     case 'exchange-volumes':
       return stop(ordinalsOf(operation.replicas), 'get-other-data', operation.keepsQuorum)
     case 'remove':

@@ -1,6 +1,7 @@
 import type { Target } from '@windlass/target/target'
 import { type DataBreak, dataBreakSchema, type FoundBackup, type VolumeRequest } from '@windlass/target/volumes'
 import { z } from 'zod'
+import { ignoreDamage } from '../plan/record-damage.ts'
 import { type Restore, readRestore } from '../plan/restore-record.ts'
 import { readActions } from './action-history.ts'
 
@@ -21,7 +22,8 @@ export async function readBreaks(
   backups: readonly FoundBackup[] = [],
 ): Promise<readonly DataBreak[]> {
   const { target, component, signal } = request
-  const stored = recordSchema.safeParse(await target.records.read({ name: nameOf(component), signal })).data?.breaks
+  const record = await target.records.read({ name: nameOf(component), signal }).catch(ignoreDamage)
+  const stored = recordSchema.safeParse(record).data?.breaks
   const all = [
     ...(stored ?? (await unrecordedRestore(request))),
     ...((await target.volumes?.findEmptyStarts?.(request)) ?? []),
@@ -49,8 +51,7 @@ export function breaksOfExchange(restore: Restore, kind: 'restore' | 'undo', atM
 
 /** Finds the last restore of an earlier version, which recorded no breaks. */
 async function unrecordedRestore({ target: { records }, component, signal }: BreakRequest) {
-  // A damaged record must not prevent a backup.
-  const restore = await readRestore({ records, purpose: 'restore', component, signal }).catch(() => undefined)
+  const restore = await readRestore({ records, purpose: 'restore', component, signal }).catch(ignoreDamage)
   if (restore?.state !== 'restored') return []
   const action = (await readActions({ records, signal })).findLast(
     ({ status, operations }) =>

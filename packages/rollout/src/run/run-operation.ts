@@ -10,6 +10,7 @@ import type { AnyOperation, AnyOperationOf, RunnablePlan, VolumeOperation } from
 import { chainGateOf } from '../plan/chain-gate.ts'
 import { membersOf } from '../plan/members.ts'
 import type { OperationOf } from '../plan/plan.ts'
+import { holdClient, releaseClient } from '../records/held-clients.ts'
 import { type ReleaseNumbers, runAnyGate } from '../traffic/canary-gates.ts'
 import { volumesOf } from './choose-backups.ts'
 import { drillBackup } from './drill-backup.ts'
@@ -188,13 +189,17 @@ async function runStopOrStart(
   context: OperationContext,
 ): Promise<OperationResult> {
   const { target, abandonSignal: signal } = context
-  if (operation.kind === 'stop-replicas') await untilSpared(operation, context)
+  const stored = { records: target.records, signal }
+  const stores = operation.kind === 'stop-replicas' ? operation.stores : undefined
+  if (stores) await holdClient(stored, { ...operation, stores })
+  else if (operation.kind === 'stop-replicas') await untilSpared(operation, context)
   const choice = { id: operation.resource, ordinals: operation.replicas.map(({ ordinal }) => ordinal), signal }
   const change =
     operation.kind === 'stop-replicas'
       ? target.stopReplicas({ ...choice, guardsKey: operation.guardsKey })
       : target.startReplicas(choice)
   await reporting(operation, context, change)
+  if (!stores) await releaseClient(stored, operation)
   return { state: 'done' }
 }
 

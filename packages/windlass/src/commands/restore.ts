@@ -3,7 +3,9 @@ import type { Action } from '@windlass/rollout/action-history'
 import { chooseBackedUp } from '@windlass/rollout/choose-backups'
 import type { ConsentFlags } from '@windlass/rollout/consent'
 import { uncheckedCopyNotes, unverifiedCopies } from '@windlass/rollout/copy-consistency'
+import { readHeldClients } from '@windlass/rollout/held-clients'
 import { readHistory } from '@windlass/rollout/history'
+import type { ClientHandling } from '@windlass/rollout/restore-clients'
 import {
   type ComponentRestore,
   type Restore,
@@ -36,6 +38,7 @@ interface RestoreFlags extends BackupFlags, ConsentFlags {
   readonly toolImage?: string | undefined
   /** The file that gets the dump, instead of a restore. */
   readonly dumpTo?: string | undefined
+  readonly clients?: ClientHandling | undefined
   readonly beside: boolean
   readonly undo: boolean
   readonly dryRun: boolean
@@ -91,38 +94,54 @@ export async function restore(options: RestoreFlags, context: CommandContext): P
     abandonMigration,
     filesOf: (component) => nodeFilesOf(opened.stack, component),
     toolImage: options.toolImage,
+    clients: options.clients,
     isDryRun: options.dryRun,
     report: reporter.step,
-    async agrees(planned, warnings) {
+    async agrees(planned, { warnings, operations }) {
       if (!options.yes) {
         sayWarningLines(warnings, context)
         reporter.omit(warnings)
       }
       if (mode !== 'undo') for (const line of backupLines(planned, volumes.nowMs())) reporter.step(line)
+      for (const { kind, reason } of operations)
+        if (kind === 'stop-replicas' && !options.yes) reporter.step(`plan: ${reason}`)
       reporter.rest()
-      return !opened.release.isApplied || mode === 'beside' || confirm(planned, options, context)
+      const startsOnly = planned.every(({ restore }) => mode === 'restore' && restore.state === 'restored')
+      return !opened.release.isApplied || mode === 'beside' || startsOnly || confirm(planned, options, context)
     },
   })
   reporter.rest()
-  throwFailure(result)
+  const held = result.state === 'failed' || result.state === 'interrupted' ? await heldLines(opened, context) : []
+  throwFailure(result, held.join(' '))
   const undone = undoneResult(result, target)
   if (undone === undefined) {
     const action = result.state === 'done' ? result.action : undefined
     const ended = await finished(opened, restores.map(recordOf), { options, context, action })
     const unverifiedChecks = 'verdict' in result ? result.verdict.unverified : []
     const verdict = ended.verdict ?? (unverifiedChecks.length > 0 ? verified : undefined)
+    const started = new Set(
+      action?.operations.flatMap(({ kind, component }) => (kind === 'start-replicas' ? component : [])),
+    )
+    const restarted = started.size > 0 ? [`restarted with this data: ${[...started].join(', ')}`] : []
     const warnings = mode === 'undo' ? [] : restores.flatMap(({ restore }) => restore.volumes.flatMap(breakLines))
     return {
       ...ended,
-      lines: [...ended.lines, ...warnings],
+      lines: [...ended.lines, ...restarted, ...warnings],
       data: { restores: restores.map(recordOf), ...Object(ended.data) },
       verdict: verdict && withUnverifiedChecks(verdict, unverifiedChecks),
     }
   }
-  if (result.state !== 'planned') return undone
+  if (result.state !== 'planned') return { ...undone, lines: [...undone.lines, ...held] }
   const backups = mode === 'undo' ? [] : backupLines(restores, volumes.nowMs())
   const data = { ...(undone.data as object), restores: restores.map(recordOf) }
   return done(data, [...backups, ...undone.lines])
+}
+
+/** Names the clients that an unfinished restore leaves stopped. */
+async function heldLines({ target }: OpenedBackups, { interruption }: CommandContext): Promise<readonly string[]> {
+  const clients = await readHeldClients({ records: target.records, signal: interruption.force }).catch(() => [])
+  const names = clients.flatMap(({ replicas }) => replicas.map(({ name }) => name)).join(', ')
+  return names ? [`These clients stay stopped until you repeat the command, or go back with --undo: ${names}.`] : []
 }
 
 /** Scripts have always undone without `--yes`, and an undo deletes nothing, so it asks only on a terminal. */

@@ -5,6 +5,7 @@ import { lastDeployed, latestRelease, readHistory } from '@windlass/rollout/hist
 import { backupsFor, newerDataNote, retryWarnings } from '@windlass/rollout/release-backups'
 import type { DeployResult } from '@windlass/rollout/release-context'
 import { returnTo } from '@windlass/rollout/release-intent'
+import type { ClientHandling } from '@windlass/rollout/restore-clients'
 import { releaseToRepair, rollBackWithData } from '@windlass/rollout/roll-back-data'
 import { rollbackDestination } from '@windlass/rollout/rollback-destination'
 import { currentNameOf } from '@windlass/stack/former-name'
@@ -38,6 +39,7 @@ interface RollbackFlags extends RunningFlags, ConsentFlags {
   readonly emergency: boolean
   /** Whether to return also to the data from before the releases that may have migrated it. */
   readonly restore?: boolean
+  readonly clients?: ClientHandling | undefined
   /** Whether to back up data that the rollback may migrate. */
   readonly backup?: boolean
   /** Whether the Secrets of a cluster keep their present values. */
@@ -47,6 +49,8 @@ interface RollbackFlags extends RunningFlags, ConsentFlags {
 }
 
 export async function rollBackTarget(options: RollbackFlags, context: CommandContext): Promise<CommandResult> {
+  if (options.clients && !options.restore)
+    throw usageError('--clients is for a rollback that exchanges data.', 'Add --restore, or leave --clients out.')
   await using target = await openRunningTarget(options, context)
   const signal = context.interruption.drain
   const { releases, damaged } = await readHistory({ records: target.records, signal })
@@ -84,6 +88,7 @@ export async function rollBackTarget(options: RollbackFlags, context: CommandCon
     'rollback',
     destination.number,
     restore && '--restore',
+    options.clients !== undefined && `--clients=${options.clients}`,
     emergency && '--emergency',
     keepSecrets && '--keep-secrets',
   )
@@ -116,6 +121,7 @@ export async function rollBackTarget(options: RollbackFlags, context: CommandCon
   const rollback = {
     to: destination.number,
     destination: wanted.rendered,
+    clients: options.clients,
     programs,
     report: reporter.say,
   }

@@ -3,6 +3,12 @@ import { onEveryCluster } from '../release/every-cluster.ts'
 import { collect, type Run, running } from './shared-options.ts'
 import { timeMs } from './time-option.ts'
 
+/** The option of the commands that exchange data. */
+export function clientsOption(): Option {
+  const help = 'restart the clients of restored data (default), or leave them running or stopped'
+  return new Option('--clients <how>', help).choices(['restart', 'running', 'stopped'])
+}
+
 /** Commands that back up the volumes of a release, and restore them. */
 export function addBackupCommands(program: Command, run: Run): void {
   program.commandsGroup('Back up:')
@@ -33,6 +39,7 @@ export function addBackupCommands(program: Command, run: Run): void {
     .option(...formerName)
     .option('--machine <name>', 'restore the copy of the server with this host name')
     .option('--tool-image <image>', 'in a cluster: image with Node.js 24 for the pod that carries a last vote')
+    .addOption(clientsOption().conflicts(['beside', 'dumpTo']))
     .option('--beside', 'only create volumes with the data; the release keeps its own', false)
     .addOption(
       new Option('--dump-to <file>', 'only write the dump to a new file that only you can read').conflicts([

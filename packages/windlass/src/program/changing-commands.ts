@@ -1,5 +1,6 @@
 import type { Command } from 'commander'
 import { onEveryCluster } from '../release/every-cluster.ts'
+import { clientsOption } from './backup-commands.ts'
 import {
   choosing,
   deploying,
@@ -87,6 +88,7 @@ export function addChangingCommands(program: Command, run: Run): void {
     .argument('[release]', 'release number to roll back to (default: the last good one)', wholeNumber)
     .option('--dry-run', 'only show the plan', false)
     .option('--restore', 'also restore the backups from before later migrations; newer data is set aside', false)
+    .addOption(clientsOption())
     .option('--no-backup', 'do not back up data that the rollback may migrate')
     .option('--keep-secrets', 'in a cluster: keep the present values of Secrets', false)
     .option('--emergency', 'delete and recreate all workloads; nothing serves meanwhile', false)

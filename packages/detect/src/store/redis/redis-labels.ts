@@ -15,7 +15,10 @@ export function redisLabels(connection: RedisConnection): SharedJournal {
   return {
     async read() {
       let found = await connection.run('return labels', (redis) => redis.lindex(journalKey, 0))
-      const isNew = found === null || found !== id
+      // A restored journal has the same ID, but lacks its end.
+      const last =
+        next > 1 ? await connection.run('return labels', (redis) => redis.lindex(journalKey, next - 1)) : found
+      const isNew = found === null || found !== id || last === null
       if (found === null) {
         await connection.run('store labels', (redis) => redis.rpush(journalKey, randomUUID()))
         found = await connection.run('return labels', (redis) => redis.lindex(journalKey, 0))

@@ -1,3 +1,4 @@
+import { CodedError } from '@windlass/errors/coded-error'
 import type { ReleaseRule } from './release-facts.ts'
 
 /** A release that changes a component with `backup` is not verified on a machine that cannot take backups. */
@@ -18,5 +19,22 @@ export const backupsCanRun: ReleaseRule = {
         subject,
       })),
     }
+  },
+}
+
+/** A replica with backups does not start without its data, so a release that waits for it could only fail. */
+export const backedUpDataExists: ReleaseRule = {
+  warnsInDryRun: true,
+  exempts: ['rollback', 'halt'],
+  async riskOf({ changeContext: { target }, plan, rendered }) {
+    const { volumes } = target
+    if (volumes?.whyDataIsMissing === undefined) return undefined
+    for (const { component, resource } of volumes.backedUp(rendered)) {
+      const isChanged = plan.operations.some((one) => one.resource === resource)
+      const hint = isChanged ? await volumes.whyDataIsMissing(resource) : undefined
+      if (hint !== undefined)
+        return new CodedError('ROLLOUT_DATA_MISSING', `${component} has lost its data. Nothing was changed.`, { hint })
+    }
+    return undefined
   },
 }

@@ -3,7 +3,7 @@ import type { Plan, ReleasePurpose } from '../../plan/plan.ts'
 import { type Rule, withFacts } from '../apply-rules.ts'
 import { switchOutlasts } from '../client-switch.ts'
 import { addressRule } from './address-rule.ts'
-import { backupsCanRun } from './backup-rule.ts'
+import { backedUpDataExists, backupsCanRun } from './backup-rule.ts'
 import { buildsExist } from './build-rule.ts'
 import { entryClassRule, kindRule, permissionRule } from './cluster-rules.ts'
 import { consensusRule } from './consensus-rule.ts'
@@ -55,6 +55,7 @@ const targetRules: readonly ReleaseRule[] = [
   gatesCanLogIn,
   referencesAgree,
   restoresAreFinished,
+  backedUpDataExists,
   haltsAreFinal,
   dataFitsPrograms,
   { riskOf: ({ changeContext, plan, timeoutMs }) => switchOutlasts(changeContext, plan, timeoutMs) },

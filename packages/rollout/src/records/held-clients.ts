@@ -1,0 +1,70 @@
+import type { Observation } from '@windlass/target/observation'
+import { z } from 'zod'
+import type { StoredRecords } from '../plan/open-change.ts'
+import { ignoreDamage } from '../plan/record-damage.ts'
+
+/*
+ * The clients that a restore has stopped and has yet to start. Each is recorded before it stops,
+ * so that even a killed restore can tell it from one that a user has stopped.
+ */
+
+const name = 'clients-held-by-restores'
+
+const heldClientSchema = z.object({
+  resource: z.string(),
+  replicas: z.array(z.object({ ordinal: z.int(), name: z.string() })),
+  /** The components whose data is exchanged. */
+  stores: z.array(z.string()),
+})
+const recordSchema = z.object({ version: z.literal(1), clients: z.array(heldClientSchema) })
+
+export type HeldClient = z.infer<typeof heldClientSchema>
+
+export async function readHeldClients({ records, signal }: StoredRecords): Promise<readonly HeldClient[]> {
+  return recordSchema.safeParse(await records.read({ name, signal }).catch(ignoreDamage)).data?.clients ?? []
+}
+
+/** Reads the held clients that are still stopped. `down` or `kubectl` may have ended a stop. */
+export async function readWaitingClients(
+  stored: StoredRecords,
+  { resources }: Observation,
+): Promise<readonly HeldClient[]> {
+  const stopped = resources.flatMap(({ id, stopped }) => (stopped ? id : []))
+  return stopped.length === 0
+    ? []
+    : (await readHeldClients(stored)).filter(({ resource }) => stopped.includes(resource))
+}
+
+/** Adds a client to a list, and merges it with an entry for the same resource. Pure. */
+export function withClient(clients: readonly HeldClient[], added: HeldClient): readonly HeldClient[] {
+  const known = clients.find(({ resource }) => resource === added.resource)
+  const replicas = new Map([...(known?.replicas ?? []), ...added.replicas].map((one) => [one.ordinal, one]))
+  const stores = new Set([...(known?.stores ?? []), ...added.stores])
+  return [
+    ...clients.filter((one) => one !== known),
+    { resource: added.resource, replicas: [...replicas.values()], stores: [...stores] },
+  ]
+}
+
+export async function holdClient(stored: StoredRecords, client: HeldClient): Promise<void> {
+  await write(stored, withClient(await readHeldClients(stored), client))
+}
+
+/** Forgets replicas that have been started, or whose stop is now the user's. */
+export async function releaseClient(
+  stored: StoredRecords,
+  { resource, replicas }: Omit<HeldClient, 'stores'>,
+): Promise<void> {
+  const clients = await readHeldClients(stored)
+  const known = clients.find((one) => one.resource === resource)
+  if (known === undefined) return
+  const left = known.replicas.filter(({ ordinal }) => !replicas.some((one) => one.ordinal === ordinal))
+  const others = clients.filter((one) => one !== known)
+  await write(stored, left.length > 0 ? [...others, { ...known, replicas: left }] : others)
+}
+
+function write({ records, signal }: StoredRecords, clients: readonly HeldClient[]): Promise<void> {
+  return clients.length > 0
+    ? records.write({ name, value: { version: 1, clients }, signal })
+    : records.remove({ name, signal })
+}
