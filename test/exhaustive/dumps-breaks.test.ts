@@ -9,7 +9,7 @@ test('a restore names the copy before an empty start and a changed password, and
   requirePrograms(context)
   await using place = await Place.make()
   const data = join(place.home, 'data/db-0')
-  const serve = `require('net').createServer((socket) => socket.destroy()).listen(${place.ports.api}, '127.0.0.1')`
+  const serve = `require('net').createServer().listen(${place.ports.api}, '127.0.0.1')`
   const db = {
     kind: 'database',
     run: ['node', '-e', serve],

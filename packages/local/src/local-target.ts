@@ -27,13 +27,7 @@ import { killHome } from './kill-home.ts'
 import { createLeaseLock } from './lease-lock.ts'
 import { localBuilds } from './local-builds.ts'
 import { keptLogs, readLogs } from './logs/read-logs.ts'
-import {
-  acceptLossesOfApplied,
-  findLostSetups,
-  findRepeatedSetups,
-  lostDataWarnings,
-  whyDataIsMissing,
-} from './lost-data.ts'
+import { acceptLossesOfApplied, findLostSetups, findRepeatedSetups, lostDataWarnings } from './lost-data.ts'
 import { findMissingPrograms } from './missing-programs.ts'
 import { runNodeTask } from './node-task.ts'
 import { forgottenProcessNotes, notesOf } from './notes.ts'
@@ -225,10 +219,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
   const loadable = replicasToLoad({ ...revisionContext, resolveProgram, probing, maxLogBytes }, takeOver)
   const drillLock = createLeaseLock({ ...home, lease: join(home.lease, 'drill') }, Date.now)
   const target: LocalTarget = {
-    volumes: {
-      ...localVolumes({ home, values, inherited, nodeSnapshots, until, loadable }, drillLock, () => target),
-      whyDataIsMissing: (id) => whyDataIsMissing(home, id),
-    },
+    volumes: localVolumes({ home, values, inherited, nodeSnapshots, until, loadable }, drillLock, () => target),
     builds: localBuilds({ ...revisionContext, values }, () => prepared?.builds ?? []),
     description: `local (${options.name ?? shortPath(home)})`,
     records: createFileRecords(home),

@@ -6,7 +6,7 @@ import type { Resource } from '@windlass/target/resource'
 import type { Home } from './files/home.ts'
 import { isRunning } from './processes/process-identity.ts'
 import { recordLostData } from './state/backup-times.ts'
-import { type DesiredReplica, readDesiredSet } from './state/desired-set.ts'
+import type { DesiredReplica } from './state/desired-set.ts'
 import { finishedJobsNeeding, forgetJobsNeeding } from './state/finished-jobs.ts'
 import { leaveOutputsToRelease, readOutputsSince } from './state/job-outputs.ts'
 import { readRepeatedLosses, readSetupLosses, type SetupLoss } from './state/lost-setups.ts'
@@ -15,7 +15,6 @@ import { readSetStatus } from './state/set-status.ts'
 import { isStopped } from './state/stops.ts'
 import { acceptLostData, findLostData, isMounted, unmountedDisks } from './supervisor/held-data.ts'
 import { unguardedVoteWarnings } from './supervisor/last-votes.ts'
-import { lostData } from './supervisor/start-obstacle.ts'
 import { type DataOwner, findTotalLoss, lostPlacesOf, recordTotalLoss } from './supervisor/total-loss.ts'
 
 /** Warnings for a plan about the replicas whose data has vanished, also since `down`. */
@@ -31,15 +30,6 @@ export async function lostDataWarnings(home: Home, wanted: readonly Resource[]):
         )
     }
   return warnings
-}
-
-/** Says why a replica of a process set with backups does not start, if it has lost its data directory or volume. */
-export async function whyDataIsMissing(home: Home, id: string): Promise<string | undefined> {
-  for (const { name, launch, care } of readDesiredSet(home, id)?.replicas ?? []) {
-    const loss = care.isBackedUp && !isStopped(home, name) ? await lostData(name, launch) : undefined
-    if (loss !== undefined) return loss
-  }
-  return undefined
 }
 
 /** Finds the completed jobs whose work is missing: a component has started without its data, or will in the next deploy. */

@@ -31,6 +31,8 @@ export const dataBreakSchema = z.object({
   atMs: z.number(),
   /** The replica continues with the data that it had at this time. */
   dataMs: z.number().optional(),
+  /** Whether `atMs` is the start of a restore, whose files are therefore younger. Earlier versions did not record the end. */
+  isEndUnknown: z.boolean().optional(),
 })
 
 export type DataBreak = z.infer<typeof dataBreakSchema>

@@ -26,6 +26,7 @@ export async function findLastBreak(home: Home, data: PresentData): Promise<Data
     .toSorted((one, other) => other.atMs - one.atMs)
   // A new server has only the copies of the one that it replaces.
   const previous = own ?? copies[0]
+  if (known?.isEndUnknown && known.atMs > (previous?.atMs ?? 0)) return known
   const atMs = previous && (await findEmptyStartMs(home, data, Math.max(previous.atMs, known?.atMs ?? 0)))
   return atMs === undefined ? known : { claim, kind: 'empty', atMs }
 }

@@ -4,6 +4,7 @@ import type { BackedUpComponent } from '@windlass/target/volumes'
 import { holdArguments } from '@windlass/target/volumes'
 import { setNameOf } from '../files/home.ts'
 import { forgetJobsNeeding } from '../state/finished-jobs.ts'
+import { whyDataIsMissing } from '../state/missing-data.ts'
 import { processSetOf } from '../state/render-desired.ts'
 import { type BackupContext, backedUpSet } from './backup-context.ts'
 import { listCopies } from './copies.ts'
@@ -76,6 +77,7 @@ export function localVolumes(context: BackupContext, drillLock: LeaseLock, targe
     },
 
     checkBackup: (request) => checkBackup(context, request),
+    whyDataIsMissing: (id) => whyDataIsMissing(home, id),
 
     async tryAccess(request) {
       const { repository, backup } = backedUpSet(context, request)

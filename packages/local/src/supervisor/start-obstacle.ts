@@ -2,13 +2,12 @@ import { existsSync } from 'node:fs'
 import { isAbsolute } from 'node:path'
 import { stoppedReadiness, withoutCondition } from '@windlass/target/observation'
 import type { Home } from '../files/home.ts'
-import { askRuntimeLater } from '../processes/container-runtime.ts'
 import { findPortHolder, type PortHolder } from '../processes/port-holder.ts'
 import { groupOf, killGroup } from '../processes/process-identity.ts'
 import { findStrays, homeOfProcess } from '../processes/stray-processes.ts'
-import { madeVolumeOf } from '../state/container-records.ts'
-import type { DesiredReplica, Launch } from '../state/desired-set.ts'
+import type { DesiredReplica } from '../state/desired-set.ts'
 import { hasFoundDoppelganger } from '../state/doppelgangers.ts'
+import { lostData } from '../state/missing-data.ts'
 import { pauseOf } from '../state/pauses.ts'
 import { isStopped } from '../state/stops.ts'
 import { findMissingData } from './data-guard.ts'
@@ -64,20 +63,6 @@ export async function findStartObstacle(
     if (holder !== undefined) return takenPort(home, running(), { what: `Port ${port} (${name})`, holder })
   }
   return undefined
-}
-
-/** Says that a replica with backups has lost its data directory or volume, and what to do. */
-export async function lostData(replica: string, { dataDirectory, container }: Launch): Promise<string | undefined> {
-  const restore = `Run \`windlass restore ${replica}\``
-  if (!existsSync(dataDirectory))
-    return `Its data directory is gone. ${restore}, or create ${dataDirectory} to start it empty.`
-  const volume = container && madeVolumeOf(dataDirectory)
-  if (volume === undefined) return undefined
-  const { runtime, name } = volume
-  // An engine that does not answer has lost nothing, and the start reports it.
-  const names = await askRuntimeLater(runtime, ['volume', 'ls', '--quiet'])
-  if (names === undefined || names.split('\n').includes(name)) return undefined
-  return `Its volume is gone. ${restore}, or \`${runtime} volume create ${name}\` to start it empty.`
 }
 
 function takenPort(

@@ -2,6 +2,7 @@ import { CodedError } from '@windlass/errors/coded-error'
 import type { Rendered } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
 import type { BackedUpComponent } from '@windlass/target/volumes'
+import { breakWarning, readBreaks } from '../plan/data-breaks.ts'
 import { unfinishedChange } from '../plan/open-change.ts'
 import {
   type ComponentRestore,
@@ -11,7 +12,6 @@ import {
   readRestore,
   replicasOf,
 } from '../plan/restore-record.ts'
-import { breakWarning, readBreaks } from '../records/data-breaks.ts'
 import {
   type BackupChoice,
   findBackups,

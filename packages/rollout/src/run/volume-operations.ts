@@ -3,6 +3,7 @@ import { CodedError } from '@windlass/errors/coded-error'
 import type { Target } from '@windlass/target/target'
 import type { BackupRequest, VolumeRequest } from '@windlass/target/volumes'
 import type { AnyOperationOf, RunnablePlan } from '../plan/action-operation.ts'
+import { breaksOfExchange, readBreaks, writeBreaks } from '../plan/data-breaks.ts'
 import { keptDirectories } from '../plan/lacking-directories.ts'
 import {
   type Restore,
@@ -13,7 +14,6 @@ import {
   restoreSchema,
   writeRestore,
 } from '../plan/restore-record.ts'
-import { breaksOfExchange, readBreaks, writeBreaks } from '../records/data-breaks.ts'
 import { volumesOf } from './choose-backups.ts'
 
 /** An operation on the volumes of one component. */

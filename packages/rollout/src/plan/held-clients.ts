@@ -1,7 +1,7 @@
 import type { Observation } from '@windlass/target/observation'
 import { z } from 'zod'
-import type { StoredRecords } from '../plan/open-change.ts'
-import { ignoreDamage } from '../plan/record-damage.ts'
+import type { StoredRecords } from './open-change.ts'
+import { ignoreDamage } from './record-damage.ts'
 
 /*
  * The clients that a restore has stopped and has yet to start. Each is recorded before it stops,

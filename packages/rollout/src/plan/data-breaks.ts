@@ -1,9 +1,8 @@
 import type { Target } from '@windlass/target/target'
 import { type DataBreak, dataBreakSchema, type FoundBackup, type VolumeRequest } from '@windlass/target/volumes'
 import { z } from 'zod'
-import { ignoreDamage } from '../plan/record-damage.ts'
-import { type Restore, readRestore } from '../plan/restore-record.ts'
-import { readActions } from './action-history.ts'
+import { ignoreDamage } from './record-damage.ts'
+import { type Restore, readRestore } from './restore-record.ts'
 
 /* Each backup continues the data of the one before it, except after a restore, an undo, or a start on empty data. */
 
@@ -53,11 +52,7 @@ export function breaksOfExchange(restore: Restore, kind: 'restore' | 'undo', atM
 async function unrecordedRestore({ target: { records }, component, signal }: BreakRequest) {
   const restore = await readRestore({ records, purpose: 'restore', component, signal }).catch(ignoreDamage)
   if (restore?.state !== 'restored') return []
-  const action = (await readActions({ records, signal })).findLast(
-    ({ status, operations }) =>
-      status === 'done' && operations.some((one) => one.kind === 'exchange-volumes' && one.component === component),
-  )
-  return breaksOfExchange(restore, 'restore', action?.finishedAtMs ?? restore.startedAtMs)
+  return breaksOfExchange(restore, 'restore', restore.startedAtMs).map((one) => ({ ...one, isEndUnknown: true }))
 }
 
 /** Returns the last of these breaks before a backup. */
