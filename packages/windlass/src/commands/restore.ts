@@ -1,4 +1,5 @@
 import { basename, dirname } from 'node:path'
+import type { Unverified } from '@windlass/facts/gate-state'
 import type { Action } from '@windlass/rollout/action-history'
 import { chooseBackedUp } from '@windlass/rollout/choose-backups'
 import type { ConsentFlags } from '@windlass/rollout/consent'
@@ -116,8 +117,8 @@ export async function restore(options: RestoreFlags, context: CommandContext): P
   const undone = undoneResult(result, target)
   if (undone === undefined) {
     const action = result.state === 'done' ? result.action : undefined
-    const ended = await finished(opened, restores.map(recordOf), { options, context, action })
     const unverifiedChecks = 'verdict' in result ? result.verdict.unverified : []
+    const ended = await finished(opened, restores.map(recordOf), { options, context, action, unverifiedChecks })
     const verdict = ended.verdict ?? (unverifiedChecks.length > 0 ? verified : undefined)
     const started = new Set(
       action?.operations.flatMap(({ kind, component }) => (kind === 'start-replicas' ? component : [])),
@@ -184,7 +185,13 @@ async function finished(
     options,
     context,
     action,
-  }: { readonly options: RestoreFlags; readonly context: CommandContext; readonly action: Action | undefined },
+    unverifiedChecks,
+  }: {
+    readonly options: RestoreFlags
+    readonly context: CommandContext
+    readonly action: Action | undefined
+    readonly unverifiedChecks: readonly Unverified[]
+  },
 ): Promise<CommandResult> {
   const volumes = restores.flatMap(({ id, state, volumes: all }) => all.map((volume) => ({ ...volume, id, state })))
   const pathsOf = (volume: string | undefined) => (volume && target.volumes?.pathsOf?.(volume)) || []
@@ -220,14 +227,16 @@ async function finished(
   ]
   const ended = !release.isApplied
     ? done({ state: 'restored', restores }, ['the data is restored; deploy the stack now'])
-    : await verifyRunning(target, context, { after: action }).catch((error: unknown): CommandResult => {
-        // The usual advice to repeat an interrupted command would replace the data once more.
-        if (!context.interruption.drain.aborted) throw error
-        const verdict = withUnverifiedChecks(verified, [
-          { what: 'no gate was awaited', command: 'windlass verify', kind: 'unobserved' },
-        ])
-        return { exitCode: exitCode.interrupted, data: { state: 'interrupted', restores }, lines: [], verdict }
-      })
+    : await verifyRunning(target, context, { after: action, unverifiedChecks }).catch(
+        (error: unknown): CommandResult => {
+          // The usual advice to repeat an interrupted command would replace the data once more.
+          if (!context.interruption.drain.aborted) throw error
+          const verdict = withUnverifiedChecks(verified, [
+            { what: 'no gate was awaited', command: 'windlass verify', kind: 'unobserved' },
+          ])
+          return { exitCode: exitCode.interrupted, data: { state: 'interrupted', restores }, lines: [], verdict }
+        },
+      )
   const exchanged = ended.exitCode === 0 ? [] : ['the data was exchanged; the verification after that reports:']
   return { ...ended, lines: [...exchanged, ...ended.lines, ...(kept.length > 0 ? keptLines : [])] }
 }

@@ -1,7 +1,8 @@
 import { systemClock } from '@windlass/facts/clock'
+import type { Unverified } from '@windlass/facts/gate-state'
 import { externalProblems } from '@windlass/rollout/external-problems'
 import { heldPodsOf } from '@windlass/rollout/unused-changes'
-import { failed } from '@windlass/rollout/verdict-schema'
+import { failed, withUnverifiedChecks } from '@windlass/rollout/verdict-schema'
 import { type VerifyOptions, verifyRelease } from '@windlass/rollout/verify-release'
 import { type CommandContext, type CommandResult, done, exitCode } from '../command.ts'
 import { passedLine } from '../release/held-pods.ts'
@@ -31,14 +32,21 @@ export async function verify(options: VerifyFlags, context: CommandContext): Pro
 export async function verifyRunning(
   target: OpenedTarget,
   context: CommandContext,
-  options: Pick<VerifyOptions, 'timeoutMs' | 'after' | 'checked'> = {},
+  options: Pick<VerifyOptions, 'timeoutMs' | 'after' | 'checked'> & {
+    readonly unverifiedChecks?: readonly Unverified[]
+  } = {},
 ): Promise<CommandResult> {
   using reporter = await chooseReporter(context)
   const startedMs = systemClock.nowMs()
-  const { release, result, verdict } = await verifyRelease({
+  const {
+    release,
+    result,
+    verdict: ofGates,
+  } = await verifyRelease({
     ...procedureOf('verify', target, context, reporter),
     ...options,
   })
+  const verdict = options.unverifiedChecks ? withUnverifiedChecks(ofGates, options.unverifiedChecks) : ofGates
   const { number } = release
   const data = { target: target.description, release: number, ...result }
   const tookMs = systemClock.nowMs() - startedMs
