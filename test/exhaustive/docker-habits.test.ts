@@ -57,6 +57,16 @@ test("a release after which the project's own proxy answers 502 is rolled back",
   expect(await client.status()).toBe(200)
 })
 
+test('a version that exits at once fails after four exits, with its own error', async () => {
+  await using place = await Place.make()
+  const { client, windlass, write } = shopAt(place)
+  await place.done(['up', '--detach'])
+  write(2, 99_999)
+  expect(await windlass('deploy --observe 1')).toMatch(/the earlier version serves again.*ERR_SOCKET_BAD_PORT/s)
+  expect(await windlass('history 2 --json')).toContain('4 times, and has never been ready')
+  expect(await client.status()).toBe(200)
+})
+
 test('a rollback whose image was pruned is refused before its first step', async () => {
   await using place = await Place.make()
   const { docker, project, windlass, write } = shopAt(place)

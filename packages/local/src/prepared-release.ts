@@ -104,6 +104,7 @@ async function readRelease(request: PrepareRequest): Promise<PreparedRelease> {
   const codeById = new Map<string, Omit<ReadCode, 'version'>>()
   const builds: PlannedBuild[] = []
   const manifests = new Map<string, Manifest>()
+  const finished = new Map<string, string>()
   const images = new Map<string, ReadonlyMap<string, string>>()
   for (const plain of options.resources) {
     const { id, component } = plain
@@ -116,7 +117,7 @@ async function readRelease(request: PrepareRequest): Promise<PreparedRelease> {
     if (build) images.set(build, imageFiles(home, build).files)
     const replicas = set.replicas.map((one) => ({ ...one, compose: projects.containers.get(one.name) }))
     if (replicas.some(({ compose }) => compose)) resources.push(withBody(rendered, { replicas }))
-    else if (set.container) resources.push(withImage(home, rendered, build, environment))
+    else if (set.container) resources.push(withImage(home, rendered, { build, finished }, environment))
     else if (!hasCode(set)) resources.push(rendered)
     else if (set.prepare) {
       const planned = await readBuild(rendered, options)
@@ -207,7 +208,7 @@ function versionOf(resource: Resource): CodeVersion {
 function withImage(
   home: Home,
   resource: Resource,
-  build: string | undefined,
+  { build, finished }: { readonly build: string | undefined; readonly finished: Map<string, string> },
   environment: Readonly<Record<string, string | undefined>>,
 ): Resource {
   const { component } = resource
@@ -225,6 +226,7 @@ function withImage(
     runtime,
     home,
     build: settings,
+    finished,
     name: `windlass/${component}`,
     environment,
     needsBuildKit,

@@ -140,6 +140,7 @@ function prepareImages(
   { home, values, environment, isPlanned }: PrepareOptions,
 ): ReadonlyMap<ComposeContainer, ImageFacts | undefined> {
   const built = new Map<string, string>()
+  const finished = new Map<string, string>()
   const keyOf = ({ image, build }: ComposeContainer) => JSON.stringify([image, build])
   const reveal = (text: string) => values.reveal(text)
   for (const container of containers) {
@@ -152,7 +153,7 @@ function prepareImages(
       options: build.options.map(reveal),
     }
     const name = `windlass/${project}-${service}`.toLowerCase()
-    const id = buildImage({ runtime, home, build: revealed, name, environment, needsBuildKit: true })
+    const id = buildImage({ runtime, home, build: revealed, name, finished, environment, needsBuildKit: true })
     built.set(keyOf(container), id).set(image, id)
     if (!isPlanned) askRuntime(runtime, ['tag', id, image])
   }

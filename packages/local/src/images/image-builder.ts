@@ -54,6 +54,8 @@ interface BuildOptions {
   readonly architecture: string
   /** The name includes the registry and the tag. */
   readonly image: string
+  /** The builder has just made this image from the same inputs, so that it only needs another name. */
+  readonly sameAs?: string | undefined
   readonly hasTls: boolean
   readonly environment: Variables
   /** Gets each line that the builder prints. */
@@ -65,7 +67,9 @@ interface BuildOptions {
 export async function buildAndPush(options: BuildOptions): Promise<string> {
   const scratch = await mkdtemp(join(tmpdir(), 'windlass-build-'))
   try {
-    const { recipe, architecture, image, signal } = options
+    const { recipe, architecture, image, sameAs, signal } = options
+    const isTagged = sameAs !== undefined && (await run(options, ['tag', sameAs, image])).isDone
+    if (isTagged) return await push(options, join(scratch, 'digest'))
     await writeFile(join(scratch, 'Dockerfile'), recipe.instructions)
     await copyContext(recipe.context, join(scratch, 'context'), signal)
     let built = await build(options, scratch)

@@ -15,6 +15,8 @@ interface BuildOptions {
   readonly home: Home
   readonly build: ImageBuild
   readonly name: string
+  /** Maps the settings of the release's builds so far to their images, so that equal builds run once. */
+  readonly finished: Map<string, string>
   readonly environment: Readonly<Record<string, string | undefined>>
   /** Compose builds with BuildKit, which Docker uses by itself only from version 23 on. */
   readonly needsBuildKit?: boolean
@@ -66,6 +68,15 @@ export function imageIdOf(runtime: ContainerRuntime, image: string): string | un
 
 /** Builds an image and returns its ID. The name keeps `prune` from deleting what a rollback needs. */
 export function buildImage(options: BuildOptions): string {
+  const { runtime, home, build, name, finished } = options
+  const key = digestOf(build)
+  const id = finished.get(key) ?? runBuild(options)
+  finished.set(key, id)
+  askRuntime(runtime, ['tag', id, ownTag(home, name, id.slice(0, 12))])
+  return id
+}
+
+function runBuild(options: BuildOptions): string {
   const { runtime, build, name, environment, needsBuildKit } = options
   const directory = isAbsolute(build.context) ? build.context : name
   const version =
@@ -88,9 +99,7 @@ export function buildImage(options: BuildOptions): string {
         hint: `Correct the Containerfile or Dockerfile; \`${runtime} build ${directory}\` shows every step.`,
       },
     )
-  const id = (stdout.trim().split('\n').at(-1) ?? '').replace(/^sha256:/, '')
-  askRuntime(runtime, ['tag', id, ownTag(options.home, name, id.slice(0, 12))])
-  return id
+  return (stdout.trim().split('\n').at(-1) ?? '').replace(/^sha256:/, '')
 }
 
 /** Downloads an image that is missing, before anything is changed: that can take longer than any gate waits. */

@@ -7,6 +7,7 @@ import type { Resource, Workload } from '@windlass/target/resource'
 import { storeAwayAt, storesBeside } from '../plan/absent-stores.ts'
 import { objectName } from '../plan/plan-context.ts'
 import { failedExtras, replicaCount } from '../plan/replica-state.ts'
+import { EarlyExits } from './early-exits.ts'
 import { type Gate, type GateContext, rolloutOf } from './gate.ts'
 
 type Spec = Extract<GateSpec, { kind: 'replicas-ready' }>
@@ -27,6 +28,7 @@ export const replicasReady: Gate<Spec> = async function* (context) {
   const staysStopped = (one: ObservedReplica) => unstopped.has(one.name) || (hasDoppelganger(one) && !followsStart)
   // An interrupted release may have taken a store away, so those that this plan leaves alone count too.
   const stores = storesBeside(rendered, resource.id)
+  const earlyExits = context.failsEarly ? new EarlyExits(resource.digest) : undefined
   for await (const observation of target.watch({ signal })) {
     const observed = observation.resources.find((candidate) => candidate.id === resource.id)
     const ordinals = workload && ordinalsNow(context, workload, observed)
@@ -34,8 +36,10 @@ export const replicasReady: Gate<Spec> = async function* (context) {
     const isJudged = (one: ObservedReplica) => ordinals?.includes(one.ordinal) ?? hasDoppelganger(one)
     const stopped = observed?.stopped?.find((one) => staysStopped(one) && isJudged(one))
     const excuse = excuseOfCrashes(observed, stores, observation)
+    const crashLoop = observed && earlyExits?.judge(observed)
     if (stopped) yield { state: 'fail', reason: `${stopped.name} ${stopped.readiness.detail}` }
     else if (excuse) yield { state: 'waiting', reason: excuse }
+    else if (crashLoop) yield { state: 'fail', reason: crashLoop, condition: 'CrashLoop' }
     else yield judgeReplicas({ resource, observed, ordinals, wanted: workload?.maxReplicas ?? workload?.replicas })
   }
 }

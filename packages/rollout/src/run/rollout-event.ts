@@ -85,6 +85,8 @@ export type RolloutEvent =
   | (Timed & { readonly type: 'evidence-lost'; readonly evidence: string; readonly detail: string })
   /** `to` is omitted if there is no release to roll back to: everything is then removed. */
   | (Timed & { readonly type: 'rollback-started'; readonly from: number; readonly to?: number | undefined })
+  /** The replicas of a rollback have passed their gates, and are now observed. */
+  | (Timed & { readonly type: 'rollback-serving'; readonly reason: string })
   /** A service that follows a chain is waited for, or is catching up. */
   | (Timed & { readonly type: 'follower-progress'; readonly component: string; readonly reason: string })
   /** A route or a check is waited for. */

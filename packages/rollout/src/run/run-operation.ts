@@ -3,9 +3,11 @@ import type { GateReport, GateState, Unverified } from '@windlass/facts/gate-sta
 import type { EarlierNodes } from '@windlass/facts/node-baseline'
 import { whyNeeded } from '@windlass/facts/quorum'
 import type { KeyedNode } from '@windlass/facts/shared-keys'
+import type { Deadlines } from '@windlass/target/deadlines'
 import type { Resource } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
 import { askEarlierNodes } from '../gates/earlier-nodes.ts'
+import { mayFailEarly } from '../gates/early-exits.ts'
 import type { AnyOperation, AnyOperationOf, RunnablePlan, VolumeOperation } from '../plan/action-operation.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
 import { holdClient, releaseClient } from '../plan/held-clients.ts'
@@ -32,6 +34,7 @@ export interface OperationContext {
   readonly migrations?: Migrations | undefined
   /** Time limit for the whole plan. */
   readonly timeoutMs?: number | undefined
+  readonly deadlines?: Partial<Deadlines> | undefined
   readonly target: Target
   readonly clock: Clock
   /** Aborts observing and waiting, but no change. */
@@ -337,7 +340,8 @@ async function passGate(
   const earlier = context.earlierNodes?.get(operation.resource)
   const gate = { target, clock, signal, numbers, earlier, disputed, keySharers, rendered: plan.rendered, operation }
   const wait = migrationWaitOf(context)
-  const judged = runAnyGate(gate)
+  const hasOwnTime = context.deadlines?.gateMs !== undefined || wait?.migrations.concerns(operation)
+  const judged = runAnyGate({ ...gate, failsEarly: !hasOwnTime && mayFailEarly(plan, operation.resource) })
   const reports = wait?.migrations.concerns(operation) ? awaitingMigrations(judged, { ...wait, operation }) : judged
   for await (const report of reports) {
     if (report.state === 'pass') {

@@ -1,6 +1,7 @@
 import { describeError } from '@windlass/errors/describe-error'
 import type { GateReport } from '@windlass/facts/gate-state'
 import type { Rendered } from '@windlass/target/resource'
+import type { GateContext } from '../gates/gate.ts'
 import { judgeReplicas } from '../gates/replicas-ready.ts'
 import { runGate } from '../gates/run-gate.ts'
 import type { CanaryGate, OperationOf } from '../plan/plan.ts'
@@ -33,7 +34,8 @@ const longestUseMs = 40_000
  * records yield nothing without `numbers`: only the command that makes the release runs them.
  */
 export function runAnyGate(
-  context: Context & { readonly operation: AnyGate; readonly numbers?: ReleaseNumbers | undefined },
+  context: Context &
+    Pick<GateContext, 'failsEarly'> & { readonly operation: AnyGate; readonly numbers?: ReleaseNumbers | undefined },
 ): AsyncIterable<GateReport> | readonly never[] {
   const { operation, numbers } = context
   const { gate } = operation

@@ -147,6 +147,10 @@ export class ObservedRun {
     this.#isFinishing = true
     await this.#looked
     if (this.#failure) return
+    const { stage, plan, emit, clock } = this.#options
+    const isRollback = stage === 'rollback' || plan.intent?.kind === 'rollback'
+    const reason = 'the earlier version serves again, and is now observed'
+    if (isRollback && this.#replicas.all.length > 0) emit({ type: 'rollback-serving', reason, atMs: clock.nowMs() })
     const byResource = Map.groupBy(this.#replicas.all, ({ gate }) => gate.resource)
     await Promise.all([...byResource.values()].map((replicas) => this.#finishResource(replicas)))
     await this.#look()

@@ -91,7 +91,7 @@ function missingBuilder({ environment }: CommandContext): readonly CodedError[] 
   }
 }
 
-/** Returns the digests by name. Components that run the same program of Windlass share an image. */
+/** Returns the digests by name. Components that run the same program of Windlass share an image, and equal builds run once. */
 async function buildMissing(planned: readonly PlannedImage[], registry: Registry, context: CommandContext) {
   const { environment, interruption } = context
   const missing = new Map(planned.filter(({ state }) => state === 'build').map((one) => [one.name, one]))
@@ -101,11 +101,22 @@ async function buildMissing(planned: readonly PlannedImage[], registry: Registry
   const recipes = [...missing.values()].map((one) => ({ ...one, recipe: one.source.recipe() }))
   const builder = findBuilder(environment, { mayRefuse: !hasTls && !/^(localhost|127\.)/.test(push) })
   const reporter = imageReporter(context)
-  for (const { component, name, architecture, recipe } of recipes) {
+  for (const { component, name, architecture, recipe, source } of recipes) {
+    const twin = recipes.find(
+      (one) => digests.has(one.name) && one.source.version === source.version && one.architecture === architecture,
+    )
+    const sameAs = twin && `${push}/${twin.name}`
     const image = `${push}/${name}`
-    const progress = reporter.start({ component, image, builder, number: digests.size + 1, count: missing.size })
+    const progress = reporter.start({
+      component,
+      image,
+      builder,
+      sameAs,
+      number: digests.size + 1,
+      count: missing.size,
+    })
     const options = { builder, recipe, architecture, image, hasTls, environment, signal: interruption.drain }
-    const digest = await buildAndPush({ ...options, onLine: progress.line })
+    const digest = await buildAndPush({ ...options, sameAs, onLine: progress.line })
     progress.end(digest)
     digests.set(name, digest)
   }

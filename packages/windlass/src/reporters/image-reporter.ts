@@ -14,6 +14,7 @@ interface StartedBuild {
   readonly component: string
   readonly image: string
   readonly builder: string
+  readonly sameAs?: string | undefined
   readonly number: number
   readonly count: number
 }
@@ -25,9 +26,10 @@ export function imageReporter(context: CommandContext) {
   return {
     warn: (message: string) => write({ type: 'warning', message }, `warning: ${message}`),
     start(build: StartedBuild) {
-      const { component, image, builder, number, count } = build
+      const { component, image, builder, sameAs, number, count } = build
+      const work = sameAs ? `pushing the same build as ${image}` : `building ${image} with ${builder}`
       const startedAtMs = Date.now()
-      write({ type: 'build-started', ...build }, `image ${number} of ${count}: building ${image} with ${builder}`)
+      write({ type: 'build-started', ...build }, `image ${number} of ${count}: ${work}`)
       return {
         line: (line: string) => write({ type: 'build-output', component, line }, `  ${component} | ${line}`),
         end(digest: string) {

@@ -191,6 +191,8 @@ export function eventLine(event: RolloutEvent): string | undefined {
       return failureLine(event)
     case 'evidence-lost':
       return `cannot store the evidence: ${event.detail}`
+    case 'rollback-serving':
+      return event.reason
     case 'rollback-started':
       return event.to === undefined
         ? `rolling back release ${event.from}: there is no earlier release, so it is removed`

@@ -59,6 +59,7 @@ function notesOf(event: RolloutEvent): readonly string[] {
     case 'chain-kept':
       return [`${event.component} ${event.reason}`]
     case 'follower-progress':
+    case 'rollback-serving':
     case 'route-progress':
     case 'plan-delayed':
       return [event.reason]
