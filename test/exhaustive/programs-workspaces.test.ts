@@ -82,4 +82,7 @@ test('a build without its workspace stays until it changes, and a rollback to it
   await windlass('deploy')
   expect(await get()).not.toContain(place.directory)
   expect(await windlass('rollback')).toMatch(/^0 .*not verified: api may run your present files/s)
+  rmSync(join(place.directory, 'api/edit'))
+  expect(await windlass('deploy')).toContain('is verified')
+  expect(await get()).not.toContain(place.directory)
 })

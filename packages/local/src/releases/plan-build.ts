@@ -14,6 +14,7 @@ import {
   readBuildRecord,
   readBuiltRelease,
   releasePath,
+  releasesBeside,
   type SourceRule,
   type Sources,
 } from '../state/release-directories.ts'
@@ -21,7 +22,7 @@ import { processSetOf } from '../state/render-desired.ts'
 import type { RevisionRecord } from '../state/revision-record.ts'
 import { resolveSecrets, runningSecret } from '../state/secret-files.ts'
 import { buildsRootOf } from './build-location.ts'
-import { needsCheckout } from './checkout-reach.ts'
+import { needsCheckout, reachedWorkspace } from './checkout-reach.ts'
 import { sourcesRefused } from './list-sources.ts'
 import { type PresentSources, readSources, sourceChanges } from './read-sources.ts'
 import { findWorkspace } from './workspace.ts'
@@ -102,6 +103,9 @@ async function keepIfUnchanged(build: PlannedBuild, content: string, options: Pl
     return sourceChanges(record.sources, build.sources).length > 0 ? build : { ...build, content }
   const built = readBuiltRelease(path)
   if (built === undefined) return { ...build, content }
+  // A rollback to such a build is not verified, and advises a deploy of the same code.
+  const isRolledBackTo = releasesBeside(home, path).some(({ builtAtMs }) => builtAtMs > built.builtAtMs)
+  if (isRolledBackTo && build.set.restart.policy === 'always' && reachedWorkspace(built)) return build
   const isEdited = (name: string) =>
     !(name in sources.files) && (fileAt(join(rule.directory, name))?.mtimeMs ?? 0) > built.builtAtMs
   return Object.keys(files).some(isEdited) ? build : { ...build, sources, content }

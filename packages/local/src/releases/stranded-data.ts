@@ -1,15 +1,9 @@
 import { existsSync, lstatSync } from 'node:fs'
-import { dirname, resolve } from 'node:path'
+import { resolve } from 'node:path'
 import { CodedError } from '@windlass/errors/coded-error'
 import { inRealDirectory, isInside, realDirectory } from '../files/file-facts.ts'
 import type { Home } from '../files/home.ts'
-import {
-  appOf,
-  type BuiltRelease,
-  listReleasePaths,
-  readBuiltRelease,
-  releasePath,
-} from '../state/release-directories.ts'
+import { appOf, type BuiltRelease, releasePath, releasesBeside } from '../state/release-directories.ts'
 import type { PlannedBuild } from './plan-build.ts'
 
 /* Finds shared data that a release does not see. */
@@ -20,12 +14,6 @@ interface ReplacedLink {
   readonly path: string
   /** The path in the user's directory, which now has older data. */
   readonly target: string
-}
-
-function releasesBeside(home: Home, release: string): readonly BuiltRelease[] {
-  return listReleasePaths(home)
-    .filter((path) => dirname(path) === dirname(release))
-    .flatMap((path) => readBuiltRelease(path) ?? [])
 }
 
 /** Lists the replaced links in all release directories of the component to which `release` belongs. */

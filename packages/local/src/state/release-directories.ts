@@ -123,6 +123,13 @@ export function readBuiltRelease(path: string): BuiltRelease | undefined {
   return { ...record, path, directory: join(appOf(path), record.sources.subdirectory) }
 }
 
+/** Lists the complete release directories of the component to which `release` belongs. */
+export function releasesBeside(home: Home, release: string): readonly BuiltRelease[] {
+  return listReleasePaths(home)
+    .filter((path) => dirname(path) === dirname(release))
+    .flatMap((path) => readBuiltRelease(path) ?? [])
+}
+
 /** Resolves the working directory of a stored launch to the real location of its build, if it has one. */
 export function builtDirectory(home: Home, directory: string): string {
   if (!isInside(directory, releasesOf(home))) return directory
