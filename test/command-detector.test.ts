@@ -30,9 +30,12 @@ describe('a detector that requires API keys', () => {
 
   afterAll(() => place[Symbol.asyncDispose]())
 
-  test('refuses commands without one, and its configuration contains none', async () => {
+  test('gets the key of the stack, refuses commands without one, and its configuration contains none', async () => {
+    await place.done(['models', 'list'])
+    place.write('admin.key', '')
     for (const words of [['models', 'list'], ['test-alert']])
       expect(await place.run(words)).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('--key-file') })
+    place.write('admin.key', `${key}\n`)
     expect((await place.done(['history', '1', '--json'])).stdout).not.toContain(key)
   })
 
