@@ -54,8 +54,10 @@ export function startingReplicas({ plan, situation }: ChangeFacts, holder: Holde
   })
 }
 
+/** Whether a replica has crashed or cannot start. One in a crash loop looks like a starting one during each attempt. */
 export function isDown(replica: ObservedReplica): boolean {
-  return hasCondition(replica, 'crashed', 'exited', 'down', 'blocked')
+  const isRetrying = replica.restarts > 0 && hasCondition(replica, 'starting', 'probe-fails')
+  return isRetrying || hasCondition(replica, 'crashed', 'exited', 'down', 'blocked')
 }
 
 /** The known keys of the holders that run. Their signatures are this stack's own. */

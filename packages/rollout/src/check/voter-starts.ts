@@ -4,7 +4,7 @@ import { isCometBft } from '@windlass/facts/cosmos-upgrade'
 import { askForeignVotes, type VoteQuery } from '@windlass/facts/foreign-votes'
 import type { NodeBaselines } from '@windlass/facts/node-baseline'
 import { claimsExcept, type Holder } from '@windlass/target/claim'
-import { crashOf } from '@windlass/target/condition'
+import { crashOf, hasCondition } from '@windlass/target/condition'
 import { guardsVote } from '@windlass/target/object-traits'
 import type { Observation } from '@windlass/target/observation'
 import type { VoterFile } from '@windlass/target/voter-file'
@@ -15,7 +15,7 @@ import { chainGateOf, haltUpgradeOf } from '../plan/chain-gate.ts'
 import { lastDeployed } from '../records/history.ts'
 import type { ChangeFacts } from './apply-rules.ts'
 import { removedStops } from './kept-stops.ts'
-import { isDown, type KeyStart, latestEndMs, runningKeys, type StartingReplica, startingReplicas } from './key-start.ts'
+import { type KeyStart, latestEndMs, runningKeys, type StartingReplica, startingReplicas } from './key-start.ts'
 import { replicasOf } from './situation.ts'
 import { awaitedSentries, startingSentries } from './starting-sentries.ts'
 
@@ -94,7 +94,7 @@ async function askRestart(
   // A crashing node may have come back and voted while the witnesses were watched.
   const observation = await target.observe({ isQuick: true, signal })
   const now = replicasOf({ observation }, holder).find((one) => one.name === name)
-  const mayHaveRun = now !== undefined && (!isDown(now) || crashOf(now)?.phase === 'retrying')
+  const mayHaveRun = now !== undefined && (!hasCondition(now, 'crashed', 'down', 'blocked') || crashOf(now)?.phase === 'retrying')
   const mayHaveVoted = lastVoteHeight === undefined ? mayHaveRun : readLastVote() !== lastVoteHeight
   return mayHaveVoted ? compare(observation) : { ...start, isUnstopped: true }
 }

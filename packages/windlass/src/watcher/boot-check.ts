@@ -8,6 +8,8 @@ import { openLocal } from '../target/open-local.ts'
 
 const [home = '', replica = '', endedAtMs = Date.now(), occasion = 'boot'] = process.argv.slice(2)
 const target = openLocal({ home, directory: dirname(home), environment: process.env })
+// On a busy machine, loading the client would use up the time that the witnesses have.
+await import('@windlass/service/http-request')
 const start = { replica, endedAtMs: Number(endedAtMs), isAtBoot: occasion === 'boot' }
 const answer = await askBeforeStart({ target, clock, signal: new AbortController().signal }, start)
 process.stdout.write(JSON.stringify(answer ?? { state: 'unknown' }), () => process.exit(0))
