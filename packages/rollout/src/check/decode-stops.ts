@@ -9,7 +9,7 @@ import { hasReplica, mayHoldKey } from './unnamed-starts.ts'
 
 type StopFacts = Pick<Situation, 'observation' | 'present' | 'absent' | 'wanted' | 'signers'>
 
-export const stopReasons: Readonly<Record<ReplicaStop['by'], string>> = {
+const stopReasons: Readonly<Record<ReplicaStop['by'], string>> = {
   user: 'a command has stopped it',
   engine: 'it was stopped through Docker',
   'key-guard': `it ${sharedKeyRisk}`,
