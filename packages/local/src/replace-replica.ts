@@ -33,11 +33,7 @@ function notStarted(seen: ReplicaStatus): CodedError {
 }
 
 function votesElsewhere({ name }: ReplicaStatus): CodedError {
-  return new CodedError(
-    'LOCAL_KEY_SIGNS',
-    `Something else has signed with the key of ${name}, which stays stopped.`,
-    {
-      hint: `Stop that signer for good, and then run \`windlass start ${name}\`.`,
-    },
-  )
+  return new CodedError('LOCAL_KEY_SIGNS', `Something else has signed with the key of ${name}, which stays stopped.`, {
+    hint: `Stop that signer for good, and then run \`windlass start ${name}\`.`,
+  })
 }

@@ -94,7 +94,8 @@ async function askRestart(
   // A crashing node may have come back and voted while the witnesses were watched.
   const observation = await target.observe({ isQuick: true, signal })
   const now = replicasOf({ observation }, holder).find((one) => one.name === name)
-  const mayHaveRun = now !== undefined && (!hasCondition(now, 'crashed', 'down', 'blocked') || crashOf(now)?.phase === 'retrying')
+  const mayHaveRun =
+    now !== undefined && (!hasCondition(now, 'crashed', 'down', 'blocked') || crashOf(now)?.phase === 'retrying')
   const mayHaveVoted = lastVoteHeight === undefined ? mayHaveRun : readLastVote() !== lastVoteHeight
   return mayHaveVoted ? compare(observation) : { ...start, isUnstopped: true }
 }
