@@ -133,7 +133,7 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
     storeScores: async (scored) => scoreLog?.write?.(scored),
     async publish({ scored, alerts, isUndone }) {
       await webhooks?.withdraw(isUndone)
-      await webhooks?.add(alerts)
+      await webhooks?.add(alerts.filter(({ replay }) => replay !== 'repeated'))
       await scoreLog?.add(scored)
     },
     metrics,

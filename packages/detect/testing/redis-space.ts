@@ -29,3 +29,15 @@ export async function savedByRules({ url, keyPrefix }: RedisSpace['config'], top
     0,
   )
 }
+
+/** Copies all keys of a space, and returns the function that restores them. */
+export async function backUp({ url, keyPrefix }: RedisSpace['config']): Promise<() => Promise<void>> {
+  const redis = new Redis(url)
+  const keys = await redis.keys(`${keyPrefix}*`)
+  const dumps = await Promise.all(keys.map(async (key) => ({ key, dump: await redis.dumpBuffer(key) })))
+  return async () => {
+    await redis.del(await redis.keys(`${keyPrefix}*`))
+    for (const { key, dump } of dumps) if (dump) await redis.restore(key, 0, dump, 'REPLACE')
+    redis.disconnect()
+  }
+}

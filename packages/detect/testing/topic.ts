@@ -82,6 +82,15 @@ export class Topic implements AsyncDisposable {
     await this.#admin.deleteRecords({ topics: [{ name: this.source.topic, partitions }] })
   }
 
+  /** Moves the group's offset of partition 0, as an operator does. Kafka refuses that while the group has members. */
+  async resetOffset(offset: bigint): Promise<void> {
+    const { groupId, topic: name } = this.source
+    await this.#admin.alterConsumerGroupOffsets({
+      groupId,
+      topics: [{ name, partitionOffsets: [{ partition: 0, offset }] }],
+    })
+  }
+
   async send(values: readonly string[]): Promise<void> {
     const { topic } = this.source
     for (let first = 0; first < values.length; first += 500)

@@ -101,7 +101,8 @@ export class BatchScorer {
       recoveries,
     } = await scoreBatch(options, { ...this.#options, raisesAlerts })
     for (const match of withheld.values()) this.#countWithheld(source, match)
-    const found = results.filter(isAnomaly)
+    const { replayed } = options.analysis
+    const found = results.filter(isAnomaly).map((anomaly) => replayed.mark(anomaly, batch))
     this.#options.sight?.observe(source.name, batch.subjects, [...found, ...folded])
     if (batch.block !== undefined || batch.subjects.length > 0)
       metrics.metric.streamProcessingDuration.observe((performance.now() - startedMs) / 1000)
@@ -113,7 +114,8 @@ export class BatchScorer {
     const isUndone = ({ source: name, blockHash, blockNumber }: ScoredTransactionJson) =>
       name === source.name && (dropped.has(blockHash ?? '') || (Number(blockNumber) === height && blockHash !== hash))
     await retryUntilDone({ action: () => publish({ scored: results, alerts, isUndone }), onFailure, signal })
-    await this.publishSummaries([...summaries, ...recoveries], signal)
+    const ofMonitors = summaries.map((summary) => replayed.mark(summary, batch))
+    await this.publishSummaries([...ofMonitors, ...recoveries, ...replayed.takeDue(batch, this.#options.now())], signal)
     // The scoring group counts every transaction, and those that it lists.
     const isUncounted = ({ score }: Anomaly) => score < (this.#options.anomalyThreshold ?? Number.POSITIVE_INFINITY)
     if (workOf(source) === 'rules') this.#count(source, batch, 0, found.filter(isUncounted))
@@ -179,7 +181,7 @@ export class BatchScorer {
     const { metric } = this.#options.metrics
     this.#scoredBySource.set(source.name, this.transactionsScored(source.name) + scored)
     metric.transactionsProcessed.inc({ source: source.name }, scored)
-    for (const { severity } of found) metric.anomaliesDetected.inc({ severity })
+    for (const { severity, replay } of found) if (replay === undefined) metric.anomaliesDetected.inc({ severity })
     if (source.kind === 'node' && position.height !== undefined) metric.sourceHeight.set(position.height)
   }
 }

@@ -7,6 +7,7 @@ import { invalidSnapshot } from '../store/snapshot.ts'
 import type { SnapshotStore } from '../store/snapshot-store.ts'
 import { Summaries } from './monitors/summaries.ts'
 import { Pipeline, type PipelineOptions } from './pipeline.ts'
+import { ReplayedAlerts } from './replayed-alerts.ts'
 
 /** The interval between snapshots is this many times the duration of one, which limits their cost. */
 const intervalFactor = 40
@@ -34,6 +35,7 @@ export interface ChainAnalysisOptions {
 /** Runs the pipeline of one source and stores snapshots of its history together with the position in the source. */
 export class ChainAnalysis {
   summaries: Summaries
+  replayed = new ReplayedAlerts()
   readonly #options: ChainAnalysisOptions
   #pipeline: Pipeline | undefined
   /** Height of the last block, if the source provides blocks. */
@@ -52,11 +54,13 @@ export class ChainAnalysis {
     this.#pipeline = undefined
     this.#height = undefined
     this.summaries = new Summaries(this.#options.namedMatches)
+    this.replayed = new ReplayedAlerts()
     const stored = await snapshots?.load(source)
     this.#savedAtMs = performance.now()
     if (stored === undefined) return undefined
     try {
-      const { position, summaries, state } = decode(stored)
+      const { position, summaries, replayed, state } = decode(stored)
+      this.replayed = new ReplayedAlerts(replayed)
       this.summaries = new Summaries(this.#options.namedMatches, summaries)
       const pipeline = this.#create([])
       pipeline.restore(state)
@@ -101,7 +105,7 @@ export class ChainAnalysis {
     const { source, kind, snapshots } = this.#options
     if (snapshots === undefined || this.#pipeline === undefined) return
     const startedMs = performance.now()
-    const header = JSON.stringify({ ...position, summaries: this.summaries.stored })
+    const header = JSON.stringify({ ...position, summaries: this.summaries.stored, replayed: this.replayed.stored })
     const snapshot = Buffer.concat([Buffer.from(`${header}\n`), this.#pipeline.snapshot()])
     await snapshots.save(source, snapshot)
     const endedMs = performance.now()
@@ -133,12 +137,13 @@ export class ChainAnalysis {
 function decode(stored: Uint8Array): {
   readonly position: SourcePosition
   readonly summaries: unknown
+  readonly replayed: unknown
   readonly state: Uint8Array
 } {
   const end = stored.indexOf(0x0a)
   try {
-    const { summaries, ...position } = JSON.parse(Buffer.from(stored.subarray(0, end)).toString())
-    return { position, summaries, state: stored.subarray(end + 1) }
+    const { summaries, replayed, ...position } = JSON.parse(Buffer.from(stored.subarray(0, end)).toString())
+    return { position, summaries, replayed, state: stored.subarray(end + 1) }
   } catch (cause) {
     throw invalidSnapshot('it has no position in the source', cause)
   }

@@ -64,7 +64,7 @@ function sourceCheck(source: Source, { detector, nowMs }: ReadyChecksOptions): D
     source.kind === 'kafka'
       ? `${source.work === 'rules' ? 'rules' : 'broker'} of ${source.name}`
       : `source ${source.name}`
-  const { phase, height, lagBlocks = 0, lagMessages, awaySinceMs = nowMs, lastError, lastGap } = source.state
+  const { phase, height, lagBlocks = 0, lagMessages, awaySinceMs = nowMs, lastError } = source.state
   const wasRead = height !== undefined || lagMessages !== undefined
   const problem = (reason: string): DegradableCheck => ({
     name,
@@ -72,26 +72,32 @@ function sourceCheck(source: Source, { detector, nowMs }: ReadyChecksOptions): D
     reason,
     isDegraded: true,
   })
+  const losses = recentLosses(source, nowMs)
+  const earlier = losses.length > 0 ? `; earlier, ${losses.join('; ')}` : ''
   const failure = detector.failureOf(source)
-  if (failure !== undefined) return problem(`Reading stopped: ${describeError(failure.error).message}`)
+  if (failure !== undefined) return problem(`Reading stopped: ${describeError(failure.error).message}${earlier}`)
   const at = height === undefined ? '' : `, at height ${height}`
   const awayMs = nowMs - awaySinceMs
-  const unread = unreadText(source, nowMs)
   if (phase === 'away') {
     const cause = lastError === undefined ? '' : `: ${describeError(lastError.error).message}`
-    const check = problem(`No answer for ${awayMs} ms${at}${cause}${unread ? `; earlier, ${unread}` : ''}`)
-    return { ...check, isDegraded: !wasRead || awayMs > toleratedOutageMs || unread !== undefined }
+    const check = problem(`No answer for ${awayMs} ms${at}${cause}${earlier}`)
+    return { ...check, isDegraded: !wasRead || awayMs > toleratedOutageMs || losses.length > 0 }
   }
-  const invalid = invalidMessages(source)
-  if (invalid !== undefined) return problem(invalid)
   const { gaps = [], late } = source.state
   const searches = gaps.map(({ from, to }) => `the logs of blocks ${from} to ${to} are still being searched`)
-  const delays = [late, ...searches, unread].filter((text) => text !== undefined)
-  if (delays.length > 0) return problem(delays.join('; '))
-  if (lastGap !== undefined && nowMs - lastGap.atMs < reportedGapMs) return problem(`${phase}${at}; ${lastGap.message}`)
+  const problems = [late, ...searches, ...losses].filter((text) => text !== undefined)
+  if (problems.length > 0) return problem(problems.join('; '))
   const blocks = lagBlocks === 0 ? '' : `, ${lagBlocks} blocks behind the head`
   const messages = lagMessages ? `, ${lagMessages} messages behind` : ''
   return { name, state: 'pass', reason: `${phase}${at}${blocks}${messages}` }
+}
+
+/** Lists what a source has recently failed to read. That stays true whether or not the source answers now. */
+function recentLosses(source: Source, nowMs: number): string[] {
+  const recent = (source.state.losses ?? []).filter(({ atMs }) => nowMs - atMs < reportedGapMs)
+  return [invalidMessages(source), unreadText(source, nowMs), ...recent.map(({ message }) => message)].filter(
+    (text) => text !== undefined,
+  )
 }
 
 /** Names the blocks that were recently given up. */

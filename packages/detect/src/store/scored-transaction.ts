@@ -79,6 +79,8 @@ export const scoredTransactionSchema = z.object({
   conditions: z.array(z.string()).readonly().optional(),
   /** Present if this is no alert, but the end of a condition. `hash` is then only an ID. */
   recovery: recoverySchema.optional(),
+  /** After a restore, `repeated` alerts are only listed. Receivers get one `summary`, whose `hash` is only an ID. */
+  replay: z.enum(['repeated', 'summary']).optional(),
   chainId: z.int().optional(),
   /** The chain in words. */
   chain: z.string().optional(),
@@ -105,6 +107,7 @@ type AnomalyFields =
   | 'explanation'
   | 'summary'
   | 'recovery'
+  | 'replay'
   | 'chainId'
   | 'chain'
   | 'link'

@@ -22,6 +22,7 @@ export const listedAlertSchema = shownAlertSchema.extend({
   conditions: z.array(z.string()).optional(),
   recovery: recoverySchema.optional(),
   summary: alertSummarySchema.optional(),
+  replay: z.string().optional(),
   isLive: z.boolean().optional(),
   isTest: z.boolean().optional(),
 })
@@ -39,8 +40,9 @@ export function groupOf({
   monitors,
   own,
   severity,
-}: Pick<ListedAlert, 'detector' | 'own' | 'monitors' | 'severity'>): string {
-  return JSON.stringify([detector, monitors, severity, own !== undefined])
+  replay,
+}: Pick<ListedAlert, 'replay' | 'detector' | 'own' | 'monitors' | 'severity'>): string {
+  return JSON.stringify([detector, monitors, severity, own !== undefined, replay])
 }
 
 /** Limits the messages that each group of alerts gets in one interval. */
@@ -89,8 +91,9 @@ export function messageOf(component: string, first: ListedAlert, others: readonl
   } = first
   const countOf = (alerts: readonly ListedAlert[]) => alerts.reduce((sum, one) => sum + (one.summary?.matches ?? 1), 0)
   const title = `${component}: ${explanation}`
+  const subject = first.isBlock ? 'Block' : 'Transaction'
   const text = [
-    `${first.isBlock ? 'Block' : 'Transaction'} ${hash}, severity ${severity}.`,
+    `${first.replay === 'summary' ? 'Summary' : subject} ${hash}, severity ${severity}.`,
     ...(others.length > 0 ? [`And ${countOf(others)} more of this kind.`] : []),
     // The end of a long explanation, such as the reason of a failure, is cut from the title.
     ...(title.length > longestTitle ? [cut(explanation, longestExplanation)] : []),

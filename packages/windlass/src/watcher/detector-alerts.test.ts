@@ -39,8 +39,13 @@ const eventOf = (alert: Partial<ListedAlert>, id = ''): WatchEvent => ({
 })
 const matchesIn = (messages: readonly NewEvent[]) => messages.reduce((sum, { alert }) => sum + (alert?.matches ?? 0), 0)
 
-test('each of thousands of late matches is sent once, alone or counted, but none of a file', async () => {
-  const listed = Array.from({ length: 2_501 }, (_, index) => ({ ...match, hash: `0x${index}`, isLive: index > 0 }))
+test('each of thousands of late matches is sent once, alone or counted, but none of a file or a replay', async () => {
+  const listed = Array.from({ length: 2_502 }, (_, index) => ({
+    ...match,
+    hash: `0x${index}`,
+    isLive: index > 0,
+    replay: index === 1 ? 'repeated' : undefined,
+  }))
   const call = async ({ request }: { request: CallRequest }) => {
     const { severity, skip, limit } = Object.fromEntries(new URLSearchParams(request.path.split('?')[1]))
     const anomalies = severity === 'medium' ? listed.slice(Number(skip), Number(skip) + Number(limit)) : []

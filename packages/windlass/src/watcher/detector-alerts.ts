@@ -72,7 +72,8 @@ export function detectorAlerts(watching: Watching, source: AlertSource): Watcher
       state.alerts = state.alerts.filter(isValid)
       followed.recover(listed, clock.nowMs())
       const fromMs = Math.max(state.sinceMs, clock.nowMs() - oldestMs)
-      const isNews = (alert: ListedAlert) => !alert.isTest && (alert.isLive || alert.timestamp * 1_000 >= fromMs)
+      const isNews = (alert: ListedAlert) =>
+        !alert.isTest && alert.replay !== 'repeated' && (alert.isLive || alert.timestamp * 1_000 >= fromMs)
       const wanted = read.filter((alert) => alert.recovery === undefined && isNews(alert) && isChosen(rules, alert))
       const sent = new Set([...state.alerts, ...(state.listedAlerts[component] ?? []).filter(isValid)])
       const unsent = wanted.filter((alert) => ![alert.hash, keyOf(alert), markOf(alert)].some((key) => sent.has(key)))

@@ -3,6 +3,7 @@ import type { SourcePosition } from '../sources/source.ts'
 import { pause, untilAborted } from '../waiting/wait.ts'
 import { describeTopic, type JoinOptions, joinGroup, leaveGroup, type Membership } from './join-group.ts'
 import { highestOffsets, type Offsets } from './offsets.ts'
+import { commitWithName, findCommitters } from './own-commits.ts'
 import { listOffsets, PartitionFetcher } from './partition-fetcher.ts'
 
 const lagIntervalMs = 2_000
@@ -20,6 +21,7 @@ export interface Assignment {
 /** One membership in a consumer group, from join to leave. The first error ends it; the caller then joins again. */
 export class GroupSession implements AsyncDisposable {
   readonly #topic: string
+  readonly #options: JoinOptions
   readonly #membership: Membership
   readonly #ended = new AbortController()
   readonly #signal: AbortSignal
@@ -28,7 +30,9 @@ export class GroupSession implements AsyncDisposable {
   /** Partitions were added to the topic, or it was recreated. The group notices only after a member has rejoined. */
   #hasChanged = false
 
-  private constructor({ source, signal }: JoinOptions, membership: Membership) {
+  private constructor(options: JoinOptions, membership: Membership) {
+    const { source, signal } = options
+    this.#options = options
     this.#topic = source.topic
     this.#membership = membership
     this.#signal = AbortSignal.any([signal, this.#ended.signal])
@@ -122,13 +126,30 @@ export class GroupSession implements AsyncDisposable {
 
   /** Commits the offsets at which the group continues. */
   async commit(next: Offsets): Promise<void> {
+    if (next.size === 0 || (await this.tryCommitWithName(next))) return
     const offsets = Array.from(next, ([partition, offset]) => ({
       topic: this.#topic,
       partition,
       offset,
       leaderEpoch: -1,
     }))
-    if (offsets.length > 0) await this.consumer.commit({ offsets })
+    // Only the client's own commit finds a new coordinator, and joins the group again.
+    await this.consumer.commit({ offsets })
+    await this.tryCommitWithName(next)
+  }
+
+  /** Commits offsets as those of this consumer, and returns whether it did. Scoring has no history, so it needs no name. */
+  async tryCommitWithName(next: Offsets): Promise<boolean> {
+    if (this.#options.work === 'scoring') return false
+    return untilAborted(commitWithName(this.consumer, this.#options, next), this.#signal).then(
+      () => true,
+      () => false,
+    )
+  }
+
+  /** See {@link findCommitters}. */
+  findCommitters(): Promise<ReadonlyMap<number, string>> {
+    return findCommitters({ ...this.#options, signal: this.#signal })
   }
 
   /** Sets the offsets from which the lag is counted. */

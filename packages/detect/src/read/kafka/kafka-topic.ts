@@ -1,6 +1,7 @@
 import type { KafkaSource } from '../../schemas/detector-config.ts'
 import type {
   BatchSource,
+  Loss,
   ReadOptions,
   SourcedBatch,
   SourceEvents,
@@ -17,6 +18,7 @@ import { brokerAway, isRebalance } from './kafka-client.ts'
 import { formatOffsets, highestOffsets, type Offsets, parseOffsets } from './offsets.ts'
 import type { TopicMessage } from './partition-fetcher.ts'
 import { subjectsIn, withContent } from './read-message.ts'
+import { Replay } from './replay.ts'
 import { TrailingOffsets } from './trailing-offsets.ts'
 import { UncommittedMessages } from './uncommitted-messages.ts'
 
@@ -30,6 +32,8 @@ const maxScoredAtOnce = 2_000
 /** Messages and time by which the share of invalid ones is judged. */
 const recentMessages = 1_000
 const recentMs = 10 * 60 * 1000
+
+type LossKind = 'history' | 'topic' | 'logs' | 'messages'
 
 export interface KafkaTopicOptions {
   readonly name: string
@@ -72,12 +76,13 @@ export class KafkaTopic implements BatchSource {
   #failedSession: GroupSession | undefined
   /** ID of the topic for which the group has started again, because it replaced an earlier one. */
   #restartedId: string | undefined
-  #lastGap: SourceState['lastGap']
+  /** The last loss of each kind, so that a frequent kind hides no other. */
+  readonly #losses = new Map<LossKind, Loss>()
   /** About the last thousand messages. */
   #invalid = { count: 0, total: 0, lastProblem: '' }
   #judgedAtMs = 0
   #lateMessages: number | undefined
-  #note: string | undefined
+  readonly #notes = new Set<string>()
 
   constructor(options: KafkaTopicOptions) {
     this.name = options.name
@@ -92,9 +97,9 @@ export class KafkaTopic implements BatchSource {
     const state = {
       ...this.#state,
       invalid,
-      lastGap: this.#lastGap,
+      losses: [...this.#losses.values()],
       lateMessages: this.#lateMessages,
-      note: this.#note,
+      notes: [...this.#notes],
     }
     const awaySinceMs = this.#uncommittedSinceMs
     return awaySinceMs === undefined ? state : { ...state, phase: 'away', awaySinceMs }
@@ -128,25 +133,34 @@ export class KafkaTopic implements BatchSource {
     assignment: Assignment,
     options: ReadOptions,
   ): AsyncGenerator<SourcedBatch> {
-    const { start, committed } = await this.#resume(session, options)
-    const fetcher = await session.read(assignment, committed, this.#noteDeleted)
-    const reader = new ChainReader(fetcher, start)
+    const { start, replay } = await this.#resume(session, options)
+    const fetcher = await session.read(assignment, replay.from, this.#noteDeleted)
+    const offsets = formatOffsets(highestOffsets(parseOffsets(start?.offsets), fetcher.position))
+    const reader = new ChainReader(fetcher, { ...start, offsets })
     const uncommitted = new UncommittedMessages()
-    const commit = () => this.#commit(session, uncommitted)
+    let isSaved = true
+    const commit = () => {
+      isSaved = true
+      return this.#commit(session, uncommitted)
+    }
     while (assignment.isCurrent()) {
       const { messages, parts, scoreOnly } = await reader.next()
       this.#noteDisorder(reader.takeDisorder())
-      uncommitted.add(messages)
+      // Replayed messages have their dead letters already, and the committed offsets must keep marking the end of the replay.
+      uncommitted.add(messages.filter((read) => !replay.includes(read)))
+      if (messages.length > 0) isSaved = false
       // An empty batch lets the caller commit the earlier ones.
-      if (uncommitted.isEmpty || !assignment.isCurrent()) continue
+      if (isSaved || !assignment.isCurrent()) continue
       const common = {
         position: { ...reader.position, topicId: session.topicId },
+        replay: replay.partIn(messages, reader.position),
         isCommitUrgent: uncommitted.isFull,
         commit,
       }
       if (scoreOnly.length > 0)
         yield { ...common, subjects: scoreOnly, dropped: [], isScoreOnly: true, isPartial: true }
       for (const part of parts) yield { ...common, ...part, isPartial: part !== parts.at(-1) }
+      if (common.replay) session.noteProcessed(parseOffsets(common.position.offsets))
     }
   }
 
@@ -155,8 +169,8 @@ export class KafkaTopic implements BatchSource {
     assignment: Assignment,
     options: ReadOptions,
   ): AsyncGenerator<SourcedBatch> {
-    const { start, committed } = await this.#resume(session, options)
-    const from = highestOffsets(committed, parseOffsets(start?.offsets), parseOffsets(start?.ruleOffsets))
+    const { start, committed, replay } = await this.#resume(session, options)
+    const from = highestOffsets(replay.from, parseOffsets(start?.offsets), parseOffsets(start?.ruleOffsets))
     const fetcher = await session.read(assignment, from, this.#noteDeleted)
     const reader = new ChainReader(fetcher, { offsets: formatOffsets(fetcher.position), blocks: start?.blocks })
     const trailing = new TrailingOffsets(session, committed, from)
@@ -173,8 +187,13 @@ export class KafkaTopic implements BatchSource {
         trailing.noteSaved(parseOffsets(offsets))
         isSaved = true
       }
-      for (const part of parts)
-        yield { ...part, position, isPartial: part !== parts.at(-1), hasBacklog: fetcher.hasBacklog, commit }
+      const common = {
+        position,
+        replay: replay.partIn(messages, reader.position),
+        hasBacklog: fetcher.hasBacklog,
+        commit,
+      }
+      for (const part of parts) yield { ...part, ...common, isPartial: part !== parts.at(-1) }
       session.noteProcessed(parseOffsets(offsets))
     }
   }
@@ -215,15 +234,21 @@ export class KafkaTopic implements BatchSource {
   async #resume(
     session: GroupSession,
     { resume }: ReadOptions,
-  ): Promise<{ readonly start: SourcePosition | undefined; readonly committed: Offsets }> {
+  ): Promise<{ readonly start: SourcePosition | undefined; readonly committed: Offsets; readonly replay: Replay }> {
     const stored = await resume()
     const start = await this.#validated(session, stored)
     const committed = await session.findCommitted()
     if (stored === undefined && this.#options.isHistoryShared && committed.values().some((offset) => offset > 0n)) {
-      this.#lastGap = { message: lostHistory, atMs: this.#options.now() }
+      this.#losses.set('history', { message: lostHistory, atMs: this.#options.now() })
       this.#options.events.onNote(this.name, lostHistory)
     }
-    return { start, committed }
+    const sharesHistory = (consumer: string) => this.#options.isHistoryShared || consumer === this.#options.clientName
+    const replay = await Replay.find({ session, start, committed, sharesHistory })
+    if (replay.skippedMessages > 0)
+      this.#addNote(
+        `skips ${replay.skippedMessages} messages, because the offsets of its group were moved past its history`,
+      )
+    return { start, committed, replay }
   }
 
   /** Returns the position of the history, unless it belongs to an earlier topic of the same name. */
@@ -233,7 +258,7 @@ export class KafkaTopic implements BatchSource {
     // The committed offsets may belong to the earlier topic too.
     await session.startAgain()
     this.#restartedId = session.topicId
-    this.#noteGap('the topic was deleted and created again, and is read from its beginning')
+    this.#noteGap('topic', 'the topic was deleted and created again, and is read from its beginning')
     return undefined
   }
 
@@ -244,17 +269,22 @@ export class KafkaTopic implements BatchSource {
       this.#lateMessages = (this.#lateMessages ?? 0) + late
       events.onLate(source.topic, late)
     }
-    if (lateLogs > 0) this.#noteGap(`${lateLogs} logs came after their block was analysed; export one block at a time`)
-    if (!lacksIndex || this.#note !== undefined) return
-    this.#note = `source ${this.name} ${noIndexNote}`
-    events.onNote(this.name, this.#note)
+    if (lateLogs > 0)
+      this.#noteGap('logs', `${lateLogs} logs came after their block was analysed; export one block at a time`)
+    if (lacksIndex) this.#addNote(noIndexNote)
+  }
+
+  #addNote(text: string): void {
+    const note = `source ${this.name} ${text}`
+    if (!this.#notes.has(note)) this.#options.events.onNote(this.name, note)
+    this.#notes.add(note)
   }
 
   readonly #noteDeleted = (count: number): void =>
-    this.#noteGap(`Kafka deleted ${count} messages before they were read`)
+    this.#noteGap('messages', `Kafka deleted ${count} messages before they were read`)
 
-  #noteGap(message: string): void {
-    this.#lastGap = { message, atMs: this.#options.now() }
+  #noteGap(kind: LossKind, message: string): void {
+    this.#losses.set(kind, { message, atMs: this.#options.now() })
     this.#options.events.onGap(this.name, message)
   }
 
@@ -272,6 +302,7 @@ export class KafkaTopic implements BatchSource {
     try {
       if (ownLetters.length === 0) await session.commit(next)
       else if (!(await this.#deadLetters.send(ownLetters, { consumer: session.consumer, read, isSuperseded }))) return
+      else await session.tryCommitWithName(next)
     } catch (error) {
       // The messages will be delivered again, to this consumer or another.
       if (!isRebalance(error)) this.#uncommittedSinceMs ??= this.#options.now()

@@ -5,6 +5,8 @@ import { servicesOf } from '../../../testing/services.ts'
 import { temporaryDirectory } from '../../../testing/temporary-directory.ts'
 import { Topic } from '../../../testing/topic.ts'
 import { transactionMessages } from '../../../testing/transaction-messages.ts'
+import { ModelTopic } from '../../store/kafka/model-topic.ts'
+import { directoryFiles } from '../files/shared-files.ts'
 
 const { brokers, missing } = servicesOf(process.env)
 
@@ -39,4 +41,28 @@ test('a consumer replaces connections that go silent, and loses no message', asy
   connections.forEach(silence)
   await topic.send(messages.slice(500))
   await expect.poll(listed, { timeout: 300_000, interval: 500 }).toBe(messages.length)
+})
+
+test('replicas share models again after their connections have gone silent', async ({ skip }) => {
+  skip(missing !== undefined, missing)
+  await using topic = await Topic.create({ brokers, partitions: 1 })
+  await using replicas = new AsyncDisposableStack()
+  const connections = collectConnections()
+  const start = async (clientName: string) => {
+    const local = await directoryFiles({ directory: replicas.use(await temporaryDirectory()).path })
+    const files = new ModelTopic({ source: topic.source, clientName, local })
+    const stop = new AbortController()
+    const followed = files.follow({ signal: stop.signal, onFailure: () => {} })
+    replicas.defer(() => {
+      stop.abort()
+      return followed
+    })
+    return files
+  }
+  const [writer, reader] = [await start('writer'), await start('reader')]
+  const share = (name: string) => writer.write(name, Buffer.from('a model')).then(() => reader.names())
+  await expect.poll(() => share('before'), { interval: 500 }).toContain('before')
+
+  connections.forEach(silence)
+  await expect.poll(() => share('after'), { timeout: 300_000, interval: 500 }).toContain('after')
 })

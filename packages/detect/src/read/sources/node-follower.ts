@@ -73,7 +73,7 @@ export class NodeFollower implements BlockSource {
   /** Number of consecutive failures. */
   #failures = 0
   #lastError: SourceState['lastError']
-  #lastGap: SourceState['lastGap']
+  #losses: SourceState['losses']
   /** Nodes that serve another chain than before. If all do, the chain was recreated. */
   readonly #elsewhere = new Set<string>()
 
@@ -110,7 +110,7 @@ export class NodeFollower implements BlockSource {
       height,
       lagBlocks: height === undefined ? undefined : Math.max(0, (this.#head.height ?? height) - height),
       lastError: this.#lastError,
-      lastGap: this.#lastGap,
+      losses: this.#losses,
       blind: monitors && (this.#blindness() ?? late),
       late: monitors ? undefined : late?.reason,
       blockAgeSeconds: this.#lateness.ageSeconds(now()),
@@ -317,7 +317,7 @@ export class NodeFollower implements BlockSource {
   }
 
   #reportGap(message: string): void {
-    this.#lastGap = { message, atMs: this.#options.now() }
+    this.#losses = [{ message, atMs: this.#options.now() }]
     this.#options.events.onGap(this.name, message)
   }
 

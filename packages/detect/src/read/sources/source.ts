@@ -7,6 +7,12 @@ import type { SkippedFile } from './block-paths.ts'
 /** What a consumer group does with a topic. With `parallelScoring`, scoring and the rules each have their own. */
 export type TopicWork = 'scoring' | 'rules' | 'both'
 
+/** Transactions or a history that were gone before they could be read, in one sentence. */
+export interface Loss {
+  readonly message: string
+  readonly atMs: number
+}
+
 /** The state of a source. */
 export interface SourceState
   extends Readonly<Pick<SourceStatus, 'blind' | 'unreadBlocks' | 'blockAgeSeconds' | 'gaps'>> {
@@ -26,13 +32,12 @@ export interface SourceState
   readonly partitions?: readonly number[] | undefined
   /** Number of transactions and logs that came after their block was analysed. */
   readonly lateMessages?: number | undefined
-  /** A circumstance that is no fault but affects the alerts, in one sentence. */
-  readonly note?: string | undefined
+  /** Circumstances that are no faults but affect the alerts, each in one sentence. */
+  readonly notes?: readonly string[] | undefined
   /** Number of invalid messages among the latest; absent if all are valid. */
   readonly invalid?: { readonly count: number; readonly total: number; readonly lastProblem: string } | undefined
   readonly lastError?: { readonly error: unknown; readonly atMs: number } | undefined
-  /** The last transactions that were gone before they could be read, in one sentence. */
-  readonly lastGap?: { readonly message: string; readonly atMs: number } | undefined
+  readonly losses?: readonly Loss[] | undefined
 }
 
 /** Each callback gets the name of a source or topic when something happens there. */
@@ -124,6 +129,8 @@ export interface SourcedBatch {
   readonly isLast?: boolean
   /** Whether the transactions only get the model's score, because the rules see them elsewhere. Their order is arbitrary. */
   readonly isScoreOnly?: boolean
+  /** Present while committed messages are read again after a restore; `hashes` are their transactions. */
+  readonly replay?: { readonly hashes: ReadonlySet<string>; readonly isLast: boolean } | undefined
   /** Whether more is waiting to be read, so that snapshots should take less of the time. */
   readonly hasBacklog?: boolean
   /** Whether the position is reached only with a later batch, so that this one must not be committed. */

@@ -3,6 +3,7 @@ import { Redis, type RedisOptions } from 'ioredis'
 import { readSecret } from '../../read/files/read-secret.ts'
 import { tlsOptions } from '../../read/files/tls-options.ts'
 import type { RedisConfig } from '../../schemas/detector-config.ts'
+import type { KnownAddresses } from './known-addresses.ts'
 
 /** A connection is replaced if no byte arrives for this long while a response is due. A large response may take longer. */
 const maxSilenceMs = 5_000
@@ -16,7 +17,7 @@ const maxRetryDelayMs = 2_000
  *
  * @throws CodedError `DETECT_SECRET_UNREADABLE`
  */
-export async function createRedis(config: RedisConfig, name: string): Promise<Redis> {
+export async function createRedis(config: RedisConfig, name: string, addresses: KnownAddresses): Promise<Redis> {
   const common = {
     connectionName: name,
     keyPrefix: config.keyPrefix,
@@ -32,9 +33,10 @@ export async function createRedis(config: RedisConfig, name: string): Promise<Re
   if ('urlFile' in config) return new Redis(await readAddress(config.urlFile), common)
   const { username } = config
   const password = config.passwordFile && (await readSecret(config.passwordFile))
-  if ('url' in config) return new Redis(withPassword(config.url, username, password ?? ''), common)
+  if ('url' in config)
+    return followingPassword(new Redis(withPassword(config.url, username, password ?? ''), common), config.passwordFile)
   const { sentinels, masterName, sentinelPasswordFile } = config
-  return new Redis({
+  const redis = new Redis({
     ...common,
     sentinels,
     name: masterName,
@@ -45,6 +47,24 @@ export async function createRedis(config: RedisConfig, name: string): Promise<Re
     sentinelPassword: sentinelPasswordFile && (await readSecret(sentinelPasswordFile)),
     sentinelCommandTimeout: sentinelTimeoutMs,
     sentinelRetryStrategy: retryDelayMs,
+    // A certificate is checked against the name of its host.
+    natMap: (hostAndPort) => (common.tls ? null : addresses.endpointOf(hostAndPort)),
+  })
+  return followingPassword(redis, config.passwordFile)
+}
+
+/** Makes a refused client alternate between the password in the file and the last accepted one. Either side may change first. */
+function followingPassword(redis: Redis, passwordFile: string | undefined): Redis {
+  if (passwordFile === undefined) return redis
+  let accepted = redis.options.password
+  redis.on('ready', () => {
+    accepted = redis.options.password
+  })
+  return redis.on('error', async ({ message }) => {
+    if (!message.startsWith('WRONGPASS')) return
+    const refused = redis.options.password
+    const newest = await readSecret(passwordFile).catch(() => refused)
+    redis.options.password = newest === refused ? accepted : newest
   })
 }
 

@@ -4,6 +4,7 @@ import type { Redis } from 'ioredis'
 import { untilAborted } from '../../read/waiting/wait.ts'
 import type { RedisConfig } from '../../schemas/detector-config.ts'
 import { createRedis } from './create-redis.ts'
+import { KnownAddresses } from './known-addresses.ts'
 
 /** Time for the first connection at the start, after which the process goes on without. */
 const firstConnectionMs = 2_000
@@ -53,7 +54,7 @@ export class RedisConnection implements AsyncDisposable {
   readonly #pending = new Set<(error: Error) => void>()
   #state: RedisState
 
-  private constructor(redis: Redis, options: RedisConnectionOptions) {
+  private constructor(redis: Redis, addresses: KnownAddresses, options: RedisConnectionOptions) {
     this.#redis = redis
     this.#options = options
     this.#state = { phase: 'away', sinceMs: options.now(), wasUp: false }
@@ -62,7 +63,10 @@ export class RedisConnection implements AsyncDisposable {
       .on('close', () => this.#noteAway())
       .on('close', () => this.#rejectPending())
       .on('error', (error: unknown) => this.#noteAway(error))
-    this.#heartbeat = setInterval(() => redis.ping().catch(() => {}), heartbeatMs).unref()
+    this.#heartbeat = setInterval(
+      () => Promise.allSettled([redis.ping(), addresses.refresh(redis)]),
+      heartbeatMs,
+    ).unref()
   }
 
   /**
@@ -71,8 +75,9 @@ export class RedisConnection implements AsyncDisposable {
    * @throws CodedError `DETECT_REDIS_CLUSTER` if the server is one of several masters, which share the keys.
    */
   static async open(options: RedisConnectionOptions): Promise<RedisConnection> {
-    const redis = await createRedis(options.config, options.name)
-    const connection = new RedisConnection(redis, options)
+    const addresses = new KnownAddresses()
+    const redis = await createRedis(options.config, options.name, addresses)
+    const connection = new RedisConnection(redis, addresses, options)
     const outcome = Promise.withResolvers<void>()
     for (const event of ['ready', 'close', 'error']) redis.once(event, () => outcome.resolve())
     await untilAborted(outcome.promise, AbortSignal.timeout(firstConnectionMs)).catch(() => {})

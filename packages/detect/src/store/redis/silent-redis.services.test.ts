@@ -65,3 +65,24 @@ test.concurrent('a snapshot that takes longer than the deadline is stored and lo
   expect(await files.load('topic')).toBeUndefined()
   expect(link.connections()).toBe(1)
 })
+
+test.concurrent('reconnects with a rotated password, but only once the server has it', async ({ expect }) => {
+  await using directory = await temporaryDirectory()
+  const passwordFile = join(directory.path, 'password')
+  await writeFile(passwordFile, 'first')
+  await using server = await startRedis([])
+  await using operator = await openRedis({ url: server.url, keyPrefix: '' })
+  const setPassword = (password: string) =>
+    operator.run('configure', (redis) =>
+      redis.multi().config('SET', 'requirepass', password).client('KILL', 'TYPE', 'NORMAL').exec(),
+    )
+  await setPassword('first')
+  await using connection = await openRedis({ url: server.url, keyPrefix: '', passwordFile })
+  const clientId = () => connection.run('identify', (redis) => redis.client('ID'))
+  await writeFile(passwordFile, 'second')
+  for (const password of ['first', 'second']) {
+    const before = await clientId()
+    await setPassword(password)
+    await expect.poll(clientId).toBeGreaterThan(before)
+  }
+})
