@@ -114,8 +114,7 @@ environments:
                   { from: external, store: vault, key: anomaly-detection/copies, property: access-key-id }
                 aws-secret-access-key:
                   { from: external, store: vault, key: anomaly-detection/copies, property: secret-access-key }
-        entry: { form: gateway } # an Ingress cannot divide requests
-        api: { rollout: { strategy: canary, steps: [5, 25, 50] } }
+        entry: { form: gateway }
         watcher: { enabled: true }
 
   staging:

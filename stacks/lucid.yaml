@@ -150,6 +150,7 @@ components:
     needs: [mongodb]
     secrets: { database-password: *database-password }
     storage: { size: 100Gi, class: fast }
+    backup: *backup
 
   chunk-processor:
     kind: service
@@ -371,6 +372,7 @@ environments:
                 aws-secret-access-key: { from: external, store: vault, key: lucid/copies, property: secret-access-key }
               class: fast-temporary # like `fast`, but it deletes released volumes
         elasticsearch: *copied
+        session-storage: *copied
         redis: { backup: { copies: { <<: *copies, class: null } } }
         entry: { form: gateway } # an Ingress cannot divide requests
         api-gateway: { rollout: { strategy: canary, steps: [5, 25, 50] } }

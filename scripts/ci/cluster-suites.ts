@@ -112,7 +112,7 @@ export const clusterSuites: readonly Suite[] = [
   },
   {
     name: 'xai-guide',
-    minutes: 10,
+    minutes: 20,
     sources: ['docs/systems/xai.md', 'stacks/xai.yaml'],
     tests: ['test/guides/xai'],
     needs: ['cluster', 'addons', 'templates'],
@@ -120,7 +120,7 @@ export const clusterSuites: readonly Suite[] = [
   },
   {
     name: 'anomaly-guide',
-    minutes: 10,
+    minutes: 20,
     sources: ['docs/systems/anomaly.md', 'stacks/anomaly.yaml'],
     tests: ['test/guides/anomaly'],
     needs: ['cluster', 'addons', 'templates', 'kafka'],
@@ -128,7 +128,7 @@ export const clusterSuites: readonly Suite[] = [
   },
   {
     name: 'lucid-guide',
-    minutes: 10,
+    minutes: 20,
     sources: ['docs/systems/lucid.md', 'stacks/lucid.yaml'],
     tests: ['test/guides/lucid'],
     needs: ['cluster', 'addons', 'templates'],
@@ -177,7 +177,15 @@ export const clusterSuites: readonly Suite[] = [
     needs: ['cluster', 'ethereum'],
     place: 'cluster',
   },
-  // The last two suites disturb the cluster for a while, so no other one may follow them.
+  // The last three suites disturb the cluster for a while, so no other one may follow them.
+  {
+    name: 'cluster-lost-cache',
+    minutes: 10,
+    sources: ['packages/render/src/{kubernetes/components/cache,scripts}', 'packages/detect/src/store/redis'],
+    tests: ['test/cluster/faults/cache-lost'],
+    needs: ['cluster', 'addons'],
+    place: 'cluster',
+  },
   {
     name: 'cluster-lost-machines',
     minutes: 10,

@@ -1,4 +1,5 @@
 import type { Rendered } from '@windlass/target/resource'
+import { type ChangedSecret, changedSecrets } from './access/changed-secrets.ts'
 import { type Capabilities, readCapabilities } from './api/capabilities.ts'
 import { type ConnectionOptions, openConnection } from './api/connection.ts'
 import type { Architectures } from './architectures.ts'
@@ -18,6 +19,7 @@ export interface ClusterQuestions {
   apiRequests(): number
   capabilities(signal: AbortSignal): Promise<Capabilities>
   architectures(signal: AbortSignal): Promise<Architectures>
+  changedSecrets(signal: AbortSignal): Promise<readonly ChangedSecret[]>
   /** See `runPreflight`. */
   preflight(options: Omit<PreflightOptions, 'scope'>): Promise<readonly CheckResult[]>
   /** See `runGoLive`. */
@@ -55,6 +57,7 @@ export async function openCluster({ namespace, stack, limits, ...access }: Clust
       nowMs: () => connection.now(),
       apiRequests: () => connection.requests,
       capabilities: (signal) => readCapabilities(connection, signal),
+      changedSecrets: (signal) => changedSecrets(scope, signal),
       async architectures(signal) {
         const { readArchitectures } = await import('./architectures.ts')
         return readArchitectures(scope, signal)

@@ -5,6 +5,8 @@ type ScriptName =
   | 'copies'
   | 'ensure-topics'
   | 'export-history'
+  | 'follow-redis-hosts'
+  | 'follow-redis-password'
   | 'guard-last-vote'
   | 'import-history'
   | 'is-synced'
@@ -16,6 +18,7 @@ type ScriptName =
   | 'start-redis'
   | 'start-redis-proxy'
   | 'start-validator'
+  | 'stop-redis'
   | 'take-backup'
 
 /**

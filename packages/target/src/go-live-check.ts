@@ -34,7 +34,13 @@ export type GoLiveFact =
   /** The password of the copies is kept outside the cluster too. */
   | { readonly kind: 'password-kept' }
   /** The ingress answered under the load that its limits allow for one client. */
-  | { readonly kind: 'load-tested'; readonly host: string; readonly requestsPerSecond: number }
+  | {
+      readonly kind: 'load-tested'
+      readonly host: string
+      readonly requestsPerSecond: number
+      readonly isAllowed: boolean
+      readonly needsLogin: boolean
+    }
   /** A service account has exactly these rights in the Kubernetes API. */
   | {
       readonly kind: 'rights-exact'

@@ -91,3 +91,12 @@ export function keepsNoData({ id, body }: Resource): boolean {
   const volumes: readonly object[] = Object(body).spec?.template?.spec?.volumes ?? []
   return id.startsWith('apps/v1/Deployment/') && volumes.every((one) => volumesWithoutData.some((kind) => kind in one))
 }
+
+/** Annotation of a cache's pods: whether Redis accepts a changed password besides the one with which it started. */
+export const followsPasswordAnnotation = 'windlass.dev/follows-password'
+
+/** Reads {@link followsPasswordAnnotation}. Other workloads lack it, as do the caches of Windlass 0.3 and earlier. */
+export function followsPassword({ body }: Resource): boolean | undefined {
+  const value: string | undefined = Object(body).spec?.template?.metadata?.annotations?.[followsPasswordAnnotation]
+  return value === undefined ? undefined : value === 'true'
+}

@@ -25,11 +25,11 @@ metadata:
     app.kubernetes.io/managed-by: windlass
 spec:
   hard:
-    requests.cpu: 15725m
-    requests.memory: 42640Mi
-    limits.cpu: 75750m
-    limits.memory: 137600Mi
-    pods: "55"
+    requests.cpu: 12075m
+    requests.memory: 35120Mi
+    limits.cpu: 61750m
+    limits.memory: 105Gi
+    pods: "40"
 ---
 apiVersion: v1
 kind: LimitRange
@@ -229,7 +229,7 @@ automountServiceAccountToken: false
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: anomaly-detection-redis-config-8b3bc1a0
+  name: anomaly-detection-redis-config-f73ed957
   namespace: blockchain-anomaly-detection
   labels:
     app.kubernetes.io/name: redis
@@ -250,36 +250,45 @@ data:
     save 900 1 300 10 60 10000
   ping: |
     set -eu
-    password_file=/run/secrets/windlass/password
-    if [ -f "$password_file" ]; then
-      REDISCLI_AUTH=$(cat "$password_file")
-      export REDISCLI_AUTH
-    fi
-    for port; do [ "$(redis-cli -h 127.0.0.1 -p "$port" ping)" = PONG ]; done
+    for file in /run/secrets/windlass/password /run/redis/first-password; do
+      [ ! -f "$file" ] || REDISCLI_AUTH=$(cat "$file")
+    done
+    export REDISCLI_AUTH
+    [ "$(redis-cli -h 127.0.0.1 -p "$1" ping)" = PONG ]
+    [ $# -gt 1 ] || exit 0
+    redis-cli -h 127.0.0.1 -p "$2" ping | grep -qE '^(PONG|NOAUTH)'
+    redis-cli -h 127.0.0.1 -p "$WINDLASS_REDIS_PORT" role | grep -qxE 'master|connected'
   start-redis: |
     set -eu
     umask 077
     password_file=/run/secrets/windlass/password
+    first_password_file=/run/redis/first-password
 
-    quoted_password() {
-      sed 's/["\\]/\\&/g' "$password_file"
+    quoted() {
+      sed 's/["\\]/\\&/g' "$1"
     }
 
     find_master() {
       self=$POD_NAME.$WINDLASS_POD_DOMAIN
-      master=$(timeout 3 redis-cli -h "$WINDLASS_SENTINEL_HOST" -p "$WINDLASS_SENTINEL_PORT" \
-        sentinel get-master-addr-by-name "$WINDLASS_MASTER_NAME" 2>/dev/null | head -n 1) || master=
-      [ -n "$master" ] || master=${POD_NAME%-*}-0.$WINDLASS_POD_DOMAIN
+      for host in "$WINDLASS_SENTINEL_HOST" $WINDLASS_POD_HOSTS; do
+        [ "$host" != "$self" ] || continue
+        master=$(timeout 3 redis-cli -h "$host" -p "$WINDLASS_SENTINEL_PORT" \
+          sentinel get-master-addr-by-name "$WINDLASS_MASTER_NAME" 2>/dev/null | head -n 1)
+        [ -z "$master" ] || return 0
+      done
+      master=${WINDLASS_POD_HOSTS%% *}
     }
 
     start_redis() {
       conf=/run/redis/redis.conf
       cp /etc/redis/redis.conf "$conf"
       if [ -f "$password_file" ]; then
-        password=$(quoted_password)
-        printf 'requirepass "%s"\nmasterauth "%s"\n' "$password" "$password" >>"$conf"
+        [ -f "$first_password_file" ] || cat "$password_file" >"$first_password_file"
+        printf 'requirepass "%s"\nmasterauth "%s"\n' "$(quoted "$first_password_file")" "$(quoted "$password_file")" >>"$conf"
+        sh /etc/redis/follow-password &
       fi
       if [ -n "${WINDLASS_MASTER_NAME:-}" ]; then
+        rm -f /run/redis/may-stop
         find_master
         printf 'replica-announce-ip %s\n' "$self" >>"$conf"
         [ "$master" = "$self" ] || printf 'replicaof %s %s\n' "$master" "$WINDLASS_REDIS_PORT" >>"$conf"
@@ -289,25 +298,126 @@ data:
 
     start_sentinel() {
       conf=/run/redis/sentinel.conf
+      sh /etc/redis/follow-hosts &
       find_master
       until getent hosts "$master" >/dev/null; do sleep 1; done
       cat >"$conf" <<CONF
     port $WINDLASS_SENTINEL_PORT
     dir /run/redis
     protected-mode no
+    sentinel myid $(printf %s "$self" | sha1sum | cut -c 1-40)
     sentinel resolve-hostnames yes
     sentinel announce-hostnames yes
     sentinel announce-ip $self
     sentinel monitor $WINDLASS_MASTER_NAME $master $WINDLASS_REDIS_PORT $WINDLASS_QUORUM
     sentinel down-after-milliseconds $WINDLASS_MASTER_NAME 5000
-    sentinel failover-timeout $WINDLASS_MASTER_NAME 30000
+    sentinel failover-timeout $WINDLASS_MASTER_NAME 5000
     sentinel parallel-syncs $WINDLASS_MASTER_NAME 1
     CONF
-      [ ! -f "$password_file" ] || printf 'sentinel auth-pass %s "%s"\n' "$WINDLASS_MASTER_NAME" "$(quoted_password)" >>"$conf"
+      [ ! -f "$password_file" ] || printf 'sentinel auth-pass %s "%s"\n' "$WINDLASS_MASTER_NAME" "$(quoted "$password_file")" >>"$conf"
       exec redis-server "$conf" --sentinel
     }
 
     if [ "${1:-}" = sentinel ]; then start_sentinel; else start_redis; fi
+  follow-password: |
+    set -u
+    known=$(cat /run/redis/first-password)
+
+    send() {
+      host=$1 port=$2 value=$3
+      shift 3
+      [ "$(printf %s "$value" | REDISCLI_AUTH=$known timeout 3 redis-cli -h "$host" -p "$port" -x "$@" 2>/dev/null)" = OK ]
+    }
+
+    while sleep 2; do
+      password=$(cat /run/secrets/windlass/password)
+      if [ -z "$password" ] || [ "$password" = "$known" ]; then continue; fi
+      send 127.0.0.1 "$WINDLASS_REDIS_PORT" ">$password" acl setuser default || continue
+      for peer in ${WINDLASS_POD_HOSTS:-}; do send "$peer" "$WINDLASS_REDIS_PORT" ">$password" acl setuser default; done
+      known=$password
+      for peer in ${WINDLASS_POD_HOSTS:-}; do
+        send "$peer" "$WINDLASS_REDIS_PORT" "$password" config set masterauth
+        send "$peer" "$WINDLASS_SENTINEL_PORT" "$password" sentinel set "$WINDLASS_MASTER_NAME" auth-pass
+      done
+      echo 'The password has changed. Redis also accepts the old one until this pod is replaced.'
+    done
+  follow-hosts: |
+    set -u
+    cd /run/redis || exit
+    domain=$(sed -n 's/^search.* svc\.\([^ ]*\).*/\1/p' /etc/resolv.conf)
+    export RES_OPTIONS='timeout:1 attempts:1'
+    while :; do
+      for host in $WINDLASS_POD_HOSTS; do
+        found=$(getent hosts "$host.$domain.") && printf '%-45s %s\n' "${found%% *}" "$host" >"hosts.of-$host"
+      done
+      entries=$(cat hosts.*)
+      printf '%s\n' "$entries" 1<>hosts
+      sleep 2
+    done
+  stop-redis: |
+    set -u
+    self=$POD_NAME.$WINDLASS_POD_DOMAIN
+    deadline=$(($(date +%s) + $2 + 20))
+
+    [ ! -f /run/secrets/windlass/password ] || REDISCLI_AUTH=$(cat /run/secrets/windlass/password)
+    export REDISCLI_AUTH
+
+    redis_at() { timeout 3 redis-cli -p "$WINDLASS_REDIS_PORT" -h "$@"; }
+    redis() { redis_at 127.0.0.1 "$@"; }
+    sentinel() { timeout 3 redis-cli -h 127.0.0.1 -p "$WINDLASS_SENTINEL_PORT" sentinel "$1" "$WINDLASS_MASTER_NAME" 2>/dev/null; }
+
+    await() {
+      until "$@"; do
+        [ "$(date +%s)" -lt "$deadline" ] || exit 1
+        sleep 0.1
+      done
+    }
+
+    list_candidates() {
+      for host in $(redis info replication | sed -n 's/^slave[0-9]*:ip=\([^,]*\),.*state=online.*/\1/p'); do
+        if redis_at "$host" info replication | grep -q '^slave_priority:[1-9]'; then echo "$host"; fi
+      done
+    }
+
+    knows_candidate() {
+      sentinel replicas | awk '
+        key == "flags" { flags = $0 }
+        key == "master-link-status" { link = $0 }
+        key == "slave-priority" && $0 > 0 && link == "ok" && flags == "slave" { found = 1 }
+        { key = $0 }
+        END { exit !found }'
+    }
+
+    has_all_writes() { [ "$(redis_at "$1" role | sed -n 5p)" -ge "$offset" ]; }
+    starts_failover() { sentinel failover | grep -qE '^(OK|INPROG)'; }
+    has_ended_failover() { ! sentinel master | grep -q failover_in_progress; }
+
+    has_new_master() {
+      master=$(sentinel get-master-addr-by-name | head -n 1)
+      [ -n "$master" ] && [ "$master" != "$self" ]
+    }
+
+    hand_over() {
+      [ -n "$(list_candidates)" ] || return 0
+      await knows_candidate
+      candidates=$(list_candidates)
+      offset=$(printf '%s\n' 'client pause 30000 write' role | redis | sed -n 3p)
+      for host in $candidates; do await has_all_writes "$host"; done
+      await starts_failover
+      await has_new_master
+      printf '%s\n' "replicaof $master $WINDLASS_REDIS_PORT" 'client kill type normal' 'client unpause' | redis
+      await has_ended_failover
+    }
+
+    if [ "$1" = sentinel ]; then
+      sleep "$2"
+      await test -f /run/redis/may-stop
+    else
+      trap 'touch /run/redis/may-stop' EXIT
+      redis config set replica-priority 0
+      sleep "$2"
+      if [ "$(redis role | head -n 1)" = master ]; then hand_over; fi
+    fi
   start-proxy: |
     set -eu
     CLUSTER_DOMAIN=$(sed -n 's/^search.* svc\.\([^ ]*\).*/\1/p' /etc/resolv.conf)
@@ -339,7 +449,7 @@ data:
       option tcp-check
       tcp-check send "sentinel get-master-addr-by-name windlass\r\n"
       tcp-check expect min-recv 35 string anomaly-detection-redis-0.
-      server sentinel 127.0.0.1:26379 check inter 1s fall 1 rise 1
+      server sentinel 127.0.0.1:26379 check inter 250ms fall 1 rise 1
     backend anomaly-detection-redis-0
       server redis "anomaly-detection-redis-0.redis-service-headless.blockchain-anomaly-detection.svc.${CLUSTER_DOMAIN}:6379" track anomaly-detection-redis-0-named/sentinel on-marked-down shutdown-sessions resolvers cluster init-addr none
     # Up while the Sentinel of this pod names it as the master.
@@ -347,7 +457,7 @@ data:
       option tcp-check
       tcp-check send "sentinel get-master-addr-by-name windlass\r\n"
       tcp-check expect min-recv 35 string anomaly-detection-redis-1.
-      server sentinel 127.0.0.1:26379 check inter 1s fall 1 rise 1
+      server sentinel 127.0.0.1:26379 check inter 250ms fall 1 rise 1
     backend anomaly-detection-redis-1
       server redis "anomaly-detection-redis-1.redis-service-headless.blockchain-anomaly-detection.svc.${CLUSTER_DOMAIN}:6379" track anomaly-detection-redis-1-named/sentinel on-marked-down shutdown-sessions resolvers cluster init-addr none
     # Up while the Sentinel of this pod names it as the master.
@@ -355,7 +465,7 @@ data:
       option tcp-check
       tcp-check send "sentinel get-master-addr-by-name windlass\r\n"
       tcp-check expect min-recv 35 string anomaly-detection-redis-2.
-      server sentinel 127.0.0.1:26379 check inter 1s fall 1 rise 1
+      server sentinel 127.0.0.1:26379 check inter 250ms fall 1 rise 1
     backend anomaly-detection-redis-2
       server redis "anomaly-detection-redis-2.redis-service-headless.blockchain-anomaly-detection.svc.${CLUSTER_DOMAIN}:6379" track anomaly-detection-redis-2-named/sentinel on-marked-down shutdown-sessions resolvers cluster init-addr none
 ---
@@ -513,6 +623,7 @@ spec:
         app.kubernetes.io/managed-by: windlass
       annotations:
         kubectl.kubernetes.io/default-container: redis
+        windlass.dev/follows-password: "true"
     spec:
       serviceAccountName: anomaly-detection-redis
       automountServiceAccountToken: false
@@ -563,6 +674,8 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: metadata.name
+        - name: WINDLASS_REDIS_PORT
+          value: "6379"
         - name: WINDLASS_MASTER_NAME
           value: windlass
         - name: WINDLASS_SENTINEL_HOST
@@ -571,8 +684,8 @@ spec:
           value: "26379"
         - name: WINDLASS_QUORUM
           value: "2"
-        - name: WINDLASS_REDIS_PORT
-          value: "6379"
+        - name: WINDLASS_POD_HOSTS
+          value: anomaly-detection-redis-0.redis-service-headless.blockchain-anomaly-detection.svc anomaly-detection-redis-1.redis-service-headless.blockchain-anomaly-detection.svc anomaly-detection-redis-2.redis-service-headless.blockchain-anomaly-detection.svc
         - name: WINDLASS_POD_DOMAIN
           value: redis-service-headless.blockchain-anomaly-detection.svc
         - name: PASSWORD_FILE
@@ -606,8 +719,12 @@ spec:
           failureThreshold: 6
         lifecycle:
           preStop:
-            sleep:
-              seconds: 5
+            exec:
+              command:
+              - sh
+              - /etc/redis/stop-redis
+              - redis
+              - "5"
         resources:
           requests:
             cpu: 250m
@@ -636,6 +753,9 @@ spec:
         - name: secrets
           mountPath: /run/secrets/windlass
           readOnly: true
+        - name: run
+          mountPath: /etc/hosts
+          subPath: hosts
       - name: sentinel
         image: redis:8.2@sha256:34fb46c847bb9df96e5205a39d382f648a6e8dce1e014cd85b4ca6a88d88ed03
         imagePullPolicy: IfNotPresent
@@ -648,6 +768,8 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: metadata.name
+        - name: WINDLASS_REDIS_PORT
+          value: "6379"
         - name: WINDLASS_MASTER_NAME
           value: windlass
         - name: WINDLASS_SENTINEL_HOST
@@ -656,8 +778,8 @@ spec:
           value: "26379"
         - name: WINDLASS_QUORUM
           value: "2"
-        - name: WINDLASS_REDIS_PORT
-          value: "6379"
+        - name: WINDLASS_POD_HOSTS
+          value: anomaly-detection-redis-0.redis-service-headless.blockchain-anomaly-detection.svc anomaly-detection-redis-1.redis-service-headless.blockchain-anomaly-detection.svc anomaly-detection-redis-2.redis-service-headless.blockchain-anomaly-detection.svc
         - name: WINDLASS_POD_DOMAIN
           value: redis-service-headless.blockchain-anomaly-detection.svc
         - name: PASSWORD_FILE
@@ -716,6 +838,17 @@ spec:
         - name: secrets
           mountPath: /run/secrets/windlass
           readOnly: true
+        - name: run
+          mountPath: /etc/hosts
+          subPath: hosts
+        lifecycle:
+          preStop:
+            exec:
+              command:
+              - sh
+              - /etc/redis/stop-redis
+              - sentinel
+              - "5"
       - name: master-proxy
         image: haproxy:3.2@sha256:1ec7a95ec8fd1f4d0c35f7a1eeb9b4e2ac8d9f7b6b9a35d2c8e2d6f9c0a4b713
         imagePullPolicy: IfNotPresent
@@ -749,6 +882,10 @@ spec:
         - name: config
           mountPath: /etc/redis
           readOnly: true
+        lifecycle:
+          preStop:
+            sleep:
+              seconds: 5
       - name: exporter
         image: oliver006/redis_exporter:v1.80.0@sha256:6f03db2c8e83e7eef5f97fc80513a6144b9bac96783f2e248d62ca34310520d2
         imagePullPolicy: IfNotPresent
@@ -789,7 +926,7 @@ spec:
           sizeLimit: 256Mi
       - name: config
         configMap:
-          name: anomaly-detection-redis-config-8b3bc1a0
+          name: anomaly-detection-redis-config-f73ed957
       - name: secrets
         projected:
           defaultMode: 288
@@ -799,6 +936,32 @@ spec:
               items:
               - key: password
                 path: password
+      initContainers:
+      - name: create-hosts
+        image: redis:8.2@sha256:34fb46c847bb9df96e5205a39d382f648a6e8dce1e014cd85b4ca6a88d88ed03
+        imagePullPolicy: IfNotPresent
+        command:
+        - sh
+        - -c
+        - tee /run/redis/hosts </etc/hosts >/run/redis/hosts.kubelet
+        resources:
+          requests:
+            cpu: 20m
+            memory: 32Mi
+            ephemeral-storage: 64Mi
+          limits:
+            cpu: 200m
+            memory: 128Mi
+            ephemeral-storage: 1Gi
+        securityContext:
+          allowPrivilegeEscalation: false
+          capabilities:
+            drop:
+            - ALL
+          readOnlyRootFilesystem: true
+        volumeMounts:
+        - name: run
+          mountPath: /run/redis
   volumeClaimTemplates:
   - apiVersion: v1
     kind: PersistentVolumeClaim
@@ -3304,39 +3467,6 @@ rules:
   - windlass-anomaly-detection
   verbs:
   - get
-- apiGroups:
-  - gateway.networking.k8s.io
-  resources:
-  - httproutes
-  resourceNames:
-  - anomaly-detection-entry
-  verbs:
-  - patch
-- apiGroups:
-  - coordination.k8s.io
-  resources:
-  - leases
-  verbs:
-  - create
-- apiGroups:
-  - coordination.k8s.io
-  resources:
-  - leases
-  resourceNames:
-  - windlass-anomaly-detection
-  verbs:
-  - list
-  - watch
-  - update
-  - delete
-- apiGroups:
-  - ""
-  resources:
-  - configmaps
-  resourceNames:
-  - windlass-anomaly-detection-repairs
-  verbs:
-  - patch
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -25,11 +25,11 @@ metadata:
     app.kubernetes.io/managed-by: windlass
 spec:
   hard:
-    requests.cpu: 17250m
-    requests.memory: 30320Mi
-    limits.cpu: 107875m
-    limits.memory: 110Gi
-    pods: "144"
+    requests.cpu: 17725m
+    requests.memory: 31280Mi
+    limits.cpu: 116375m
+    limits.memory: 119680Mi
+    pods: "149"
 ---
 apiVersion: v1
 kind: LimitRange

@@ -119,8 +119,8 @@ describe('the go-live checks of the surroundings of a release', () => {
   test('test the last backup, which the CronJob creates as the remedy says', async () => {
     const before = await found(backupCheck)
     expect(before).toMatchObject({ state: 'fail', detail: 'there is no backup yet' })
-    const [, words = ''] = /kubectl (create job .*)$/.exec(before.how ?? '') ?? []
-    await kubectl(place.namespace, ...words.split(' '))
+    const [, words = ''] = /`kubectl (.* create job .*)`/.exec(before.how ?? '') ?? []
+    await kubectl('default', ...words.split(' '))
     await expect
       .poll(() => found(backupCheck), { timeout: 600_000, interval: 1_000 })
       .toMatchObject({ state: 'pass', detail: 'the last backup is 0 hours old' })

@@ -28,6 +28,16 @@ export async function registryImage(name: OwnImage | 'windlass'): Promise<string
   return `${registry}/windlass/${name}@${digest}`
 }
 
+/** Adds the digest that an image of Docker Hub, such as `redis:7`, has in the registry named by REGISTRY. */
+export async function pinnedImage(image: string): Promise<string> {
+  const [name = '', tag] = image.split(':')
+  const reply = await head(
+    `http://${process.env['REGISTRY']}/v2/${name.includes('/') ? name : `library/${name}`}/manifests/${tag}`,
+  )
+  if (!reply.ok) throw new Error(`the registry has no ${image} (${reply.status})`)
+  return `${image}@${reply.headers.get('docker-content-digest')}`
+}
+
 /** The stand-in image under a tag that no node has pulled yet. */
 export async function unpulledStandIn(): Promise<string> {
   const [repository = '', digest = ''] = (await registryImage('stand-in')).split('@')

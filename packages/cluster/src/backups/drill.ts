@@ -101,6 +101,13 @@ async function createNamespace(
   await createObject(connection, path, policy, { signal })
 }
 
+/** Runs a replicated cache as a single server. Where no network policy is enforced, it would otherwise join the live one. */
+function withoutSentinel(containers: IPodSpec['containers']): IPodSpec['containers'] {
+  const [main] = containers
+  const env = main?.env?.filter(({ name }) => name !== 'WINDLASS_MASTER_NAME')
+  return main && env && env.length !== main.env?.length ? [{ ...main, env }] : containers
+}
+
 /** Starts one replica as it is described, with the configuration and the secrets of the live one. */
 async function start({ scope, backedUp, check, isIdle, signal }: DrillOptions, there: NamespaceScope): Promise<void> {
   const { connection } = scope
@@ -118,7 +125,7 @@ async function start({ scope, backedUp, check, isIdle, signal }: DrillOptions, t
       const live = await readObject({ connection, path: `${path(scope)}/${name}`, signal })
       if (live) await createObject(connection, path(there), { ...live, metadata: { name } }, { answers: [409], signal })
     }
-  const [main, ...others] = pod.containers
+  const [main, ...others] = withoutSentinel(pod.containers)
   const proof = check && { readinessProbe: checkProbe(check) }
   const idle = isIdle && {
     command: ['sleep', '86400'],

@@ -108,6 +108,7 @@ function isInResult(value: AnswerValue): boolean {
   return (typeof value === 'string' ? value : value.path).startsWith('result.')
 }
 
-function authorizationOf(secret: string): string {
+/** Returns the `authorization` header for USER:PASSWORD or a token. */
+export function authorizationOf(secret: string): string {
   return secret.includes(':') ? `Basic ${Buffer.from(secret).toString('base64')}` : `Bearer ${secret}`
 }

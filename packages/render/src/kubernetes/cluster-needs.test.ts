@@ -31,6 +31,7 @@ test('each need is named once, with the components that have it', () => {
     ).toSorted(),
   ).toEqual([
     'a default storage class: one, two',
+    'in vault: the entry shop/api: api',
     'metrics-server: api',
     'the CSI snapshot controller: one',
     'the ClusterSecretStore vault: api',
@@ -58,6 +59,19 @@ test('Secrets that must exist are needed, also those for pulling images', () => 
   const secrets = { key: { from: 'existing', name: 'prices', key: 'api-key' } } as const
   expect(needsOf({ api: { ...api, secrets, pod: { pullSecrets: ['login'] } } })).toEqual([
     'the Secret prices: api',
+    'in the Secret prices: the key api-key: api',
     'the Secret login: api',
   ])
+})
+
+test('receivers and external brokers say what they need', () => {
+  const needs = needsOf({
+    kafka: { kind: 'broker', form: 'external', bootstrap: ['kafka.example.com:9092'] },
+    detector: { kind: 'detector', sources: [{ kind: 'kafka', component: 'kafka', topic: 'txs', groupId: 'rules' }] },
+    monitoring: { kind: 'monitoring', alerts: { pagerduty: { secret: { name: 'alerting', key: 'pager' } } } },
+  })
+  expect(needs).toContain('in the Secret alerting: the key pager: monitoring')
+  expect(needs).toContain('at kafka: the group rules (Read): detector')
+  expect(needs).toContain('at kafka: the groups with the prefix txs-models- (Read): detector')
+  expect(needs.join()).not.toContain('rules-scoring')
 })

@@ -1,4 +1,6 @@
+import { backupsOf } from '@windlass/stack/backups'
 import type { Component } from '@windlass/stack/component'
+import { secretSourceSchema } from '@windlass/stack/secret'
 import type { Stack } from '@windlass/stack/stack'
 import { providerOf } from '@windlass/target/kind-providers'
 import type { ICustomResourceDefinition } from 'kubernetes-models/apiextensions.k8s.io/v1'
@@ -9,6 +11,7 @@ import type { IRole } from 'kubernetes-models/rbac.authorization.k8s.io/v1'
 import type { IStorageClass } from 'kubernetes-models/storage.k8s.io/v1'
 import type { IPersistentVolumeClaim, IService } from 'kubernetes-models/v1'
 import type { KubernetesObject } from '../object/object.ts'
+import { brokerNeeds } from './broker-needs.ts'
 import { renderKubernetes } from './render-kubernetes.ts'
 
 /** Something that a cluster must have for a stack, and that the stack does not install. */
@@ -27,7 +30,10 @@ export function clusterNeeds(stack: Stack): readonly ClusterNeed[] {
       neededBy(body as KubernetesObject).map((what) => ({ what, component })),
     ),
     ...Object.entries(stack.components).flatMap(([component, settings]) =>
-      secretsNamedBy(settings).map((name) => ({ what: `the Secret ${name}`, component })),
+      neededByComponent(stack, settings, installed).map((what) => ({ what, component })),
+    ),
+    ...[...backupsOf(stack)].flatMap(([component, backup]) =>
+      neededByBackup(backup).map((what) => ({ what, component })),
     ),
   ].filter(({ what }) => !installed.has(what))
   const needs = [...Map.groupBy(needed, ({ what }) => what)].map(([what, users]) => ({
@@ -37,12 +43,53 @@ export function clusterNeeds(stack: Stack): readonly ClusterNeed[] {
   return stack.mesh === 'none' ? needs : [...needs, { what: `the service mesh ${stack.mesh}`, components: [] }]
 }
 
-/** The Secrets that a component expects in its namespace. */
-function secretsNamedBy(component: Component): readonly string[] {
-  const sources = 'secrets' in component ? Object.values(component.secrets) : []
+function neededByComponent(stack: Stack, component: Component, installed: ReadonlySet<string>): readonly string[] {
+  const secrets = secretsNamedBy(component).filter(({ name }) => !installed.has(`the Secret ${name}`))
   return [
-    ...sources.flatMap((source) => (source.from === 'existing' ? [source.name] : [])),
-    ...('pod' in component ? (component.pod.pullSecrets ?? []) : []),
+    ...secrets.flatMap(({ name, key }) => [
+      `the Secret ${name}`,
+      ...(key ? [`in the Secret ${name}: the key ${key}`] : []),
+    ]),
+    ...(component.kind === 'detector' ? brokerNeeds(stack, component) : []),
+  ]
+}
+
+interface NamedSecret {
+  readonly name: string
+  readonly key?: string | undefined
+}
+
+/** Lists the Secrets that a component expects in its namespace. */
+function secretsNamedBy(component: Component): readonly NamedSecret[] {
+  const { slack, pagerduty } = component.kind === 'monitoring' ? component.alerts : {}
+  const certificate =
+    component.kind === 'ingress' && component.tls && 'secret' in component.tls ? [component.tls.secret] : []
+  const logins = 'pod' in component ? (component.pod.pullSecrets ?? []) : []
+  return [
+    ...existingSources(component),
+    ...[slack, pagerduty].flatMap((receiver) => receiver?.secret ?? []),
+    ...[...certificate, ...logins].map((name) => ({ name })),
+  ]
+}
+
+/** Sources of secrets occur in many settings, but not in what a program or a chart gets as it is. */
+function existingSources(settings: unknown, field = ''): readonly NamedSecret[] {
+  if (typeof settings !== 'object' || settings === null || ['config', 'objects', 'values'].includes(field)) return []
+  const source = 'from' in settings ? secretSourceSchema.safeParse(settings).data : undefined
+  // The source of `keys` stands for one key of each node.
+  if (source?.from === 'existing') return [{ name: source.name, key: field === 'keys' ? undefined : source.key }]
+  return Object.entries(settings).flatMap(([inner, value]) => existingSources(value, inner))
+}
+
+function neededByBackup(backup: {
+  readonly method: string
+  readonly snapshotClass?: string | undefined
+  readonly copies?: { readonly class?: string | undefined } | undefined
+}): readonly string[] {
+  const { snapshotClass, copies } = backup
+  return [
+    ...(snapshotClass ? [`the VolumeSnapshotClass ${snapshotClass}`] : []),
+    ...(copies?.class ? [storageClass(copies.class)] : []),
   ]
 }
 
@@ -86,12 +133,15 @@ interface Referring {
     readonly gatewayClassName?: string
     readonly issuerRef?: Reference
     readonly secretStoreRef?: Reference
-    readonly data?: readonly { readonly sourceRef?: { readonly storeRef?: Reference } }[]
+    readonly data?: readonly {
+      readonly sourceRef?: { readonly storeRef?: Reference }
+      readonly remoteRef?: { readonly key: string; readonly property?: string }
+    }[]
   }
 }
 
 function neededByKind(object: KubernetesObject): readonly string[] {
-  const { gatewayClassName, issuerRef, secretStoreRef, data = [] } = (object as Referring).spec ?? {}
+  const { gatewayClassName, issuerRef } = (object as Referring).spec ?? {}
   switch (object.kind) {
     case 'StatefulSet':
       return (object as IStatefulSet).spec?.volumeClaimTemplates?.flatMap(neededByClaim) ?? []
@@ -120,12 +170,22 @@ function neededByKind(object: KubernetesObject): readonly string[] {
     case 'Certificate':
       return issuerRef === undefined ? [] : [`the ${issuerRef.kind ?? 'Issuer'} ${issuerRef.name}`]
     case 'ExternalSecret':
-      return [secretStoreRef, ...data.map(({ sourceRef }) => sourceRef?.storeRef)].flatMap((store) =>
-        store === undefined ? [] : [`the ${store.kind ?? 'SecretStore'} ${store.name}`],
-      )
+      return neededFromStores(object as Referring)
     default:
       return []
   }
+}
+
+function neededFromStores({ spec: { secretStoreRef, data = [] } = {} }: Referring): readonly string[] {
+  const stores = [secretStoreRef, ...data.map(({ sourceRef }) => sourceRef?.storeRef)].flatMap((store) =>
+    store === undefined ? [] : [`the ${store.kind ?? 'SecretStore'} ${store.name}`],
+  )
+  const entries = data.flatMap(({ sourceRef, remoteRef }) => {
+    const store = sourceRef?.storeRef ?? secretStoreRef
+    if (store === undefined || remoteRef === undefined) return []
+    return `in ${store.name}: the entry ${remoteRef.key}${remoteRef.property ? ` with the property ${remoteRef.property}` : ''}`
+  })
+  return [...stores, ...entries]
 }
 
 const snapshotGroup = 'snapshot.storage.k8s.io'

@@ -138,6 +138,8 @@ function wayIn(name: string, component: Component): readonly GoLiveCheck[] {
       kind: 'load-tested',
       host,
       requestsPerSecond,
+      isAllowed: component.loadTest === true,
+      needsLogin: component.basicAuth !== undefined,
     }),
     ...(tls === undefined
       ? []

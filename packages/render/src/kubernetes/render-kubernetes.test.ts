@@ -179,6 +179,6 @@ describe('the objects of a stack', () => {
     const cache = { kind: 'cache', replicas: 3, password: { from: 'existing', name: 'cache', key: 'password' } }
     const configMap = renderObjects({ stack: stackOf({ cache }) }).find(({ object }) => object.kind === 'ConfigMap')
     const files = (configMap?.object as IConfigMap | undefined)?.data
-    expect(files?.['start-redis']).toContain(String.raw`sed 's/["\\]/\\&/g' "$password_file"`)
+    expect(files?.['start-redis']).toContain(String.raw`sed 's/["\\]/\\&/g' "$1"`)
   })
 })

@@ -61,6 +61,15 @@ describe.each(['ffe54f8', '452eac24'])('a release made by Windlass at %s', (comm
       if (/Job\/shop-smoke|Set\/shop-node|ConfigMap\/shop/.test(id)) expect([id, digest]).toEqual([id, digests.get(id)])
   })
 
+  test('replaces only the pods of a cache that is to be updated', () => {
+    const updated = Object.keys(shop.components).filter((name) => shop.components[name]?.kind === 'cache')
+    const after = podsOf(renderKubernetes({ stack: shop, running: { ...running, updated } }).resources)
+    expect(updated).not.toEqual([])
+    expect(Object.keys(after).filter((name) => JSON.stringify(after[name]) !== JSON.stringify(before[name]))).toEqual(
+      updated,
+    )
+  })
+
   test('keeps them when the chain grows', () => {
     expect(podsOf(renderKubernetes({ stack: withNode({ replicas: 5 }), running }).resources)).toEqual(before)
   })

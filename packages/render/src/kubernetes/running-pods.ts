@@ -12,6 +12,8 @@ import { type KubernetesObject, resourceId } from '../object/object.ts'
 export interface RunningRelease {
   readonly description: unknown
   readonly rendered: Rendered
+  /** These components get the pods of this version, even if their description is unchanged. */
+  readonly updated?: readonly string[] | undefined
 }
 
 interface RenderedComponent {
@@ -46,6 +48,7 @@ export function withRunningPods<C extends RenderedComponent>(
   const unchanged = new Set(
     compared.filter((one) => before.get(runningName(one.name)) === podsOf(one)).map(({ name }) => name),
   )
+  for (const name of running.updated ?? []) unchanged.delete(name)
   const resources = Map.groupBy(running.rendered.resources, ({ component }) => component)
   return components.map((component) =>
     unchanged.has(component.name) && !changesDrainSeconds(stored.data, stack, component.name)

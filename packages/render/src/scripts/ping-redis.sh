@@ -1,9 +1,14 @@
 #!/bin/sh
-# Succeeds if a Redis or a Sentinel answers at each port of this pod that is an argument.
+# Succeeds if a Redis or a Sentinel of this pod answers:
+#   PORT [PROXY_PORT]
+# With the second port, the proxy must also lead to a master, and this pod's Redis must have that master's data.
 set -eu
-password_file=/run/secrets/windlass/password
-if [ -f "$password_file" ]; then
-  REDISCLI_AUTH=$(cat "$password_file")
-  export REDISCLI_AUTH
-fi
-for port; do [ "$(redis-cli -h 127.0.0.1 -p "$port" ping)" = PONG ]; done
+# The mounted file may already have a newer password than the server. Only a custom `pod.command` leaves no copy.
+for file in /run/secrets/windlass/password /run/redis/first-password; do
+  [ ! -f "$file" ] || REDISCLI_AUTH=$(cat "$file")
+done
+export REDISCLI_AUTH
+[ "$(redis-cli -h 127.0.0.1 -p "$1" ping)" = PONG ]
+[ $# -gt 1 ] || exit 0
+redis-cli -h 127.0.0.1 -p "$2" ping | grep -qE '^(PONG|NOAUTH)'
+redis-cli -h 127.0.0.1 -p "$WINDLASS_REDIS_PORT" role | grep -qxE 'master|connected'

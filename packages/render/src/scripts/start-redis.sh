@@ -1,38 +1,48 @@
 #!/bin/sh
 # Starts Redis or, with the argument `sentinel`, its Sentinel. Adds to their configuration what is only known in the pod:
 # its name, the password and the current master. Redis reads its password only from its configuration.
+#   WINDLASS_REDIS_PORT
 #
-# A cache with Sentinels sets:
+# A cache with Sentinels also sets:
 #   WINDLASS_MASTER_NAME                            name by which they know the master
 #   WINDLASS_SENTINEL_HOST, WINDLASS_SENTINEL_PORT  their Service
 #   WINDLASS_QUORUM                                 how many of them must agree
-#   WINDLASS_REDIS_PORT
+#   WINDLASS_POD_HOSTS                              the addresses of all pods
 #   WINDLASS_POD_DOMAIN                             what follows the name of a pod in its address
 set -eu
 umask 077
 password_file=/run/secrets/windlass/password
+first_password_file=/run/redis/first-password
 
-# Escaped for a quoted string of a configuration.
-quoted_password() {
-  sed 's/["\\]/\\&/g' "$password_file"
+# Prints the password in a file, escaped for a quoted string of a configuration.
+quoted() {
+  sed 's/["\\]/\\&/g' "$1"
 }
 
 # The master is the one that the Sentinels report, or the first replica while there are none.
 find_master() {
   self=$POD_NAME.$WINDLASS_POD_DOMAIN
-  master=$(timeout 3 redis-cli -h "$WINDLASS_SENTINEL_HOST" -p "$WINDLASS_SENTINEL_PORT" \
-    sentinel get-master-addr-by-name "$WINDLASS_MASTER_NAME" 2>/dev/null | head -n 1) || master=
-  [ -n "$master" ] || master=${POD_NAME%-*}-0.$WINDLASS_POD_DOMAIN
+  # The Service may still lead to a machine that has failed.
+  for host in "$WINDLASS_SENTINEL_HOST" $WINDLASS_POD_HOSTS; do
+    [ "$host" != "$self" ] || continue
+    master=$(timeout 3 redis-cli -h "$host" -p "$WINDLASS_SENTINEL_PORT" \
+      sentinel get-master-addr-by-name "$WINDLASS_MASTER_NAME" 2>/dev/null | head -n 1)
+    [ -z "$master" ] || return 0
+  done
+  master=${WINDLASS_POD_HOSTS%% *}
 }
 
 start_redis() {
   conf=/run/redis/redis.conf
   cp /etc/redis/redis.conf "$conf"
   if [ -f "$password_file" ]; then
-    password=$(quoted_password)
-    printf 'requirepass "%s"\nmasterauth "%s"\n' "$password" "$password" >>"$conf"
+    # The probes and the exporter keep the password with which the pod started, even if this container restarts.
+    [ -f "$first_password_file" ] || cat "$password_file" >"$first_password_file"
+    printf 'requirepass "%s"\nmasterauth "%s"\n' "$(quoted "$first_password_file")" "$(quoted "$password_file")" >>"$conf"
+    sh /etc/redis/follow-password &
   fi
   if [ -n "${WINDLASS_MASTER_NAME:-}" ]; then
+    rm -f /run/redis/may-stop
     find_master
     printf 'replica-announce-ip %s\n' "$self" >>"$conf"
     [ "$master" = "$self" ] || printf 'replicaof %s %s\n' "$master" "$WINDLASS_REDIS_PORT" >>"$conf"
@@ -42,22 +52,26 @@ start_redis() {
 
 start_sentinel() {
   conf=/run/redis/sentinel.conf
+  sh /etc/redis/follow-hosts &
   find_master
   # A Sentinel does not start before the name of its master is known.
   until getent hosts "$master" >/dev/null; do sleep 1; done
+  # With a fixed ID, the Sentinel of a replaced pod is not taken for another voter.
+  # An election without a majority is repeated after twice the failover timeout.
   cat >"$conf" <<CONF
 port $WINDLASS_SENTINEL_PORT
 dir /run/redis
 protected-mode no
+sentinel myid $(printf %s "$self" | sha1sum | cut -c 1-40)
 sentinel resolve-hostnames yes
 sentinel announce-hostnames yes
 sentinel announce-ip $self
 sentinel monitor $WINDLASS_MASTER_NAME $master $WINDLASS_REDIS_PORT $WINDLASS_QUORUM
 sentinel down-after-milliseconds $WINDLASS_MASTER_NAME 5000
-sentinel failover-timeout $WINDLASS_MASTER_NAME 30000
+sentinel failover-timeout $WINDLASS_MASTER_NAME 5000
 sentinel parallel-syncs $WINDLASS_MASTER_NAME 1
 CONF
-  [ ! -f "$password_file" ] || printf 'sentinel auth-pass %s "%s"\n' "$WINDLASS_MASTER_NAME" "$(quoted_password)" >>"$conf"
+  [ ! -f "$password_file" ] || printf 'sentinel auth-pass %s "%s"\n' "$WINDLASS_MASTER_NAME" "$(quoted "$password_file")" >>"$conf"
   exec redis-server "$conf" --sentinel
 }
 

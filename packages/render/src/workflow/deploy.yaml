@@ -27,6 +27,11 @@ run-name: ${{ inputs.dry_run && 'Plan' || 'Deploy' }} <stack> to ${{ inputs.envi
         required: true
         type: boolean
         default: false
+      skip_preflight:
+        description: Deploy without checking the cluster, as for an urgent fix while a machine is down
+        required: true
+        type: boolean
+        default: false
       dry_run:
         description: Stop after the plan; images are still built
         required: true
@@ -275,6 +280,15 @@ jobs:
             printf '## Plan for %s\n\n' "$ENVIRONMENT"
             head --bytes 900000 "$RUNNER_TEMP/plan/plan.txt" | sed 's/^/    /'
           } >> "$GITHUB_STEP_SUMMARY"
+      # A new image of one component does not deploy the stack file, whose other digests may be outdated.
+      - name: Preflight
+        if: ${{ !inputs.skip_preflight }}
+        env:
+          KUBECONFIG: ${{ runner.temp }}/kubeconfig
+        run: |
+          set -euo pipefail
+          mapfile -t arguments < <(grep --invert-match --line-regexp -- --update-images "$RUNNER_TEMP/plan/arguments")
+          if [ "${arguments[0]}" = deploy ]; then npx --no windlass preflight "${arguments[@]:1}"; fi
       - &cleanup
         name: Remove the kubeconfig
         if: ${{ always() }}

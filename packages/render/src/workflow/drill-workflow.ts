@@ -1,6 +1,7 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { backupsOf } from '@windlass/stack/backups'
 import type { Stack } from '@windlass/stack/stack'
+import { loginSteps } from './github-workflow.ts'
 
 const crons = { drill: '17 4 1 * *', standby: '17 5 * * *' }
 
@@ -22,7 +23,6 @@ export function drillWorkflow(
     throw new CodedError('RENDER_WORKFLOW_IMPOSSIBLE', 'No environment has backups that a drill can restore.', {
       hint: 'Add `backup` with the method `snapshot` or `copy` to a component on Kubernetes.',
     })
-  const login = steps.slice(0, steps.findIndex(({ name }) => name === 'Write the kubeconfig') + 1)
   const jobOf = (command: keyof typeof crons) => ({
     if: `\${{ !github.event.schedule || github.event.schedule == '${crons[command]}' }}`,
     strategy: {
@@ -34,7 +34,7 @@ export function drillWorkflow(
     'runs-on': 'ubuntu-24.04',
     permissions: { contents: 'read', 'id-token': 'write' },
     steps: [
-      ...login.filter(({ name }) => !/registry|plan|QEMU/.test(name)),
+      ...loginSteps(steps),
       {
         name: `Run ${command}`,
         env: steps.find(({ name }) => name === 'Deploy')?.env,

@@ -94,7 +94,7 @@ describe('the workflow of a stack', () => {
   it('passes secrets only to the steps that plan and deploy', async () => {
     const rendered = await renderText(shop)
     const receiving = stepsOf(rendered).filter(({ env }) => env !== undefined && 'PRICES_API_KEY' in env)
-    expect(receiving.map(({ name }) => name)).toEqual(['Plan', 'Deploy'])
+    expect(receiving.map(({ name }) => name)).toEqual(['Plan', 'Preflight', 'Deploy'])
   })
 
   it('lets the deploy push what it builds, and the plan only read', async () => {
@@ -113,10 +113,18 @@ describe('the workflow of a stack', () => {
     expect(text).not.toContain('Containerfile')
   })
 
+  it('can promote beside a waiting deploy, with the approval of the same reviewers', async () => {
+    const { concurrency, jobs } = parse((await renderText(stack('lucid'))).text)
+    expect(concurrency.group).toContain('inputs.action')
+    expect(jobs.decide.environment).toBe(jobs.deploy.environment)
+    expect(jobs.decide.needs).toBeUndefined()
+    for (const name of ['check', 'plan', 'notify']) expect(jobs[name].if).toContain("inputs.action == 'deploy'")
+  })
+
   it('builds no images if the stack file does not say how', async () => {
     const { workflow } = await renderText(shopWithoutImages)
     expect(Object.keys(workflow.jobs)).toEqual(['check', 'plan', 'deploy', 'notify'])
-    expect(Object.keys(workflow.on.workflow_dispatch.inputs)).toEqual(['environment', 'dry_run'])
+    expect(Object.keys(workflow.on.workflow_dispatch.inputs)).toEqual(['environment', 'skip_preflight', 'dry_run'])
   })
 
   it('logs in to registries other than GitHub’s with repository secrets', async () => {

@@ -5,6 +5,7 @@ import { parseKubernetesYaml } from '@windlass/stack/kubernetes-yaml'
 import { imageRepository, imagesOf } from '@windlass/stack/references'
 import type { Stack } from '@windlass/stack/stack'
 import { toYaml } from '../object/yaml.ts'
+import { addDecisionJob } from './decision-job.ts'
 import { addDeployBuilds, pushedHosts } from './deploy-builds.ts'
 import { drillWorkflow } from './drill-workflow.ts'
 import type { GithubWorkflow, WorkflowStep } from './github-workflow.ts'
@@ -55,7 +56,7 @@ export function renderGithubWorkflow({
   // Escapes everything that GitHub would read as an expression.
   workflow.env['STACK_FILE'] = file.replaceAll('${{', `\${{ '\${{' }}`)
   for (const { name, env = {} } of steps)
-    if (name === 'Plan' || name === 'Deploy')
+    if (['Plan', 'Preflight', 'Deploy'].includes(name))
       Object.assign(env, Object.fromEntries(secrets.map((secret) => [secret, secretOf(secret)])))
   const stepNamed = (name: string) => structuredClone(steps.find((step) => step.name === name)) ?? { name }
   const [login, { if: _, ...emulation }] = [stepNamed('Log in to the registry'), stepNamed('Set up QEMU')]
@@ -72,6 +73,8 @@ export function renderGithubWorkflow({
     for (const step of steps) if (step.name === login.name) Object.assign(step, loginAt(hostOf(registry)))
   }
   if (environments.some(({ builds }) => builds)) addDeployBuilds(workflow, environments, { loginAt, emulation })
+  const tried = new Set(environments.flatMap(triedComponents))
+  if (tried.size > 0) addDecisionJob(workflow, first.name)
   const pushed = [...(registry === undefined ? [] : [registry]), ...pushedHosts(environments).keys()]
   const withAccount = [...new Set(pushed)].filter((one) => hostOf(one) !== 'ghcr.io')
   const nearby = new Set(
@@ -92,6 +95,11 @@ export function renderGithubWorkflow({
       ? []
       : [`  REGISTRY_USERNAME, REGISTRY_PASSWORD: an account with push access to ${withAccount.join(', ')}`]),
     `  ${slackSecret}: incoming webhook for the result of each run; optional`,
+    ...(tried.size === 0
+      ? []
+      : [
+          `While a run waits with a new version of ${[...tried].join(', ')}, start another with the action promote or abort.`,
+        ]),
     ...(nearby.size === 0
       ? []
       : [`The registry of ${[...nearby].join(', ')} has no TLS: only a runner of your own can reach it.`]),
@@ -108,6 +116,10 @@ export function renderDrillWorkflow(options: Parameters<typeof renderGithubWorkf
     'named ENVIRONMENT-drill, without reviewers, with the same secrets and variables as for a deploy.',
   ]
   return { workflow, text: textOf(header, workflow) }
+}
+
+function triedComponents({ components }: Stack): readonly string[] {
+  return Object.entries(components).flatMap(([name, one]) => ('rollout' in one && one.rollout ? name : []))
 }
 
 function secretOf(name: string): string {

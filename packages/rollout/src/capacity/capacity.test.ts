@@ -1,3 +1,4 @@
+import { componentSchemas } from '@windlass/stack/component'
 import type { ContainerUse, Machine, Survey, VolumeUse } from '@windlass/target/survey'
 import { describe, expect, it } from 'vitest'
 import { SimulatedTarget } from '../../testing/simulated-target.ts'
@@ -132,5 +133,42 @@ describe('capacity', () => {
     expect(await takeSamples({ target, clock, signal, forMs: 0 })).toHaveLength(1)
     const samples = await takeSamples({ target, clock, signal, forMs: 25_000 })
     expect(samples.map(({ atMs }) => atMs - (samples[0]?.atMs ?? 0))).toEqual([0, 10_000, 20_000, 25_000])
+  })
+})
+
+describe('with a stack file, capacity', () => {
+  const autoscaling = { maxReplicas: 4, cpuPercent: 40, memoryPercent: 75 }
+  const components = {
+    api: componentSchemas.service.parse({ kind: 'service', image: 'api:1', autoscaling }),
+    redis: componentSchemas.cache.parse({ kind: 'cache' }),
+    watcher: componentSchemas.watcher.parse({ kind: 'watcher' }),
+  }
+  const reportOn = (...containers: ContainerUse[]) => capacityOf([survey({ containers })], together, components)
+
+  it('keeps any steady use below the targets of the autoscaler, and requests within limits', () => {
+    for (let used = 1; used < 2_000; used += 7) {
+      const advice = reportOn(use('api', used, used)).containers[0]?.advice ?? []
+      const [cpu = 0, cpuLimit = 0, memory = 0, memoryLimit = 0] = advice.map(({ should }) => should)
+      expect(used / cpu).toBeLessThan(0.4)
+      expect((used * mebibyte) / memory).toBeLessThan(0.75)
+      expect(cpu).toBeLessThanOrEqual(cpuLimit)
+      expect(memory).toBeLessThanOrEqual(memoryLimit)
+    }
+  })
+
+  it('reserves the memory that an empty Redis may fill, but not for its exporter', () => {
+    const { containers } = reportOn(
+      use('redis', 1, 5, { container: 'redis' }),
+      use('redis', 1, 5, { container: 'exporter' }),
+    )
+    expect(containers.map(({ advice }) => (advice[2]?.should ?? 0) / mebibyte)).toEqual([2_368, 32])
+  })
+
+  it('advises only replicas that the stack file allows', () => {
+    expect(reportOn(use('api', 800, 1), use('redis', 800, 1), use('watcher', 990, 1)).replicas).toMatchObject([
+      { should: 4, reason: expect.stringContaining('the target is 40 %; the stack file allows at most 4') },
+      { should: 1 },
+      { should: 1 },
+    ])
   })
 })

@@ -2,6 +2,7 @@ import type { Rendered } from '@windlass/target/resource'
 import type { Amounts, Machine, Survey, VolumeUse } from '@windlass/target/survey'
 import type { TargetContext } from '../plan/target-context.ts'
 import { adviseContainers, bytesText, type ContainerAdvice, containerRules, volumeRules } from './container-advice.ts'
+import { type Components, maxSharingReplicas, sizingOf } from './sizing.ts'
 
 /** Recommended resources of a release, derived from its measured usage. */
 export interface Capacity {
@@ -15,13 +16,17 @@ export interface Capacity {
 }
 
 /** Derives recommendations from `samples` of one release, the first of which includes the nodes. Pure. */
-export function capacityOf(samples: readonly Survey[], rendered: Pick<Rendered, 'workloads'>): Capacity {
-  const containers = adviseContainers(samples)
+export function capacityOf(
+  samples: readonly Survey[],
+  rendered: Pick<Rendered, 'workloads'>,
+  components: Components = {},
+): Capacity {
+  const containers = adviseContainers(samples, components)
   const machines = samples.find((sample) => sample.machines.length > 0)?.machines ?? []
   return {
     window: { fromMs: samples[0]?.atMs ?? 0, toMs: samples.at(-1)?.atMs ?? 0, samples: samples.length },
     containers,
-    replicas: adviseReplicas(containers, rendered),
+    replicas: adviseReplicas(containers, rendered, components),
     volumes: adviseVolumes(samples),
     fit: {
       present: fitOn(machines, loads(containers, 'present')),
@@ -106,29 +111,38 @@ interface ReplicaAdvice {
 
 /**
  * Recommends the number of replicas that would use the targeted share of the requested CPU, by the formula of
- * autoscalers; half as many again if the CPU limit throttles them. Replicas of a chain do not share its load, so their
- * number is kept. Pure.
+ * autoscalers; half as many again if the CPU limit throttles them. The number is kept where replicas do not share
+ * the load, and never exceeds what the stack file allows. Pure.
  */
 function adviseReplicas(
   containers: readonly ContainerAdvice[],
   { workloads }: Pick<Rendered, 'workloads'>,
+  components: Components,
 ): readonly ReplicaAdvice[] {
   return [...Map.groupBy(containers, ({ component }) => component)].map(([component, own]) => {
     const present = Math.max(...own.map(({ replicas }) => replicas))
     const workload = workloads.find((candidate) => candidate.component === component)
     const keep = (reason: string): ReplicaAdvice => ({ component, present, should: present, reason })
-    if (workload?.rolling.kind === 'one-at-a-time') return keep('replicas do not share the load')
+    const most = maxSharingReplicas(components, component)
+    if (most === undefined || workload?.rolling.kind === 'one-at-a-time') return keep('replicas do not share the load')
+    const advise = (needed: number, reason: string): ReplicaAdvice => ({
+      component,
+      present,
+      should: Math.max(present, Math.min(needed, most)),
+      reason: needed > most ? `${reason}; the stack file allows at most ${most}` : reason,
+    })
     const used = own.reduce((sum, { cpu }) => sum + (cpu?.mean ?? 0), 0)
     const requested = own.reduce((sum, { advice }) => sum + (cpuRequest(advice) ?? 0), 0)
     if (own.some(({ isThrottled }) => isThrottled)) {
       const should = present + Math.max(1, Math.ceil(present / 2))
-      return { component, present, should, reason: 'the CPU limit throttles it: add half as many, then measure again' }
+      return advise(should, 'the CPU limit throttles it: add half as many, then measure again')
     }
     if (requested === 0) return keep('it requests no CPU')
+    const { cpuTarget = containerRules.targetUtilisation } = sizingOf(components, component)
     const share = used / requested
-    const percent = `${Math.round(share * 100)} % of the requested CPU is used, the target is ${containerRules.targetUtilisation * 100} %`
-    const should = Math.max(Math.ceil((present * share) / containerRules.targetUtilisation), workload?.replicas ?? 1)
-    return should <= present ? keep(percent) : { component, present, should, reason: percent }
+    const percent = `${Math.round(share * 100)} % of the requested CPU is used, the target is ${Math.round(cpuTarget * 100)} %`
+    const should = Math.max(Math.ceil((present * share) / cpuTarget), workload?.replicas ?? 1)
+    return advise(should, percent)
   })
 }
 

@@ -1,10 +1,11 @@
 import type { Amounts, ContainerUse, Survey } from '@windlass/target/survey'
+import { type Components, type Sizing, sizingOf } from './sizing.ts'
 
 /** Rules for the recommendations on containers; printed with them. */
 export const containerRules = {
   /** Factor over the highest measured value. */
   headroom: 1.15,
-  /** Share of its requested CPU that a container should use on average; above it, autoscalers add replicas. */
+  /** Share of its requested CPU that a container should use on average, unless its autoscaler has a target. */
   targetUtilisation: 0.7,
   /** Factor of a memory limit over the highest measured value. */
   memoryLimitHeadroom: 1.3,
@@ -54,14 +55,15 @@ export interface ContainerAdvice {
 }
 
 /** Recommends requests and limits for the containers of each component, from the usage of all its replicas. Pure. */
-export function adviseContainers(samples: readonly Survey[]): readonly ContainerAdvice[] {
+export function adviseContainers(samples: readonly Survey[], components: Components): readonly ContainerAdvice[] {
   const uses = samples.flatMap(({ containers }) => containers)
   const groups = Map.groupBy(uses, ({ component, container }) => `${component}/${container}`)
-  return [...groups.values()].map(adviseContainer)
+  return [...groups.values()].map((group) => adviseContainer(group, components))
 }
 
-function adviseContainer(uses: readonly ContainerUse[]): ContainerAdvice {
-  const { component, container, ...set } = uses[0] as ContainerUse
+function adviseContainer(uses: readonly ContainerUse[], components: Components): ContainerAdvice {
+  const { component, container, requests, limits } = uses[0] as ContainerUse
+  const set = { requests, limits, ...sizingOf(components, component, container) }
   const cpu = measuredOf(uses, 'cpuMillis')
   const memory = measuredOf(uses, 'memoryBytes')
   const isThrottled = cpu !== undefined && cpu.peak >= containerRules.atLimit * (set.limits.cpuMillis ?? Infinity)
@@ -82,31 +84,47 @@ function measuredOf(uses: readonly ContainerUse[], amount: keyof Amounts): Measu
   return { mean: values.reduce((sum, value) => sum + value, 0) / values.length, peak: Math.max(...values) }
 }
 
-type Settings = Pick<ContainerUse, 'requests' | 'limits'>
+type Settings = Pick<ContainerUse, 'requests' | 'limits'> & Sizing
 
-function cpuAdvice(cpu: Measured, { requests, limits }: Settings, isThrottled: boolean): readonly AmountAdvice[] {
+function cpuAdvice(
+  cpu: Measured,
+  { requests, limits, cpuTarget }: Settings,
+  isThrottled: boolean,
+): readonly AmountAdvice[] {
   const { headroom, targetUtilisation } = containerRules
-  const needed = Math.max(cpu.peak * headroom, cpu.mean / targetUtilisation, leastCpuMillis)
-  const request = judged({ amount: 'cpu', of: 'request', should: roundUp(needed, 10), present: requests.cpuMillis })
+  const scalesAt = cpuTarget === undefined ? 0 : cpu.mean / cpuTarget
+  const needed = Math.max(cpu.peak * headroom, scalesAt * headroom || cpu.mean / targetUtilisation, leastCpuMillis)
+  const request = judged(
+    { amount: 'cpu', of: 'request', should: roundUp(needed, 10), present: requests.cpuMillis },
+    scalesAt,
+  )
   if (limits.cpuMillis === undefined) return [request]
-  const limitNeeded = isThrottled ? limits.cpuMillis * 1.5 : Math.max(limits.cpuMillis, request.should)
+  const limitNeeded = Math.max(limits.cpuMillis * (isThrottled ? 1.5 : 1), request.should)
   const should = roundUp(limitNeeded, 10)
   return [request, judged({ amount: 'cpu', of: 'limit', should, present: limits.cpuMillis })]
 }
 
-function memoryAdvice(memory: Measured, { requests, limits }: Settings): readonly AmountAdvice[] {
+function memoryAdvice(
+  memory: Measured,
+  { requests, limits, memoryTarget, reservedBytes = 0 }: Settings,
+): readonly AmountAdvice[] {
   const { headroom, memoryLimitHeadroom } = containerRules
-  const needed = roundUp(Math.max(memory.peak * headroom, leastMemoryBytes), memoryStepBytes)
-  const request = judged({ amount: 'memory', of: 'request', should: needed, present: requests.memoryBytes })
-  const least = roundUp(Math.max(memory.peak * memoryLimitHeadroom, needed), memoryStepBytes)
+  const scalesAt = memoryTarget === undefined ? 0 : memory.peak / memoryTarget
+  const needed = roundUp(
+    Math.max(Math.max(memory.peak, scalesAt, reservedBytes) * headroom, leastMemoryBytes),
+    memoryStepBytes,
+  )
+  const request = judged({ amount: 'memory', of: 'request', should: needed, present: requests.memoryBytes }, scalesAt)
+  const least = roundUp(Math.max(memory.peak * memoryLimitHeadroom, needed, request.should), memoryStepBytes)
   // A memory limit that is higher than needed costs nothing, and protects the container from being killed.
   const should = Math.max(least, limits.memoryBytes ?? 0)
   return [request, judged({ amount: 'memory', of: 'limit', should, present: limits.memoryBytes })]
 }
 
-function judged({ amount, of, should, present }: Omit<AmountAdvice, 'verdict'>): AmountAdvice {
+/** A request of `scalesAt` or less makes an autoscaler add replicas, so it is never kept. */
+function judged({ amount, of, should, present }: Omit<AmountAdvice, 'verdict'>, scalesAt = 0): AmountAdvice {
   if (present === undefined) return { amount, of, should, verdict: 'set' }
-  const isClose = Math.abs(should - present) <= containerRules.tolerance * present
+  const isClose = present > scalesAt && Math.abs(should - present) <= containerRules.tolerance * present
   // A limit that is too low is never kept, however close it is.
   if (isClose && (of === 'request' || should <= present))
     return { amount, of, present, should: present, verdict: 'keep' }

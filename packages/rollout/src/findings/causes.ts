@@ -167,6 +167,7 @@ export const causes = {
     'The cache is down or cannot be reached.',
     run('Read the log of the cache.', 'logs', subject),
     kubectl('See why its pods do not serve.', (it) => `describe pods -l app.kubernetes.io/name=${it.subject}`),
+    run('If its password has changed, see which pods must restart.', 'status'),
     task('Once it serves, the detectors reconnect; with persistence it still has its data.'),
   ),
   'detector-impaired': row(

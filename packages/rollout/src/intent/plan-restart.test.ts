@@ -1,3 +1,4 @@
+import { followsPasswordAnnotation } from '@windlass/target/pod-traits'
 import type { Rendered } from '@windlass/target/resource'
 import { expect, test } from 'vitest'
 import { watchServing } from '../../testing/serving-watch.ts'
@@ -132,4 +133,13 @@ test('after a release that was not rolled back, only replicas in the applied rev
   await simulation.deploy(quorumRelease({ behaviour: 'crash' }), { rollbackOnFailure: false })
   await expect(restart(simulation)).rejects.toMatchObject({ code: 'ROLLOUT_UNFINISHED' })
   expect(order(await restart(simulation, { component: 'n', replica: 0, isDryRun: true }))).toEqual(['n-0'])
+})
+
+test('a cache that accepts two passwords restarts after its clients', async () => {
+  const spec = { template: { metadata: { annotations: { [followsPasswordAnnotation]: 'true' } } } }
+  const body = { ...goodBody, replicas: 1 }
+  const cache = { ...simulatedResource({ id: 'sim/cache', body }), body: { ...body, spec } }
+  const api = simulatedResource({ id: 'sim/api', body, needs: [cache.id] })
+  const simulation = await deployed({ resources: [cache, api], workloads: [workload(cache, 1), workload(api, 1)] })
+  expect(order(await restart(simulation, { isDryRun: true }))).toEqual(['api-0', 'cache-0'])
 })

@@ -2,6 +2,7 @@ import { CodedError } from '@windlass/errors/coded-error'
 import type { GateScope } from '@windlass/facts/gate-scope'
 import { mayServe } from '@windlass/facts/quorum'
 import type { Observation, ObservedReplica, ObservedResource } from '@windlass/target/observation'
+import { followsPassword } from '@windlass/target/pod-traits'
 import type { Rendered, Resource, Workload } from '@windlass/target/resource'
 import { commandNameOf } from '@windlass/target/workload-names'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
@@ -67,7 +68,7 @@ export function planRestart(options: RestartOptions): RunnablePlan {
   const operations: AnyOperation[] = []
   const surging: string[] = []
   let after: readonly string[] = []
-  for (const resource of orderResources(rendered.resources)) {
+  for (const resource of restartOrder(rendered, context)) {
     const observed = context.observed.get(resource.id)
     const workload = rendered.workloads.find((candidate) => candidate.resource === resource.id)
     if (observed === undefined) continue
@@ -109,6 +110,13 @@ function isNamedJob(options: RestartOptions, resource: Resource): boolean {
   return choicesOf(options, resource).some(
     (one) => one.resource !== undefined || (isAlone && one.component !== undefined),
   )
+}
+
+/** Orders as a deploy does, but puts serving caches last: until it restarts, a cache accepts both an old and a new password. */
+function restartOrder({ resources }: Rendered, { observed }: PlanContext): readonly Resource[] {
+  const ordered = orderResources(resources)
+  const caches = ordered.filter((one) => followsPassword(one) && observed.get(one.id)?.replicas.every(serves))
+  return [...ordered.filter((one) => !caches.includes(one)), ...caches]
 }
 
 /** Lists the chosen workloads that others have scaled to zero. Neither a restart nor a start gives them replicas. */

@@ -51,6 +51,7 @@ export function planCanary(
   const isAt = ({ id, digest }: Resource) => context.observed.get(id)?.digest === digest
   const reached = isAt(pods) ? steps.findIndex((step) => isAt(step.route)) : -1
 
+  context.warnings.push(canaryNeeds(workload.component, canary, steps.slice(Math.max(0, reached))))
   if (next.some(needsEndpoints))
     context.warnings.push(
       `With \`balancing: sticky\`, clients of the new ${workload.component} may change their replica until it gets all requests.`,
@@ -88,10 +89,7 @@ export function planCanary(
     add(apply(divided, `${percent}`, `${percent} % of requests go to ${component}`))
     // The time for which the old version is kept applies only once the new version gets all requests.
     const keepMs = percent === 100 ? canary.keepMs : 0
-    gate(
-      { kind: 'traffic', percent, trial: { ...rest, component, keepMs } },
-      `${component} must serve ${percent} % of requests well`,
-    )
+    gate({ kind: 'traffic', percent, trial: { ...rest, component, keepMs } }, stepReason(canary, percent))
   }
   add(unused({ workload, trial: canary, version: 'old', after }))
   const final = planResource({ context, resource, workload, after })
@@ -100,6 +98,23 @@ export function planCanary(
   add(apply(route, 'after', `all requests go to ${workload.component}`))
   add(unused({ workload, trial: canary, version: 'next', after }))
   return operations
+}
+
+function stepReason({ component, confirm }: Canary, percent: number): string {
+  if (percent === 0) return `${component} must be promoted before it gets requests`
+  return `${component} must serve ${percent} % of requests well${confirm ? ', and be promoted' : ''}`
+}
+
+/** States the traffic or the confirmations without which the remaining steps end in a rollback. */
+function canaryNeeds(component: string, { confirm, requests, stepMs }: Canary, steps: Canary['steps']): string {
+  const time = `${stepMs / 60_000} min`
+  if (confirm) {
+    const shares = steps.map(({ percent }) => `${percent} %`).join(' and at ')
+    return `The new ${component} needs \`windlass promote\` at ${shares} of requests, each within ${time}, or it is rolled back.`
+  }
+  const percent = steps[0]?.percent ?? 100
+  const perSecond = Math.ceil((10 * requests) / (percent / 100) / (stepMs / 1_000)) / 10
+  return `The new ${component} needs ${requests} requests at ${percent} % within ${time}, or ${perSecond} a second for both versions. With fewer, run \`windlass promote\`, or it is rolled back.`
 }
 
 interface CanaryStep {

@@ -13,7 +13,12 @@ export function componentChanges({ operations, rendered }: RunnablePlan): readon
       (one) => one.kind !== 'gate' && !(one.kind === 'apply' && one.hasRun) && !(one.kind === 'remove' && stays),
     )
     if (changes.length === 0) return []
-    const effect = effectOf(changes, rendered)
+    // A quota that is lifted during a rollout has existed before.
+    const isReapplied = changes.every(({ resource }) =>
+      all.some((one) => one.kind === 'remove' && one.resource === resource),
+    )
+    const found = effectOf(changes, rendered)
+    const effect = found === 'created' && isReapplied ? 'updated' : found
     // A stopped replica has no gates.
     const isReplaced = (effect === 'updated' || effect === 'restarted') && all.some(({ kind }) => kind === 'gate')
     const keepsRunning = changesOnlyBackup(changes.flatMap(({ difference }) => difference))

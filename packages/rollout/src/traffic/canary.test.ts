@@ -5,6 +5,8 @@ import { goodBody, simulatedResource } from '../../testing/simulated-body.ts'
 import { workload } from '../../testing/simulated-release.ts'
 import { SimulatedTarget } from '../../testing/simulated-target.ts'
 import { rollOutWith, type Simulation, simulate } from '../../testing/simulation.ts'
+import { planRelease } from '../plan/plan-release.ts'
+import { releaseChanges } from '../records/release-changes.ts'
 import type { RolloutEvent } from '../run/rollout-event.ts'
 import { readStep, writeDecision } from './decision.ts'
 
@@ -87,6 +89,26 @@ describe('a new version that is tried first', () => {
     expect(ids()).toEqual(['sim/api', 'sim/route'])
     expect(new Set(Object.values(digests()))).toEqual(new Set([release(2).resources[0]?.digest]))
     expect(await deploy(release(2))).toMatchObject({ state: 'unchanged' })
+  })
+
+  it.each([
+    [false, 'needs 200 requests at 5 % within 10 min, or 6.7 a second'],
+    [true, 'needs `windlass promote` at 5 % and at 50 % and at 100 %'],
+  ])('has a plan that says what it needs (confirm: %s)', async (confirm, need) => {
+    const { world } = await running()
+    const plan = planRelease({
+      rendered: release(2, { confirm }),
+      observation: world.observe(),
+      intent: { kind: 'deploy' },
+    })
+    expect(plan.warnings).toContainEqual(expect.stringContaining(need))
+  })
+
+  it('is not listed among the changes of its release', async () => {
+    const { deploy, releases } = await running()
+    await deploy(release(2))
+    const all = await releases()
+    expect(all.flatMap((one) => releaseChanges(one, all)).join()).not.toContain('api-next')
   })
 
   it('is stopped with the numbers once it fails more often, and the old one gets everything back', async () => {

@@ -67,7 +67,9 @@ export function judgeTraffic(options: {
     return report('waiting', `counts more requests, because ${inWords(suspicion)}`)
   if (nowMs >= endsMs) {
     if (goes) return report('pass')
-    const lacks = canary.confirm ? 'it was not promoted in time' : `a judgement takes ${wanted}`
+    const lacks = canary.confirm
+      ? 'it was not promoted in time'
+      : `a judgement takes ${wanted}, or \`windlass promote\``
     return report('fail', ...(unverifiedChecks.length > 0 ? unverifiedChecks : [lacks]))
   }
   const endsAt = `${new Date(endsMs).toISOString().slice(11, 16)} UTC`

@@ -29,7 +29,7 @@ export async function capacity(options: CapacityFlags, context: CommandContext):
   const taken = await takeSamples({ target, clock: systemClock, signal, forMs: options.for })
   const release = expectedRelease(await readRecentReleases({ records: target.records, signal }))
   const rendered = release?.rendered ?? { workloads: [] }
-  const stack = since === undefined && write === undefined ? undefined : await stackOfRunning(options, target, context)
+  const stack = await stackOfRunning(options, target, context)
   const [now] = taken
   const samples =
     since === undefined || now === undefined
@@ -41,6 +41,7 @@ export async function capacity(options: CapacityFlags, context: CommandContext):
   const report = capacityOf(
     samples.map((sample) => ({ ...sample, machines: now?.machines ?? [] })),
     rendered,
+    stack?.components,
   )
   const isMeasured = report.containers.some(({ cpu, memory }) => cpu !== undefined || memory !== undefined)
   const fits = report.fit.advised.state !== 'does-not-fit'

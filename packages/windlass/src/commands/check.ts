@@ -96,10 +96,17 @@ function renderFailure(error: unknown, { components, environment }: Stack, file:
 
 function needLines({ environment, needs }: PlaceNeeds): readonly string[] {
   if (needs.length === 0) return []
+  // A need such as `in vault: the entry …` is listed below its place.
+  const byPlace = Map.groupBy(needs, ({ what }) => /^(?:in|at) [^:]+:/.exec(what)?.[0] ?? '')
+  const linesAt = (place: string) =>
+    (byPlace.get(place) ?? []).map(
+      ({ what, components }) => `  ${what.slice(place.length).trim()}${usersText(components)}`,
+    )
   return [
     '',
     `The environment ${environment} needs in Kubernetes (\`windlass preflight\` looks there):`,
-    ...needs.map(({ what, components }) => `  ${what}${usersText(components)}`),
+    ...linesAt(''),
+    ...[...byPlace.keys()].filter(Boolean).flatMap((place) => [`and ${place}`, ...linesAt(place)]),
   ]
 }
 

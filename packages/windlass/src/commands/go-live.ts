@@ -12,10 +12,12 @@ import { isGoodDrill } from '@windlass/target/drill'
 import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
 import { withImages } from '../images/with-images.ts'
 import { readSourcesAt } from '../release/adopt/read-sources.ts'
+import { commandWords } from '../release/command-words.ts'
 import { type DatedDrill, drillText, readDrills } from '../release/drills.ts'
 import { currentUser } from '../release/procedure.ts'
 import { loadWanted, releasedStack } from '../release/wanted-stack.ts'
 import { checkLines } from '../reporters/check-lines.ts'
+import { withCompleteCommands } from '../reporters/complete-commands.ts'
 import { goLiveReport } from '../reporters/go-live-report.ts'
 import { openClusterOf, secretPlaces } from '../target/open-kubernetes.ts'
 import { sayTarget } from '../target/open-target.ts'
@@ -71,7 +73,8 @@ async function onCluster(described: Stack, options: GoLiveFlags, context: Comman
     const title = `${stack.name} in ${stack.environment}, release ${release}`
     await writeFile(report, goLiveReport({ title, atMs, checks, results, objects: renderObjects({ stack }) }))
   }
-  return resultOf(target, results, [...ruleRecommendations(stack), ...uncheckedRouteAdvice(stack)])
+  const completed = withCompleteCommands(results, commandWords(options, stack, context))
+  return resultOf(target, completed, [...ruleRecommendations(stack), ...uncheckedRouteAdvice(stack)])
 }
 
 async function onServer(stack: Stack, options: GoLiveFlags, context: CommandContext): Promise<CommandResult> {
@@ -86,7 +89,8 @@ async function onServer(stack: Stack, options: GoLiveFlags, context: CommandCont
   const { results } = await withRecords(seen, { target, options, atMs: Date.now(), signal })
   // Only a release lists the containers of its compose files.
   const released = await releasedStack(target.records, signal).catch(() => stack)
-  return resultOf(target, results, uncheckedRouteAdvice(released))
+  const completed = withCompleteCommands(results, commandWords(options, stack, context))
+  return resultOf(target, completed, uncheckedRouteAdvice(released))
 }
 
 function refuseUnknown({ confirmed = [] }: GoLiveFlags, checks: readonly { readonly id: string }[]): void {
@@ -143,7 +147,12 @@ function resultOf(
     exitCode: isOpen ? exitCode.failed : exitCode.done,
     data: { target: target.description, checks: results.map(printed), recommendations },
     lines: [
-      ...checkLines(results.toSorted((a, b) => order.indexOf(a.state) - order.indexOf(b.state)).map(withId)),
+      ...checkLines(
+        results
+          .toSorted((a, b) => order.indexOf(a.state) - order.indexOf(b.state))
+          .map(withId)
+          .map(withoutRepeatedRemedy),
+      ),
       ...recommendations.map((text) => `recommended: ${text}`),
     ],
   }
@@ -152,6 +161,11 @@ function resultOf(
 /** Names the id of a check that is open, for `--confirmed`. */
 function withId(result: CheckResult): CheckResult {
   return result.remedy === undefined ? result : { ...result, detail: `${result.detail}  (${result.id})` }
+}
+
+/** Of several checks with the same remedy, only the last one shows it. */
+function withoutRepeatedRemedy(result: CheckResult, index: number, all: readonly CheckResult[]): CheckResult {
+  return all.slice(index + 1).some(({ remedy }) => remedy === result.remedy) ? { ...result, remedy: undefined } : result
 }
 
 function printed({ remedy, ...result }: CheckResult): GoLiveResult {

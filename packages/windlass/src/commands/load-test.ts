@@ -1,5 +1,7 @@
 import { recordConfirmations } from '@windlass/cluster/confirmations'
 import { systemClock } from '@windlass/facts/clock'
+import { authorizationOf } from '@windlass/facts/described-request'
+import { apiAnswers } from '@windlass/render/detector-access'
 import { expectedRelease, readRecentReleases } from '@windlass/rollout/history'
 import type { ComponentOf } from '@windlass/stack/component'
 import { speaksEthereum } from '@windlass/stack/custom-chain'
@@ -13,6 +15,7 @@ import { currentUser } from '../release/procedure.ts'
 import { stackFiles } from '../release/text-file.ts'
 import { loadWanted } from '../release/wanted-stack.ts'
 import { openTarget, sayTarget } from '../target/open-target.ts'
+import { loginSource, secretReader } from '../target/read-secret.ts'
 
 interface LoadTestFlags {
   readonly file: string
@@ -25,6 +28,8 @@ interface LoadTestFlags {
   readonly address?: string
   /** File with requests as JSON. */
   readonly requests?: string
+  /** `env:VARIABLE` or `file:PATH` with the login of a client. */
+  readonly auth?: string
 }
 
 const requestsSchema = z
@@ -40,6 +45,7 @@ const requestsSchema = z
 type Request = z.infer<typeof requestsSchema>[number]
 
 const refusedCall = /^\{("jsonrpc":"2.0",|"id":\w+,)+"error":/
+const loginHint = 'Status 401 asks for a valid login: pass --auth env:VARIABLE, with USER:PASSWORD or a token there.'
 const partSeconds = 10
 /** Once the wanted rate was borne, each part has this many times the rate of the one before. */
 const growth = 1.4
@@ -53,6 +59,7 @@ export async function loadTest(options: LoadTestFlags, context: CommandContext):
   const { name, ingress } = testedEntry(stack)
   const { host, tls, rateLimitPerSecond, connectionsPerClient } = ingress
   const sent = options.requests === undefined ? usualRequests(stack, ingress) : await requestsIn(options.requests)
+  const login = await loginHeaders(options, context)
   await using target = await openTarget(stack, context)
   sayTarget(target, context, 'load-test', options.file)
   const { default: autocannon } = await import('autocannon')
@@ -61,7 +68,7 @@ export async function loadTest(options: LoadTestFlags, context: CommandContext):
     return autocannon({
       url: `${tls === undefined ? 'http' : 'https'}://${address ?? host}`,
       servername: host,
-      requests: sent.map((request) => ({ ...request, headers: { ...request.headers, host } })),
+      requests: sent.map((request) => ({ ...request, headers: { ...login, ...request.headers, host } })),
       // A node answers a call that it refuses with status 200.
       verifyBody: (body) => !refusedCall.test(String(body)),
       connections: Math.min(50, connectionsPerClient, perSecond),
@@ -104,8 +111,13 @@ export async function loadTest(options: LoadTestFlags, context: CommandContext):
   return {
     exitCode: isBorne ? exitCode.done : exitCode.failed,
     data: { target: target.description, rate, seconds, errors, p99Ms, most, problem },
-    lines: [`${held}; ${limit}.`],
+    lines: [`${held}; ${limit}.`, ...(first.statusCodeStats?.['401'] ? [loginHint] : [])],
   }
+}
+
+async function loginHeaders({ auth }: LoadTestFlags, { environment }: CommandContext): Promise<Record<string, string>> {
+  if (auth === undefined) return {}
+  return { authorization: authorizationOf(await secretReader(environment, '--auth')(loginSource(auth))) }
 }
 
 function failuresOf({ errors, non2xx, mismatches }: Result): number {
@@ -155,7 +167,7 @@ async function requestsIn(file: string): Promise<readonly Request[]> {
   )
 }
 
-/** Returns the first calls of an Ethereum wallet, and otherwise the path of every route. Other chains have no usual calls. */
+/** Returns the first calls of an Ethereum wallet, a detector's list, and otherwise the path of every route. Other chains have no usual calls. */
 export function usualRequests({ components }: Stack, { routes }: ComponentOf<'ingress'>): readonly Request[] {
   const someone = `0x${'11'.repeat(20)}`
   const calls = [
@@ -170,6 +182,8 @@ export function usualRequests({ components }: Stack, { routes }: ComponentOf<'in
   return routes.flatMap(({ path, component, port }): readonly Request[] => {
     if (/^(ws|websocket)(-|$)/.test(String(port))) return []
     const served = components[component]
+    if (served?.kind === 'detector' && apiAnswers(served).path.startsWith(path))
+      return [{ method: 'GET', path: apiAnswers(served).path, headers: {} }]
     if (served?.kind !== 'chain') return [{ method: 'GET', path, headers: {} }]
     if (!speaksEthereum(served.facts))
       throw usageError(

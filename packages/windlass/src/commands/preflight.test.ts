@@ -20,14 +20,14 @@ async function keptIn(stack: string, adopted: readonly Resource[] = []): Promise
   return Object.fromEntries(kept.map(({ component, backup }) => [component, backup?.method]))
 }
 
-test('chains, databases and other components with volumes have data to keep; caches that may evict do not', async () => {
+test('chains, databases and other components with volumes have data to keep; so do caches with a backup', async () => {
   expect(await keptIn('xai')).toStrictEqual({ node: 'snapshot' })
-  expect(await keptIn('anomaly')).toStrictEqual({})
+  expect(await keptIn('anomaly')).toStrictEqual({ redis: 'snapshot' })
   expect(await keptIn('lucid')).toStrictEqual({
     mongodb: 'snapshot',
     redis: 'snapshot',
     elasticsearch: 'snapshot',
-    'session-storage': undefined,
+    'session-storage': 'snapshot',
   })
 })
 
@@ -41,5 +41,5 @@ test('an adopted workload has data to keep if it has a claim', async () => {
     body: { kind: 'StatefulSet', metadata: { name }, spec },
   })
   const objects = [adopted('db', { volumeClaimTemplates: [{ metadata: { name: 'data' } }] }), adopted('worker', {})]
-  expect(await keptIn('anomaly', objects)).toStrictEqual({ db: undefined })
+  expect(await keptIn('anomaly', objects)).toStrictEqual({ redis: 'snapshot', db: undefined })
 })

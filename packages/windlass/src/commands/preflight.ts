@@ -6,6 +6,7 @@ import { expectedRelease, readRecentReleases } from '@windlass/rollout/history'
 import { workloadsOf } from '@windlass/rollout/workloads'
 import { backupsOf } from '@windlass/stack/backups'
 import type { Stack } from '@windlass/stack/stack'
+import { pinImages } from '@windlass/stack/with-components'
 import { objectClaims } from '@windlass/target/object-claims'
 import { isMadeByWindlass } from '@windlass/target/object-traits'
 import type { Rendered } from '@windlass/target/resource'
@@ -14,6 +15,7 @@ import { withImages } from '../images/with-images.ts'
 import { readSourcesAt } from '../release/adopt/read-sources.ts'
 import { stackFileHere } from '../release/stack-file.ts'
 import { requiredSource } from '../release/stack-source.ts'
+import { stackFiles } from '../release/text-file.ts'
 import { loadWanted, sayWarnings } from '../release/wanted-stack.ts'
 import { checkLines } from '../reporters/check-lines.ts'
 import { openClusterOf, secretPlaces } from '../target/open-kubernetes.ts'
@@ -25,6 +27,8 @@ interface PreflightFlags {
   readonly env?: string | undefined
   /** `docker.io=https://mirror.example.com`, or `*=…` for all other registries. */
   readonly mirror?: readonly string[]
+  /** Image references that replace those of the same repository, as in a deploy. */
+  readonly image?: readonly string[]
 }
 
 /** Checks whether a description can run on the target of its environment. Changes nothing. */
@@ -32,7 +36,13 @@ export async function preflight(options: PreflightFlags, context: CommandContext
   const source = await requiredSource(options.file, context)
   // Without a stack file, the last release may decide which compose files are read, as it does for a deploy.
   const file = options.file ?? stackFileHere(context)
-  const { stack, warnings, setsPreflight } = await loadWanted(options, context)
+  const { stack: described, warnings, setsPreflight } = await loadWanted(options, context)
+  const stack = pinImages({
+    stack: described,
+    references: options.image ?? [],
+    directory: context.directory,
+    exists: stackFiles.exists,
+  })
   const mirrors = (options.mirror ?? []).map(mirrorOf)
   const { description, checks } = await (stack.target === 'local' ? onServer : onCluster)(
     stack,
@@ -105,7 +115,9 @@ export function mirrorOf(text: string): { readonly host: string; readonly url: s
 /** Lists the components and adopted workloads whose data cannot be recreated, each with its backup. */
 export function keptData(stack: Stack, rendered: Rendered): PreflightOptions['keptData'] {
   const backups = backupsOf(stack)
-  const described = Object.entries(stack.components).flatMap(([name, one]) => (keepsData(one) ? name : []))
+  const described = Object.entries(stack.components).flatMap(([name, one]) =>
+    keepsData(one) || (one.kind === 'cache' && backups.has(name)) ? name : [],
+  )
   const adopted = workloadsOf(rendered)
     .flatMap(({ resource }) => rendered.resources.filter(({ id, body }) => id === resource && !isMadeByWindlass(body)))
     .flatMap((resource) => objectClaims(resource, true))

@@ -9,6 +9,7 @@ import { actionResult, withBriefEnd } from '../release/action-result.ts'
 import { commandWords } from '../release/command-words.ts'
 import { keepingOutputs } from '../release/kept-outputs.ts'
 import { sayWarningLines } from '../release/loss-warnings.ts'
+import { awaitCachePasswords } from '../release/outdated-pods.ts'
 import { procedureOf } from '../release/procedure.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
 import { undeployedEdits } from '../release/undeployed-edits.ts'
@@ -30,6 +31,7 @@ export async function restart(options: RestartFlags, context: CommandContext): P
   await using target = await openRunningTarget(options, context, 'restart', ...names)
   const stack = target.place && (await runningStack(target.records, context.interruption.drain))
   if (stack) sayWarningLines(forgottenAlerts(stack, names.length > 0 ? names : Object.keys(stack.components)), context)
+  if (stack && !isDryRun) await awaitCachePasswords(target, stack, context)
   using reporter = await chooseReporter(context)
   const intent = restartIntent(names, replicaSelection)
   const changeContext = procedureOf('restart', keepingOutputs(target), context, reporter)

@@ -10,6 +10,7 @@ import { type CommandContext, type CommandResult, done, usageError } from '../co
 import { checkoutStanding, lackingCommitText } from '../release/checkout-standing.ts'
 import { commandWords } from '../release/command-words.ts'
 import { onEveryCluster } from '../release/every-cluster.ts'
+import { outdatedPodNotes } from '../release/outdated-pods.ts'
 import { replacedDataNotes } from '../release/replaced-data-notes.ts'
 import { rollbackNotes } from '../release/rollback-notes.ts'
 import { openRunningTarget, type RunningFlags, stackOfRunning } from '../release/running-release.ts'
@@ -73,6 +74,7 @@ async function statusOfTarget(
     ...(await replacedDataNotes(target, context)),
     ...(await rollbackNotes(target, context.interruption.drain)),
     ...(await checkoutNotes(options, target, context)),
+    ...(await outdatedPodNotes(target, commandWords(options, undefined, context).windlass, context.interruption.drain)),
     ...(target.notes?.(context.directory) ?? []),
   ]
   const data = {
@@ -104,6 +106,7 @@ async function briefStatus(flags: RunningFlags, target: OpenedTarget, context: C
     ...(await replacedDataNotes(target, context)),
     ...(await rollbackNotes(target, context.interruption.drain)),
     ...(await checkoutNotes(flags, target, context)),
+    ...(await outdatedPodNotes(target, words.windlass, context.interruption.drain)),
     ...(target.notes?.(context.directory, edits.length > 0 ? 'never' : 'once') ?? []),
   ]
   const outputs = await readPublicOutputs(target, overview.release, context.interruption.drain)

@@ -1,4 +1,3 @@
-import { resolve } from 'node:path'
 import { externalNodes, type NamedNode } from '@windlass/facts/chain-spec'
 import { systemClock } from '@windlass/facts/clock'
 import type { ExternalChain } from '@windlass/facts/external-chain'
@@ -7,7 +6,7 @@ import { type ExternalChain as DescribedChain, externalChainSchema } from '@wind
 import { schemaFindings } from '@windlass/stack/schema-findings'
 import { usageError } from '../command.ts'
 import { referenceCaller, urlOf } from '../target/call-reference.ts'
-import { secretReader } from '../target/read-secret.ts'
+import { loginSource, secretOf, secretReader } from '../target/read-secret.ts'
 import { refuseUnknownOptions } from './known-options.ts'
 
 /** These fields of a chain are translated. All others have the form that they have in a stack file. */
@@ -51,9 +50,7 @@ export function nodeNamed(name: string, { spec }: ExternalChain): NamedNode {
 /** Returns what a stack file would describe with `client: external`. No error quotes an address, which may hold a key. */
 function describedChain(chain: Chain): DescribedChain {
   const { auth: login, reference, ...settings } = chain
-  const auth = login === undefined ? undefined : secretOf(login)
-  if (login !== undefined && auth === undefined)
-    throw usageError('--auth takes env:VARIABLE or file:PATH.', 'Put USER:PASSWORD or a token there.')
+  const auth = login === undefined ? undefined : loginSource(login)
   const facts = typeof chain.facts === 'string' ? { preset: chain.facts } : chain.facts
   const written = {
     ...settings,
@@ -87,10 +84,4 @@ function addressOf(place: string, text: string): unknown {
   const address = /^https?:\/\//.test(text) && URL.canParse(text) ? text : secretOf(text)
   if (address === undefined) throw usageError(`${place} has no valid address.`, `Pass ${addressForms}.`)
   return address
-}
-
-function secretOf(text: string): object | undefined {
-  const [, from, place = ''] = /^(env|file):(.+)$/.exec(text) ?? []
-  if (from === undefined) return undefined
-  return from === 'env' ? { from, variable: place } : { from, path: resolve(place) }
 }

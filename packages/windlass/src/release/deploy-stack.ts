@@ -26,6 +26,7 @@ import { fundingBeforeJobs } from './fund-before-jobs.ts'
 import { commitAround } from './git-commit.ts'
 import { keepingOutputs } from './kept-outputs.ts'
 import { sayWarningLines } from './loss-warnings.ts'
+import { outdatedCaches } from './outdated-pods.ts'
 import { procedureOf } from './procedure.ts'
 import { releaseOn, withTargetNotes } from './release-on.ts'
 import { unreadSecretsWarning, withRunningSecrets } from './secrets-of-checkout.ts'
@@ -97,7 +98,10 @@ export async function deployStack(options: DeployOptions): Promise<DeployResult>
     signal,
   })
   const file = intent.kind === 'deploy' ? (flags.file ?? stackFileHere(context)) : undefined
-  const rendered = await renderStack(stack, expectedRelease(releases), latestRelease(releases))
+  const running = expectedRelease(releases)
+  const outdated = running && flags.updateImages ? outdatedCaches(running) : []
+  const updated = outdated.filter((name) => flags.component?.includes(name) ?? true)
+  const rendered = await renderStack(stack, running && { ...running, updated }, latestRelease(releases))
   let { meanwhile } = options
   const isWholeFile = intent.kind === 'deploy' && flags.component === undefined
   const unread =

@@ -63,7 +63,12 @@ function containerCells(container: ContainerAdvice): string[] {
   return [component === name ? component : `${component}/${name}`, `${replicas}`, ...cells('cpu'), ...cells('memory')]
 }
 
-export const amountTexts = { cpu: cpuText, memory: bytesText }
+export const amountTexts = { cpu: cpuText, memory: memoryText }
+
+/** Rounding to a tenth of a Gi could put a request above its limit. */
+function memoryText(bytes: number): string {
+  return bytes % 2 ** 29 === 0 ? bytesText(bytes) : `${Math.round(bytes / 2 ** 20)}Mi`
+}
 
 /** `100m → 350m`, or `100m` if that value is right. */
 function adviceText(advice: AmountAdvice | undefined): string {
@@ -83,5 +88,6 @@ const percent = (share: number) => `${Math.round(share * 100)} %`
 const ruleLines = [
   `rules: the mean CPU use is at most ${percent(containerRules.targetUtilisation)} of the request, and the peak ${percent(1 / containerRules.headroom)};`,
   `the memory request is ${percent(containerRules.headroom - 1)} above the peak, the memory limit ${percent(containerRules.memoryLimitHeadroom - 1)};`,
+  `requests are also ${percent(containerRules.headroom - 1)} above what an autoscaler's targets and a cache's maxMemoryMiB require;`,
   `a volume is at most ${percent(volumeRules.targetShare)} full. Differences below ${percent(containerRules.tolerance)} are ignored.`,
 ]

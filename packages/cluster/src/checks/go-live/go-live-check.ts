@@ -25,17 +25,29 @@ export function resultOf({ id, title, component }: GoLiveCheck, outcome: Outcome
 /** The checks of one kind. */
 export type CheckOf<Kind extends GoLiveCheck['kind']> = Extract<GoLiveCheck, { kind: Kind }>
 
+interface Place {
+  readonly namespace: string
+  readonly stack: string
+}
+
+/** Returns the labels of a test alert. Every critical alert pages, so only the test of the pager is critical. */
+export function testLabels({ receiver }: CheckOf<'alert-delivered'>, { namespace, stack }: Place) {
+  return { severity: receiver === 'pagerduty' ? 'critical' : 'warning', namespace, stack }
+}
+
 /** The checks that only a person can make, each with instructions. */
 export function checkByPerson(
   check: CheckOf<'alert-delivered' | 'restore-drilled' | 'load-tested' | 'password-kept' | 'backup-waived'>,
-  { namespace }: { readonly namespace: string },
+  scope: Place,
 ): Outcome {
   switch (check.kind) {
-    case 'alert-delivered':
+    case 'alert-delivered': {
+      const labels = Object.entries(testLabels(check, scope)).map((pair) => pair.join('='))
       return confirms(
         `only ${check.receiver} can show whether it received the alert`,
-        `amtool alert add WindlassTest severity=critical namespace=${namespace} --alertmanager.url=ALERTMANAGER, then check ${check.receiver}.`,
+        `amtool alert add WindlassTest ${labels.join(' ')} --alertmanager.url=ALERTMANAGER, then check ${check.receiver}.`,
       )
+    }
     case 'restore-drilled':
       return confirms(
         'there was no drill yet',
@@ -52,9 +64,14 @@ export function checkByPerson(
         'Store it where people find it when the cluster is gone.',
       )
     case 'load-tested':
-      return confirms(
-        'there was no load test yet',
-        `Set \`loadTest: true\` for ${check.host}, and run \`windlass load-test --rate ${check.requestsPerSecond}\` from the clients' network.`,
-      )
+      return confirms('there was no load test yet', loadTestAdvice(check))
   }
+}
+
+function loadTestAdvice({ host, requestsPerSecond, isAllowed, needsLogin }: CheckOf<'load-tested'>): string {
+  return [
+    ...(isAllowed ? [] : [`Set \`loadTest: true\` for ${host}.`]),
+    ...(needsLogin ? ['Put USER:PASSWORD of a client into the variable LOGIN.'] : []),
+    `Run \`windlass load-test --rate ${requestsPerSecond}${needsLogin ? ' --auth env:LOGIN' : ''}\` from the clients' network.`,
+  ].join(' ')
 }

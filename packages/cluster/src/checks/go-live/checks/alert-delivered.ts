@@ -4,7 +4,7 @@ import type { IPod } from 'kubernetes-models/v1'
 import type { Live } from '../../../api/live/live-object.ts'
 import { PodCaller } from '../../../pods/call/pod-caller.ts'
 import { confirms, fails, type Outcome, passes } from '../../check-result.ts'
-import { type CheckOf, checkByPerson, type GoLiveLook } from '../go-live-check.ts'
+import { type CheckOf, checkByPerson, type GoLiveLook, testLabels } from '../go-live-check.ts'
 
 const alertmanagerPort = 9093
 
@@ -31,7 +31,7 @@ export async function checkAlert({ facts, nowMs }: GoLiveLook, check: CheckOf<'a
   const before = deliveriesOf(await call('/metrics'), receiver)
   // A unique component label creates a new group, for which nothing has been sent yet.
   const component = `go-live-${receiver}-${nowMs}`
-  const labels = { alertname: 'WindlassTest', namespace: facts.scope.namespace, severity: 'critical', component }
+  const labels = { alertname: 'WindlassTest', ...testLabels(check, facts.scope), component }
   const annotations = { summary: 'Test alert before the stack goes live: no action needed' }
   const endsAt = new Date(nowMs + alertMs).toISOString()
   await call('/api/v2/alerts', JSON.stringify([{ labels, annotations, endsAt }]))

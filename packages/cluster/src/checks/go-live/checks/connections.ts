@@ -30,7 +30,7 @@ export async function checkConnections(
 
 const untried = confirms(
   'not tested: this needs a temporary pod in place of the caller',
-  'Run the command again with --probe.',
+  'Run `windlass go-live --probe`.',
 )
 
 async function checkCaller(

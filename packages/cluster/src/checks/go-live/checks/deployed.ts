@@ -39,13 +39,18 @@ export async function checkBackup(look: GoLiveLook, check: CheckOf<'backup-recen
       [check.component, `${check.component}-backup`].includes(metadata.annotations?.[componentAnnotation] ?? '') &&
       metadata.name.endsWith('-backup'),
   )
-  if (own.length === 0) return fails('there is no CronJob for backups', 'Deploy it.')
+  const [job] = own
+  if (job === undefined) return fails('there is no CronJob for backups', 'Deploy it.')
   const [last] = own.map(({ status }) => timeMs(status?.lastSuccessfulTime)).toSorted((a, b) => b - a)
-  if (last === undefined || last === 0) {
-    const names = own.map(({ metadata }) => metadata.name)
-    return fails('there is no backup yet', `Create one now: kubectl create job --from=cronjob/${names[0]} first-backup`)
-  }
+  if (last === undefined || last === 0)
+    return fails('there is no backup yet', `Run \`${backupCommand(job, check.component)}\`.`)
   const hours = (nowMs - last) / hourMs
   const detail = `the last backup is ${Math.round(hours * 10) / 10} hours old`
   return hours <= check.maxAgeHours ? passes(detail) : fails(detail, 'Find out why its CronJob fails.')
+}
+
+/** `windlass backup` does not run the programs with which users write archives. */
+function backupCommand({ metadata: { name }, spec }: Live<ICronJob>, component = ''): string {
+  const isArchive = spec?.jobTemplate.spec?.template.spec?.volumes?.some((volume) => volume.name === 'archive')
+  return isArchive ? `kubectl create job --from=cronjob/${name} ${name}-first` : `windlass backup ${component}`
 }

@@ -25,7 +25,7 @@ const dangerous: readonly Review[] = [
  */
 export async function checkServiceAccount(look: GoLiveLook, check: CheckOf<'rights-exact'>): Promise<Outcome> {
   const { serviceAccount, rights } = check
-  const byHand = `kubectl auth can-i --list --as=system:serviceaccount:${look.facts.scope.namespace}:${serviceAccount}`
+  const byHand = `Run \`kubectl auth can-i --list --as=system:serviceaccount:${look.facts.scope.namespace}:${serviceAccount}\`.`
   const granted = rights.flatMap(reviewsOf)
   const forbidden = dangerous.filter((review) => !rights.some((rule) => grants(rule, review)))
   const ask = (review: Review) => isAllowed(look, serviceAccount, review)

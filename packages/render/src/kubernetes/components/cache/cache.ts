@@ -1,5 +1,6 @@
 import { omitEmpty } from '@windlass/contract/omit-empty'
-import type { IContainer } from 'kubernetes-models/v1'
+import { followsPasswordAnnotation } from '@windlass/target/pod-traits'
+import type { IContainer, IPodTemplateSpec } from 'kubernetes-models/v1'
 import type { ComponentContext, ComponentObjects } from '../../../object/context.ts'
 import { resourceId } from '../../../object/object.ts'
 import { portsOf } from '../../../object/ports.ts'
@@ -11,6 +12,7 @@ import {
   containerSecurity,
   plainVariables,
   podNameVariable,
+  preStopSeconds,
   resourcesOf,
   smallResources,
 } from '../../pods/main-container.ts'
@@ -23,9 +25,11 @@ import {
   cacheFiles,
   passwordSecret,
   pingCommand,
+  scriptVariables,
   sentinelMasterName,
-  sentinelVariables,
 } from './redis-files.ts'
+
+const runDirectory = '/run/redis'
 
 /** The proxy forwards all traffic between the master and its clients. */
 const proxyResources = { requests: smallResources.requests, limits: { cpu: '1', memory: '128Mi' } } as const
@@ -42,13 +46,18 @@ export function cacheObjects(context: ComponentContext<'cache'>): ComponentObjec
   const secrets = componentSecrets(context, sources, { formats: { [passwordSecret]: 'password' } })
   const storage = componentStorage(context, cache.storage, '/data')
   // Redis and Sentinel write their state into their own configuration files.
-  const pod = { ...cache.pod, writable: { ...cache.pod.writable, run: '/run/redis' } }
+  const writable = { ...cache.pod.writable, run: runDirectory }
+  const pod = {
+    ...cache.pod,
+    writable,
+    annotations: { ...cache.pod.annotations, [followsPasswordAnnotation]: String(cache.pod.command === undefined) },
+  }
   const ports = portsOf(cache)
   const only = (portName: string) => ports.filter((port) => port.name === portName)
-  const own = [podNameVariable, ...plainVariables(sentinelVariables(context))]
+  const own = [podNameVariable, ...plainVariables(scriptVariables(context))]
   const env = [...own, ...secrets.env, ...plainVariables(cache.env)]
   const mounts = [scratchVolumes(pod), config, secrets].flatMap((volumes) => volumes.mounts)
-  // The pod joins its Service once the proxy has learned from the Sentinel where the master is.
+  // The pod joins its Service once the proxy has learned from the Sentinel where the master is, and Redis has its data.
   const startup = { exec: { command: pingCommand(cache.ports.sentinel, cache.ports.master) } }
   const sentinel: IContainer = {
     name: 'sentinel',
@@ -105,7 +114,42 @@ export function cacheObjects(context: ComponentContext<'cache'>): ComponentObjec
   if (!isReplicated) return storingReplicas(context, pods, { services: [clusterService(context, ['redis'])] })
   const master = clusterService(context, ['master'])
   const services = [master, clusterService(context, ['sentinel'])]
-  return { ...storingReplicas(context, pods, { services }), switched: [resourceId(master)] }
+  const template = withFailover(pods.template, context)
+  return { ...storingReplicas(context, { ...pods, template }, { services }), switched: [resourceId(master)] }
+}
+
+/** Adds the hooks by which a master hands over, and the hosts file that makes an election independent of DNS. */
+function withFailover(template: IPodTemplateSpec, { component: cache }: ComponentContext<'cache'>): IPodTemplateSpec {
+  const { containers = [], initContainers = [] } = template.spec ?? {}
+  const seconds = cache.pod.preStopSeconds ?? preStopSeconds
+  const runMounts = containers[0]?.volumeMounts?.filter(({ mountPath }) => mountPath === runDirectory) ?? []
+  const hostsMounts = runMounts.map(({ name }) => ({ name, mountPath: '/etc/hosts', subPath: 'hosts' }))
+  const server = (container: IContainer, role: 'redis' | 'sentinel'): IContainer => ({
+    ...container,
+    lifecycle: { preStop: { exec: { command: ['sh', `${cacheDirectory}/stop-redis`, role, String(seconds)] } } },
+    volumeMounts: [...(container.volumeMounts ?? []), ...hostsMounts],
+  })
+  // A file must exist before it can be mounted.
+  const createHosts: IContainer = {
+    name: 'create-hosts',
+    image: cache.image,
+    imagePullPolicy: 'IfNotPresent',
+    command: ['sh', '-c', `tee ${runDirectory}/hosts </etc/hosts >${runDirectory}/hosts.kubelet`],
+    resources: resourcesOf(smallResources),
+    securityContext: containerSecurity,
+    volumeMounts: runMounts,
+  }
+  const hooked = containers.map((container, index) => {
+    if (index === 0) return server(container, 'redis')
+    if (container.name === 'sentinel') return server(container, 'sentinel')
+    return container.name === 'master-proxy'
+      ? { ...container, lifecycle: { preStop: { sleep: { seconds } } } }
+      : container
+  })
+  return {
+    ...template,
+    spec: { ...template.spec, initContainers: [createHosts, ...initContainers], containers: hooked },
+  }
 }
 
 /** A server that is busy with a long command answers no ping but is alive, so the liveness probe only connects. */

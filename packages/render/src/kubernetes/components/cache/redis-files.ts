@@ -13,7 +13,7 @@ export const passwordSecret = 'password'
 /** Directory of the files below. */
 export const cacheDirectory = '/etc/redis'
 
-/** Command that checks whether a Redis or a Sentinel answers at each of these ports of the pod. */
+/** Command that checks whether a Redis or a Sentinel answers; `ping-redis.sh` explains the ports. */
 export function pingCommand(...ports: readonly number[]): string[] {
   return ['sh', `${cacheDirectory}/ping`, ...ports.map(String)]
 }
@@ -26,24 +26,40 @@ export function cacheFiles(context: ComponentContext<'cache'>): Readonly<Record<
     'redis.conf': redisConf(cache),
     ping: scriptText('ping-redis'),
     'start-redis': scriptText('start-redis'),
+    'follow-password': scriptText('follow-redis-password'),
   }
   if (master === undefined) return files
-  return { ...files, 'start-proxy': scriptText('start-redis-proxy'), 'haproxy.cfg': proxyConfig(context, master) }
+  return {
+    ...files,
+    'follow-hosts': scriptText('follow-redis-hosts'),
+    'stop-redis': scriptText('stop-redis'),
+    'start-proxy': scriptText('start-redis-proxy'),
+    'haproxy.cfg': proxyConfig(context, master),
+  }
 }
 
-/** The variables by which `start-redis` finds the master; none for a single server. */
-export function sentinelVariables(context: ComponentContext<'cache'>): Readonly<Record<string, string>> {
+/** Returns the variables by which the scripts find Redis, the other pods and the master. */
+export function scriptVariables(context: ComponentContext<'cache'>): Readonly<Record<string, string>> {
   const { stack, name, namespace, component: cache } = context
   const master = sentinelMasterName(cache)
-  if (master === undefined) return {}
+  const server = { WINDLASS_REDIS_PORT: String(cache.ports.redis) }
+  if (master === undefined) return server
+  const domain = `${headlessServiceOf(stack, name)}.${namespace}.svc`
   return {
+    ...server,
     WINDLASS_MASTER_NAME: master,
     WINDLASS_SENTINEL_HOST: serviceOf(stack, name, 'sentinel').name,
     WINDLASS_SENTINEL_PORT: String(cache.ports.sentinel),
     WINDLASS_QUORUM: String(quorumOf(cache.replicas)),
-    WINDLASS_REDIS_PORT: String(cache.ports.redis),
-    WINDLASS_POD_DOMAIN: `${headlessServiceOf(stack, name)}.${namespace}.svc`,
+    WINDLASS_POD_HOSTS: podNames(context)
+      .map((pod) => `${pod}.${domain}`)
+      .join(' '),
+    WINDLASS_POD_DOMAIN: domain,
   }
+}
+
+function podNames({ objectName, component }: ComponentContext<'cache'>): readonly string[] {
+  return Array.from({ length: component.replicas }, (_, ordinal) => `${objectName}-${ordinal}`)
 }
 
 function redisConf({ config, ports }: ComponentOf<'cache'>): string {
@@ -81,9 +97,9 @@ export function cachePasswordKey(context: ComponentContext<'detector'>): SecretK
  * master. After a failover it closes the connections to the former master, so that clients reconnect.
  */
 function proxyConfig(context: ComponentContext<'cache'>, masterName: string): string {
-  const { stack, name, namespace, objectName, component: cache } = context
+  const { stack, name, namespace, component: cache } = context
   const { ports } = cache
-  const pods = Array.from({ length: cache.replicas }, (_, ordinal) => `${objectName}-${ordinal}`)
+  const pods = podNames(context)
   const domain = `${headlessServiceOf(stack, name)}.${namespace}.svc.\${CLUSTER_DOMAIN}`
   return lines(
     'global',
@@ -111,7 +127,7 @@ function proxyConfig(context: ComponentContext<'cache'>, masterName: string): st
       `  tcp-check send "sentinel get-master-addr-by-name ${masterName}\\r\\n"`,
       // Once enough bytes for the name have arrived, any other name is a failure.
       `  tcp-check expect min-recv ${pod.length + '*2__$00__.'.length} string ${pod}.`,
-      `  server sentinel 127.0.0.1:${ports.sentinel} check inter 1s fall 1 rise 1`,
+      `  server sentinel 127.0.0.1:${ports.sentinel} check inter 250ms fall 1 rise 1`,
       `backend ${pod}`,
       `  server redis "${pod}.${domain}:${ports.redis}" track ${pod}-named/sentinel on-marked-down shutdown-sessions resolvers cluster init-addr none`,
     ]),
