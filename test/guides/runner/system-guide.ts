@@ -2,20 +2,25 @@ import { expect } from 'vitest'
 import { kubectl } from '../../cluster/harness/kubectl.ts'
 import { clusterPlaceholders } from './cluster-placeholders.ts'
 import { Reader, readGuide } from './reader.ts'
+import type { Step } from './steps.ts'
 
 /** The section with which the guide of each system opens. */
 export const laptopSection = 'Five minutes on a laptop'
+export const productionSection = 'Go to production'
 
 const traefik = { YOUR_TRAEFIK_NAMESPACE: 'ingress', YOUR_TRAEFIK_LABEL: 'app: traefik' }
+
+/** Reads the steps of a system's guide that need a cluster. */
+export function clusterSteps(page: string, placeholders: Readonly<Record<string, string>>): readonly Step[] {
+  // The test cluster pulls every image from its own registry, and no test may contact another.
+  const mirror = { 'windlass preflight': `windlass preflight --mirror '*=http://${process.env['REGISTRY']}'` }
+  return readGuide(page, { ...placeholders, ...traefik, ...mirror }).filter(({ section }) => section !== laptopSection)
+}
 
 /** Follows the guide of a reference system on the cluster. Prometheus must be quiet before the given section. */
 export async function followSystemGuide(page: string, quietBefore: string): Promise<void> {
   const placeholders = await clusterPlaceholders()
-  // The test cluster pulls every image from its own registry, and no test may contact another.
-  const mirror = { 'windlass preflight': `windlass preflight --mirror '*=http://${process.env['REGISTRY']}'` }
-  const steps = readGuide(page, { ...placeholders, ...traefik, ...mirror }).filter(
-    ({ section }) => section !== laptopSection,
-  )
+  const steps = clusterSteps(page, placeholders).filter(({ section }) => section !== productionSection)
   const split = steps.findIndex(({ section }) => section === quietBefore)
   expect(split).toBeGreaterThan(0)
   const reader = new Reader()
