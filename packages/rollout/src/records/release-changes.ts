@@ -40,6 +40,7 @@ export function releaseChanges(release: Release, releases: readonly Release[]): 
 function isSideEffect(operation: Operation, { rendered }: Release): boolean {
   const { kind, component, resource } = operation
   if (kind === 'gate' || 'version' in operation) return true
+  if (rendered.workloads.some(({ trial }) => trial?.component === component)) return true
   if (kind === 'remove') return rendered.resources.some((one) => one.component === component)
   return rendered.resources.some((one) => one.id === resource && isOwnPolicy(one))
 }
