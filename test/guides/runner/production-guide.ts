@@ -136,5 +136,5 @@ async function provideNeeds(reader: Reader, namespace: string, receiver: URL): P
     JSON.stringify({ apiVersion: 'v1', kind: 'List', items: [secretStore(namespace, entries), ...classes, policy] }),
   )
   onTestFinished(async () => void (await kubectl(namespace, 'delete', '--ignore-not-found', '-f', file)))
-  await kubectl(namespace, 'create', '-f', file)
+  await kubectl(namespace, 'create', '--validate=false', '-f', file)
 }
