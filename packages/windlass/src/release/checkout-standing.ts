@@ -1,4 +1,5 @@
 import { CodedError } from '@windlass/errors/coded-error'
+import type { CommandWords } from '@windlass/rollout/advice'
 import { expectedRelease, readHistory, readRecentReleases } from '@windlass/rollout/history'
 import { runsJob } from '@windlass/rollout/job-runs'
 import { migratorsOf } from '@windlass/rollout/may-migrate'
@@ -8,7 +9,6 @@ import { takenBackWarnings } from '@windlass/rollout/taken-back'
 import type { Target } from '@windlass/target/target'
 import type { CommandContext } from '../command.ts'
 import { askOrContinue } from './agrees.ts'
-import type { CommandWords } from './command-words.ts'
 import { type CommitRelation, relationOfCommit } from './git-commit.ts'
 import { sayWarningLines } from './loss-warnings.ts'
 
