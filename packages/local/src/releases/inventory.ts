@@ -13,6 +13,8 @@ const inventoryOf = (release: string) => join(release, 'inventory.json')
 
 /** Interpreters and bundlers create these again. */
 const cachePath = /(^|\/)(__pycache__|\.next\/cache|node_modules\/\.(cache|vite[^/]*))\//
+/** Hardhat and forge update these whenever they run. */
+const compilerCache = /(^|\/)cache\/(\.hardhat-[\w-]+|compile-cache|solidity-files-cache)\.json$/
 
 /** Records every file that the build has left. */
 export async function writeInventory(release: string): Promise<void> {
@@ -28,7 +30,7 @@ export function writtenIn(release: string): (path: string) => boolean {
   const prefixLength = appOf(release).length + 1
   return (path) => {
     const name = path.slice(prefixLength)
-    if (inventory === undefined || cachePath.test(name)) return false
+    if (inventory === undefined || cachePath.test(name) || compilerCache.test(name)) return false
     const stamp = stampAt(path)
     return stamp !== undefined && !matchesStamp(stamp, inventory.stamps[name])
   }
