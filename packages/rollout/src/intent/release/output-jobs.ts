@@ -95,9 +95,8 @@ export function sparedAmong(jobs: readonly OutputJob[]): ReadonlySet<string> {
 export function withOutputJobs(plan: Plan, jobs: readonly OutputJob[], releases: readonly Release[]): Plan {
   if (jobs.length === 0) return plan
   const kept = jobs.filter(({ isKept }) => isKept)
-  const replaced = jobs
-    .filter(({ isKept, resource }) => !isKept && runsJob(plan, resource.component, releases))
-    .map(replacementOf)
+  const runs = ({ id, component }: Resource) => plan.rerunJobs?.includes(id) || runsJob(plan, component, releases)
+  const replaced = jobs.filter(({ isKept, resource }) => !isKept && runs(resource)).map(replacementOf)
   return {
     ...plan,
     keptJobs: kept.map(({ resource }) => resource.id),
