@@ -6,7 +6,7 @@ const pauseMs = 200
 /** A replica that answers this long after it has served a page did not stop during the page load. */
 const pageLoadMs = 1_000
 
-export interface FailedRequest {
+interface FailedRequest {
   readonly path: string
   readonly what: string
 }
