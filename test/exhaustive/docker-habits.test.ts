@@ -91,7 +91,7 @@ test('`docker compose up` causes one finding, whose advice works', async () => {
     .toContain('has replaced the containers of api, proxy')
   await expect.poll(client.status).toBe(200)
   const status = await windlass('status')
-  expect(new Set(status.match(/windlass \w+/g)), status).toEqual(new Set(['windlass up']))
+  expect(status.match(/(?<=windlass --home \S+ )\w+/g), status).toEqual(['up'])
   expect(status).not.toMatch(/second instance|docker stop/)
   await place.done(['up', '--detach', '--yes'])
   expect(await windlass('health')).toMatch(/^0 /)

@@ -203,7 +203,9 @@ function resourcesOf(
   return objects.map((object): Resource => {
     const id = resourceId(object)
     const startsPods = podTemplateOf(object) !== undefined || id === workload?.resource
-    const before = startsPods ? [...supporting, ...programsBefore(object)] : scaledBy(object, objects)
+    const before = startsPods
+      ? [...supporting, ...programsBefore(object)]
+      : [...scaledBy(object, objects), ...namedByRoute(object, objects)]
     const components = startsPods || workload === undefined ? needed : []
     const definition = definitions.get(kindOf(object))
     const defined = definition && phases.indexOf(definition.phase) <= phases.indexOf(phase) ? [definition.id] : []
@@ -248,6 +250,14 @@ function scaledBy(object: KubernetesObject, objects: readonly KubernetesObject[]
   if (object.kind !== 'HorizontalPodAutoscaler') return []
   const target = (object as IHorizontalPodAutoscaler).spec?.scaleTargetRef
   return objects.filter(({ kind, metadata }) => kind === target?.kind && metadata.name === target.name).map(resourceId)
+}
+
+/** Traefik drops a route for as long as an object that it names is missing, so these come first. */
+function namedByRoute({ kind }: KubernetesObject, objects: readonly KubernetesObject[]): readonly string[] {
+  const isRoute = ['HTTPRoute', 'Ingress', 'IngressRoute'].includes(kind)
+  if (!isRoute && kind !== 'Middleware') return []
+  const named = isRoute ? ['Middleware', 'Secret', 'TraefikService'] : ['Secret']
+  return objects.filter((object) => named.includes(object.kind)).map(resourceId)
 }
 
 /** Kinds without which the pods of the same component cannot start, or must not start. */

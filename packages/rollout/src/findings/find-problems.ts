@@ -6,7 +6,7 @@ import { stoppedNames } from '../gates/reported-keys.ts'
 import { commandText } from '../plan/command.ts'
 import { continuation } from '../plan/open-change.ts'
 import { outsideStops } from '../plan/outside-stops.ts'
-import { serves, stoppedNeed } from '../plan/replica-state.ts'
+import { serves, stoppedNeed, stoppedNotes } from '../plan/replica-state.ts'
 import { workloadsOf } from '../plan/workloads.ts'
 import { brokenOffRelease, expectedRelease } from '../records/history.ts'
 import { statusInWords } from '../records/release.ts'
@@ -159,4 +159,13 @@ function brokenOffFinding({ releases = [], holder, openChange }: ReleaseSnapshot
   if (holder !== 'free') return found('under-way', `${what} is under way, by ${holder.holder}`)
   const next = openChange ? continuation(openChange) : 'deploy or roll back'
   return found('cut-off', `${what} was cut off: its command (${by}) is gone; ${next}`)
+}
+
+/** Says how the stopped replicas start again. `start` does not help those that compose has replaced. */
+export function notesOnStops({ observation, replacedByCompose: replaced = [] }: ReleaseSnapshot): readonly string[] {
+  const all = observation?.resources ?? []
+  return stoppedNotes(
+    all.filter(({ component }) => !replaced.some((one) => one.component === component)),
+    all,
+  )
 }

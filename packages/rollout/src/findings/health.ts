@@ -6,7 +6,6 @@ import { isJobWorkload } from '@windlass/target/resource'
 import type { Survey } from '@windlass/target/survey'
 import { stoppedNames } from '../gates/reported-keys.ts'
 import type { OpenChange } from '../plan/open-change.ts'
-import { stoppedNotes } from '../plan/replica-state.ts'
 import { readStopRecord, signerStopNotes } from '../plan/stop-record.ts'
 import { expectedRelease, readUsableReleases } from '../records/history.ts'
 import type { Release, ReleaseStatus } from '../records/release.ts'
@@ -14,7 +13,7 @@ import { type AreaHealth, areasOf } from './areas.ts'
 import { causes } from './causes.ts'
 import { memoryKillNotes } from './crash-findings.ts'
 import { isEffectOf } from './essential-findings.ts'
-import { findProblems, unseenParts } from './find-problems.ts'
+import { findProblems, notesOnStops, unseenParts } from './find-problems.ts'
 import { type Finding, findingFor, worstState } from './finding.ts'
 import type { EndpointsSeen } from './network-findings.ts'
 import { scheduledNotes } from './scheduled-notes.ts'
@@ -138,7 +137,7 @@ export function judgeHealth(snapshot: ReleaseSnapshot, history: readonly Release
       ...(snapshot.upgrades?.notices ?? []).map((notice) => [`${notice.facts}.`, ...outlookOf(notice)].join(' ')),
       ...scheduledNotes(expected?.rendered, snapshot.observation),
       ...memoryKillNotes(snapshot.observation),
-      ...stoppedNotes(snapshot.observation?.resources ?? []),
+      ...notesOnStops(snapshot),
       ...(expected ? unseenParts(snapshot) : []),
     ],
     unverified: snapshot.unverified?.length ? snapshot.unverified : undefined,

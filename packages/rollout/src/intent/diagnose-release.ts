@@ -8,12 +8,11 @@ import { memoryKillNotes } from '../findings/crash-findings.ts'
 import { type DetectorPlace, detectorFindings, readDetectors } from '../findings/detector-findings.ts'
 import { diagnoseFailure } from '../findings/diagnose-failure.ts'
 import { essentialFindings } from '../findings/essential-findings.ts'
-import { findProblems, unseenParts } from '../findings/find-problems.ts'
+import { findProblems, notesOnStops, unseenParts } from '../findings/find-problems.ts'
 import { type Finding, worstState } from '../findings/finding.ts'
 import { type Edge, edgeFindings } from '../findings/network-findings.ts'
 import { type ReleaseSnapshot, takeSnapshot } from '../findings/snapshot.ts'
 import { type Command, commandOf, commandText } from '../plan/command.ts'
-import { stoppedNotes } from '../plan/replica-state.ts'
 import type { TargetContext } from '../plan/target-context.ts'
 import { brokenOffRelease, readUsableReleases } from '../records/history.ts'
 import { rollbackDestination } from '../records/rollback-destination.ts'
@@ -95,7 +94,7 @@ export async function diagnoseRelease(options: DiagnoseOptions): Promise<Release
     }),
     notes: [
       ...memoryKillNotes(observation),
-      ...stoppedNotes(observation?.resources ?? []),
+      ...notesOnStops(snapshot),
       ...unseenParts(snapshot),
       ...unseenServices.map(({ facts }) => facts),
       ...silent.map(({ replica }) => `not seen: ${replica} does not report its sources and cache`),
