@@ -55,8 +55,9 @@ test('a crashing validator is held beside a spare, through down and up', { timeo
     await using _ = await network.startSpare()
     await expect.poll(() => isHeldByVoteGuard(home, 'validator-0'), { timeout: 240_000 }).toBe(true)
     rmSync(join(home.data, 'validator-0/damaged'))
-    await place.done(['down', '--yes'])
+    expect((await place.done(['down', '--yes'])).stdout).toContain('The stop of validator-0 outlasts')
     expect(await outcomeOf(place, ['up', '--detach'])).toEqual([0, expect.stringContaining('validator-0 is stopped')])
+    expect(await place.run(['health'])).toMatchObject({ exitCode: 2 })
     expect(await outcomeOf(place, ['start', 'validator'])).toEqual(refusal)
   }
   await place.done(['start', 'validator'])

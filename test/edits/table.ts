@@ -189,6 +189,12 @@ function entryEdits({ firstPort }: Site): readonly Edit[] {
       targets: all,
       outages: compose,
     },
+    {
+      name: 'move a path to another service',
+      change: { entry: { routes: [...kept, route('/v1', 'prices')] }, api: { env: { DROPS: '/v1' } } },
+      targets: components,
+      crashing: 'api',
+    },
     { name: 'remove a route', change: { entry: { routes: kept } }, targets: all },
     { name: 'rename a route', change: { entry: { routes: [...kept, route('/v2', 'api')] } }, targets: all },
     {

@@ -249,6 +249,8 @@ export interface ChosenReplicas {
 /** A stop that outlasts the removal of its replica. */
 export interface KeptStop extends Pick<ReplicasToStop, 'guardsKey'> {
   readonly ordinal: number
+  /** Whether its key has voted elsewhere, which stays a problem until the replica is started. */
+  readonly isHeld?: boolean
 }
 
 export interface ReplicasToStop extends ChosenReplicas {

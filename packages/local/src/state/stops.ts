@@ -50,6 +50,8 @@ function authorOf(home: Home, replica: string): unknown {
 export function keepStops(home: Home, replicas: readonly DesiredReplica[], stops: readonly KeptStop[] = []): void {
   for (const { name, ordinal } of replicas) {
     const stop = stops.find((one) => one.ordinal === ordinal)
-    if (stop && !isStopped(home, name)) recordStop(home, name, stop.guardsKey ? 'key-guard' : 'windlass')
+    if (stop === undefined || isStopped(home, name)) continue
+    if (stop.isHeld) recordStop(home, name, 'boot-guard')
+    else recordStop(home, name, stop.guardsKey ? 'key-guard' : 'windlass')
   }
 }

@@ -83,8 +83,8 @@ export const chainCauses = {
     { severity: 'unhealthy', notify: 'at-once', runbook: null, topic: 'running-replica' },
     'One of its keys signs in another place too, such as the machine that it has moved from.',
     run('See which keys sign.', 'status'),
-    run('A client of Ethereum logs the keys that it has found.', 'logs', replica),
     run('End the other signer for good, or deploy without those keys. Only then start it.', 'start', component),
+    run('A client of Ethereum logs the keys that it has found.', 'logs', replica),
   ),
   'key-idle': row(
     { severity: 'healthy', notify: 'if-lasting', runbook: null, whileHealthy: 'note' },

@@ -7,6 +7,7 @@ import type { ClientSwitch, FieldChange, Obstacle, Operation, ReleasePurpose } f
 import { type PlanStrategy, strategyOf } from './plan-strategy.ts'
 import type { FailedBefore } from './replica-state.ts'
 import type { ReplicaStop } from './stop-record.ts'
+import { withPlainRoutes } from './transition/caddy-config.ts'
 
 /** Two resources of which only one can run at a time. */
 export interface Collision {
@@ -182,7 +183,7 @@ export function appliedVersion({ versions, observed }: PlanContext, id: string):
 /** Fields in which a resource differs from the body that was applied last; empty if that is unknown. */
 export function changesSinceApplied(context: PlanContext, { id, body }: Resource): FieldChange[] {
   const applied = appliedVersion(context, id)
-  const fields = applied ? fieldDifference({ from: applied.body, to: body }) : []
+  const fields = applied ? fieldDifference({ from: withPlainRoutes(applied.body), to: withPlainRoutes(body) }) : []
   return [...fields, ...(context.observation.fileChanges?.[id] ?? [])]
 }
 

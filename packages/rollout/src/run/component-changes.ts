@@ -6,7 +6,7 @@ import { changesOnlyBackup } from '../plan/plan-context.ts'
 import type { ComponentChange } from './rollout-event.ts'
 
 /** Lists the components that a plan changes. Deleting old objects of a component that stays is no change of it. */
-export function componentChanges({ operations, rendered }: RunnablePlan): readonly ComponentChange[] {
+export function componentChanges({ operations, rendered, keptStops = [] }: RunnablePlan): readonly ComponentChange[] {
   return [...Map.groupBy(operations, ({ component }) => component)].flatMap(([component, all]) => {
     const stays = rendered.resources.some((resource) => resource.component === component)
     const changes = all.filter(
@@ -17,7 +17,10 @@ export function componentChanges({ operations, rendered }: RunnablePlan): readon
     const isReapplied = changes.every(({ resource }) =>
       all.some((one) => one.kind === 'remove' && one.resource === resource),
     )
-    const found = effectOf(changes, rendered)
+    const workload = rendered.workloads.find((one) => one.component === component)
+    const stops = keptStops.filter(({ resource }) => resource === workload?.resource)
+    const staysStopped = stops.length > 0 && stops.length === workload?.replicas
+    const found = staysStopped ? 'created' : effectOf(changes, rendered)
     const effect = found === 'created' && isReapplied ? 'updated' : found
     // A stopped replica has no gates.
     const isReplaced = (effect === 'updated' || effect === 'restarted') && all.some(({ kind }) => kind === 'gate')

@@ -2,7 +2,7 @@ import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
 import { hasEffect } from '../plan/operation-effect.ts'
 import { removalPhase } from '../plan/plan-removal.ts'
 import type { TargetContext } from '../plan/target-context.ts'
-import { isRouting, narrowingPhase } from '../plan/transition/open-first.ts'
+import { isRouting, narrowingPhase, routingPhase } from '../plan/transition/open-first.ts'
 
 type WaitContext = TargetContext & { readonly plan: RunnablePlan }
 
@@ -32,6 +32,7 @@ export async function awaitDrainedPods(
 export async function awaitController(operation: AnyOperation, { plan, clock, signal }: WaitContext): Promise<void> {
   const isOwn = plan.rendered.resources.some(({ id, isGuest }) => id === operation.resource && !isGuest)
   const changesRoutes = plan.operations.some((one) => isRouting(one.resource) && hasEffect(one, 'update'))
-  if (isOwn && changesRoutes && isRouting(operation.resource) && !('version' in operation))
+  const isOfCanary = 'version' in operation && operation.phase !== routingPhase
+  if (isOwn && changesRoutes && isRouting(operation.resource) && !isOfCanary)
     await clock.sleep({ ms: controllerDelayMs, signal })
 }

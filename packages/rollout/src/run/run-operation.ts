@@ -141,7 +141,7 @@ async function runApply(operation: OperationOf<'apply'>, context: OperationConte
   const keepsOutputs = context.plan.keptJobs?.includes(resource.id)
   const stopped = context.plan.keptStops
     ?.filter((stop) => stop.resource === resource.id)
-    .map(({ ordinal, by }) => ({ ordinal, guardsKey: by === 'key-guard' }))
+    .map(({ ordinal, by }) => ({ ordinal, guardsKey: by === 'key-guard', isHeld: by === 'vote-guard' }))
   const application = context.target.apply({
     resource,
     replicas,

@@ -1,8 +1,8 @@
 import { expectedRelease, readHistory } from '@windlass/rollout/history'
 import { readKnownContracts, writeKnownContracts } from '@windlass/rollout/known-contracts'
+import { readStopRecord } from '@windlass/rollout/stop-record'
 import { defaultEnvironment } from '@windlass/stack/description'
 import { stackSchema } from '@windlass/stack/stack'
-import { holdersOf } from '@windlass/target/holders-of'
 import { operatorVolumes, unmarkedSecrets } from '@windlass/target/object-warnings'
 import type { ObservedResource } from '@windlass/target/observation'
 import { type CommandContext, type CommandResult, exitCode } from '../command.ts'
@@ -34,10 +34,11 @@ export async function down(
   const volumes = options.volumes ? 'delete' : 'keep'
   const environment = options.env ?? defaultEnvironment
   const { resources } = await target.observe({ isQuick: true, signal })
-  const endedStops = options.volumes ? [] : await stopNotes(resources, target, signal)
   const replaced = options.volumes ? [] : await replacedDataNotes(target, context)
   const result = await removeStack({ target, command: 'down', environment, volumes, signal, context })
   const kept = result.exitCode === exitCode.done && options.volumes ? await forgetHistory(target, signal) : []
+  const endedStops =
+    options.volumes || result.exitCode !== exitCode.done ? [] : await stopNotes(resources, target, signal)
   const forgotten = target.forgotten?.() ?? []
   if (forgotten.length > 0 && resources.length === 0)
     return { ...result, exitCode: exitCode.failed, lines: target.notes?.(context.directory) ?? forgotten }
@@ -62,17 +63,22 @@ async function forgetHistory(target: OpenedTarget, signal: AbortSignal): Promise
 /** Says what becomes of the replicas that a user has stopped. */
 async function stopNotes(
   resources: readonly ObservedResource[],
-  { records }: OpenedTarget,
+  target: OpenedTarget,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   const names = resources.flatMap(({ stopped = [] }) => stopped.map(({ name }) => name))
   if (names.length === 0) return []
-  const release = expectedRelease((await readHistory({ records, signal })).releases)
-  const signers = (release ? holdersOf(release) : []).filter(({ signs }) => signs === 'yes' || signs === 'maybe')
-  const maySign = resources.some(({ id, stopped }) => stopped && signers.some(({ resource }) => resource === id))
+  const recorded = (await readStopRecord({ target, signal })) ?? []
+  const { kept, ended } = Object.groupBy(names, (name) =>
+    recorded.some((stop) => stop.name === name && stop.survivesDown) ? 'kept' : 'ended',
+  )
   return [
-    `\`down\` clears earlier stops, so the next start includes ${names.join(', ')} again.`,
-    ...(maySign ? ['If Windlass knows that a stopped key has voted, it refuses that start until you consent.'] : []),
+    ...(ended ? [`\`down\` clears earlier stops, so the next start includes ${ended.join(', ')} again.`] : []),
+    ...(kept
+      ? [
+          `The stop of ${kept.join(', ')} outlasts \`down\`. After the next start of the stack, \`windlass start\` ends it.`,
+        ]
+      : []),
   ]
 }
 

@@ -6,11 +6,14 @@ import type { Operation, OperationOf } from '../plan.ts'
 import { appliedVersion, operationOn, type PlanContext, subjectOf } from '../plan-context.ts'
 import { planRemovals, removalPhase } from '../plan-removal.ts'
 import { formerPolicy, isFormerPolicy, isOwnPolicy, type Outgoing } from './former-policies.ts'
+import { withGainedRoutes } from './gained-routes.ts'
 import { wideEntry } from './wide-entry.ts'
 import { wideService } from './wide-services.ts'
 
 /** The phase in which the network opens for both releases. It precedes all phases of components. */
 const openingPhase = 'opening'
+/** The phase of the step that adds routes, as soon as the components behind them are ready. */
+export const routingPhase = 'routing'
 /** The phase in which Services drop the ports of the earlier release. It follows all phases of components. */
 export const narrowingPhase = 'narrowing'
 
@@ -46,10 +49,11 @@ export function withOpenNetwork(context: PlanContext, planned: readonly Operatio
   const policies = changed.filter(isOwnPolicy).map(({ id }) => id)
   const services = widened.filter((id) => id.startsWith('v1/Service/'))
   const former = [...new Set([...observed.keys(), ...widened])].filter(isFormerPolicy)
-  if (widening.length + policies.length + former.length === 0) return planned
+  const routed = withRoutesEarly(context, planned, widening)
+  if (widening.length + policies.length + former.length === 0) return routed
 
   const moved = [...policies, ...services, ...former]
-  const rest = withoutOperations(planned, ({ resource }) => moved.includes(resource))
+  const rest = withoutOperations(routed, ({ resource }) => moved.includes(resource))
   const inPhase = (phase: string, ids: readonly string[]) =>
     ids.flatMap((id) => withoutOperations(planned, ({ resource }) => resource !== id)).map((one) => ({ ...one, phase }))
   const opening = inSequence(widening, inPhase(openingPhase, policies))
@@ -66,6 +70,55 @@ export function withOpenNetwork(context: PlanContext, planned: readonly Operatio
     reason: 'is removed, which closes the connections of the old pods',
   })
   return inSequence([...changing, ...narrowing], closing)
+}
+
+/**
+ * Lets new routes serve before the other replicas change, because their new versions may call those routes, or no longer answer a
+ * path that has moved. Only the components behind the routes, and what these wait for, come earlier.
+ */
+function withRoutesEarly(
+  context: PlanContext,
+  planned: readonly Operation[],
+  widening: readonly OperationOf<'apply'>[],
+): readonly Operation[] {
+  const { rendered, observed, gates } = context
+  const applies = planned.filter((one) => one.kind === 'apply')
+  // A canary has steps of its own for its route, and a rule of an HTTPRoute may name a Middleware that is still to come.
+  if (gates === 'none' || applies.some(({ version, resource }) => version || resource.includes('/Middleware/')))
+    return planned
+  const entries = applies.flatMap((apply) => {
+    const desired = rendered.resources.find(({ id }) => id === apply.resource)
+    if (!desired || desired.isGuest || !(isRouting(desired.id) || reloadsConfig(desired.body))) return []
+    const running =
+      widening.find(({ resource }) => resource === desired.id)?.version ?? appliedVersion(context, desired.id)
+    const gained = running && withGainedRoutes(running, desired, rendered)
+    return gained ? { ...gained, apply } : []
+  })
+  const backends = entries.flatMap((entry) => entry.backends)
+  const awaited = new Set<string>()
+  for (const { id, component, phase, after } of planned.toReversed())
+    if (awaited.has(id) || (backends.includes(component) && phase !== removalPhase))
+      for (const one of [id, ...after]) awaited.add(one)
+  const later = withoutOperations(planned, ({ id }) => awaited.has(id))
+  const isEntry = ({ id }: Operation) => entries.some(({ apply }) => apply.id === id)
+  const changesReplicas = later.some(
+    (one) => one.kind === 'apply' && !isEntry(one) && observed.get(one.resource)?.replicas.length,
+  )
+  if (entries.length === 0 || !changesReplicas || entries.some(({ apply }) => awaited.has(apply.id))) return planned
+  const routing = entries.map(({ apply, version }) => ({
+    ...apply,
+    ...operationOn({ ...version, phase: routingPhase }, []),
+    id: `route:${version.id}`,
+    reason: `${subjectOf(context, version)} serves the routes of both releases`,
+    version,
+  }))
+  return inSequence(
+    inSequence(
+      planned.filter(({ id }) => awaited.has(id)),
+      routing,
+    ),
+    later,
+  )
 }
 
 /** Appends operations that start only after all earlier ones have finished. */

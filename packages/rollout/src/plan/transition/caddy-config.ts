@@ -1,0 +1,37 @@
+/** A route in the configuration that Windlass renders for Caddy. */
+export interface CaddyRoute {
+  readonly match?: readonly { readonly host: readonly string[]; readonly path: readonly string[] }[]
+  /** The last handler is the proxy. With several replicas, the first one sets the variables that the proxy dials. */
+  readonly handle: { readonly upstreams?: readonly { readonly dial: string }[] }[]
+}
+
+/** Returns the routes of each server in the body of a Caddy. */
+export function routeListsOf(body: unknown): readonly CaddyRoute[][] {
+  const { plain, secure } = Object(body).config?.apps?.http?.servers ?? {}
+  return [plain?.routes ?? [], secure?.routes ?? []]
+}
+
+export function proxyRoutes(body: unknown): readonly CaddyRoute[] {
+  return routeListsOf(body).flatMap((routes) => routes.filter((route) => upstreamsOf(route).length > 0))
+}
+
+export function upstreamsOf({ handle }: CaddyRoute): readonly { readonly dial: string }[] {
+  return handle.at(-1)?.upstreams ?? []
+}
+
+/** An upstream is an address, or a variable whose name ends with the port. */
+export function upstreamPortsOf(route: CaddyRoute): readonly number[] {
+  return upstreamsOf(route).map(({ dial }) => Number(/(\d+)\}?$/.exec(dial)?.[1]))
+}
+
+/** Reduces the servers of a Caddy to what a reader of a plan needs: the ports behind each host and path. */
+export function withPlainRoutes(body: unknown): unknown {
+  const { program, config } = Object(body)
+  if (program !== 'caddy' || proxyRoutes(body).length === 0) return body
+  const routes = proxyRoutes(body).map((route) => {
+    const [match] = route.match ?? []
+    return [`${match?.host}${match?.path.at(-1)}`, `port ${upstreamPortsOf(route).join(', ')}`]
+  })
+  const http = { ...config.apps.http, servers: Object.fromEntries(routes) }
+  return { ...Object(body), config: { ...config, apps: { ...config.apps, http } } }
+}
