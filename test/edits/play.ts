@@ -61,9 +61,11 @@ async function* faultsOf(edit: Edit, project: Project, client: Client): AsyncIte
     const { verdict } = JSON.parse(result.end.stdout)
     if (isFailing ? verdict?.left !== 'rolled-back' : verdict?.outcome !== 'verified')
       yield `${label}: ${verdict ? JSON.stringify(verdict) : result.end.stdout}`
+    const mayReset = (plan.stdout + plan.stderr).includes('may reset a connection')
     const unannounced = failures.filter(({ path }) => !announced.includes(project.host + path))
     for (const [text, same] of Map.groupBy(unannounced, ({ path, what }) => `${path}: ${what}`))
-      yield `${label}: ${same.length} requests failed at ${text}`
+      if (!(mayReset && same.length === 1 && /: 0 .*(ECONNRESET|socket hang up)/.test(text)))
+        yield `${label}: ${same.length} requests failed at ${text}`
     for (const text of result.wrong) yield `${label}: ${text}`
     return result.end.exitCode === 0
   }

@@ -1,6 +1,7 @@
 import { routedWorkload } from '@windlass/stack/checked-workloads'
 import type { Component } from '@windlass/stack/component'
 import type { Observation } from '@windlass/target/observation'
+import { reloadsConfig } from '@windlass/target/process-set'
 import type { Plan } from '../../plan/plan.ts'
 import { serves } from '../../plan/replica-state.ts'
 import { componentChanges } from '../../run/component-changes.ts'
@@ -8,7 +9,22 @@ import { ChangeReach } from '../../verdict/change-reach.ts'
 
 /** Announces the outages that a plan cannot avoid. Any other outage leaves the release not verified. */
 export function outageWarnings(plan: Plan, description: unknown, observation: Observation): readonly string[] {
-  return [...serviceWarnings(plan, description, observation), ...routeWarnings(plan, description, observation)]
+  return [
+    ...serviceWarnings(plan, description, observation),
+    ...routeWarnings(plan, description, observation),
+    ...reloadWarnings(plan),
+  ]
+}
+
+/** Caddy closes its old listener together with the connections that it has not read yet. */
+function reloadWarnings(plan: Plan): readonly string[] {
+  const entry = plan.rendered.resources.find(({ body }) => reloadsConfig(body))
+  return componentChanges(plan)
+    .filter(({ component, effect, hasOutage }) => component === entry?.component && effect === 'updated' && !hasOutage)
+    .map(
+      ({ component }) =>
+        `${component} reloads, which closes WebSockets and may reset a connection that opens in that instant.`,
+    )
 }
 
 function routeWarnings(plan: Plan, description: unknown, { resources }: Observation): readonly string[] {
