@@ -78,6 +78,9 @@ const stackFiles = globSync(['README.md', 'docs/**/*.md'], { cwd: root }).flatMa
 )
 
 test.each(stackFiles)('the stack $name of $file is valid', async ({ text }) => {
-  const { problems } = await checkStack({ path: 'windlass.yaml', readFile: async () => text })
+  const { problems } = await checkStack({
+    path: 'windlass.yaml',
+    readFile: async () => text.replace('YOUR_DISK', '/mnt/backups'),
+  })
   expect(problems.filter(({ severity }) => severity === 'error')).toEqual([])
 })

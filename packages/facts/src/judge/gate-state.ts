@@ -105,6 +105,7 @@ export const unverifiedKinds = [
   'outside-change',
   'probe',
   'restored-data',
+  'undone-migration',
   'route',
   'service',
   'still-failing',

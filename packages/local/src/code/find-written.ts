@@ -44,7 +44,7 @@ export function markWritten(options: {
   const code = new Set(manifests.flatMap(filesOf))
   const found = [...candidatesOf(manifests)]
   // A database writes all the time, and so also while a person saves a migration.
-  const migrations = new Set(found.flatMap(([path, directory]) => (isMigration(relative(directory, path)) ? path : [])))
+  const migrations = new Set(found.flatMap(([path, directory]) => (isMigrationIn(directory, path) ? path : [])))
   const codeDirectories = new Set(
     [...new Set([...code, ...migrations].map(dirname)), ...manifests.map(({ rule }) => rule.directory)].flatMap(upFrom),
   )
@@ -85,6 +85,13 @@ export function markWritten(options: {
     if (dataDirectory !== undefined && isInside(dataDirectory, directory)) written.mark(dataDirectory, 'below')
     else markFile(written, path, stats)
   }
+}
+
+/** The directory of a job may itself be the folder of its SQL. */
+function isMigrationIn(directory: string, path: string): boolean {
+  return (
+    isMigration(relative(directory, path)) || (path.endsWith('.sql') && isMigration(relative(dirname(directory), path)))
+  )
 }
 
 /** Whether a file at the top of a replica's data directory has changed. */

@@ -94,6 +94,7 @@ export function oneVersionHandler({ names: [first = ''], addresses, root, marks 
   const setCookie = `${cookie}={http.reverse_proxy.upstream.port}; Path=/; Max-Age=300; HttpOnly; SameSite=Lax`
   const pinning = {
     ...proxy,
+    health_checks: undefined,
     load_balancing: { selection_policy: { policy: 'ip_hash' }, try_duration: '5s' },
     headers: { response: { add: { 'Set-Cookie': [setCookie] } } },
   }

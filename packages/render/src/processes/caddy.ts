@@ -119,10 +119,12 @@ function routesOf(
       // A single replica is never passed over.
       const isChecked = healthChecks && addresses.length > 1
       const { handlers, dials } = isChecked ? judgedUpstreams(upstreams) : { handlers: [], dials: addresses }
+      // Caddy remembers a failure by variable, which may name a good replica by then. Round robin tries the next one anyway.
+      const remembersFailures = isChecked && !(graceful && balancing === 'round-robin')
       const proxy = {
         handler: 'reverse_proxy',
         upstreams: dials.map((dial) => ({ dial })),
-        health_checks: isChecked ? { passive: { fail_duration: '1s' } } : undefined,
+        health_checks: remembersFailures ? { passive: { fail_duration: '1s' } } : undefined,
         load_balancing: { selection_policy: { policy: policies[balancing] }, try_duration: '5s' },
         headers: isClient ? { request: { set: { Host: ['localhost'] } } } : undefined,
         transport: graceful ? shortKeepAlive : undefined,

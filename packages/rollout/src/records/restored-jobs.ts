@@ -85,9 +85,9 @@ export function unverifiedSchemaChanges(
   const job = jobsOf(running)[0]?.resource.component
   const what = `${component} has the schema of release ${writer.number}, which may not fit release ${running.number}`
   const isOlder = job !== undefined && running.createdAtMs > dataMs && running.intent.kind !== 'rollback'
-  return [
-    { what, command: isOlder ? `windlass restart ${job}` : 'windlass logs', kind: 'restored-data', subject: component },
-  ]
+  if (!isOlder) return [{ what, command: 'windlass logs', kind: 'restored-data', subject: component }]
+  const resource = running.rendered.workloads.find((one) => one.component === component)?.resource
+  return [{ what, command: `windlass restart ${job}`, kind: 'undone-migration', subject: job, resource }]
 }
 
 /** Returns the last release after `sinceMs` that has run a changed migration on the data of a component. */

@@ -24,6 +24,7 @@ import {
   hasRunWithServices,
   isJudgedAgain,
   isMeasuredAgain,
+  isMigrationSettled,
   isReady,
   isStarted,
   passesProbes,
@@ -209,6 +210,14 @@ export const checkTable: Readonly<Record<UnverifiedKind, CheckRow>> = {
     meaning: 'A job ran while a service that it needs was stopped',
     next: 'start the service, then `windlass restart JOB`',
     isSettled: hasRunWithServices,
+    isCheckableByHand: true,
+  },
+  'undone-migration': {
+    lifetime: 'event',
+    subject: 'component',
+    meaning: 'Restored data is older than the last migration',
+    next: '`windlass restart JOB`',
+    isSettled: isMigrationSettled,
     isCheckableByHand: true,
   },
   'kept-files': {

@@ -48,6 +48,16 @@ export function hasRunWithServices({ subject }: Unverified, { run, release, obse
   return hasRun === true && !observation.resources.some((one) => needs.includes(one.id) && isAllStopped(one))
 }
 
+/** Whether the job has run again or was rolled back, or its database has got other data, which opens a check of its own. */
+export function isMigrationSettled({ subject, resource }: Unverified, { run }: CheckContext): boolean {
+  return (run?.operations ?? []).some((one) =>
+    one.kind === 'exchange-volumes'
+      ? one.resource === resource
+      : one.component === subject &&
+        (one.kind === 'restart-replica' || (one.kind === 'apply' && run?.stage === 'release')),
+  )
+}
+
 export function hasPodRun(check: Unverified, now: CheckContext): boolean {
   const workload = now.observation.resources.find(({ id }) => id === check.resource)
   return workload === undefined || hasRunSince(workload, openedAtMs(check, now))
