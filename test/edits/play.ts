@@ -39,7 +39,7 @@ export async function playEdits(
   await expect.poll(() => wrongVersions(client, system)).toEqual([])
   for (const edit of edits) {
     const faults = await Array.fromAsync(faultsOf(edit, project, client))
-    console.info(`${project.target}: ${edit.name}: ${faults.join('\n') || 'passed'}`)
+    process.stderr.write(`${project.target}: ${edit.name}: ${faults.join('\n') || 'passed'}\n`)
     expect.soft(faults, edit.name).toEqual([])
   }
 }

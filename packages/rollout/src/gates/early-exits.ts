@@ -15,7 +15,8 @@ export function mayFailEarly({ rendered, operations, intent }: RunnablePlan, id:
   if (!id.startsWith('processes/') || intent === undefined || intent.kind === 'rollback') return false
   const { compose } =
     processSetSchema.safeParse(rendered.resources.find((one) => one.id === id)?.body).data?.replicas[0] ?? {}
-  if (compose === undefined || compose.retries !== undefined || (compose.health && compose.health.startMs)) return false
+  if (compose === undefined || compose.retries !== undefined || (compose.health !== false && compose.health?.startMs))
+    return false
   const started = operations.filter(
     ({ kind, resource }) => kind !== 'gate' && kind !== 'remove' && !isJobWorkload(rendered, resource),
   )

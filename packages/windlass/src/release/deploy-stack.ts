@@ -29,9 +29,10 @@ import { sayWarningLines } from './loss-warnings.ts'
 import { outdatedCaches } from './outdated-pods.ts'
 import { procedureOf } from './procedure.ts'
 import { releaseOn, withTargetNotes } from './release-on.ts'
-import { unreadSecretsWarning, withRunningSecrets } from './secrets-of-checkout.ts'
+import { withRunningSecrets } from './running-secrets.ts'
 import { stackFileHere } from './stack-file.ts'
 import { startRulesOf } from './start-rules.ts'
+import { unreadSecretsWarning } from './unread-secrets.ts'
 import { loadCurrentFile } from './wanted-stack.ts'
 
 /** Flags of `plan`, `deploy`, `up` and `set`; a flag that is not given is undefined. */

@@ -2,8 +2,6 @@ import { existsSync } from 'node:fs'
 import { backupsIn, copiesIn } from '@windlass/stack/backups'
 import { secretsOf } from '@windlass/stack/references'
 import type { Stack } from '@windlass/stack/stack'
-import { canonicalJson } from '@windlass/target/canonical-json'
-import { type Rendered, type Resource, secretSourcesAnnotation } from '@windlass/target/resource'
 
 /** Says which values of secrets a plan lacks. Returns `undefined` if it has them all. */
 export function unreadSecretsWarning(
@@ -23,20 +21,4 @@ export function unreadSecretsWarning(
     })
   if (unread.length === 0) return undefined
   return `These secrets have no value here, so the plan assumes that they are unchanged: ${[...new Set(unread)].join(', ')}. A deploy needs them.`
-}
-
-/** Keeps the running version of each Secret that has only read its values from another place. A Secret is named after its values. */
-export function withRunningSecrets(desired: Rendered, running: Rendered | undefined): Rendered {
-  const withoutSources = ({ body }: Resource) =>
-    canonicalJson(
-      JSON.parse(JSON.stringify(body, (key, value) => (key === secretSourcesAnnotation ? undefined : value))),
-    )
-  const resources = desired.resources.map((resource) => {
-    const before = resource.id.startsWith('v1/Secret/')
-      ? running?.resources.find(({ id }) => id === resource.id)
-      : undefined
-    const isSame = before !== undefined && withoutSources(before) === withoutSources(resource)
-    return isSame ? { ...resource, body: before.body, digest: before.digest } : resource
-  })
-  return { ...desired, resources }
 }
