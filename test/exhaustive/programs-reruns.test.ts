@@ -74,3 +74,35 @@ test('a deploy names the shared path if an edited contract keeps its address', a
   place.write('src/Book.sol', '2')
   expect(await project.windlass('deploy')).toMatch(/Book.sol changed, but .* same address.* shared paths: journal/)
 })
+
+test('the outputs in use stay after a failed deploy and a rollback, and a change of them is announced', async () => {
+  await using place = await Place.make()
+  using project = dapp(place, { prepare: [], rerunOn: ['src'] })
+  const { describe, windlass, get } = project
+  const addressAfter = async (line: string) => {
+    expect(await windlass(line)).toMatch(/^0 /)
+    return get()
+  }
+  const rejectSecond = 'if (Number(process.env.ADDRESS) === 2) process.exit(1)'
+  place.write('api/main.js', serverAnswering('Number(process.env.ADDRESS)', rejectSecond))
+  describe({})
+  expect(await addressAfter('deploy')).toBe('1')
+  place.write('src/Book.sol', '2')
+  expect(await windlass('deploy --yes')).toMatch(/^3 /)
+  expect(await windlass('status')).toMatch(/^contracts.address: 0x0+1$.*not in use \(contracts.address: 0x0+2\)/ms)
+  expect((await place.done(['plan'])).stdout).toMatch(/^windlass plan .*\n.* replace those in use: address\. To keep/)
+  place.write('src/Book.sol', '1')
+  expect(await addressAfter('deploy --keep-outputs')).toBe('1')
+  expect(await addressAfter('deploy')).toBe('1')
+
+  await windlass('restart contracts')
+  await windlass('down --yes')
+  expect(await addressAfter('up --detach --keep-outputs')).toBe('1')
+
+  await windlass('restart contracts')
+  expect(await windlass('deploy')).toContain('replace those in use: address')
+  expect(await get()).toBe('4')
+  expect(await windlass('rollback')).toContain('The outputs of contracts go back')
+  await windlass('down --yes')
+  expect(await addressAfter('up --detach')).toBe('1')
+})

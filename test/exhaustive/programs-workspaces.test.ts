@@ -1,4 +1,4 @@
-import { cpSync, existsSync, globSync, rmSync, utimesSync } from 'node:fs'
+import { chmodSync, cpSync, existsSync, globSync, rmSync, utimesSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { Place } from '../harness/place.ts'
@@ -85,4 +85,28 @@ test('a build without its workspace stays until it changes, and a rollback to it
   rmSync(join(place.directory, 'api/edit'))
   expect(await windlass('deploy')).toContain('is verified')
   expect(await get()).not.toContain(place.directory)
+})
+
+test('the programs of a release win over those that a package script puts on the PATH', async () => {
+  await using place = await Place.make()
+  const { describe, windlass, get } = programProject(place)
+  const writeProgram = (path: string, line: string) => {
+    place.write(path, `#!/bin/sh\n${line}\n`)
+    chmodSync(join(place.directory, path), 0o755)
+  }
+  for (const [origin, directory] of Object.entries({ checkout: 'node_modules/.bin', release: 'api/tools' })) {
+    writeProgram(`${directory}/bundle`, `printf ${origin} >built`)
+    writeProgram(`${directory}/serve`, `exec node main.js ${origin}`)
+  }
+  writeProgram('node_modules/.bin/lint', 'true')
+  writeProgram('node_modules/.bin/node', `exec '${process.execPath}' "$@"`)
+  place.write('api/main.js', serverAnswering("[fs.readFileSync('built'), process.argv[2], process.pid]"))
+  const install = ['sh', '-c', 'mkdir node_modules && cp -R tools node_modules/.bin']
+  describe({ prepare: [install, ['lint'], ['node', '--version'], ['bundle']], run: ['serve'] })
+  const output = await windlass('deploy', { PATH: `${place.directory}/node_modules/.bin:${process.env['PATH']}` })
+  expect(output.match(/\w+ from your checkout/g), output).toEqual(['lint from your checkout'])
+  const response = await get()
+  expect(response).toMatch(/^release,release,/)
+  expect(await windlass('deploy')).toMatch(/^0 /)
+  expect(await get()).toBe(response)
 })

@@ -1,5 +1,6 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import type { Home } from './files/home.ts'
+import { inheritedByVersion } from './releases/release-programs.ts'
 import { type AttachedCommand, terminalOptions } from './run-program.ts'
 import { readDesiredSets } from './state/desired-set.ts'
 import { withSecretVariables } from './state/secret-files.ts'
@@ -18,5 +19,6 @@ export function commandIn(home: Home, replica: string, command: readonly string[
       command: [container.runtime, 'exec', ...terminalOptions(), container.name, ...command],
       env: set.inherited,
     }
-  return { command, env: { ...set.inherited, ...environment }, cwd: directory ?? dataDirectory }
+  const inherited = inheritedByVersion(home, set, found.launch.content)
+  return { command, env: { ...inherited, ...environment }, cwd: directory ?? dataDirectory }
 }

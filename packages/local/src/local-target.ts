@@ -58,7 +58,7 @@ import { recordBootCheck } from './state/boot-check-record.ts'
 import { type DesiredSet, defaultProbing, type Probing, readDesiredSet, readDesiredSets } from './state/desired-set.ts'
 import { overrideCompletion } from './state/finished-jobs.ts'
 import { HiddenValues } from './state/hidden-values.ts'
-import { readOutputs } from './state/job-outputs.ts'
+import { readOutputs, restoreOutputs } from './state/job-outputs.ts'
 import { processSetOf } from './state/render-desired.ts'
 import { RevisionRecord } from './state/revision-record.ts'
 import type { SetStatus } from './state/set-status.ts'
@@ -364,6 +364,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
     call: (request) => callProcess(home, request),
 
     readOutputs: async ({ resource }) => readOutputs(home, resource),
+    restoreOutputs: (id, outputs) => restoreOutputs(home, id, outputs, (text) => values.reveal(text)),
 
     logs: (request) => readLogs(home, { ...request, signal: orClosed(request.signal) }),
 

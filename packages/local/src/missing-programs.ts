@@ -5,6 +5,7 @@ import { isDirectory } from './files/file-facts.ts'
 import type { Home } from './files/home.ts'
 import { findOnPath, interpreterOf } from './interpreter.ts'
 import type { CodeOptions } from './prepare-code.ts'
+import { pathInRelease } from './releases/release-programs.ts'
 import { readDesiredSet } from './state/desired-set.ts'
 import { readBuiltRelease, releasePath } from './state/release-directories.ts'
 import { processSetOf } from './state/render-desired.ts'
@@ -28,8 +29,9 @@ export function findMissingPrograms(resource: Resource, search: ProgramSearch): 
   const set = processSetOf(resource)
   if (set.container || set.program.startsWith('builtin:') || set.replicas.some(({ compose }) => compose)) return []
   const running = readDesiredSet(search.home, id)
-  const path = set.environment['PATH'] ?? interpreterOf(set, running, search.path)?.path ?? search.path ?? defaultPath
+  const inherited = interpreterOf(set, running, search.path)?.path ?? search.path ?? defaultPath
   const built = set.prepare && readBuiltRelease(releasePath(search.home, id, set.content))
+  const path = set.environment['PATH'] ?? (built ? pathInRelease(inherited, built) : inherited)
   const directory = [built?.directory, set.directory].find((one) => one !== undefined && isDirectory(one)) ?? '/'
   // The first command of a build may supply its later ones.
   const builders = built ? [] : (set.prepare ?? []).flatMap((command) => command.slice(0, 1))

@@ -217,6 +217,8 @@ export interface Target extends Caller, ReleaseQueries {
     readonly signal: AbortSignal
   }): Promise<readonly number[]>
 
+  /** Makes the values of a release the outputs of a job again, and keeps a copy of those that it has written since. */
+  restoreOutputs?(resource: string, values: Readonly<Record<string, string>>): void
   /** The file of outputs that a job has written in its last run; `null` if the target no longer has that run. */
   readOutputs?(options: {
     readonly component: string

@@ -39,7 +39,7 @@ export async function readOverview(options: OverviewOptions & { readonly show: S
     log.read().catch(() => []),
   ])
   const written = await readPublicOutputs(target, expectedRelease(releases), signal)
-  const outputs = status.deploy ? outputsInUse(written, expectedRelease(releases)) : written
+  const outputs = outputsInUse(written, expectedRelease(releases))
   signal.throwIfAborted()
   const overview = overviewOf(options, { releases, status })
   return { ...overview, components: overview.components.map((one) => ({ ...one, outputs: outputs?.[one.name] })) }

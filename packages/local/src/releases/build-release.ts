@@ -25,6 +25,7 @@ import { buildLogMask } from './mask-build-log.ts'
 import type { PlannedBuild } from './plan-build.ts'
 import { deleteRelease, deleteTree, scratchOf } from './prune-releases.ts'
 import { hashSource } from './read-sources.ts'
+import { checkoutPrograms, pathInRelease } from './release-programs.ts'
 import { runBuildCommand } from './run-build-command.ts'
 import { linkSharedPaths } from './shared-paths.ts'
 
@@ -137,7 +138,9 @@ async function runCommands(
   )
   const own = Object.fromEntries(Object.entries(variables).map(([name, value]) => [name, reveal(value)]))
   const logPath = buildLogOf(dirname(path))
-  const env = { ...inherited, ...own }
+  const env = { ...inherited, PATH: pathInRelease(inherited['PATH'] ?? '/usr/bin:/bin', { path, directory }), ...own }
+  const search = { path: env.PATH, directory, checkout: build.sources.rule.directory }
+  const borrowed: string[] = []
   const mask = buildLogMask(home, build, env)
   const log = (lines: string) => appendFileSync(logPath, mask(lines))
   const startedAtMs = Date.now()
@@ -147,7 +150,10 @@ async function runCommands(
     recordRunning(home, { id, component, command: shown, startedAtMs })
     report(`preparing ${component}: ${shown}`)
     const command = words.map((word) => withVariables(reveal(word), (name) => own[name]))
+    const before = checkoutPrograms(command, search)
     const failure = await runBuildCommand({ command, cwd: directory, env, log, signal })
+    // A shell line may install a program before it calls it, or remove it afterwards.
+    borrowed.push(...checkoutPrograms(command, search).filter((file) => before.includes(file)))
     if (failure === undefined) continue
     const summary = `${component} could not be prepared, so nothing was replaced: \`${shown}\` ${failure}.`
     const lines = lastBuildLines(logPath).map((line) => `  ${line}`)
@@ -156,6 +162,10 @@ async function runCommands(
       details: { component },
     })
   }
+  for (const file of new Set([...borrowed, ...checkoutPrograms([set.program, ...set.arguments], search)]))
+    report(
+      `warning: ${component} uses ${file} from your checkout, which a rollback does not restore. Install its package under \`prepare\`.`,
+    )
   await deleteTree(scratch, { within: path })
 }
 

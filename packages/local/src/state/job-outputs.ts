@@ -56,6 +56,20 @@ export function leaveOutputsToRelease({ dataDirectory }: Pick<Launch, 'dataDirec
   writeFileAtomic(file, onRecord, { durable: true })
 }
 
+/** Replaces the outputs of a job with those of a release. `reveal` returns the value for the placeholder of a secret one. */
+export function restoreOutputs(
+  home: Home,
+  id: string,
+  outputs: Readonly<Record<string, string>>,
+  reveal: (text: string) => string,
+): void {
+  if (!readOutputs(home, id)) return
+  const file = outputsFileOf(dataDirectoryOf(home, id, 0))
+  const values = Object.entries(outputs).map(([name, value]) => [name, reveal(value)])
+  setAside(file, 'rolled-back')
+  writeFileAtomic(file, JSON.stringify(Object.fromEntries(values)), { durable: true })
+}
+
 /** Whether a data directory holds nothing but the note that {@link leaveOutputsToRelease} writes. */
 export function hasOnlyRollbackNote(dataDirectory: string): boolean {
   const [first, ...others] = readdirSync(dataDirectory, { withFileTypes: true })

@@ -7,6 +7,7 @@ import { connectContainer } from '../launch/launcher.ts'
 import { beginRun, logPathOf, rotateBySize } from '../logs/log-files.ts'
 import { joinStackNetwork } from '../processes/container-network.ts'
 import { isOfThisBoot } from '../processes/process-identity.ts'
+import { inheritedByVersion } from '../releases/release-programs.ts'
 import { restoreSharedLinks } from '../releases/shared-paths.ts'
 import { stopContainer } from '../state/container-records.ts'
 import { type DesiredReplica, isOwnProgram, type Launch } from '../state/desired-set.ts'
@@ -226,7 +227,8 @@ export class ReplicaRunner {
       forgetFinished(home, name)
       const run = beginRun(home, name, this.#status.run)
       const onStarted = (handle: ProcessHandle) => this.#started(wanted, handle, run)
-      await startProcess({ launch, program, inherited: this.#set.inherited, logPath: logPathOf(home, name), onStarted })
+      const inherited = inheritedByVersion(home, this.#set, launch.content)
+      await startProcess({ launch, program, inherited, logPath: logPathOf(home, name), onStarted })
     } catch (error) {
       this.#context.log('start failed', { replica: name, error: describeError(error) })
       void recordEngineOutage(this.#context, wanted.launch, Date.now())

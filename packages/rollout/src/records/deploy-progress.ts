@@ -1,3 +1,4 @@
+import { usedOutputs } from '@windlass/stack/job-outputs'
 import type { BuildAttempt } from '@windlass/target/builds'
 import type { Target } from '@windlass/target/target'
 import { readOpenChange } from '../plan/open-change.ts'
@@ -29,14 +30,20 @@ export async function readDeployProgress(
   return { isRunning: false, summary: `the last deploy ${end} in the build of ${build.component}`, build }
 }
 
-/** Returns the outputs that the components of a release use. Halfway through a deploy, its jobs have already written newer ones. */
+/** Returns the outputs that the components of a release use. Its jobs may have written newer ones. */
 export function outputsInUse(
   written: PublicOutputs | undefined,
   release: Release | undefined,
 ): PublicOutputs | undefined {
   if (written === undefined) return undefined
   const used: PublicOutputs = Object(release?.description).outputs ?? {}
+  const references = Object.values<object>(Object(release?.description).components ?? {}).flatMap(usedOutputs)
   const jobs = Object.entries(written).map(([job, values]) => {
+    // A release does not follow the outputs that no component uses.
+    const differs = references.some(
+      (one) => one.job === job && one.name in values && values[one.name] !== used[job]?.[one.name],
+    )
+    if (!differs) return [job, values]
     const entries = Object.entries(values).map(([name, value]) => [name, used[job]?.[name] ?? value])
     return [job, Object.fromEntries(entries)]
   })

@@ -1,3 +1,4 @@
+import { outputsInUse } from '@windlass/rollout/deploy-progress'
 import { readPublicOutputs } from '@windlass/rollout/public-outputs'
 import { pinImages, takeComponents } from '@windlass/stack/with-components'
 import { type CommandContext, type CommandResult, done } from '../command.ts'
@@ -62,7 +63,7 @@ export async function deploy(options: DeployArguments, context: CommandContext):
   // The release has ended, so a first Ctrl-C must not hide its result.
   const signal = context.interruption.force
   const release = result.state === 'deployed' || result.state === 'unchanged' ? result.release : undefined
-  const outputs = await readPublicOutputs(target, release, signal)
+  const outputs = outputsInUse(await readPublicOutputs(target, release, signal), release)
   const completed = (shown: CommandResult) => withImageLines(withOutputsShown(shown, outputs), images)
   if (result.state !== 'deployed') return completed(deployResult(result, target, context))
   if (stack.target !== 'local')

@@ -115,7 +115,7 @@ async function historyOfTarget(
         ? briefHistoryLines(rows, actions, Date.now())
         : [...releaseTable(rows), ...actionTable(actions)]),
       ...outputs.map(jobRunLine),
-      ...outputLines(deploy ? outputsInUse(current, latestRelease(releases)) : current),
+      ...outputLines(outputsInUse(current, latestRelease(releases))),
       ...(deploy ? [`Not finished: ${deploy.summary}.`] : []),
       ...builds.flatMap((build) => buildLines(build, !context.isBrief || !build.isSuperseded)),
       ...damagedLines(damaged),

@@ -20,6 +20,8 @@ import { onEveryCluster } from '../release/every-cluster.ts'
 import { rollbackClusters } from '../release/joint-history.ts'
 import { keepingOutputs } from '../release/kept-outputs.ts'
 import { readPresentSecrets, withPresentSecrets } from '../release/kept-secrets.ts'
+import { sayWarningLines } from '../release/loss-warnings.ts'
+import { rollbackReplacements, settleOutputs, withReplacements } from '../release/present-outputs.ts'
 import { procedureOf } from '../release/procedure.ts'
 import { releaseOn, withTargetNotes } from '../release/release-on.ts'
 import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
@@ -71,6 +73,12 @@ export async function rollBackTarget(options: RollbackFlags, context: CommandCon
     : undefined
   if (options.cancelUpgrade && !isDryRun) await interruptUpgrade({ target, context })
 
+  const replaced = rollbackReplacements(latestRelease(releases), destination)
+  if (!isDryRun) for (const { warning } of replaced) sayWarningLines([warning], context)
+  // The first release of a deploy has the new job but the former outputs, so the next deploy still offers the new ones.
+  const isHalfway = releases.some(({ intent }) => intent.kind === 'deploy' && intent.completes === destination.number)
+  const returningJobs = isHalfway || isDryRun ? [] : replaced.map(({ component }) => component)
+
   using reporter = await chooseReporter(context)
   // A restore sets the present data aside, and an emergency cannot wait for replicas that may be lost.
   const flags = { ...options, backup: options.backup !== false && !restore && !emergency }
@@ -101,9 +109,10 @@ export async function rollBackTarget(options: RollbackFlags, context: CommandCon
   const changing = { consents: consentsOf({ ...options, abandonMigration }), isDryRun }
   const { windlass } = commandWords(options, undefined, context)
   const shown = async (result: DeployResult) => {
+    settleOutputs(target, result, returningJobs)
     const isBriefSuccess = context.isBrief && result.state === 'deployed'
     const addresses = isBriefSuccess ? await addressesOf(wanted.description, target, context) : []
-    const noted = await withTargetNotes(result, target, context)
+    const noted = await withTargetNotes(isDryRun ? withReplacements(result, replaced) : result, target, context)
     const { data, lines, ...rest } = deployResult(noted, target, { ...context, addresses })
     const next = isBriefSuccess
       ? [`The rollback did not change your files. Fix or revert them, then run: ${windlass('deploy')}`]

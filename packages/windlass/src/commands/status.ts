@@ -1,7 +1,5 @@
 import { systemClock } from '@windlass/facts/clock'
-import { outputsInUse } from '@windlass/rollout/deploy-progress'
 import { overviewOf } from '@windlass/rollout/overview'
-import { readPublicOutputs } from '@windlass/rollout/public-outputs'
 import { checksBesideProblems, openChecksIn } from '@windlass/rollout/shown-checks'
 import { statusOf } from '@windlass/rollout/status'
 import { unverifiedLine } from '@windlass/rollout/unverified'
@@ -69,10 +67,12 @@ async function statusOfTarget(
     clock: systemClock,
     signal: context.interruption.drain,
   })
+  const { outputs, notes: outputNotes } = await runningOutputs(target, context.interruption.drain)
   const notes = [
     ...(await restoreNotes(target, report.health, context.interruption.drain)),
     ...(await replacedDataNotes(target, context)),
     ...(await rollbackNotes(target, context.interruption.drain)),
+    ...(report.deploy?.isRunning ? [] : outputNotes),
     ...(await checkoutNotes(options, target, context)),
     ...(await outdatedPodNotes(target, commandWords(options, undefined, context).windlass, context.interruption.drain)),
     ...(target.notes?.(context.directory) ?? []),
@@ -85,7 +85,7 @@ async function statusOfTarget(
     monitors: report.monitors,
     topics: report.topics,
     deploy: report.deploy,
-    outputs: await runningOutputs(target, context.interruption.drain),
+    outputs,
   }
   const lines = [
     ...statusLines(report),
@@ -101,18 +101,19 @@ async function briefStatus(flags: RunningFlags, target: OpenedTarget, context: C
   const overview = await overviewOf({ target, clock: systemClock, signal: context.interruption.drain })
   const words = commandWords(flags, await stackOfRunning(flags, target, context), context)
   const edits = overview.release && !overview.deploy?.isRunning ? await undeployedEdits(flags, target, context) : []
+  const { outputs, notes: outputNotes } = await runningOutputs(target, context.interruption.drain)
   const notes = [
     ...(await restoreNotes(target, overview.health, context.interruption.drain)),
     ...(await replacedDataNotes(target, context)),
     ...(await rollbackNotes(target, context.interruption.drain)),
+    ...(overview.deploy?.isRunning ? [] : outputNotes),
     ...(await checkoutNotes(flags, target, context)),
     ...(await outdatedPodNotes(target, words.windlass, context.interruption.drain)),
     ...(target.notes?.(context.directory, edits.length > 0 ? 'never' : 'once') ?? []),
   ]
-  const outputs = await readPublicOutputs(target, overview.release, context.interruption.drain)
   const lines = [
     ...briefStatusLines(overview, words),
-    ...outputLines(overview.deploy ? outputsInUse(outputs, overview.release) : outputs),
+    ...outputLines(outputs),
     ...notes.map((note) => `note: ${note}`),
     ...undeployedLines(edits, words),
   ]

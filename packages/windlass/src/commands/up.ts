@@ -97,7 +97,7 @@ export async function up(flags: UpFlags, context: CommandContext): Promise<Comma
     const next = await nextSteps(stack, resources, signal)
     const monitors = await startedMonitors(stack, target, signal)
     const services = serviceAddresses(stack, resources)
-    const outputs = await runningOutputs(target, signal)
+    const { outputs } = await runningOutputs(target, signal)
     const open = openPorts((await runningStack(target.records, signal)) ?? stack)
     const openLines = open.length === 0 ? [] : ['open to the network:', ...open.map((line) => `  ${line}`)]
     const gap = context.isBrief ? [] : ['']

@@ -20,12 +20,18 @@ import { hasSecretVariables } from './compose-flags.ts'
 import { type DeployOptions, deployCommand, deployStack } from './deploy-stack.ts'
 import { deployAroundUpgrade, type UpgradingResult } from './deploy-upgrade.ts'
 import { sayWarningLines } from './loss-warnings.ts'
+import {
+  type Outputs,
+  outputsOfRelease,
+  pendingReplacements,
+  settleOutputs,
+  withReplacements,
+} from './present-outputs.ts'
 import { delayReporter, procedureOf } from './procedure.ts'
 import { choosesToKeep, sameContractRemarks } from './replace-outputs.ts'
 import { runningStack } from './wanted-stack.ts'
 
 type Deployed = Exclude<DeployResult, { state: 'planned' }>
-type Outputs = NonNullable<Stack['outputs']>
 
 /**
  * Deploys a stack whose components may use the outputs of jobs. A release is rendered before it runs, so a job that runs again
@@ -92,7 +98,14 @@ async function deployInStages(options: DeployOptions, announce?: (plan: Plan) =>
   const signal = context.interruption.drain
   const releases = await readRecentReleases({ records: target.records, signal })
   const stopped = stack.target === 'local' && !expectedRelease(releases) ? latestRelease(releases) : undefined
-  let outputs = await withPresentOutputs(options, jobs, recordedOutputs(stack, releases))
+  const present = outputsOfRelease(stack, latestRelease(releases))
+  const lastWritten = await withWrittenOutputs(options, jobs, recordedOutputs(stack, releases))
+  const pending = pendingReplacements(stack, present, lastWritten)
+  const kept = new Set(pending.filter(({ canKeep }) => canKeep && flags.keepOutputs).map(({ component }) => component))
+  const replaced = pending.filter(({ component }) => !kept.has(component))
+  let outputs = { ...lastWritten, ...pick(present, kept) }
+  const planFor = async (wanted: Stack) =>
+    withReplacements(await deployStack({ ...options, stack: wanted, flags: { ...flags, dryRun: true } }), replaced)
   const done = new Set<string>()
   /** The releases that this deploy has made for jobs. */
   const stages: Deployed[] = []
@@ -111,29 +124,34 @@ async function deployInStages(options: DeployOptions, announce?: (plan: Plan) =>
     const result = await deployNext({ stack: checked({ ...stack, outputs }), flags })
     if (stopped === undefined || result.state !== 'deployed') return result
     // A finished job runs after all if the data that it needs is gone.
-    const written = await withPresentOutputs(options, jobs, outputs)
+    const read = await withWrittenOutputs(options, jobs, outputs)
+    const declined = [...kept].filter((job) => isDeepStrictEqual(read[job], lastWritten[job]))
+    const written = { ...read, ...pick(outputs, new Set(declined)) }
     if (isDeepStrictEqual(written, outputs)) return result
     stages.push(result)
     return deployNext({ stack: checked({ ...stack, outputs: written }), flags })
   }
   for (;;) {
     const wanted = { ...stack, outputs }
-    const planned = await deployStack({ ...options, stack: wanted, flags: { ...flags, dryRun: true } })
+    const planned = await planFor(wanted)
     announce?.(planned.plan)
     const open = jobs.filter(
       (job) => !done.has(job) && (runsJob(planned.plan, job, releases) || outputs[job] === undefined),
     )
     const users = Object.keys(components).filter((name) => usedBy(name).some((job) => open.includes(job)))
     const announcement = `${open.join(', ')} ${open.length === 1 ? 'runs first, in a release of its own. If its' : 'run first. If their'} outputs change, these restart: ${users.join(', ')}.`
-    if (open.length === 0) return flags.dryRun ? planned : lastChange(await deployLast(), stages)
+    if (open.length === 0 && flags.dryRun) return planned
+    if (open.length === 0) {
+      const last = await deployLast()
+      settleOutputs(target, last, [...kept])
+      return lastChange(last, stages)
+    }
     const running = await runningStack(target.records, signal)
     if (flags.dryRun) {
       // These jobs will run again before their latest outputs are used, so the plan shows the outputs of the running
       // release.
       const shown = { ...outputs, ...pick(running?.outputs ?? {}, new Set(open)) }
-      const result = isDeepStrictEqual(shown, outputs)
-        ? planned
-        : await deployStack({ ...options, stack: { ...stack, outputs: shown } })
+      const result = isDeepStrictEqual(shown, outputs) ? planned : await planFor({ ...stack, outputs: shown })
       return { ...result, plan: { ...result.plan, warnings: [...result.plan.warnings, announcement] } }
     }
     if (done.size === 0 && target.missingPrograms) {
@@ -151,7 +169,7 @@ async function deployInStages(options: DeployOptions, announce?: (plan: Plan) =>
     if (result.state !== 'deployed' && result.state !== 'unchanged') return result
     if (result.state === 'deployed') stages.push(result)
     const ran = open.filter((job) => !held.has(job))
-    outputs = await withPresentOutputs(options, ran, outputs)
+    outputs = await withWrittenOutputs(options, ran, outputs)
     for (const job of ran) done.add(job)
     refuseExpanded({ ...stack, outputs: pick(outputs, done) })
     const lost = ran.find((job) => outputs[job] === undefined)
@@ -167,15 +185,8 @@ async function deployInStages(options: DeployOptions, announce?: (plan: Plan) =>
 function recordedOutputs(stack: Stack, releases: readonly Release[]): Outputs {
   const latest = latestRelease(releases)
   if (latest === undefined) return {}
-  const { description } =
-    releases.findLast(({ intent }) => intent.kind === 'deploy' && intent.completes === latest.number) ?? latest
-  if (!description) return {}
-  const recorded = parseStack(description)
-  const renamed = Object.entries(recorded.outputs ?? {}).map(([job, values]) => [
-    nameIn(stack, recorded, job) ?? job,
-    values,
-  ])
-  return Object.fromEntries(renamed)
+  const second = releases.findLast(({ intent }) => intent.kind === 'deploy' && intent.completes === latest.number)
+  return outputsOfRelease(stack, second ?? latest)
 }
 
 /** Adds to a failure what the earlier releases of the same deploy have changed: they stay. */
@@ -236,7 +247,7 @@ function withDependants({ components }: Stack, names: readonly string[]): Readon
 }
 
 /** The outputs with those that these jobs have written last, where the target still has them. */
-async function withPresentOutputs(
+async function withWrittenOutputs(
   { stack, target, context }: DeployOptions,
   jobs: readonly string[],
   known: Outputs,

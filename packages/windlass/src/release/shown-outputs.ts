@@ -1,3 +1,4 @@
+import { outputsInUse } from '@windlass/rollout/deploy-progress'
 import { expectedRelease, readRecentReleases } from '@windlass/rollout/history'
 import { type PublicOutputs, readPublicOutputs } from '@windlass/rollout/public-outputs'
 import type { Target } from '@windlass/target/target'
@@ -5,10 +6,21 @@ import type { CommandResult } from '../command.ts'
 
 const longestValue = 200
 
-/** Reads the outputs of the running release that are not secret. */
-export async function runningOutputs(target: Target, signal: AbortSignal): Promise<PublicOutputs | undefined> {
-  const releases = await readRecentReleases({ records: target.records, signal }).catch(() => [])
-  return readPublicOutputs(target, expectedRelease(releases), signal)
+/** Reads the outputs that the running release uses, except for secret ones. The notes name newer ones that are not in use. */
+export async function runningOutputs(
+  target: Target,
+  signal: AbortSignal,
+): Promise<{ readonly outputs: PublicOutputs | undefined; readonly notes: readonly string[] }> {
+  const release = expectedRelease(await readRecentReleases({ records: target.records, signal }).catch(() => []))
+  const written = await readPublicOutputs(target, release, signal)
+  const outputs = outputsInUse(written, release)
+  const notes = Object.entries(written ?? {}).flatMap(([job, values]) => {
+    const unused = Object.entries(values).filter(([name, value]) => value !== outputs?.[job]?.[name])
+    if (unused.length === 0) return []
+    const shown = outputLines({ [job]: Object.fromEntries(unused) }).join(', ')
+    return `The last run of ${job} wrote outputs that are not in use (${shown}). The next deploy replaces those in use, unless you pass --keep-outputs.`
+  })
+  return { outputs, notes }
 }
 
 /** Returns one line for each output, under the name that a stack file uses: `contracts.address: 0x5FbD…`. */
