@@ -1,7 +1,8 @@
 import { readFileSync } from 'node:fs'
-import { basename, delimiter, dirname, join, resolve } from 'node:path'
+import { basename, delimiter, dirname, resolve } from 'node:path'
 import type { ProcessSet } from '@windlass/target/process-set'
-import { fileAt, ifReadable, isExecutable, realDirectory } from './files/file-facts.ts'
+import { fileAt, ifReadable } from './files/file-facts.ts'
+import { findOnPath } from './files/find-on-path.ts'
 import type { DesiredSet } from './state/desired-set.ts'
 
 const interpreterVariable = 'WINDLASS_INTERPRETER'
@@ -66,13 +67,4 @@ function interpreterName({ program, arguments: words, directory = '/' }: Process
     .flatMap((word) => word.split(/[\s;&|]+/))
     .map((word) => (runByNode.test(word) ? 'node' : word))
     .find((word) => interpreterNames.test(word))
-}
-
-/** Version managers link a directory for each shell, so that is resolved. The link of a virtual environment must stay. */
-export function findOnPath(name: string, path: string): string | undefined {
-  const directory = path.split(delimiter).find((candidate) => {
-    const stats = candidate.startsWith('/') ? fileAt(join(candidate, name)) : undefined
-    return stats !== undefined && isExecutable(stats)
-  })
-  return directory && join(realDirectory(directory), name)
 }

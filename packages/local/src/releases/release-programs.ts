@@ -1,8 +1,8 @@
 import { basename, delimiter, dirname, join } from 'node:path'
 import { packageIn } from '../code/named-files.ts'
 import { isInside, upFrom } from '../files/file-facts.ts'
+import { findOnPath } from '../files/find-on-path.ts'
 import type { Home } from '../files/home.ts'
-import { findOnPath } from '../interpreter.ts'
 import { appOf, type BuiltRelease, readBuiltRelease, releasePath } from '../state/release-directories.ts'
 
 /* `npx` and package scripts put the programs of the checkout on the PATH that a release inherits. */
