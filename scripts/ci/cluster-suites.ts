@@ -12,7 +12,7 @@ export const clusterSuites: readonly Suite[] = [
   },
   {
     name: 'cluster-edits',
-    minutes: 25,
+    minutes: 60,
     sources: ['packages/render/src/kubernetes/{ingress,network}', 'packages/rollout/src/plan', 'test/edits'],
     tests: ['test/cluster/exhaustive/edits', 'test/cluster/team'],
     needs: ['cluster'],

@@ -33,7 +33,7 @@ export const suites: readonly Suite[] = [
   {
     name: 'cluster-smoke',
     minutes: 2,
-    tests: ['test/cluster/{deploy-services,edits-sample}'],
+    tests: ['test/cluster/deploy-services'],
     needs: ['cluster'],
     place: 'cluster',
     required: true,

@@ -3,7 +3,13 @@ import { machineProject } from '../edits/machine-project.ts'
 import { playEdits } from '../edits/play.ts'
 import { needsProgram } from '../harness/needs-program.ts'
 
-const sample = ['release the frontend', 'scale down', 'move a routed port', 'add a route']
+const sample = [
+  'release the frontend',
+  'scale down',
+  'remove a secret',
+  'move a path to another service',
+  'remove a route',
+]
 
 test('a sample of the edits fails no request on one machine', async (context) => {
   needsProgram(context, 'caddy')

@@ -38,6 +38,7 @@ export function withRunningDefaults(
     const [holder, before] = [valueAt(components, holderPath), valueAt(running?.components, holderPath)]
     if (!isRecord(holder)) continue
     const isSame = isRecord(before) && before['client'] === holder['client'] && before['kind'] === holder['kind']
+    if (key === 'graceful' && Object(before)[key] === undefined && mayHaveEarlierWatcher(running)) continue
     // A partial deploy takes the ingress from the running release, where the setting already has its value.
     if (entrySwitches.includes(key))
       holder[key] ??= isSame && isSameIngress(holder, before) && before[key] === undefined ? undefined : true
@@ -49,6 +50,13 @@ export function withRunningDefaults(
       holder[key] = new Date(nowMs + firstStartMs).toISOString()
   }
   return { ...stack, components }
+}
+
+/** A watcher of 0.3.0 refuses a description with an unknown setting, and would then miss an upgrade at a halt height. */
+function mayHaveEarlierWatcher(running: Stack | undefined): boolean {
+  const components = Object.values(running?.components ?? {})
+  const hasCustomChain = components.some((one) => one.kind === 'chain' && one.facts !== undefined)
+  return hasCustomChain && components.some(({ kind }) => kind === 'watcher')
 }
 
 /** Both come from the same schema, which orders their keys. `up --free-ports` may have moved the ports of the running one. */

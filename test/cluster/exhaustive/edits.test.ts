@@ -2,8 +2,8 @@ import { test } from 'vitest'
 import { clusterProject } from '../../edits/cluster-project.ts'
 import { playEdits } from '../../edits/play.ts'
 
-/** Most of the time goes into waiting for pods, so several namespaces share the table. */
-const parts = [0, 1, 2]
+/** Most of the time goes into waiting for pods, so two namespaces share the table. A third would starve Traefik on two cores. */
+const parts = [0, 1]
 
 test('no edit in a cluster fails a request', { timeout: 7_200_000 }, async (context) => {
   await Promise.all(
