@@ -20,6 +20,8 @@ test('a scheduled job runs only by name, and only a success ends its failure', {
   await place.done(['stop', 'billing'])
   await deploy(exitingWith(0))
   expect(await outputOf('start', 'billing')).toContain('No missed run')
+  await place.done(['down', '--yes'])
+  await place.done(['up', '--detach'])
   expect(await outputOf('health')).toContain('no run of billing has succeeded')
 
   await place.done(['stop', 'billing'])

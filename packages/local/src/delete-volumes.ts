@@ -7,6 +7,7 @@ import type { Home } from './files/home.ts'
 import { askRuntime, deleteVolume } from './processes/container-runtime.ts'
 import { removeContainer } from './processes/containers.ts'
 import { volumeOf } from './state/container-records.ts'
+import { forgetFailedRun } from './state/failed-runs.ts'
 import { forgetFinished } from './state/finished-jobs.ts'
 import { forgetSetupLosses } from './state/lost-setups.ts'
 import { endPause } from './state/pauses.ts'
@@ -20,6 +21,7 @@ export function deleteVolumes(home: Home, id: string): void {
   for (const directory of directories) {
     if (!deleteInEngine(directory)) continue
     forgetFinished(home, basename(directory))
+    forgetFailedRun(home, basename(directory))
     forgetSetupLosses(home, basename(directory))
     endPause(home, basename(directory))
     forgetHeldData(home, basename(directory))

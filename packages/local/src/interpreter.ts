@@ -8,6 +8,8 @@ import type { DesiredSet } from './state/desired-set.ts'
 const interpreterVariable = 'WINDLASS_INTERPRETER'
 const interpreterNames = /^(node|bun|deno|python[\d.]*|pypy3?|ruby|php|perl|java)$/
 const runByNode = /^(npm|npx|pnpm|yarn|tsx|ts-node)$/
+/** For each run of a script, Yarn puts a wrapper of `node` into a new temporary directory. */
+const yarnWrappers = /\/(yarn--[\d.-]+|xfs-[0-9a-f]{8})$/
 const largestScriptBytes = 2 ** 20
 
 /** The interpreter that a program takes from the PATH. */
@@ -29,10 +31,14 @@ interface Interpreter {
 export function interpreterOf(set: ProcessSet, running: DesiredSet | undefined, path = ''): Interpreter | undefined {
   const name = set.container || 'PATH' in set.environment ? undefined : interpreterName(set)
   if (name === undefined) return undefined
-  const present = findOnPath(name, path)
+  const lasting = path.split(delimiter).filter((directory) => !yarnWrappers.test(directory))
+  const present = findOnPath(name, lasting.join(delimiter)) ?? findOnPath(name, path)
   const inherited = running?.applied[0]?.launch.entry === set.program ? running.inherited : {}
   // Earlier versions of Windlass recorded only the PATH.
-  const { PATH: recordedPath = path, [interpreterVariable]: recorded = findOnPath(name, recordedPath) } = inherited
+  const {
+    PATH: recordedPath = path,
+    [interpreterVariable]: recorded = recordedPath === path ? present : findOnPath(name, recordedPath),
+  } = inherited
   const fromPath = present === undefined ? undefined : { file: present, path }
   if (recorded === undefined || recorded === present || basename(recorded) !== name) return fromPath
   if (fileAt(recorded) === undefined)

@@ -18,7 +18,6 @@ import {
   readDesiredSets,
   writeDesiredSet,
 } from './desired-set.ts'
-import { forgetFailedRun } from './failed-runs.ts'
 import { hiddenValuesFile } from './hidden-values.ts'
 import { configFileOf, holdReplicas } from './render-desired.ts'
 import { revisionRecordFile } from './revision-record.ts'
@@ -159,7 +158,6 @@ export function forgetSet(home: Home, id: string): void {
   for (const directory of claimedVolumes(home, id)) {
     forgetStop(home, basename(directory))
     for (const mark of [unreadyMark, mixedMark]) deleteOwn(join(home.status, mark(basename(directory))))
-    forgetFailedRun(home, basename(directory))
   }
   deleteOwn(join(home.desired, fileOfName(id)))
   deleteOwn(statusPath(home, id))

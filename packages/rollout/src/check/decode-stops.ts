@@ -51,7 +51,16 @@ export function stopOf(
   // The mark of a doppelganger is in the validator's data, and outlasts `down` by itself.
   const survivesDown =
     by === 'key-guard' || (by !== 'doppelganger' && holder !== undefined && keepsStop(context, holder))
-  return { resource, holder: holder?.id, ordinal, name, by, reason: stopReasons[by], survivesDown }
+  return {
+    resource,
+    holder: holder?.id,
+    ordinal,
+    name,
+    by,
+    reason: stopReasons[by],
+    endedByMs: context.clock.nowMs(),
+    survivesDown,
+  }
 }
 
 function keepsStop(context: TargetContext, holder: Holder): boolean {

@@ -6,6 +6,7 @@ import type { NodeBaselines } from '@windlass/facts/node-baseline'
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
 import { chainGateOf } from '../plan/chain-gate.ts'
+import type { ReplicaStop } from '../plan/stop-record.ts'
 
 interface ObservedRelease {
   readonly rendered: Rendered
@@ -27,6 +28,7 @@ export function chainsOf({ rendered, observation }: ObservedRelease): readonly N
 export function stoppedVoters(
   { rendered, observation }: ObservedRelease,
   recorded: NodeBaselines = {},
+  stops: readonly ReplicaStop[] = [],
 ): readonly StoppedVoter[] {
   return rendered.workloads.flatMap((workload) => {
     const { component, resource } = workload
@@ -35,7 +37,10 @@ export function stoppedVoters(
     const { stopped = [] } = observation.resources.find(({ id }) => id === resource) ?? {}
     return stopped.flatMap(({ name: replica, readiness }) => {
       const id = recorded[replica]?.id
-      return id === undefined ? [] : { component, resource, spec, replica, id, stoppedAtMs: readiness.sinceMs }
+      // The record of a `key-guard` outlasts a start that has failed.
+      const stop = stops.find(({ name, by }) => name === replica && by !== 'key-guard')
+      const stoppedAtMs = Math.min(readiness.sinceMs, stop?.endedByMs ?? readiness.sinceMs)
+      return id === undefined ? [] : { component, resource, spec, replica, id, stoppedAtMs }
     })
   })
 }

@@ -11,6 +11,7 @@ import { type Baseline, readBaseline } from '../gates/baseline-record.ts'
 import { holdsVotingKeys } from '../gates/voter-witnesses.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
 import type { OpenChange } from '../plan/open-change.ts'
+import { readStopRecord } from '../plan/stop-record.ts'
 import type { TargetContext } from '../plan/target-context.ts'
 import { type DeployProgress, readDeployProgress } from '../records/deploy-progress.ts'
 import { expectedRelease, readRecentReleases } from '../records/history.ts'
@@ -193,8 +194,10 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
   const askKeys = async () => {
     const [found = [], baseline] = await Promise.all([running, recorded])
     const chains = found.map((chain) => ({ before: baseline?.nodes, ...chain }))
-    return ask('validators', (asked) => {
-      const stopped = stoppedVoters(asked, baseline?.nodes)
+    return ask('validators', async (asked) => {
+      const hasStopped = asked.observation.resources.some((one) => one.stopped)
+      const stops = hasStopped ? await readStopRecord({ target, signal: asked.signal }).catch(() => undefined) : []
+      const stopped = stoppedVoters(asked, baseline?.nodes, stops)
       return askValidatorKeys({ ...asked, workloads: asked.rendered.workloads, chains, stopped })
     })
   }

@@ -14,6 +14,8 @@ const stopSchema = z.object({
   /** The command, with its user and machine. It is omitted for a stop that was imported from a mark. */
   author: z.string().optional(),
   reason: z.string(),
+  /** The replica had ended by this time. Its own state begins again when `up` creates it. */
+  endedByMs: z.number().optional(),
   survivesDown: z.boolean(),
 })
 

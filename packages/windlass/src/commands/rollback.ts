@@ -117,6 +117,9 @@ export async function rollBackTarget(options: RollbackFlags, context: CommandCon
     const next = isBriefSuccess
       ? [`The rollback did not change your files. Fix or revert them, then run: ${windlass('deploy')}`]
       : []
+    const hasOutputs = wanted.rendered.workloads.some(({ gates }) => gates.some(({ kind }) => kind === 'job-outputs'))
+    if (isBriefSuccess && hasOutputs)
+      next.push('To keep the outputs that serve now, such as a contract, add --keep-outputs.')
     const secrets = kept && result.state === 'deployed' ? ['The Secrets have kept their present values.'] : []
     return { ...rest, lines: [...lines, ...secrets, ...next], data: { ...Object(data), backups } }
   }
