@@ -31,10 +31,10 @@ async function expectChainGoesOn(port: number, blockNumber: bigint, hash: RegExp
 }
 
 /** Starts the stack, and expects its detector to use the stored model. */
-async function upWithStoredModel(project: ReleasedProject, ...flags: readonly string[]): Promise<void> {
+async function upWithStoredModel(project: ReleasedProject): Promise<void> {
   const file = project.path('.windlass/data/detector-0/models/model-000001.forest')
   const stored = readFileSync(file)
-  await project.done(...up, ...flags)
+  await project.done(...up)
   const { models } = await project.json<{ models: unknown[] }>('models', 'list')
   expect(models).toContainEqual(expect.objectContaining({ id: 'model-000001', active: true }))
   expect(readFileSync(file).equals(stored)).toBe(true)
@@ -120,19 +120,19 @@ test('b642c439: a job does not run again, waiting messages are sent, and a copy 
   expect(await ask(8090)).toBe('hello 1, ticket 992508987, 3 lines')
 })
 
-test('0a25073f: a stopped signer needs consent, logs keep their times, and the prepared upgrade is performed', async () => {
+test('0a25073f: a stopped signer stays stopped, logs keep their times, and the prepared upgrade is performed', async () => {
   using _webhook = await messageReceiver('127.0.0.1', webhookPort)
   await using project = unpack('0a25073f')
   const { releases } = await project.expectHistory({ releases: 6, actions: 2 })
   expect(releases.find(({ number }) => number === 1)?.unverified).toBeTruthy()
   const lines = (await project.done('logs', 'greeter', '--since', '200000h', '--json')).split('\n')
   expect(lines.find((line) => line.includes('greeter starts with hello 1'))).toContain('1798500072673')
-  expect(await project.run(...up)).toMatchObject({
-    exitCode: 1,
-    stderr: expect.stringMatching(/idle.*--accept-double-signing/s),
-  })
 
-  await upWithStoredModel(project, '--accept-double-signing')
+  await upWithStoredModel(project)
+  const { rows } = JSON.parse(await project.done('status', '--json'))
+  expect(rows).toContainEqual(
+    expect.objectContaining({ replica: 'idle-0', readiness: expect.objectContaining({ reason: 'StoppedByUser' }) }),
+  )
   expect(await ask(8090)).toBe('hello 2, ticket 828177774, green, second-word, 3 lines')
   expect(await ask(8000, '/api/v1/stream/status')).toMatch(/"unreadBlocks":\[[^\]]*\b12\b/)
   await ask(26_657, '/jump')
