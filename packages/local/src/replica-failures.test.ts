@@ -62,7 +62,7 @@ test('a process that does not stop is killed after its grace period', async () =
   await suite.run(resource)
   const draining = suite.until(resource, ({ readiness }) => readiness.reason === 'Draining')
   await place.target.remove({ id: resource.id, volumes: 'keep', signal: suite.signal() })
-  expect((await draining).readiness.detail).toContain('150 ms')
+  expect((await draining).readiness.detail).toContain('0.15 s')
   expect(await suite.observed(resource)).toBeUndefined()
 })
 
