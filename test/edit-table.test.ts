@@ -5,9 +5,10 @@ import type { Rendered, Resource } from '@windlass/target/resource'
 import { expect, test } from 'vitest'
 import { reachability } from '../packages/render/src/kubernetes/testing/reachability.ts'
 import { stackOf } from '../packages/render/src/kubernetes/testing/stack-of.ts'
+import { withPredecessors } from '../packages/rollout/src/plan/operation-graph.ts'
 import type { Operation } from '../packages/rollout/src/plan/plan.ts'
 import { planRelease } from '../packages/rollout/src/plan/plan-release.ts'
-import { editedSystem, type Site } from './edits/system.ts'
+import { editedSystem, route, type Site, secret } from './edits/system.ts'
 import { editsAt, settingsWithoutRow } from './edits/table.ts'
 import type { Overrides } from './harness/place.ts'
 
@@ -131,4 +132,18 @@ test('a change of one component leaves alone what was deleted by hand from anoth
   const changed = (only?: string[]) => new Set(live.plan(scaled, [], only).operations.map(({ component }) => component))
   expect(changed()).toEqual(new Set(['namespace', 'api', 'worker']))
   expect(changed(['api'])).toEqual(new Set(['namespace', 'api']))
+})
+
+const routes = [route('/', 'web'), route('/api', 'api'), route('/v1', 'prices')]
+
+test.each([
+  { entry: { routes }, opensEarly: true, warns: false },
+  { entry: { routes, basicAuth: secret('user:hash') }, opensEarly: false, warns: true },
+  { entry: { basicAuth: secret('user:hash') }, opensEarly: false, warns: false },
+])('a new route opens before its caller changes, or the plan warns: %#', async ({ entry, opensEarly, warns }) => {
+  const after = await render({ entry, web: { env: { VERSION: 'web2' } } })
+  const { operations, warnings } = new Namespace(await render({})).plan(after)
+  const beforeWeb = withPredecessors(operations, ({ resource }) => resource === 'apps/v1/Deployment/shop-web')
+  expect(beforeWeb.some(({ resource }) => resource.includes('/Ingress/'))).toBe(opensEarly)
+  expect(warnings).toEqual(warns ? [expect.stringContaining('open only after the change of web')] : [])
 })

@@ -8,6 +8,7 @@ import { clientsOf, type DataClient } from '../plan/data-clients.ts'
 import { gateOperations } from '../plan/gate-operations.ts'
 import { type HeldClient, readHeldClients, releaseClient, withClient } from '../plan/held-clients.ts'
 import type { StoredRecords } from '../plan/open-change.ts'
+import { inStages } from '../plan/operation-graph.ts'
 import { operationOn, planContext } from '../plan/plan-context.ts'
 import { orderResources } from '../plan/resource-order.ts'
 import { type ComponentRestore, changeOf, readRestore, replicasOf } from '../plan/restore-record.ts'
@@ -75,14 +76,6 @@ export async function withClients(plan: RunnablePlan, request: ClientRequest): P
     ],
     unverified: [...unverified, ...(handling === 'stopped' ? held.map((one) => keptStopped(one, request)) : [])],
   }
-}
-
-/** Lets the operations of each stage wait for those of all earlier stages. */
-function inStages(stages: readonly (readonly AnyOperation[])[]): readonly AnyOperation[] {
-  return stages.flatMap((stage, index) => {
-    const earlier = stages.slice(0, index).flatMap((operations) => operations.map(({ id }) => id))
-    return stage.map((operation) => ({ ...operation, after: [...new Set([...operation.after, ...earlier])] }))
-  })
 }
 
 /** Returns the clients of these components, in the order of a deploy. */

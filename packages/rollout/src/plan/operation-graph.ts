@@ -20,3 +20,26 @@ export function withoutOperations<One extends Step>(
 ): One[] {
   return operations.filter((one) => !isDropped(one)).map(bypassing(operations, isDropped))
 }
+
+/** Joins stages, so that the operations of each start only after all earlier ones have finished. */
+export function inStages<One extends Step>(stages: readonly (readonly One[])[]): readonly One[] {
+  const joined: One[] = []
+  for (const stage of stages) {
+    const awaited = new Set(joined.flatMap(({ after }) => after))
+    const after = joined.map(({ id }) => id).filter((id) => !awaited.has(id))
+    const own = new Set(stage.map(({ id }) => id))
+    joined.push(...stage.map((one) => (one.after.some((id) => own.has(id)) ? one : { ...one, after })))
+  }
+  return joined
+}
+
+/** Returns the chosen operations together with all that they wait for, directly or not. */
+export function withPredecessors<One extends Step>(
+  operations: readonly One[],
+  isChosen: (operation: One) => boolean,
+): readonly One[] {
+  const ids = new Set<string>()
+  for (const operation of operations.toReversed())
+    if (ids.has(operation.id) || isChosen(operation)) for (const id of [operation.id, ...operation.after]) ids.add(id)
+  return operations.filter(({ id }) => ids.has(id))
+}

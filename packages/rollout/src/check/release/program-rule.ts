@@ -4,6 +4,7 @@ import type { Observation } from '@windlass/target/observation'
 import type { MissingProgram } from '@windlass/target/release-queries'
 import type { Resource } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
+import { withPredecessors } from '../../plan/operation-graph.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { runsJob } from '../../records/job-runs.ts'
 import type { Release } from '../../records/release.ts'
@@ -112,12 +113,6 @@ function isStarted({ id, component }: Resource, { plan, stack, releases, observa
 
 /** Returns the ids of the other resources whose operations a resource waits for, directly or not. */
 function resourcesBefore({ operations }: Plan, { id }: Resource): ReadonlySet<string> {
-  const awaited = new Set<string>()
-  const resources = new Set<string>()
-  for (const operation of operations.toReversed()) {
-    if (operation.resource !== id && !awaited.has(operation.id)) continue
-    for (const earlier of operation.after) awaited.add(earlier)
-    if (operation.resource !== id) resources.add(operation.resource)
-  }
-  return resources
+  const awaited = withPredecessors(operations, ({ resource }) => resource === id)
+  return new Set(awaited.map(({ resource }) => resource).filter((resource) => resource !== id))
 }

@@ -44,20 +44,14 @@ const clusterForm: RouteForm<ClusterRoute> = {
 
 /**
  * Returns the running version of an entry together with the desired routes that are new or lead elsewhere, and the components behind
- * those. Returns `undefined` if there are none, or if other settings change too: a new route must not open with an old password.
+ * those. Returns `undefined` if there are none.
  */
 export function withGainedRoutes(
   running: Resource,
   desired: Resource,
   { resources }: Rendered,
 ): { readonly version: Resource; readonly backends: readonly string[] } | undefined {
-  const form: RouteForm<object> = reloadsConfig(running.body) ? caddyForm : clusterForm
-  const settingsOf = (resource: Resource) => {
-    const body = structuredClone(resource.body)
-    for (const list of form.listsOf(body)) list.length = 0
-    return canonicalJson(body)
-  }
-  if (settingsOf(running) !== settingsOf(desired)) return undefined
+  const form = formOf(running)
   const body = structuredClone(running.body)
   const backends = form.listsOf(body).flatMap((list, index) => {
     const next = form.listsOf(desired.body)[index] ?? []
@@ -73,4 +67,18 @@ export function withGainedRoutes(
     return gained.map(({ component }) => component)
   })
   return backends.length === 0 ? undefined : { version: { ...running, body, digest: digestOf(body) }, backends }
+}
+
+/** Whether two versions of an entry differ in nothing but their routes. */
+export function haveSameSettings(running: Resource, desired: Resource): boolean {
+  const settingsOf = (resource: Resource) => {
+    const body = structuredClone(resource.body)
+    for (const list of formOf(running).listsOf(body)) list.length = 0
+    return canonicalJson(body)
+  }
+  return settingsOf(running) === settingsOf(desired)
+}
+
+function formOf({ body }: Resource): RouteForm<object> {
+  return reloadsConfig(body) ? caddyForm : clusterForm
 }

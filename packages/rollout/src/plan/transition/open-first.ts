@@ -1,12 +1,12 @@
 import { canonicalJson } from '@windlass/target/canonical-json'
 import { processSetSchema, reloadsConfig } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'
-import { withoutOperations } from '../operation-graph.ts'
+import { inStages, withoutOperations, withPredecessors } from '../operation-graph.ts'
 import type { Operation, OperationOf } from '../plan.ts'
 import { appliedVersion, operationOn, type PlanContext, subjectOf } from '../plan-context.ts'
 import { planRemovals, removalPhase } from '../plan-removal.ts'
 import { formerPolicy, isFormerPolicy, isOwnPolicy, type Outgoing } from './former-policies.ts'
-import { withGainedRoutes } from './gained-routes.ts'
+import { haveSameSettings, withGainedRoutes } from './gained-routes.ts'
 import { wideEntry } from './wide-entry.ts'
 import { wideService } from './wide-services.ts'
 
@@ -56,10 +56,9 @@ export function withOpenNetwork(context: PlanContext, planned: readonly Operatio
   const rest = withoutOperations(routed, ({ resource }) => moved.includes(resource))
   const inPhase = (phase: string, ids: readonly string[]) =>
     ids.flatMap((id) => withoutOperations(planned, ({ resource }) => resource !== id)).map((one) => ({ ...one, phase }))
-  const opening = inSequence(widening, inPhase(openingPhase, policies))
-  const changing = inSequence(opening, rest)
+  const changing = inStages([widening, inPhase(openingPhase, policies), rest])
   const kept = withoutOperations(changing, ({ phase }) => phase === removalPhase)
-  const narrowing = inSequence(kept, inPhase(narrowingPhase, services)).slice(kept.length)
+  const narrowing = inStages([kept, inPhase(narrowingPhase, services)]).slice(kept.length)
   const closing = planRemovals({
     ids: former,
     known: widening.flatMap(({ version }) => version ?? []),
@@ -69,7 +68,7 @@ export function withOpenNetwork(context: PlanContext, planned: readonly Operatio
     volumes: 'keep',
     reason: 'is removed, which closes the connections of the old pods',
   })
-  return inSequence([...changing, ...narrowing], closing)
+  return inStages([[...changing, ...narrowing], closing])
 }
 
 /**
@@ -83,28 +82,39 @@ function withRoutesEarly(
 ): readonly Operation[] {
   const { rendered, observed, gates } = context
   const applies = planned.filter((one) => one.kind === 'apply')
-  // A canary has steps of its own for its route, and a rule of an HTTPRoute may name a Middleware that is still to come.
-  if (gates === 'none' || applies.some(({ version, resource }) => version || resource.includes('/Middleware/')))
-    return planned
+  if (gates === 'none') return planned
   const entries = applies.flatMap((apply) => {
     const desired = rendered.resources.find(({ id }) => id === apply.resource)
     if (!desired || desired.isGuest || !(isRouting(desired.id) || reloadsConfig(desired.body))) return []
     const running =
       widening.find(({ resource }) => resource === desired.id)?.version ?? appliedVersion(context, desired.id)
     const gained = running && withGainedRoutes(running, desired, rendered)
-    return gained ? { ...gained, apply } : []
+    return gained ? { ...gained, apply, keepsSettings: haveSameSettings(running, desired) } : []
   })
   const backends = entries.flatMap((entry) => entry.backends)
-  const awaited = new Set<string>()
-  for (const { id, component, phase, after } of planned.toReversed())
-    if (awaited.has(id) || (backends.includes(component) && phase !== removalPhase))
-      for (const one of [id, ...after]) awaited.add(one)
-  const later = withoutOperations(planned, ({ id }) => awaited.has(id))
+  const earlier = withPredecessors(
+    planned,
+    ({ component, phase }) => backends.includes(component) && phase !== removalPhase,
+  )
+  const later = withoutOperations(planned, (one) => earlier.includes(one))
   const isEntry = ({ id }: Operation) => entries.some(({ apply }) => apply.id === id)
-  const changesReplicas = later.some(
+  const replaced = later.filter(
     (one) => one.kind === 'apply' && !isEntry(one) && observed.get(one.resource)?.replicas.length,
   )
-  if (entries.length === 0 || !changesReplicas || entries.some(({ apply }) => awaited.has(apply.id))) return planned
+  if (entries.length === 0 || replaced.length === 0 || earlier.some(isEntry)) return planned
+  // A new route must not open with an old password. A canary has steps of its own for its route, and a rule of an HTTPRoute may
+  // name a Middleware that is still to come.
+  if (
+    entries.some(({ keepsSettings }) => !keepsSettings) ||
+    applies.some(({ version, resource }) => version || resource.includes('/Middleware/'))
+  ) {
+    const names = new Set(replaced.map(({ component }) => component))
+    context.warnings.push(
+      `The new routes open only after the change of ${[...names].join(', ')}. Requests that depend on them fail until then. ` +
+        'To avoid that, add the routes in a release of their own.',
+    )
+    return planned
+  }
   const routing = entries.map(({ apply, version }) => ({
     ...apply,
     ...operationOn({ ...version, phase: routingPhase }, []),
@@ -112,20 +122,7 @@ function withRoutesEarly(
     reason: `${subjectOf(context, version)} serves the routes of both releases`,
     version,
   }))
-  return inSequence(
-    inSequence(
-      planned.filter(({ id }) => awaited.has(id)),
-      routing,
-    ),
-    later,
-  )
-}
-
-/** Appends operations that start only after all earlier ones have finished. */
-function inSequence(earlier: readonly Operation[], later: readonly Operation[]): readonly Operation[] {
-  const awaited = new Set(earlier.flatMap(({ after }) => after))
-  const after = earlier.map(({ id }) => id).filter((id) => !awaited.has(id))
-  return [...earlier, ...later.map((one) => (one.after.length > 0 ? one : { ...one, after }))]
+  return inStages([earlier, routing, later])
 }
 
 function transitionalVersion(context: PlanContext, desired: Resource, outgoing: Outgoing): Resource | undefined {
