@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { type IncomingMessage, request } from 'node:http'
+import { Agent, type IncomingMessage, request } from 'node:http'
 import { setTimeout as delay } from 'node:timers/promises'
 
 const pauseMs = 200
@@ -17,15 +17,19 @@ export class Client {
   readonly #host: string
   /** Maps each replica to the time at which its latest request was sent. */
   readonly #lastUsedMs = new Map<unknown, number>()
+  readonly #browser: Agent
 
-  constructor(origin: string, host: string) {
+  /** With `keepAlive`, pages and scripts share a connection as in a browser, and thus reach the same replica of the entry. */
+  constructor(origin: string, host: string, { keepAlive = false } = {}) {
+    this.#browser = new Agent({ keepAlive })
     this.#origin = origin
     this.#host = host
   }
 
   async send(path: string, { method = 'GET', cookie = '' } = {}) {
     const atMs = Date.now()
-    const options = { method, headers: { host: this.#host, cookie }, agent: false, signal: AbortSignal.timeout(15_000) }
+    const agent = path === '/' || path.startsWith('/assets/') ? this.#browser : false
+    const options = { method, headers: { host: this.#host, cookie }, agent, signal: AbortSignal.timeout(15_000) }
     try {
       const [response] = (await once(request(this.#origin + path, options).end(), 'response')) as [IncomingMessage]
       const { 'x-replica': replica, 'set-cookie': cookies = [] } = response.headers

@@ -27,7 +27,7 @@ export async function playEdits(
   project: Project,
   isChosen: (edit: Edit, index: number) => boolean,
 ): Promise<void> {
-  const client = new Client(project.origin, project.host)
+  const client = new Client(project.origin, project.host, { keepAlive: project.target === 'cluster' })
   const system = systemAt(project)
   const edits = editsAt(project)
     .filter(({ name, targets }) => targets.includes(project.target) && name.match(process.env['EDITS'] ?? ''))

@@ -37,6 +37,8 @@ const server = http.createServer(({ url }, response) => {
     (error) => response.writeHead(500).end(String(error)),
   )
 })
+// A proxy answers 502 if the server closes an idle connection just as the proxy reuses it.
+server.keepAliveTimeout = 120000
 setTimeout(() => server.listen(env.WINDLASS_HTTP_PORT ?? env.WINDLASS_WEB_PORT ?? 0), 2000)
 process.on('SIGTERM', () => server.close(() => process.exit()))`
 
@@ -64,18 +66,21 @@ export function systemAt(site: Site): Readonly<Record<string, Overrides>> {
     controller: { kind: 'traefik', namespace: 'ingress', labels: { app: 'traefik' } },
     balancing: 'sticky',
   }
+  // This is the default for a routed service outside the tier `test`, whose five seconds a busy Traefik exceeds.
+  const routed = target === 'cluster' ? { pod: { command, preStopSeconds: 20 } } : {}
   return {
     db: { ...component(site, 'db1', 2), kind: 'database', storage: { size: '1Gi' } },
     migrate: { ...job, before: ['api'] },
-    prices: component(site, 'prices1', 3),
+    prices: { ...component(site, 'prices1', 3), signs: false },
     api: {
       ...component(site, 'api1', 4),
+      ...routed,
       replicas: 2,
       needs: ['db', 'prices'],
       secrets: { token: secret('first') },
       secretEnv: { TOKEN: 'token' },
     },
-    web: { ...component(site, 'web1', 5), replicas: 2 },
+    web: { ...component(site, 'web1', 5), ...routed, replicas: 2 },
     worker: { ...component(site, 'worker1'), needs: ['db'] },
     report: { ...job, schedule: '0 3 1 1 *' },
     entry: {

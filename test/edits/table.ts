@@ -20,7 +20,7 @@ const cluster = ['cluster'] as const
 const compose = ['compose'] as const
 
 export function editsAt(site: Site): readonly Edit[] {
-  return [...settingEdits(site), ...wiringEdits(site), ...entryEdits(site), ...dataEdits(site)]
+  return [...wiringEdits(site), ...entryEdits(site), ...settingEdits(site), ...dataEdits(site)]
 }
 
 function settingEdits(site: Site): readonly Edit[] {

@@ -125,7 +125,7 @@ export function riskInWords(risk: Risk, situation: Situation): Words {
       return {
         code: 'WINDLASS_KEY_SIGNS',
         why: `${name} signs, but Kubernetes starts the next pod of a Deployment before a deleted one has ended`,
-        hint: 'Run it as a StatefulSet, which a service with `storage` is. Until then, an update needs `strategy: {type: Recreate}`, and a restart `windlass stop` and `start`.',
+        hint: 'Run it as a StatefulSet, which a service with `storage` is. Until then, an update needs `strategy: {type: Recreate}`, which a service with `signs: true` has, and a restart `windlass stop` and `start`. If it no longer signs, deploy it with `signs: false`.',
       }
     case 'older-votes':
       return {
