@@ -1,3 +1,5 @@
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { CommandPlace } from './harness/command-place.ts'
 import { kubectl } from './harness/kubectl.ts'
@@ -9,19 +11,35 @@ const write = `
   socket.on('error', () => process.exit(1)).on('data', (answer) => process.stdout.write(answer) && process.exit(0))
   socket.write('SET written yes\\r\\n')`
 
+const cache = {
+  kind: 'cache',
+  replicas: 3,
+  image: 'redis:7',
+  resources: { requests: { cpu: '10m', memory: '48Mi' }, limits: { cpu: '500m', memory: '128Mi' } },
+  storage: { size: '64Mi' },
+  config: { maxMemoryMiB: 64 },
+  exporter: { image: 'redis:7', command: ['prometheus-redis-exporter'] },
+}
+
+test('the plan warns only if the password in a file has changed under a replicated cache', async () => {
+  const password = { from: 'file', path: 'password' }
+  await using place = await CommandPlace.make({ stack: { components: { cache: { ...cache, password } } } })
+  const plan = async () => JSON.stringify(await place.ends(0, 'plan'))
+  writeFileSync(join(place.directory, 'password'), 'first-of-this-test')
+  await place.ends(0, 'deploy')
+  expect(await plan()).not.toContain('cannot follow its master')
+  writeFileSync(join(place.directory, 'password'), 'second-of-this-test')
+  expect(await plan()).toContain('cannot follow its master')
+})
+
 describe('a cache with three replicas', () => {
   let place: CommandPlace
 
   beforeAll(async () => {
-    const resources = { requests: { cpu: '10m', memory: '48Mi' }, limits: { cpu: '500m', memory: '128Mi' } }
     place = await CommandPlace.make({
       stack: {
         components: {
-          cache: {
-            ...{ kind: 'cache', replicas: 3, image: 'redis:7', resources, storage: { size: '64Mi' } },
-            config: { maxMemoryMiB: 64 },
-            exporter: { image: 'redis:7', command: ['prometheus-redis-exporter'] },
-          },
+          cache,
           web: { kind: 'service', image: await registryImage('stand-in'), ports: { http: 8080 }, needs: ['cache'] },
         },
       },

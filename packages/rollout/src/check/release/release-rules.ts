@@ -5,6 +5,7 @@ import { switchOutlasts } from '../client-switch.ts'
 import { addressRule } from './address-rule.ts'
 import { backedUpDataExists, backupsCanRun } from './backup-rule.ts'
 import { buildsExist } from './build-rule.ts'
+import { cachePasswordRule } from './cache-password-rule.ts'
 import { entryClassRule, kindRule, permissionRule } from './cluster-rules.ts'
 import { consensusRule } from './consensus-rule.ts'
 import { networkRule, passwordRule, recipientRule } from './ethereum-rules.ts'
@@ -40,6 +41,7 @@ const stackRules: readonly StackRule[] = [
   addressRule,
   recipientRule,
   passwordRule,
+  cachePasswordRule,
   roleRule,
   userManifestRule,
   programsExist,

@@ -116,7 +116,7 @@ it('a rollback refers only to objects that were created', async () => {
 })
 
 it('a rollback replaces no serving replica by a revision that only a killed command had applied', async () => {
-  const { deploy, world, digests } = simulate()
+  const { deploy, world, digests, releases } = simulate()
   await deploy(good)
   const before = digests()
   const killed = new SimulatedTarget(world, (_, method) => (method === 'replaceReplica' ? 'kill-before' : undefined))
@@ -134,6 +134,12 @@ it('a rollback replaces no serving replica by a revision that only a killed comm
   target.replaceReplica = () => Promise.reject(new Error('forbidden'))
   expect(await deploy(chainRelease({ node: { version: 3 } }), { target })).toMatchObject({ state: 'rolled-back' })
   expect(digests()).toEqual(before)
+
+  await deploy(chainRelease({ node: { version: 3 } }))
+  const [{ number: to, rendered, description } = expect.unreachable()] = await releases()
+  await expect(deploy(rendered, { description, intent: { kind: 'rollback', to } })).rejects.toThrow(
+    'never seen to serve',
+  )
 })
 
 /** A component keeps its kind over all releases. The gates of a chain would take most of the time. */
