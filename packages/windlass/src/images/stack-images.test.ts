@@ -110,6 +110,24 @@ test('a plan builds nothing, a deploy builds once, and changed sources are built
   expect((await provide({ build: true }, ['arm64'])).images).toMatchObject([{ state: 'built' }])
 })
 
+test.each([
+  { differs: 'nothing', worker: {}, builds: 1 },
+  { differs: 'the Dockerfile', worker: { build: { context: 'web', dockerfile: 'Workerfile' } }, builds: 2 },
+  { differs: 'the target', worker: { build: { context: 'web', target: 'worker' } }, builds: 2 },
+  { differs: 'an argument', worker: { build: { context: 'web', args: { ROLE: 'worker' } } }, builds: 2 },
+  { differs: 'the platform', worker: { pod: { nodeSelector: { 'kubernetes.io/arch': 'arm64' } } }, builds: 2 },
+])('two components keep their image names and take $builds builds if $differs differs', async ({ worker, builds }) => {
+  const { provide, calls, write } = await project({ web, worker: { ...web, ...worker } })
+  write('web/Workerfile', 'FROM scratch\nUSER 1000')
+  await provide({ build: true })
+  expect(calls().match(/^build /gm)).toHaveLength(builds)
+  expect(calls().match(/^tag \S+\/shop-web:\S+ \S+\/shop-worker:/gm) ?? []).toHaveLength(2 - builds)
+  expect((await provide({})).images).toMatchObject([
+    { state: 'present', image: expect.stringContaining('/shop-web:') },
+    { state: 'present', image: expect.stringContaining('/shop-worker:') },
+  ])
+})
+
 test('the traffic generator gets the address of its chain', async () => {
   const traffic = { kind: 'service', image: 'builtin:traffic', needs: ['node'] }
   const { provide } = await project({ node: { ...node, consensus: { developmentAccounts: 10 } }, traffic })
