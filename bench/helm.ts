@@ -31,6 +31,7 @@ spec:
           readinessProbe: { httpGet: { path: /, port: 8080 }, periodSeconds: 2, timeoutSeconds: 3 }
 `
 
+/** `RELEASES` selects some by their keys. */
 const releases = { good: 'good release', crash: 'crash at the start', late: 'crash after 15 s' }
 
 export const measure: Benchmark = async ({ version, directory, signal }) => {
@@ -57,6 +58,7 @@ export const measure: Benchmark = async ({ version, directory, signal }) => {
   try {
     await Promise.all([tools.helm(), tools.windlass()])
     for (const [value, release] of Object.entries(releases)) {
+      if (process.env['RELEASES']?.includes(value) === false) continue
       await write('values.yaml', `version: ${value}\n`)
       const startedMs = performance.now()
       const upgrades = Object.entries(tools).map(async ([tool, upgrade]) => {

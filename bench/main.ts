@@ -7,7 +7,7 @@ import { cpus, loadavg, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { medianAndRange } from './measure/statistics.ts'
-import { type Benchmark, presentVersion, type Version, versionAt } from './measure/version.ts'
+import { type Benchmark, builtVersion, presentVersion, type Version, versionAt } from './measure/version.ts'
 
 interface BenchmarkModule {
   readonly measure: Benchmark
@@ -26,7 +26,7 @@ const runs = Number(values.runs)
 if (wanted.length === 0 || !wanted.every((name) => names.includes(name)) || !(runs >= 1)) {
   console.error(`usage: npm run bench -- NAME... [--baseline COMMIT] [--runs N] [--json FILE]
 NAME is one of ${names.join(', ')}
---baseline COMMIT  measures this commit too, at the same time
+--baseline COMMIT  measures this commit too, at the same time; a directory with a built checkout works as well
 --runs N           measures each version N times, by default 3`)
   process.exitCode = 64
 } else await compareVersions()
@@ -41,7 +41,8 @@ async function compareVersions(): Promise<void> {
       `${cpus().length} cores (${cpus()[0]?.model}), load ${loadavg()[0]?.toFixed(1)}, Node ${process.version}`,
     )
     const versions = [await presentVersion()]
-    if (values.baseline !== undefined) versions.push(await versionAt(values.baseline, join(home, 'baseline')))
+    if (values.baseline !== undefined)
+      versions.push(builtVersion(values.baseline) ?? (await versionAt(values.baseline, join(home, 'baseline'))))
     const results: Record<string, Measured> = {}
     for (const name of wanted) {
       const { measure, usesFixedPorts = false }: BenchmarkModule = await import(`./${name}.ts`)

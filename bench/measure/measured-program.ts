@@ -27,9 +27,10 @@ export class MeasuredProgram extends Program {
     readonly metricsUrl: string
     readonly directory: string
     readonly config: ProgramOptions['config']
+    readonly launcher?: readonly string[] | undefined
   }): Promise<MeasuredProgram> {
-    const { version, program, metricsUrl, directory, config } = options
-    const started = new MeasuredProgram({ entry: programOf(version, program), directory, config }, metricsUrl)
+    const { version, program, metricsUrl, directory, config, launcher = [] } = options
+    const started = new MeasuredProgram({ entry: programOf(version, program), directory, config, launcher }, metricsUrl)
     await started.start()
     return started
   }

@@ -11,8 +11,9 @@ export async function startNode(options: {
   readonly settings: object
   /** For peers, JSON-RPC, WebSocket and metrics, in a row. */
   readonly firstPort?: number
+  readonly launcher?: readonly string[]
 }): Promise<MeasuredProgram & { readonly rpcUrl: string }> {
-  const { version, directory, name, settings, firstPort = await freePortRange(4) } = options
+  const { version, directory, name, settings, launcher, firstPort = await freePortRange(4) } = options
   const [rpcPort, wsPort, metricsPort] = [firstPort + 1, firstPort + 2, firstPort + 3]
   const ports = { p2pPort: firstPort, rpcPort, wsPort, metricsPort }
   const node = await MeasuredProgram.start({
@@ -20,6 +21,7 @@ export async function startNode(options: {
     program: 'chain',
     metricsUrl: `http://127.0.0.1:${metricsPort}/metrics`,
     directory,
+    launcher,
     config: { name, dataDir: join(directory, name), logLevel: 'warn', ...ports, ...settings },
   })
   return Object.assign(node, { rpcUrl: `http://127.0.0.1:${rpcPort}` })

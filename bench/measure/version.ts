@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs'
 import { mkdir } from 'node:fs/promises'
-import { join } from 'node:path'
+import { basename, join, resolve } from 'node:path'
 import { runProgram } from './run-program.ts'
 
 /** One state of the repository, whose programs run as installed. */
@@ -27,6 +27,12 @@ const repository = join(import.meta.dirname, '../..')
 
 export async function presentVersion(): Promise<Version> {
   return build({ name: 'this tree', root: repository })
+}
+
+/** Returns the version in a directory in which it has been built, if there is one. */
+export function builtVersion(directory: string): Version | undefined {
+  const version = { name: basename(directory), root: resolve(directory) }
+  return existsSync(programOf(version, 'windlass')) ? version : undefined
 }
 
 /** Builds a commit in a new directory, with its own dependencies. */

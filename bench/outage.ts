@@ -1,0 +1,99 @@
+/**
+ * How long a client gets no answer from a single replica, in a good release and in one whose new version exits at once.
+ * `KINDS` selects `program`, `compose` or both.
+ */
+import { mkdir, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import { freePort } from '../packages/contract/testing/free-ports.ts'
+import { runProgram } from './measure/run-program.ts'
+import { type Benchmark, programOf } from './measure/version.ts'
+
+const pollMs = 20
+const serverOf = (answer: string) => `
+http.createServer((_, reply) => reply.end('${answer}')).listen(process.env.WINDLASS_HTTP_PORT)
+process.on('SIGTERM', () => process.exit())`
+
+/** Returns the files of a project that runs a script, by name. */
+type Project = (script: string, port: number) => Readonly<Record<string, object>>
+
+const projects: Readonly<Record<string, Project>> = {
+  program(script, port) {
+    const api = { kind: 'service', run: [process.execPath, '-e', script], ports: { http: port }, healthPath: '/' }
+    return { 'windlass.yaml': { name: 'bench', components: { api } } }
+  },
+  compose(script, port) {
+    const api = {
+      image: 'docker.io/library/node:24-bookworm-slim',
+      restart: 'always',
+      command: ['node', '-e', script],
+      environment: { WINDLASS_HTTP_PORT: '8080' },
+      ports: [`127.0.0.1:${port}:8080`],
+    }
+    const name = `bench-${port}`
+    return {
+      'windlass.yaml': { name, components: { site: { kind: 'compose' } } },
+      'compose.yaml': { name, services: { api } },
+    }
+  },
+}
+
+export const measure: Benchmark = async (options) => {
+  const figures: Record<string, number> = {}
+  for (const [kind, project] of Object.entries(projects)) {
+    if (process.env['KINDS']?.includes(kind) === false) continue
+    const { good, bad } = await outagesOf(project, { ...options, directory: join(options.directory, kind) })
+    figures[`${kind}: good release, s`] = good
+    figures[`${kind}: exits at once, s`] = bad
+    figures[`${kind}: ratio`] = bad / good
+  }
+  return figures
+}
+
+async function outagesOf(project: Project, { version, directory }: Parameters<Benchmark>[0]) {
+  const port = await freePort()
+  const url = `http://127.0.0.1:${port}`
+  const windlass = (...words: readonly string[]) =>
+    runProgram({ command: process.execPath, args: [programOf(version, 'windlass'), ...words], directory })
+  const release = async (script: string, ...words: readonly string[]) => {
+    for (const [name, content] of Object.entries(project(script, port)))
+      await writeFile(join(directory, name), JSON.stringify(content))
+    await windlass(...words)
+  }
+  const outageOf = async (script: string) => {
+    const seconds = await longestGapSeconds(url, release(script, 'deploy', '--observe', '3'))
+    if ((await answerOf(url)) !== 'second')
+      throw new Error(`The good version does not serve:\n${(await windlass('history')).stdout}`)
+    return seconds
+  }
+  await mkdir(directory)
+  try {
+    await release(serverOf('first'), 'up', '--detach')
+    const good = await outageOf(serverOf('second'))
+    const bad = await outageOf('throw new Error("typo")')
+    const { status } = JSON.parse((await windlass('history', '3', '--json')).stdout).release
+    if (status !== 'rolled-back') throw new Error(`The bad release is ${status}.`)
+    return { good, bad }
+  } finally {
+    await windlass('down', '--yes', '--volumes')
+  }
+}
+
+/** Returns the longest time without an answer until a change has succeeded or failed. */
+async function longestGapSeconds(url: string, change: Promise<void>): Promise<number> {
+  const ended = Promise.allSettled([change])
+  let answeredMs = performance.now()
+  let longestMs = 0
+  do {
+    const answer = await answerOf(url)
+    longestMs = Math.max(longestMs, performance.now() - answeredMs)
+    if (answer !== undefined) answeredMs = performance.now()
+  } while (!(await Promise.race([ended, delay(pollMs)])))
+  return longestMs / 1000
+}
+
+function answerOf(url: string): Promise<string | undefined> {
+  return fetch(url, { signal: AbortSignal.timeout(1_000) })
+    .then((response) => response.text())
+    .catch(() => undefined)
+}
