@@ -5,6 +5,7 @@ import { type Plugin, rolldown } from 'rolldown'
 import { version } from '../packages/contract/src/version.ts'
 import { readPageFiles } from '../packages/dashboard/src/page-files.ts'
 import { sourceCommit } from './source-commit.ts'
+import { startChunks } from './start-chunks.ts'
 
 const root = join(import.meta.dirname, '..')
 /** Packages that load native modules by a path relative to their own files. */
@@ -57,6 +58,7 @@ export async function writeBundle(programs: Readonly<Record<string, string>>, ta
     input: programs,
     platform: 'node',
     external: unbundled.map((name) => new RegExp(`^${name}(/|$)`)),
+    preserveEntrySignatures: 'allow-extension',
     logLevel: 'silent',
     plugins: [page.plugin, writtenVersion],
   })
@@ -65,6 +67,8 @@ export async function writeBundle(programs: Readonly<Record<string, string>>, ta
     dir: join(target, 'src/programs'),
     entryFileNames: '[name].mjs',
     chunkFileNames: '[name]-[hash].mjs',
+    comments: { legal: true, annotation: false, jsdoc: false },
+    codeSplitting: { groups: [startChunks(Object.values(programs))] },
   })
   return { output, modules: page.modules() }
 }

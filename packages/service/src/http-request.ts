@@ -1,6 +1,5 @@
 import { once } from 'node:events'
-import { type IncomingMessage, request as plainRequest } from 'node:http'
-import { request as secureRequest } from 'node:https'
+import type { IncomingMessage } from 'node:http'
 import { systemCode } from '@windlass/errors/describe-error'
 
 interface HttpRequest {
@@ -16,7 +15,8 @@ export async function httpRequest(
   options: HttpRequest,
 ): Promise<{ readonly status: number; readonly body: string }> {
   const { method, headers, body, signal } = options
-  const send = url.protocol === 'https:' ? secureRequest : plainRequest
+  // An import of `node:http` would load all of `fetch`, and most callers need no TLS.
+  const { request: send } = process.getBuiltinModule(url.protocol === 'https:' ? 'node:https' : 'node:http')
   const request = send(url, { method, headers: { 'user-agent': 'windlass', accept: '*/*', ...headers }, signal })
   // An error after the response has begun is thrown while its body is read.
   request.on('error', () => undefined)

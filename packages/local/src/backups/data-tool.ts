@@ -4,7 +4,6 @@ import { extname } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { LineBuffer } from '@windlass/contract/line-buffer'
 import type { DataResult, DataTask } from '@windlass/data/data-task'
-import { runDataTask } from '@windlass/data/run-data-task'
 import { CodedError } from '@windlass/errors/coded-error'
 
 const entry = fileURLToPath(new URL(`./data-tool-main${extname(import.meta.filename)}`, import.meta.url))
@@ -19,10 +18,15 @@ interface ToolRun {
 /** Runs a task of the data tool. Throws `LOCAL_DATA_FAILED`. */
 export async function dataTool(task: DataTask, run: ToolRun): Promise<DataResult> {
   const isInstant = task.kind.endsWith('-ownership') && run.prefix.length === 0
-  const result = await (isInstant ? runDataTask(task, () => undefined) : inOwnProcess(task, run))
+  const result = await (isInstant ? inThisProcess(task) : inOwnProcess(task, run))
   const { problem } = result
   if (problem) throw new CodedError('LOCAL_DATA_FAILED', problem.message, { hint: problem.hint })
   return result
+}
+
+async function inThisProcess(task: DataTask): Promise<DataResult> {
+  const { runDataTask } = await import('@windlass/data/run-data-task')
+  return runDataTask(task, () => undefined)
 }
 
 /**

@@ -5,7 +5,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { DataResult, UnpackTask } from '@windlass/data/data-task'
 import { deleteOwn } from '@windlass/data/own-files'
-import { withUpload } from '@windlass/data/upload'
 import type { DataSource, FetchedVolume, FilledVolume, FillRequest, SourceRequest } from '@windlass/target/volumes'
 import { containerRecordNames } from '../state/container-records.ts'
 import { type BackupContext, backedUpSet, pauseReplica, resumeReplicas, setOf } from './backup-context.ts'
@@ -117,6 +116,7 @@ export async function fillFromSource(context: BackupContext, request: SourceRequ
 async function unpackArchive(task: UnpackTask, run: SourceRequest & Pick<DataPlace, 'prefix'>): Promise<DataResult> {
   const { upload } = run
   if (upload === undefined) return dataTool(task, run)
+  const { withUpload } = await import('@windlass/data/upload')
   // Only this user can enter the directory of the socket.
   await using directory = await mkdtempDisposable(join(tmpdir(), 'windlass-'))
   const listen = { path: join(directory.path, 'upload') }

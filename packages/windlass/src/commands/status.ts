@@ -1,21 +1,22 @@
 import { systemClock } from '@windlass/facts/clock'
+import type { CommandWords } from '@windlass/rollout/advice'
+import type { ReleaseHealth } from '@windlass/rollout/health'
 import { overviewOf } from '@windlass/rollout/overview'
 import { checksBesideProblems, openChecksIn } from '@windlass/rollout/shown-checks'
 import { statusOf } from '@windlass/rollout/status'
 import { unverifiedLine } from '@windlass/rollout/unverified'
 import { withoutCondition } from '@windlass/target/observation'
 import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
-import { checkoutStanding, lackingCommitText } from '../release/checkout-standing.ts'
+import { type CheckoutStanding, checkoutStanding, lackingCommitText } from '../release/checkout-standing.ts'
 import { commandWords } from '../release/command-words.ts'
 import { onEveryCluster } from '../release/every-cluster.ts'
 import { outdatedPodNotes } from '../release/outdated-pods.ts'
 import { replacedDataNotes } from '../release/replaced-data-notes.ts'
 import { rollbackNotes } from '../release/rollback-notes.ts'
-import { openRunningTarget, type RunningFlags, stackOfRunning } from '../release/running-release.ts'
-import { showUntil } from '../release/show-until.ts'
+import { openRunningTarget, type RunningFlags, readRunning, stackOfRunning } from '../release/running-release.ts'
 import { outputLines, runningOutputs } from '../release/shown-outputs.ts'
 import { stackFileHere } from '../release/stack-file.ts'
-import { undeployedEdits } from '../release/undeployed-edits.ts'
+import { editsSince } from '../release/undeployed-edits.ts'
 import { briefStatusLines, undeployedLines } from '../reporters/brief-status.ts'
 import { buildLines } from '../reporters/build-lines.ts'
 import { jointStatusLines, statusLines } from '../reporters/status-lines.ts'
@@ -50,6 +51,7 @@ async function statusOfTarget(
   if (options.watch) {
     const { drain } = context.interruption
     const signal = AbortSignal.any([drain, context.terminal.stdout.abandoned])
+    const { showUntil } = await import('../release/show-until.ts')
     await showUntil({
       target,
       context,
@@ -67,16 +69,8 @@ async function statusOfTarget(
     clock: systemClock,
     signal: context.interruption.drain,
   })
-  const { outputs, notes: outputNotes } = await runningOutputs(target, context.interruption.drain)
-  const notes = [
-    ...(await restoreNotes(target, report.health, context.interruption.drain)),
-    ...(await replacedDataNotes(target, context)),
-    ...(await rollbackNotes(target, context.interruption.drain)),
-    ...(report.deploy?.isRunning ? [] : outputNotes),
-    ...(await checkoutNotes(options, target, context)),
-    ...(await outdatedPodNotes(target, commandWords(options, undefined, context).windlass, context.interruption.drain)),
-    ...(target.notes?.(context.directory) ?? []),
-  ]
+  const words = commandWords(options, undefined, context)
+  const { outputs, notes } = await outputsAndNotes(report, { flags: options, target, words }, context)
   const data = {
     target: target.description,
     health: report.health,
@@ -100,17 +94,7 @@ async function statusOfTarget(
 async function briefStatus(flags: RunningFlags, target: OpenedTarget, context: CommandContext): Promise<CommandResult> {
   const overview = await overviewOf({ target, clock: systemClock, signal: context.interruption.drain })
   const words = commandWords(flags, await stackOfRunning(flags, target, context), context)
-  const edits = overview.release && !overview.deploy?.isRunning ? await undeployedEdits(flags, target, context) : []
-  const { outputs, notes: outputNotes } = await runningOutputs(target, context.interruption.drain)
-  const notes = [
-    ...(await restoreNotes(target, overview.health, context.interruption.drain)),
-    ...(await replacedDataNotes(target, context)),
-    ...(await rollbackNotes(target, context.interruption.drain)),
-    ...(overview.deploy?.isRunning ? [] : outputNotes),
-    ...(await checkoutNotes(flags, target, context)),
-    ...(await outdatedPodNotes(target, words.windlass, context.interruption.drain)),
-    ...(target.notes?.(context.directory, edits.length > 0 ? 'never' : 'once') ?? []),
-  ]
+  const { outputs, notes, edits } = await outputsAndNotes(overview, { flags, target, words }, context)
   const lines = [
     ...briefStatusLines(overview, words),
     ...outputLines(outputs),
@@ -120,12 +104,35 @@ async function briefStatus(flags: RunningFlags, target: OpenedTarget, context: C
   return done({ lines }, lines)
 }
 
-async function checkoutNotes(
-  { file }: RunningFlags,
-  target: OpenedTarget,
+/** Reads what a status shows below its table. Only the brief one lists undeployed edits. */
+async function outputsAndNotes(
+  { health, deploy }: { readonly health: ReleaseHealth; readonly deploy?: { readonly isRunning: boolean } | undefined },
+  {
+    flags,
+    target,
+    words,
+  }: { readonly flags: RunningFlags; readonly target: OpenedTarget; readonly words: CommandWords },
   context: CommandContext,
-): Promise<readonly string[]> {
-  const standing = await checkoutStanding(file ?? stackFileHere(context), target, context)
+) {
+  const signal = context.interruption.drain
+  const running = await readRunning(target, signal)
+  const standing = await checkoutStanding(flags.file ?? stackFileHere(context), running, context)
+  const edits = context.isBrief && !deploy?.isRunning ? await editsSince({ ...running, standing }, flags, context) : []
+  const { outputs, notes: outputNotes } = await runningOutputs(running, signal)
+  const briefRepeats = edits.length > 0 ? 'never' : 'once'
+  const notes = [
+    ...(await restoreNotes(target, health, signal)),
+    ...(await replacedDataNotes(target, context)),
+    ...(await rollbackNotes(target, signal)),
+    ...(deploy?.isRunning ? [] : outputNotes),
+    ...checkoutNotes(standing),
+    ...(await outdatedPodNotes(running, words.windlass, signal)),
+    ...(target.notes?.(context.directory, context.isBrief ? briefRepeats : undefined) ?? []),
+  ]
+  return { outputs, notes, edits }
+}
+
+function checkoutNotes(standing: CheckoutStanding | undefined): readonly string[] {
   const lacking = standing && lackingCommitText(standing)
   if (lacking === undefined) return []
   return [

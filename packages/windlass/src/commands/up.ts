@@ -13,6 +13,7 @@ import type { DeployFlags } from '../release/deploy-stack.ts'
 import { nextStepLines, nextSteps, peerPortLines } from '../release/next-steps.ts'
 import { chooseFreePorts } from '../release/port-offset.ts'
 import { removeStack } from '../release/remove-stack.ts'
+import { readRunning } from '../release/running-release.ts'
 import { serviceAddresses, serviceAddressLines } from '../release/service-addresses.ts'
 import { showUntil } from '../release/show-until.ts'
 import { outputLines, runningOutputs } from '../release/shown-outputs.ts'
@@ -97,7 +98,7 @@ export async function up(flags: UpFlags, context: CommandContext): Promise<Comma
     const next = await nextSteps(stack, resources, signal)
     const monitors = await startedMonitors(stack, target, signal)
     const services = serviceAddresses(stack, resources)
-    const { outputs } = await runningOutputs(target, signal)
+    const { outputs } = await runningOutputs(await readRunning(target, signal), signal)
     const open = openPorts((await runningStack(target.records, signal)) ?? stack)
     const openLines = open.length === 0 ? [] : ['open to the network:', ...open.map((line) => `  ${line}`)]
     const gap = context.isBrief ? [] : ['']

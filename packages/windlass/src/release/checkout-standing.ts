@@ -1,16 +1,16 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import type { CommandWords } from '@windlass/rollout/advice'
-import { expectedRelease, readHistory, readRecentReleases } from '@windlass/rollout/history'
+import { readHistory } from '@windlass/rollout/history'
 import { runsJob } from '@windlass/rollout/job-runs'
 import { migratorsOf } from '@windlass/rollout/may-migrate'
 import type { Preparation, PreparationFacts } from '@windlass/rollout/release-context'
 import { type Commit, commitText, readReleaseDetails } from '@windlass/rollout/release-details'
 import { takenBackWarnings } from '@windlass/rollout/taken-back'
-import type { Target } from '@windlass/target/target'
 import type { CommandContext } from '../command.ts'
 import { askOrContinue } from './agrees.ts'
 import { type CommitRelation, relationOfCommit } from './git-commit.ts'
 import { sayWarningLines } from './loss-warnings.ts'
+import type { Running } from './running-release.ts'
 
 /** Says where the commit of the running release lies, seen from this checkout. */
 export interface CheckoutStanding {
@@ -21,12 +21,11 @@ export interface CheckoutStanding {
 /** Compares the checkout around a file with the running release. Returns `undefined` if either has no commit. */
 export async function checkoutStanding(
   file: string | undefined,
-  { records }: Pick<Target, 'records'>,
+  { target, release }: Running,
   context: CommandContext,
 ): Promise<CheckoutStanding | undefined> {
   if (file === undefined) return undefined
-  const stored = { records, signal: context.interruption.drain }
-  const release = expectedRelease(await readRecentReleases(stored).catch(() => []))
+  const stored = { records: target.records, signal: context.interruption.drain }
   const running = release && (await readReleaseDetails(stored))(release).commit
   const relation = running && (await relationOfCommit(running.hash, file, context))
   return running && relation && { running, relation }

@@ -8,7 +8,6 @@ import {
   composeFileNames,
   isComposeText,
 } from '@windlass/stack/compose-description'
-import { loadStack } from '@windlass/stack/load-stack'
 import { invalidStack } from '@windlass/stack/problem'
 import { secretsOf } from '@windlass/stack/references'
 import type { Stack } from '@windlass/stack/stack'
@@ -92,6 +91,7 @@ export async function composeStack(
   context: CommandContext,
 ): Promise<Stack> {
   const signal = context.interruption.drain
+  const { loadStack } = await import('@windlass/stack/load-stack')
   const loaded = await loadStack({ ...stackFiles, path, readFile, signal, environment: env })
   if (!loaded.ok) throw invalidStack(loaded.problems)
   return loaded.stack

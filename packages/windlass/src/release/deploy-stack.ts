@@ -29,6 +29,7 @@ import { sayWarningLines } from './loss-warnings.ts'
 import { outdatedCaches } from './outdated-pods.ts'
 import { procedureOf } from './procedure.ts'
 import { releaseOn, withTargetNotes } from './release-on.ts'
+import { readRunning } from './running-release.ts'
 import { withRunningSecrets } from './running-secrets.ts'
 import { stackFileHere } from './stack-file.ts'
 import { startRulesOf } from './start-rules.ts'
@@ -123,12 +124,12 @@ export async function deployStack(options: DeployOptions): Promise<DeployResult>
   }
   const prepared = withRunningSecrets(
     await target.prepare(rendered, { missing, code, only: options.only, signal }),
-    expectedRelease(releases)?.rendered,
+    running?.rendered,
   )
   await confirmTakeover({ target, stack }, flags, context)
   const checkout = intent.kind === 'deploy' ? (file ?? read.paths[0]) : undefined
   const commit = await commitAround(checkout, context)
-  const standing = commit && (await checkoutStanding(checkout, target, context))
+  const standing = commit && (await checkoutStanding(checkout, await readRunning(target, signal), context))
   using reporter = await chooseReporter(context)
   const emit = (event: RolloutEvent) => {
     reporter.emit(event)

@@ -1,7 +1,6 @@
 import type { ChangedSecret } from '@windlass/cluster/changed-secrets'
 import { describeError } from '@windlass/errors/describe-error'
 import { systemClock } from '@windlass/facts/clock'
-import { expectedRelease, readRecentReleases } from '@windlass/rollout/history'
 import type { SecretSource } from '@windlass/stack/secret'
 import type { Stack } from '@windlass/stack/stack'
 import type { DescribedRelease } from '@windlass/target/holders-of'
@@ -9,6 +8,7 @@ import { followsPassword } from '@windlass/target/pod-traits'
 import type { CommandContext } from '../command.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
 import { sayWarningLines } from './loss-warnings.ts'
+import type { Running } from './running-release.ts'
 
 /** A kubelet updates a mounted Secret within 90 s by default, and a cache needs a few more to accept the password. */
 const secretSpreadMs = 100_000
@@ -29,15 +29,12 @@ export function outdatedCaches({ description, rendered }: DescribedRelease): rea
 
 /** Names the pods in a cluster that have an old secret or old scripts, and the commands that replace them. */
 export async function outdatedPodNotes(
-  target: OpenedTarget,
+  { target, release }: Running,
   windlass: (command: string) => string,
   drain: AbortSignal,
 ): Promise<readonly string[]> {
-  if (target.place === undefined) return []
+  if (target.place === undefined || release === undefined) return []
   const signal = AbortSignal.any([drain, AbortSignal.timeout(queryTimeoutMs)])
-  // The status itself reports a history that cannot be read.
-  const release = expectedRelease(await readRecentReleases({ records: target.records, signal }).catch(() => []))
-  if (release === undefined) return []
   const ofCaches = outdatedCaches(release).map(
     (name) =>
       `${name} has the pods of an earlier Windlass, which neither hand over before a stop nor follow a new password. \`${windlass('deploy --update-images')}\` replaces them.`,

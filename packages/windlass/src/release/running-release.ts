@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { CodedError } from '@windlass/errors/coded-error'
 import { expectedRelease, latestRelease, readRecentReleases } from '@windlass/rollout/history'
-import { loadEveryStack } from '@windlass/stack/load-stack'
+import type { Release } from '@windlass/rollout/release'
 import { parseStack, type Stack } from '@windlass/stack/stack'
 import { type CommandContext, usageError } from '../command.ts'
 import { openLocalTarget, openTarget, sayTarget } from '../target/open-target.ts'
@@ -46,6 +46,7 @@ async function runningTargetOf(flags: RunningFlags, context: CommandContext): Pr
 async function requireLocalEnvironment(context: CommandContext): Promise<void> {
   const path = existsSync(join(context.home, 'records')) ? undefined : stackFileHere(context)
   if (path === undefined) return
+  const { loadEveryStack } = await import('@windlass/stack/load-stack')
   const loaded = await loadEveryStack({ path, readFile: stackFiles.readFile, signal: context.interruption.drain })
   if (!loaded.ok || loaded.stacks.some(({ target }) => target === 'local')) return
   const flags = new Set(loaded.stacks.map(({ environment }) => `--env ${environment}`))
@@ -80,6 +81,18 @@ function otherRelease(whose: string, remedy: string, { home }: CommandContext): 
   return new CodedError('WINDLASS_OTHER_STACK', `The release in ${home} is of ${whose}.`, {
     hint: `If you mean that release, name no stack file and no environment. ${remedy}`,
   })
+}
+
+/** A target with the release that should run there, so that the parts of a report need not each read the history. */
+export interface Running {
+  readonly target: OpenedTarget
+  readonly release: Release | undefined
+}
+
+/** Reads the release that should run. An unreadable history counts as no release, because `health` and `status` report it. */
+export async function readRunning(target: OpenedTarget, signal: AbortSignal): Promise<Running> {
+  const releases = await readRecentReleases({ records: target.records, signal }).catch(() => [])
+  return { target, release: expectedRelease(releases) }
 }
 
 /** The running release's description: from `file`, else from the history; `undefined` if that is unreadable. */

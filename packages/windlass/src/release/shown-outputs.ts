@@ -1,17 +1,15 @@
 import { outputsInUse } from '@windlass/rollout/deploy-progress'
-import { expectedRelease, readRecentReleases } from '@windlass/rollout/history'
 import { type PublicOutputs, readPublicOutputs } from '@windlass/rollout/public-outputs'
-import type { Target } from '@windlass/target/target'
 import type { CommandResult } from '../command.ts'
+import type { Running } from './running-release.ts'
 
 const longestValue = 200
 
 /** Reads the outputs that the running release uses, except for secret ones. The notes name newer ones that are not in use. */
 export async function runningOutputs(
-  target: Target,
+  { target, release }: Running,
   signal: AbortSignal,
 ): Promise<{ readonly outputs: PublicOutputs | undefined; readonly notes: readonly string[] }> {
-  const release = expectedRelease(await readRecentReleases({ records: target.records, signal }).catch(() => []))
   const written = await readPublicOutputs(target, release, signal)
   const outputs = outputsInUse(written, release)
   const notes = Object.entries(written ?? {}).flatMap(([job, values]) => {

@@ -1,5 +1,4 @@
 import { relative, sep } from 'node:path'
-import { clustersIn } from '@windlass/stack/load-stack'
 import { type CommandContext, usageError } from '../command.ts'
 import { findStackFile } from '../target/home.ts'
 import { stackFiles } from './text-file.ts'
@@ -28,7 +27,7 @@ export async function clustersOf(
   context: CommandContext,
 ): Promise<readonly string[]> {
   const path = env === undefined ? undefined : (file ?? stackFileHere(context))
-  return path === undefined
-    ? []
-    : await clustersIn({ path, ...stackFiles, signal: context.interruption.drain }, env ?? '')
+  if (path === undefined) return []
+  const { clustersIn } = await import('@windlass/stack/load-stack')
+  return await clustersIn({ path, ...stackFiles, signal: context.interruption.drain }, env ?? '')
 }

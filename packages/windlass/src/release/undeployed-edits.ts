@@ -1,7 +1,6 @@
 import { statSync } from 'node:fs'
 import { relative, resolve } from 'node:path'
 import { isCodedError } from '@windlass/errors/coded-error'
-import { expectedRelease, readRecentReleases } from '@windlass/rollout/history'
 import type { Release } from '@windlass/rollout/release'
 import { outputNamesOf } from '@windlass/stack/job-outputs'
 import { withRunningDefaults } from '@windlass/stack/running-defaults'
@@ -10,9 +9,9 @@ import { comparableDescription } from '@windlass/stack/without-folders'
 import { canonicalJson } from '@windlass/target/canonical-json'
 import type { CommandContext } from '../command.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
-import { checkoutStanding } from './checkout-standing.ts'
+import { type CheckoutStanding, checkoutStanding } from './checkout-standing.ts'
 import { readComposeProjects, withUnreadProjects } from './compose-projects.ts'
-import type { RunningFlags } from './running-release.ts'
+import { type Running, type RunningFlags, readRunning } from './running-release.ts'
 import { stackFileHere } from './stack-file.ts'
 import { loadWanted } from './wanted-stack.ts'
 
@@ -26,12 +25,20 @@ export async function undeployedEdits(
   target: OpenedTarget,
   context: CommandContext,
 ): Promise<readonly string[]> {
-  const signal = context.interruption.drain
-  const release = expectedRelease(await readRecentReleases({ records: target.records, signal }).catch(() => []))
+  const running = await readRunning(target, context.interruption.drain)
+  const standing = await checkoutStanding(flags.file ?? stackFileHere(context), running, context)
+  return editsSince({ ...running, standing }, flags, context)
+}
+
+/** Lists the same files as {@link undeployedEdits}, for a release that has already been compared with the checkout. */
+export async function editsSince(
+  { target, release, standing }: Running & { readonly standing: CheckoutStanding | undefined },
+  flags: RunningFlags,
+  context: CommandContext,
+): Promise<readonly string[]> {
   if (!release?.description) return []
-  const { relation } = (await checkoutStanding(flags.file ?? stackFileHere(context), target, context)) ?? {}
   // The differences may be the edits of others.
-  if (relation === 'ahead' || relation === 'unknown') return []
+  if (standing?.relation === 'ahead' || standing?.relation === 'unknown') return []
   const searches = [editedStackFile(release, flags, context)]
   if (target.place === undefined) searches.push(editedComposeFiles(release, target, context), editedCode(context))
   else searches.push(editedSources(release, { flags, target }, context))

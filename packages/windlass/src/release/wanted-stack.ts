@@ -1,6 +1,6 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { expectedRelease, latestRelease, readRecentReleases } from '@windlass/rollout/history'
-import { loadStack, type Omissions } from '@windlass/stack/load-stack'
+import type { Omissions } from '@windlass/stack/load-stack'
 import { describeProblem, invalidStack, type Problem } from '@windlass/stack/problem'
 import { parseStack, type Stack } from '@windlass/stack/stack'
 import type { RecordStore } from '@windlass/target/target'
@@ -65,6 +65,7 @@ export async function loadDescribed(flags: WantedFlags, context: CommandContext)
   const path = file ?? stackFileHere(context)
   if (path === undefined) return undefined
   const signal = context.interruption.drain
+  const { loadStack } = await import('@windlass/stack/load-stack')
   const loaded = await loadStack({ path, ...stackFiles, signal, environment: env })
   if (loaded.ok) {
     refuseComposeFlags(flags, loaded.stack)
