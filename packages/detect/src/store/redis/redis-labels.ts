@@ -12,13 +12,15 @@ const itemsAtOnce = 1_000
 export function redisLabels(connection: RedisConnection): SharedJournal {
   let id: string | undefined
   let next = 1
+  /** The entry before `next`. */
+  let lastEntry: string | undefined
   return {
     async read() {
       let found = await connection.run('return labels', (redis) => redis.lindex(journalKey, 0))
-      // A restored journal has the same ID, but lacks its end.
-      const last =
-        next > 1 ? await connection.run('return labels', (redis) => redis.lindex(journalKey, next - 1)) : found
-      const isNew = found === null || found !== id || last === null
+      // A restored journal has the same ID, but lacks its end. Another replica may have given it a new one since.
+      const isRestored =
+        next > 1 && (await connection.run('return labels', (redis) => redis.lindex(journalKey, next - 1))) !== lastEntry
+      const isNew = found === null || found !== id || isRestored
       if (found === null) {
         await connection.run('store labels', (redis) => redis.rpush(journalKey, randomUUID()))
         found = await connection.run('return labels', (redis) => redis.lindex(journalKey, 0))
@@ -35,6 +37,7 @@ export function redisLabels(connection: RedisConnection): SharedJournal {
       }
       id = found ?? undefined
       next = at
+      lastEntry = entries.at(-1) ?? lastEntry
       return { entries, isNew }
     },
     async add(entries) {
@@ -42,7 +45,9 @@ export function redisLabels(connection: RedisConnection): SharedJournal {
         const some = entries.slice(first, first + itemsAtOnce)
         const length = await connection.run('store labels', (redis) => redis.rpush(journalKey, ...some))
         // If other replicas added entries meanwhile, the next call reads all of them, these included.
-        if (length === next + some.length) next = length
+        if (length !== next + some.length) continue
+        next = length
+        lastEntry = some.at(-1)
       }
     },
   }
