@@ -109,16 +109,21 @@ test('the preset keeps databases, roles and settings through a drill, an undo, a
   expect([await orders(), await settings()]).toEqual(['third', original])
 })
 
-test('a dump that needs a search_path loads, and one with a failing statement is handed out', async (context) => {
+test('a dump that needs a search_path and the licence of TimescaleDB loads, and one with a failing statement is handed out', async (context) => {
   await using place = await Place.make()
   const { sql } = await startPostgres(context, place)
   await sql(`create function lowest() returns int language sql immutable as 'select 0';
     create function is_valid(int) returns bool language plpgsql immutable as 'begin return $1 > lowest(); end';
     create table amounts (amount int check (is_valid(amount))); insert into amounts values (5)`)
+  place.write('home/data/db-0/cluster/postgresql.auto.conf', 'timescaledb.license = apache\n')
+  // The server has not read this file, so the dump has the licence only there, as those of 0.3.0 do.
+  await sql(`set timescaledb.license = apache;
+    create table licences (name text check (name = current_setting('timescaledb.license'))); insert into licences values ('apache')`)
   await place.done(['backup'])
   await place.done(['drill'])
 
   await sql("create or replace function lowest() returns int language sql immutable as 'select 9'")
+  await sql('select pg_reload_conf()')
   await place.done(['backup'])
   expect(await outputOf(place, ['restore', 'db', '--yes'], 1)).toMatch(
     /ERROR: .*check constraint.*--beside.*--dump-to/s,
@@ -128,6 +133,7 @@ test('a dump that needs a search_path loads, and one with a failing statement is
   await place.done(['restore', 'db', '--dump-to', 'db.sql'])
   expect(await outputOf(place, ['restore', 'db', '--dump-to', 'db.sql'], 1)).toContain('already exists')
   expect(place.read('db.sql')).toContain('COPY public.amounts (amount) FROM stdin;\n5\n')
+  expect(place.read('db.sql')).toContain("-- setting parameter timescaledb.license = 'apache'")
   expect(await sql('table amounts')).toBe('5')
 })
 

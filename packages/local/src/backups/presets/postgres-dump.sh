@@ -41,7 +41,10 @@ query "
   from pg_roles, pg_database where pg_roles.oid = 10 and datname = 'template0'
   union all select '-- setting parameter ' || name || ' = ''' || replace(setting, '''', '''''') || ''''
   from pg_settings where source in ('configuration file', 'command line')
-    and (name in ('shared_preload_libraries', 'max_locks_per_transaction') or name like '%.%')"
+    and (name in ('shared_preload_libraries', 'max_locks_per_transaction') or name like '%.%')
+  -- pg_settings lists this one only in a database that has the extension.
+  union all select '-- setting parameter timescaledb.license = ' || quote_literal(licence)
+  from current_setting('timescaledb.license', true) as licence where licence <> ''"
 write_files -type d \( -name base -o -name global -o -name 'pg_*' \) ! -path "$directory" -o -name PG_VERSION \
   -o -name postmaster.opts -o -name current_logfiles -o -name 'backup_label*' -o -name '*.signal' -o -path '*/log/*'
 # Without --clean, the settings and privileges of the databases postgres and template1 would be missing.

@@ -44,6 +44,14 @@ skip_first_role() {
   cat
 }
 
+# Prints the licence of TimescaleDB from the saved configuration files. The dumps of 0.3.0 do not have it among their settings.
+saved_licence() {
+  for name in postgresql.conf postgresql.auto.conf; do
+    grep -F " $(setting directory)/$name" "$scratch/header" | sed -n 's/^-- file [0-7]* :\([^ ]*\) .*\.conf$/\1/p' | base64 -d
+    echo
+  done | sed -n '/^[[:space:]]*timescaledb\.license/p'
+}
+
 run_script() {
   LANGUAGE=en psql --no-psqlrc --quiet --echo-errors --dbname postgres --output /dev/null "$@" >"$scratch/echoed" 2>"$scratch/errors"
 }
@@ -56,7 +64,7 @@ summarise_errors() {
 mkdir -p "$directory"
 restore_owner
 create_cluster </dev/null
-setting parameter >"$scratch/postgresql.conf"
+{ saved_licence && setting parameter; } >"$scratch/postgresql.conf"
 restore_owner
 as_owner postgres -D "$directory" -k "$scratch" -c config_file="$scratch/postgresql.conf" -c listen_addresses= -c lc_messages=C \
   -c fsync=off -c full_page_writes=off -c autovacuum=off -c max_worker_processes=0 >"$scratch/log" 2>&1 &
