@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { copiesIn } from '../../packages/cluster/src/backups/find-backups.ts'
 import { apiServer } from './harness/api-server.ts'
 import { CommandPlace } from './harness/command-place.ts'
 import { kubectl } from './harness/kubectl.ts'
@@ -90,5 +91,22 @@ describe('the rows of a database', () => {
     const { drills } = await place.json<{ drills: readonly object[] }>('drill', 'db')
     expect(drills).toMatchObject([{ component: 'db', isProven: true }])
     expect((await apiServer().get(`/api/v1/namespaces/${place.namespace}-drill`)).status).toBe(404)
+  })
+
+  test('from before the restores are spared by the retention of the next backup', async () => {
+    await place.ends(0, 'backup')
+    const template = JSON.parse(
+      await kubectl(place.namespace, 'get', 'podtemplate', 'tested-db-backup-copy', '-o', 'jsonpath={.template}'),
+    )
+    const spec = {
+      ...template.spec,
+      containers: [{ ...template.spec.containers[0], args: ['list'] }],
+      volumes: template.spec.volumes.map((one: { name: string }) => (one.name === 'data' ? { name: 'data' } : one)),
+    }
+    const metadata = { name: 'listing', namespace: place.namespace }
+    await apiServer().create({ object: { apiVersion: 'v1', kind: 'Pod', metadata, spec } })
+    const spared = async () =>
+      copiesIn(await kubectl(place.namespace, 'logs', 'listing'))?.map(({ tags }) => tags.includes('before-break'))
+    await expect.poll(spared).toEqual([true, false])
   })
 })

@@ -1041,6 +1041,12 @@ rules:
   verbs:
   - get
 - apiGroups:
+  - ""
+  resources:
+  - persistentvolumeclaims
+  verbs:
+  - list
+- apiGroups:
   - batch
   resources:
   - jobs
@@ -1085,7 +1091,7 @@ subjects:
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: anomaly-detection-redis-backup-config-cf46fd32
+  name: anomaly-detection-redis-backup-config-6b286a7a
   namespace: blockchain-anomaly-detection
   labels:
     app.kubernetes.io/name: redis-backup
@@ -1165,11 +1171,15 @@ data:
       done
     }
 
+    restic_time() { echo "${1%Z}" | tr T ' '; }
+
     copy() {
       template=$(kubectl get podtemplate "$BACKUP_COPY_TEMPLATE" -o jsonpath='{.template}')
+      claimed=$(kubectl get persistentvolumeclaims --field-selector "metadata.name=$1" -o jsonpath='{.items[*].metadata.creationTimestamp}') ||
+        echo "The age of $1 is unknown, so the last copy before a restore or a loss of data is kept like any other."
       owner=$(printf '{"apiVersion":"v1","kind":"Pod","name":"%s","uid":"%s"}' "$POD_NAME" "$POD_UID")
-      patch=$(printf '{"spec":{"template":{"spec":{"hostname":"%s","containers":[{"name":"copies","args":["backup","%s","%s"]}],%s}}}}' \
-        "$BACKUP_COPY_JOB" "$1" "$2" "$3")
+      patch=$(printf '{"spec":{"template":{"spec":{"hostname":"%s","containers":[{"name":"copies","args":["backup","%s","%s","%s"]}],%s}}}}' \
+        "$BACKUP_COPY_JOB" "$1" "$2" "$(restic_time "$claimed")" "$3")
       job=$(printf '{"apiVersion":"batch/v1","kind":"Job","metadata":{"name":"%s","ownerReferences":[%s]},"spec":{"backoffLimit":0,"activeDeadlineSeconds":%s,"template":%s}}' \
         "$BACKUP_COPY_JOB" "$owner" "$BACKUP_LIMIT_SECONDS" "$template" | kubectl patch --local -f - -p "$patch" -o json)
       printf '%s\n' "$job" | start_copy
@@ -1198,7 +1208,7 @@ data:
       set -- $facts
       size=
       [ "${4:-0}" = 0 ] || size=$(printf ',"resources":{"requests":{"storage":"%s"}}' "$4")
-      copy "$1" "$(echo "${3%Z}" | tr T ' ')" \
+      copy "$1" "$(restic_time "$3")" \
         "$(printf '"volumes":[{"name":"data","ephemeral":{"volumeClaimTemplate":{"spec":{"dataSource":{"name":"%s"}%s}}}}]' "$2" "$size")"
     }
 
@@ -1398,7 +1408,7 @@ spec:
               sizeLimit: 256Mi
           - name: config
             configMap:
-              name: anomaly-detection-redis-backup-config-cf46fd32
+              name: anomaly-detection-redis-backup-config-6b286a7a
 ---
 apiVersion: external-secrets.io/v1
 kind: ExternalSecret
@@ -1577,7 +1587,7 @@ template:
             exit 1
           fi
           cat "$HOME/output"
-          [ -z "${COPIES_KEEP_DAYS-}" ] || delete_old "$1"
+          [ -z "${COPIES_KEEP_DAYS-}" ] || delete_old "$1" "$3"
         }
 
         discard_incomplete() {
@@ -1587,10 +1597,31 @@ template:
           [ -z "${COPIES_KEEP_DAYS-}" ] || restic forget "$partial" >/dev/null || true
         }
 
+        copies_between() {
+          table=$(restic --no-lock snapshots --compact --host "$1" --tag "$2,$own_tags") || return
+          printf '%s\n' "$table" | awk -v from="$3" -v until="$4" '{ time = $2 " " $3 } time ~ /^[0-9]+-/ && time >= from && time < until { print $1 }'
+        }
+
+        spare_before_break() {
+          days=$(printf '%s\n' "$COPIES_KEEP_DAYS" $((COPIES_KEEP_WEEKS * 7)) $((COPIES_KEEP_MONTHS * 31)) | sort -n | tail -n 1)
+          oldest=$(date -u -d "@$(($(date +%s) - days * 86400))" '+%F %T') || return
+          expired=$(copies_between "$1" before-break '' "$oldest") || return
+          [ -z "$expired" ] || restic tag --quiet --remove before-break $expired || return
+          earlier=$(copies_between "$1" windlass "$oldest" "$2") || return
+          [ -n "$earlier" ] || return 0
+          entries=$(restic --no-lock snapshots --json) || return
+          last=
+          for id in $earlier; do
+            case $entries in *"incomplete=$id"*) ;; *) last=$id ;; esac
+          done
+          [ -z "$last" ] || restic tag --quiet --add before-break "$last"
+        }
+
         delete_old() {
           status=0
-          restic forget --host "$1" --tag "windlass,$own_tags" --group-by host,tags --keep-within 2d --keep-daily "$COPIES_KEEP_DAYS" \
-            --keep-weekly "$COPIES_KEEP_WEEKS" --keep-monthly "$COPIES_KEEP_MONTHS" --keep-tag held --prune || status=$?
+          spare_before_break "$1" "$2" &&
+            restic forget --host "$1" --tag "windlass,$own_tags" --group-by host,tags --keep-within 2d --keep-daily "$COPIES_KEEP_DAYS" \
+              --keep-weekly "$COPIES_KEEP_WEEKS" --keep-monthly "$COPIES_KEEP_MONTHS" --keep-tag held --keep-tag before-break --prune || status=$?
           [ "$status" = "$locked" ] || return "$status"
           echo 'The copy is complete. Old copies are deleted next time, because another machine holds a lock.'
         }
@@ -1606,7 +1637,7 @@ template:
         }
 
         case $1 in
-        backup) backup "$2" "$3" ;;
+        backup) backup "$2" "$3" "${4-}" ;;
         list) snapshots --tag windlass ;;
         tag) [ -z "${COPIES_KEEP_DAYS-}" ] || restic "$@" ;;
         restore)

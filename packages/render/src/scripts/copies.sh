@@ -1,6 +1,6 @@
 #!/bin/sh
 # Runs restic for the copies of one component:
-#   backup CLAIM TIME | list | tag ARGUMENT... | restore ID | mark CLUSTER | active | guard CLUSTER NAMESPACE
+#   backup CLAIM TIME [TIME_OF_CLAIM] | list | tag ARGUMENT... | restore ID | mark CLUSTER | active | guard CLUSTER NAMESPACE
 set -eu
 
 data=${COPIES_DATA:-/data}
@@ -112,7 +112,7 @@ backup() {
     exit 1
   fi
   cat "$HOME/output"
-  [ -z "${COPIES_KEEP_DAYS-}" ] || delete_old "$1"
+  [ -z "${COPIES_KEEP_DAYS-}" ] || delete_old "$1" "$3"
 }
 
 # An incomplete copy must not be taken for a backup. Where it cannot be deleted, a note says so.
@@ -123,11 +123,36 @@ discard_incomplete() {
   [ -z "${COPIES_KEEP_DAYS-}" ] || restic forget "$partial" >/dev/null || true
 }
 
+# copies_between CLAIM TAG FROM UNTIL: prints the IDs of the own copies of that time, the oldest first.
+copies_between() {
+  table=$(restic --no-lock snapshots --compact --host "$1" --tag "$2,$own_tags") || return
+  printf '%s\n' "$table" | awk -v from="$3" -v until="$4" '{ time = $2 " " $3 } time ~ /^[0-9]+-/ && time >= from && time < until { print $1 }'
+}
+
+# spare_before_break CLAIM TIME_OF_CLAIM: tags the last copy from before the claim, for the longest period of retention.
+# A restore, an undo and a start on empty data all create the claim anew, so no later copy holds the data of that one.
+# shellcheck disable=SC2086 # IDs have no spaces.
+spare_before_break() {
+  days=$(printf '%s\n' "$COPIES_KEEP_DAYS" $((COPIES_KEEP_WEEKS * 7)) $((COPIES_KEEP_MONTHS * 31)) | sort -n | tail -n 1)
+  oldest=$(date -u -d "@$(($(date +%s) - days * 86400))" '+%F %T') || return
+  expired=$(copies_between "$1" before-break '' "$oldest") || return
+  [ -z "$expired" ] || restic tag --quiet --remove before-break $expired || return
+  earlier=$(copies_between "$1" windlass "$oldest" "$2") || return
+  [ -n "$earlier" ] || return 0
+  entries=$(restic --no-lock snapshots --json) || return
+  last=
+  for id in $earlier; do
+    case $entries in *"incomplete=$id"*) ;; *) last=$id ;; esac
+  done
+  [ -z "$last" ] || restic tag --quiet --add before-break "$last"
+}
+
 # Other environments may share the repository, and have claims of the same name.
 delete_old() {
   status=0
-  restic forget --host "$1" --tag "windlass,$own_tags" --group-by host,tags --keep-within 2d --keep-daily "$COPIES_KEEP_DAYS" \
-    --keep-weekly "$COPIES_KEEP_WEEKS" --keep-monthly "$COPIES_KEEP_MONTHS" --keep-tag held --prune || status=$?
+  spare_before_break "$1" "$2" &&
+    restic forget --host "$1" --tag "windlass,$own_tags" --group-by host,tags --keep-within 2d --keep-daily "$COPIES_KEEP_DAYS" \
+      --keep-weekly "$COPIES_KEEP_WEEKS" --keep-monthly "$COPIES_KEEP_MONTHS" --keep-tag held --keep-tag before-break --prune || status=$?
   [ "$status" = "$locked" ] || return "$status"
   echo 'The copy is complete. Old copies are deleted next time, because another machine holds a lock.'
 }
@@ -145,7 +170,7 @@ guard() {
 }
 
 case $1 in
-backup) backup "$2" "$3" ;;
+backup) backup "$2" "$3" "${4-}" ;;
 list) snapshots --tag windlass ;;
 # A tag exempts a copy from `keep`, so it is not needed where nothing is deleted.
 tag) [ -z "${COPIES_KEEP_DAYS-}" ] || restic "$@" ;;

@@ -80,12 +80,16 @@ start_copy() {
   done
 }
 
+restic_time() { echo "${1%Z}" | tr T ' '; }
+
 # copy CLAIM TIME FIELDS: runs one copy to its end. FIELDS are the fields of its pod that select the volume, as JSON.
 copy() {
   template=$(kubectl get podtemplate "$BACKUP_COPY_TEMPLATE" -o jsonpath='{.template}')
+  claimed=$(kubectl get persistentvolumeclaims --field-selector "metadata.name=$1" -o jsonpath='{.items[*].metadata.creationTimestamp}') ||
+    echo "The age of $1 is unknown, so the last copy before a restore or a loss of data is kept like any other."
   owner=$(printf '{"apiVersion":"v1","kind":"Pod","name":"%s","uid":"%s"}' "$POD_NAME" "$POD_UID")
-  patch=$(printf '{"spec":{"template":{"spec":{"hostname":"%s","containers":[{"name":"copies","args":["backup","%s","%s"]}],%s}}}}' \
-    "$BACKUP_COPY_JOB" "$1" "$2" "$3")
+  patch=$(printf '{"spec":{"template":{"spec":{"hostname":"%s","containers":[{"name":"copies","args":["backup","%s","%s","%s"]}],%s}}}}' \
+    "$BACKUP_COPY_JOB" "$1" "$2" "$(restic_time "$claimed")" "$3")
   job=$(printf '{"apiVersion":"batch/v1","kind":"Job","metadata":{"name":"%s","ownerReferences":[%s]},"spec":{"backoffLimit":0,"activeDeadlineSeconds":%s,"template":%s}}' \
     "$BACKUP_COPY_JOB" "$owner" "$BACKUP_LIMIT_SECONDS" "$template" | kubectl patch --local -f - -p "$patch" -o json)
   printf '%s\n' "$job" | start_copy
@@ -117,7 +121,7 @@ copy_snapshot() {
   # Storage may have rounded the volume up. A size of 0 is unknown.
   size=
   [ "${4:-0}" = 0 ] || size=$(printf ',"resources":{"requests":{"storage":"%s"}}' "$4")
-  copy "$1" "$(echo "${3%Z}" | tr T ' ')" \
+  copy "$1" "$(restic_time "$3")" \
     "$(printf '"volumes":[{"name":"data","ephemeral":{"volumeClaimTemplate":{"spec":{"dataSource":{"name":"%s"}%s}}}}]' "$2" "$size")"
 }
 

@@ -191,6 +191,20 @@ describe.skipIf(!hasRestic)('copies (needs restic 0.17 or later)', () => {
     ])
   })
 
+  test('retention spares the last copy before each new claim, until its longest period has passed', async () => {
+    const timeOf = (daysAgo: number, hour: number) =>
+      `${new Date(Date.now() - daysAgo * 86_400_000).toISOString().slice(0, 10)} ${hour}:00:00`
+    const hoursAfter = async (weeks: number, time: string, claimed: string) => {
+      const pod = copyPod({ keep: { days: 1, weeks, months: 0 } })
+      expect(await pod.call('backup', 'data-shop-db-0', time, claimed)).toMatchObject({ code: 0 })
+      return (await pod.listed()).map((copy) => Number(copy.time.slice(11, 13)))
+    }
+    for (const hour of [10, 11]) await copyPod({ appendOnly: true }).call('backup', 'data-shop-db-0', timeOf(5, hour))
+    await hoursAfter(1, timeOf(5, 13), timeOf(5, 12))
+    expect(await hoursAfter(1, timeOf(1, 15), timeOf(5, 14))).toEqual([11, 13, 15])
+    expect(await hoursAfter(0, timeOf(1, 16), timeOf(5, 14))).toEqual([15, 16])
+  })
+
   test('a restore returns every file, and sparse ones in their space', async () => {
     const files = ['lost+found/own', 'uploads/lost+found/cat.jpg', 'uploads/.windlass-empty-volume', 'sparse']
     for (const file of files) write(`data/${file}`, file)

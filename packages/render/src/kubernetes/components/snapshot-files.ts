@@ -26,6 +26,7 @@ export function scriptRights({ method, copies, before, after }: ScriptedBackup):
   const rights = [
     [method === 'snapshot', 'snapshot.storage.k8s.io', 'volumesnapshots', 'create', 'delete', 'get', 'list', 'watch'],
     [hasCopies, '', 'podtemplates', 'get'],
+    [hasCopies, '', 'persistentvolumeclaims', 'list'],
     [hasCopies, 'batch', 'jobs', 'create', 'delete', 'get'],
     [hasCopies, '', 'pods', 'get', 'list'],
     [hasCopies, '', 'pods/log', 'get'],
