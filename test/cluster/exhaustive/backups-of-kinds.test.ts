@@ -42,7 +42,7 @@ test('a chain returns from the archive that `windlass node backup` wrote, and it
   expect(nodes.map((row) => (row.height ?? 0) >= height)).toEqual([true, true, true])
 })
 
-test('a cache with replicas returns with its keys, on every replica', async () => {
+test('a cache with replicas returns with its keys, on every replica, in a restore, its undo and a rollback', async () => {
   const exporter = { image: 'redis:7', command: ['prometheus-redis-exporter'] }
   const redis = { kind: 'cache', image: 'redis:7', replicas: 3, config: { maxMemoryMiB: 64 }, exporter }
   await using place = await CommandPlace.make({
@@ -54,17 +54,29 @@ test('a cache with replicas returns with its keys, on every replica', async () =
         (await kubectl(place.namespace, 'exec', `tested-cache-${ordinal}`, '--', 'redis-cli', ...words)).trim(),
       ),
     )
+  /** Expects a word on all replicas, and a single master whose next word reaches the others. */
+  const expectWord = async (word: string, next: string) => {
+    await expect.poll(() => onAll('get', 'word')).toEqual([word, word, word])
+    await expect
+      .poll(async () => (await onAll('set', 'word', next)).filter((answer) => answer === 'OK'))
+      .toHaveLength(1)
+    await expect.poll(() => onAll('get', 'word')).toEqual([next, next, next])
+  }
   await place.ends(0, 'deploy')
-  await expect.poll(() => onAll('set', 'word', 'saved')).toContain('OK')
-  await expect.poll(() => onAll('get', 'word')).toEqual(['saved', 'saved', 'saved'])
+  await expectWord('', 'saved')
   await place.ends(0, 'backup')
-  await onAll('set', 'word', 'later')
+  await expectWord('saved', 'later')
   await place.ends(0, 'restore', '--yes')
-  await expect.poll(() => onAll('get', 'word')).toEqual(['saved', 'saved', 'saved'])
-  await expect
-    .poll(async () => (await onAll('set', 'word', 'again')).filter((answer) => answer === 'OK'))
-    .toHaveLength(1)
+  await expectWord('saved', 'restored')
+  await place.ends(0, 'restore', '--undo')
+  await expectWord('later', 'unmigrated')
   await place.ends(0, 'drill')
+
+  place.write({ migrate: { kind: 'job', image: 'redis:7', needs: ['cache'], resources, pod: { command: ['true'] } } })
+  await place.ends(0, 'deploy')
+  await expectWord('unmigrated', 'migrated')
+  await place.ends(0, 'rollback', '--restore')
+  await expectWord('unmigrated', 'again')
 })
 
 test('a backup that cannot work is reported beforehand, and does not cost the others theirs', async () => {
