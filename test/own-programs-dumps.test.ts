@@ -2,6 +2,7 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { expect, type TestContext, test } from 'vitest'
 import { runnableImage } from '../packages/local/testing/containers.ts'
 import { backupIn, outputOf, requirePrograms, writeWatchedStack } from './harness/backed-up-place.ts'
+import { expectWholeIndex, indexerScript } from './harness/indexer-script.ts'
 import { Place } from './harness/place.ts'
 
 const dataPath = '/var/lib/postgresql/data'
@@ -90,4 +91,45 @@ test('a compose service that shares its socket is restored by commands and by th
   await expectRoundTrip(place)
   await expectRestoreOnNewServer(place)
   expect(place.read('notes/kept')).toBe('mine')
+})
+
+test('a restore restarts the clients in a compose project, names their changed login, and refuses data in use', async (context) => {
+  const image = postgresImage(context)
+  await using place = await Place.make({ ownProcess: true })
+  const db = {
+    image,
+    environment: { ...variables, POSTGRES_PASSWORD: 'for-tests' },
+    volumes: [`data:${dataPath}`],
+    healthcheck: { test: ['CMD', 'pg_isready'], interval: '1s', retries: 120 },
+  }
+  const deploy = (password: string) => {
+    const environment = { PGHOST: 'db', PGUSER: 'shop', PGPASSWORD: password, PGCONNECT_TIMEOUT: '5' }
+    const indexer = { image, entrypoint: ['sh', '-c', indexerScript.replaceAll('$', '$$$$')], environment }
+    place.write('compose.yaml', JSON.stringify({ services: { db, indexer }, volumes: { data: {} } }))
+    return place.done(['up', '--detach', '--yes'])
+  }
+  const query = async (text: string) => Number(await sql(place, text))
+  writeWatchedStack(place, { project: { kind: 'compose', backups: { db: backupIn(place, { preset: 'postgres' }) } } })
+  await deploy('for-tests')
+  await expectWholeIndex(query)
+  await place.done(['backup'])
+  await expectWholeIndex(query)
+  for (const flag of ['--yes', '--undo']) {
+    const output = await outputOf(place, ['restore', 'db', flag])
+    expect(output).toContain('restarted with this data: indexer')
+    expect(output).not.toContain('changed since')
+    await expectWholeIndex(query)
+  }
+
+  await sql(place, "alter role shop password 'rotated'")
+  await deploy('rotated')
+  expect(await outputOf(place, ['restore', 'db', '--yes'])).toMatch(
+    /not verified: .*PGPASSWORD of indexer changed since/i,
+  )
+
+  const docker = (...words: string[]) => execFileSync('docker', words, { encoding: 'utf8' }).trim()
+  const server = (await place.done(['exec', 'db', 'cat', '/etc/hostname'])).stdout.trim()
+  const foreign = docker('run', '--detach', '--volumes-from', server, '--entrypoint', 'sleep', image, 'infinity')
+  using _ = { [Symbol.dispose]: () => void docker('rm', '--force', foreign) }
+  expect(await outputOf(place, ['restore', 'db', '--undo'], 1)).toContain('LOCAL_DATA_SHARED')
 })

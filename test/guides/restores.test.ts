@@ -3,6 +3,7 @@ import { mkdirSync, readdirSync, realpathSync, statSync, symlinkSync, writeFileS
 import { dirname, join } from 'node:path'
 import { expect, test } from 'vitest'
 import { requirePrograms } from '../harness/backed-up-place.ts'
+import { expectWholeIndex } from '../harness/indexer-script.ts'
 import { Reader, readGuide } from './runner/reader.ts'
 
 /** Links the programs of PostgreSQL into `bin`. Its server refuses root, so there it gets another user id, in a user namespace. */
@@ -30,22 +31,14 @@ test('no restore, undo, rollback or major upgrade leaves a gap or a duplicate in
   const query = async (sql: string) => Number(await reader.run(`psql -Atc '${sql}'`))
   const stepsOf = (page: string, heading: string) =>
     readGuide(`docs/operate/${page}.md`, placeholders).filter(({ section }) => section === heading)
-  /** A stale cursor shows only in the next block. */
-  const expectWholeIndex = async () => {
-    const count = () => query('select count(*) from blocks')
-    const before = await count()
-    await expect.poll(count).toBeGreaterThan(before)
-    expect(await query('select max(height) - count(distinct height) from blocks'), 'gaps').toBe(0)
-    expect(await query('select count(*) - count(distinct height) from blocks'), 'duplicates').toBe(0)
-  }
 
   await reader.follow(stepsOf('backups', 'A database on one server'))
   for (const step of stepsOf('restore', 'Restore data')) {
     await reader.follow([step])
-    await expectWholeIndex()
+    await expectWholeIndex(query)
   }
   await reader.follow(stepsOf('restore', 'The clients'))
-  await expectWholeIndex()
+  await expectWholeIndex(query)
   await reader.follow(stepsOf('restore', 'A dump that does not load'))
   expect(statSync(join(reader.directory, 'db.sql')).mode & 0o777).toBe(0o600)
 
@@ -54,9 +47,9 @@ test('no restore, undo, rollback or major upgrade leaves a gap or a duplicate in
   await reader.follow(stepsOf('restore', 'A new major version of PostgreSQL'))
   expect(await query('show server_version_num')).toBeGreaterThan(version)
   expect(await query('table last_write')).toBe(7)
-  await expectWholeIndex()
+  await expectWholeIndex(query)
 
   await reader.follow(stepsOf('roll-back', 'Programs and data together'))
-  await expectWholeIndex()
+  await expectWholeIndex(query)
   expect(await reader.run('windlass health')).toContain('a backup from before the migration')
 })

@@ -233,6 +233,8 @@ export interface VolumeOperations<Restored> {
   listBackups(request: ListRequest): Promise<readonly FoundBackup[]>
   /** Finds when the present volumes were created empty. It is for targets whose backups do not record what they follow. */
   findEmptyStarts?(request: VolumeRequest): Promise<readonly DataBreak[]>
+  /** Reads when others last wrote an entry (`SECRET/KEY` or `SECRET`) that is no part of a release. Reads no value. */
+  secretWrittenAtMs?(entry: string, signal: AbortSignal): Promise<number | undefined>
   /** Opens the copies with the secrets of a release that is not applied yet, and throws if that fails. */
   tryAccess(request: VolumeRequest): Promise<void>
   /** Takes a backup as the schedule does. */

@@ -20,20 +20,35 @@ export async function changedSecrets(scope: NamespaceScope, signal: AbortSignal)
   return secrets.flatMap((secret) => (secret && changeOf(secret, pods)) ?? [])
 }
 
+/** Reads when others last wrote `SECRET/KEY`, or any key of `SECRET`; `undefined` if the Secret does not exist. */
+export async function secretWrittenAtMs(
+  scope: NamespaceScope,
+  entry: string,
+  signal: AbortSignal,
+): Promise<number | undefined> {
+  const [name = '', key] = entry.split('/')
+  const secret = await secretsApi(scope).get(name, signal)
+  return secret && lastWriteMs(secret, key)
+}
+
 /**
- * Compares the start of each pod with the last write of the keys that it reads. Kubernetes records one time for each writer, so
+ * Returns when a key, or else any key, was last written other than by a deploy. Kubernetes records one time for each writer, so
  * a change of one key also counts for the other keys of the same writer.
  */
-function changeOf({ metadata }: LiveObject, pods: readonly ReplicaPod[]): ChangedSecret | undefined {
-  const { name, managedFields = [] } = metadata
-  // A deploy replaces the pods whose secrets it changes.
-  const foreignWrites = managedFields.filter(({ manager }) => !manager?.startsWith(fieldManager))
+function lastWriteMs({ metadata: { managedFields = [] } }: LiveObject, key: string | undefined): number {
+  const writes = managedFields.filter(({ manager, fieldsV1 }) => {
+    const data = Object(fieldsV1)['f:data']
+    return !manager?.startsWith(fieldManager) && data && (key === undefined || `f:${key}` in data)
+  })
+  return Math.max(...writes.map(({ time }) => timeMs(time)))
+}
+
+/** Compares the start of each pod with the last write of the keys that it reads. A deploy replaces the pods whose secrets it changes. */
+function changeOf(live: LiveObject, pods: readonly ReplicaPod[]): ChangedSecret | undefined {
+  const { name } = live.metadata
   const outdated = pods.flatMap(({ pod, component }) => {
     const keys = namedKeys(pod).filter(({ secret }) => secret === name)
-    const writes = foreignWrites.filter(({ fieldsV1 }) =>
-      keys.some(({ key }) => `f:${key}` in Object(Object(fieldsV1)['f:data'])),
-    )
-    const changedAtMs = Math.max(...writes.map(({ time }) => timeMs(time)))
+    const changedAtMs = Math.max(...keys.map(({ key }) => lastWriteMs(live, key)))
     return changedAtMs > startedAtMs(pod) ? [{ changedAtMs, pod: { name: pod.metadata.name, component } }] : []
   })
   if (outdated.length === 0) return undefined

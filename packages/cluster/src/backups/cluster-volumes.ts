@@ -2,6 +2,7 @@ import { CodedError } from '@windlass/errors/coded-error'
 import type { Rendered } from '@windlass/target/resource'
 import type { LeaseLock, Target, Volumes } from '@windlass/target/target'
 import { holdArguments, type VolumeRequest } from '@windlass/target/volumes'
+import { secretWrittenAtMs } from '../access/changed-secrets.ts'
 import { patchObject } from '../api/live/collection.ts'
 import type { NamespaceScope } from '../api/ownership.ts'
 import type { SecretData } from '../state/secrets/resolve-secrets.ts'
@@ -54,6 +55,7 @@ export function clusterVolumes(options: {
     changedAccess,
     listBackups: (request) => listBackups(scope, chosen(request), { ...request, dataOf }),
     findEmptyStarts: (request) => findEmptyStarts(scope, dataSetOf(request), request.signal),
+    secretWrittenAtMs: (entry, signal) => secretWrittenAtMs(scope, entry, signal),
     async lastScheduledBackupMs(component, signal) {
       const time = (await findBackupCronJob(scope, component, signal))?.status?.lastSuccessfulTime
       return time ? Date.parse(time) : undefined

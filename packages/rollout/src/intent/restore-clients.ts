@@ -10,6 +10,7 @@ import { type HeldClient, readHeldClients, releaseClient, withClient } from '../
 import type { StoredRecords } from '../plan/open-change.ts'
 import { inStages } from '../plan/operation-graph.ts'
 import { operationOn, planContext } from '../plan/plan-context.ts'
+import { isAllStopped } from '../plan/replica-state.ts'
 import { orderResources } from '../plan/resource-order.ts'
 import { type ComponentRestore, changeOf, readRestore, replicasOf } from '../plan/restore-record.ts'
 import { scheduleOf } from '../plan/scheduled-jobs.ts'
@@ -74,7 +75,11 @@ export async function withClients(plan: RunnablePlan, request: ClientRequest): P
       ...unverified.map(({ what }) => `${what}.`),
       ...partial.flatMap((one) => siblingWarning(one, request)),
     ],
-    unverified: [...unverified, ...(handling === 'stopped' ? held.map((one) => keptStopped(one, request)) : [])],
+    unverified: [
+      ...unverified,
+      ...stores.flatMap((one) => stoppedStore(one, request)),
+      ...(handling === 'stopped' ? held.map((one) => keptStopped(one, request)) : []),
+    ],
   }
 }
 
@@ -211,6 +216,21 @@ function keptStopped({ resource: id }: HeldClient, { rendered: { resources } }: 
   const name = commandNameOf({ id, component }, resources)
   const what = `${name} stays stopped, and has not run with this data`
   return { what, command: `windlass start ${name}`, kind: 'restored-data', subject: component }
+}
+
+/** Reports a store that the user has stopped. Its clients may not become ready before it is started. */
+function stoppedStore(store: BackedUpComponent, request: ClientRequest): readonly Unverified[] {
+  const { resources } = request.observation
+  const observed = resources.find(({ id }) => id === store.resource)
+  if (!observed?.stopped || !isAllStopped(observed) || findClients(request, [store]).length === 0) return []
+  return observed.stopped.map(({ name }) => ({
+    what: `${name} is stopped, so no client has run with this data`,
+    topic: `stop of ${name}`,
+    command: `windlass start ${commandNameOf(observed, resources)}`,
+    kind: 'stopped-replica',
+    subject: store.component,
+    replica: name,
+  }))
 }
 
 function siblingWarning({ backedUp }: ComponentRestore, request: ClientRequest): readonly string[] {

@@ -14,7 +14,7 @@ import { isRolledBackSince } from '../records/data-release.ts'
 import { readHistory, releaseAt } from '../records/history.ts'
 import { upgradedSince } from '../records/missed-halts.ts'
 import { missedJobWarnings, unverifiedSchemaChanges } from '../records/restored-jobs.ts'
-import { unverifiedSecrets } from '../records/restored-secrets.ts'
+import { restoredSecrets } from '../records/restored-secrets.ts'
 import { isWatcher } from '../records/with-lock.ts'
 import { type BackupChoice, chooseBackedUp, volumesOf } from '../run/choose-backups.ts'
 import { noRestore } from '../run/volume-operations.ts'
@@ -59,19 +59,24 @@ export interface RestoreRequest extends ConsentFlags, BackupChoice, Pick<ChangeO
   readonly report: (wait: string) => void
 }
 
+interface RestoreOutcome {
+  readonly result: ActionResult
+  readonly restores: readonly ComponentRestore[]
+  /** Whether a restored store stays stopped, so that the gates of its clients would wait in vain. */
+  readonly hasStoppedStore: boolean
+}
+
 /**
  * Restores volumes from their backups, or undoes that. The same call continues an interrupted one. Returns the restores
  * as far as they have come. Throws, with nothing changed: `ROLLOUT_LOCKED`, `ROLLOUT_QUORUM`, `CLUSTER_NO_BACKUP`,
  * `CLUSTER_NO_RESTORE`, `ROLLOUT_RESTORE_OPEN`, and the errors of reading the list of backups.
  */
-export async function restoreVolumes(
-  context: ChangeContext,
-  request: RestoreRequest,
-): Promise<{ readonly result: ActionResult; readonly restores: readonly ComponentRestore[] }> {
+export async function restoreVolumes(context: ChangeContext, request: RestoreRequest): Promise<RestoreOutcome> {
   const { target } = context
   const { release, name, mode, agrees } = request
   const parts = chooseBackedUp(volumesOf(target).backedUp(release.rendered), name).map((backedUp) => ({ backedUp }))
   let restores: readonly ComponentRestore[] = []
+  let hasStoppedStore = false
   const atMs = request.atMs ?? (await timeBeforeWatcherWork(context))
   const { what, command } = headingOf('restore', name, mode !== 'restore' && `--${mode}`)
   const intent = actionIntent({
@@ -99,29 +104,30 @@ export async function restoreVolumes(
       // A damaged history must not fail a restore that has completed.
       const history = await readHistory({ records: target.records, signal }).catch(() => undefined)
       const actions = await readActions({ records: target.records, signal }).catch(() => [])
-      const ofReleases = restores.flatMap(
-        ({ backedUp: { component, resource }, restore: { state, startedAtMs, volumes } }) => {
+      const ofReleases = restores.map(
+        async ({ backedUp: { component, resource }, restore: { state, startedAtMs, volumes } }) => {
           if (mode === 'undo' && state === 'filling') return []
           const dataMs = mode === 'undo' ? startedAtMs : Math.min(...volumes.map(({ atMs }) => atMs))
           const releases = history?.releases ?? []
           return [
             ...unverifiedSchemaChanges({ component, dataMs }, releases, actions),
-            ...unverifiedSecrets({ component, resource, dataMs }, releases),
+            ...(await restoredSecrets({ target, component, resource, dataMs, signal }, releases)).unverified,
           ]
         },
       )
-      return [...ofCopies, ...ofReleases]
+      return [...ofCopies, ...(await Promise.all(ofReleases)).flat()]
     },
     async plan(facts) {
       const planned = await planRestores(context, { ...request, parts, atMs }, facts)
       // The rehearsal of advice plans once more.
       if (facts.isDryRun === (request.isDryRun ?? false)) restores = planned.restores
+      hasStoppedStore = planned.plan.unverified?.some(({ kind }) => kind === 'stopped-replica') ?? false
       return planned.plan
     },
   })
   const result = await change(context, intent, { isDryRun: request.isDryRun, consents: consentsOf(request) })
 
-  return { result, restores }
+  return { result, restores, hasStoppedStore }
 }
 
 /**
@@ -283,7 +289,7 @@ async function releaseWarnings(step: ComponentStep, planned: ComponentRestore): 
   const { releases } = await readHistory({ records: target.records, signal })
   const dataMs = dataTimeMs(step, planned)
   const writer = releaseAt(releases, dataMs)
-  const ofSecrets = unverifiedSecrets({ component, resource: id, dataMs }, releases).map(({ what }) => `${what}.`)
+  const { warnings: ofSecrets } = await restoredSecrets({ target, component, resource: id, dataMs, signal }, releases)
   if (writer !== undefined && isRolledBackSince(writer, releases))
     return [
       ...ofSecrets,

@@ -19,7 +19,7 @@ import { readActions } from '../records/action-history.ts'
 import { currentRelease, expectedRelease, latestRelease, readHistory, readUsableReleases } from '../records/history.ts'
 import type { Release } from '../records/release.ts'
 import { backupsFor } from '../records/release-backups.ts'
-import { unverifiedSecrets } from '../records/restored-secrets.ts'
+import { restoredSecrets } from '../records/restored-secrets.ts'
 import { readStandingChange } from '../records/standing-change.ts'
 import { withUnverifiedChecks } from '../records/verdict-schema.ts'
 import { sumOfMeasurements } from '../routes/measurement.ts'
@@ -158,10 +158,12 @@ async function dataIntent(changeContext: ChangeContext, rollback: DataRollback, 
   /** Says what is not verified once the programs are back too. */
   async function unverifiedChecks() {
     const history = await readUsableReleases({ records, signal })
-    const ofSecrets = parts.flatMap(({ backedUp, atMs }) =>
-      unverifiedSecrets({ ...backedUp, dataMs: atMs }, history.releases),
+    const secrets = await Promise.all(
+      parts.map(({ backedUp, atMs }) =>
+        restoredSecrets({ ...backedUp, target, dataMs: atMs, signal }, history.releases),
+      ),
     )
-    return [...unverifiedCopies(copies), ...(ofClients ?? []), ...ofSecrets]
+    return [...unverifiedCopies(copies), ...(ofClients ?? []), ...secrets.flatMap(({ unverified }) => unverified)]
   }
 
   async function plan(facts: ActionFacts): Promise<RunnablePlan> {

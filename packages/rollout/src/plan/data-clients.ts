@@ -34,19 +34,12 @@ const clientKinds = ['service', 'detector', 'job', ...adoptedKinds]
 /** Finds the services, detectors, scheduled jobs and signers that use a resource, directly or through a job. Pure. */
 export function clientsOf(release: DescribedRelease, storeId: string): readonly DataClient[] {
   const { rendered } = release
-  const store = rendered.resources.find(({ id }) => id === storeId)
-  if (store === undefined || !hasKind(release, store, storeKinds)) return []
-  const runsOnce = (one: Resource) =>
-    (isJobWorkload(rendered, one.id) || isJobObject(one)) && !scheduleOf(rendered, one.id)
-  const users = new Set(rendered.resources.filter((one) => one !== store && uses(release, one, store)))
-  for (const user of users)
-    if (runsOnce(user)) for (const one of rendered.resources) if (one.needs.includes(user.id)) users.add(one)
-
+  const users = usersOf(release, storeId)
   const signers = holdersOf(release).flatMap(({ resource, signs }) => (maySign(signs) ? resource : []))
-  const described = [...users].map((one) => componentOf(release, one))
+  const described = users.map((one) => componentOf(release, one))
   return workloadsOf(rendered).flatMap(({ resource: id, name, kind }): DataClient | [] => {
-    const resource = [...users].find((one) => one.id === id)
-    if (resource === undefined || resource === store || runsOnce(resource)) return []
+    const resource = users.find((one) => one.id === id)
+    if (resource === undefined || runsOnce(release, resource)) return []
     if (signers.includes(id)) return { resource, name, exemption: 'it may sign' }
     if (!hasKind(release, resource, clientKinds) || scheduleOf(rendered, id)?.suspend) return []
     if (kind === 'DaemonSet') return { resource, name, exemption: 'a DaemonSet cannot be stopped' }
@@ -57,6 +50,22 @@ export function clientsOf(release: DescribedRelease, storeId: string): readonly 
     const isLastCopy = losesLabels && !described.some((one) => one.kind === 'detector' && one.role === 'api')
     return { resource, name, exemption: isLastCopy ? 'without `storage` it would lose its newer labels' : undefined }
   })
+}
+
+/** Finds all resources that use a database or a cache, directly or through a job. Pure. */
+export function usersOf(release: DescribedRelease, storeId: string): readonly Resource[] {
+  const { resources } = release.rendered
+  const store = resources.find(({ id }) => id === storeId)
+  if (store === undefined || !hasKind(release, store, storeKinds)) return []
+  const others = resources.filter((one) => one !== store)
+  const users = new Set(others.filter((one) => uses(release, one, store)))
+  for (const user of users)
+    if (runsOnce(release, user)) for (const one of others) if (one.needs.includes(user.id)) users.add(one)
+  return [...users]
+}
+
+function runsOnce({ rendered }: DescribedRelease, resource: Resource): boolean {
+  return (isJobWorkload(rendered, resource.id) || isJobObject(resource)) && !scheduleOf(rendered, resource.id)
 }
 
 function componentsOf({ description }: DescribedRelease): Readonly<Record<string, StoredComponent>> {

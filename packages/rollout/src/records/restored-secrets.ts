@@ -1,86 +1,102 @@
-import { looksSecret } from '@windlass/contract/secret-names'
 import type { Unverified } from '@windlass/facts/gate-state'
-import { secretIdsOf } from '@windlass/target/claim'
-import { holdersOf } from '@windlass/target/holders-of'
-import { secretNamesOf } from '@windlass/target/object-traits'
-import { type ProcessSet, processSetSchema } from '@windlass/target/process-set'
+import type { Resource } from '@windlass/target/resource'
 import { chainGateOf } from '../plan/chain-gate.ts'
+import { usersOf } from '../plan/data-clients.ts'
+import type { TargetContext } from '../plan/target-context.ts'
 import { lastDeployed, releaseAt } from './history.ts'
 import type { Release } from './release.ts'
+import { secretVersions } from './secret-versions.ts'
 
-interface RestoredData {
+interface RestoredData extends Pick<TargetContext, 'target' | 'signal'> {
   readonly component: string
   readonly resource: string
   /** The time at which the component had this data. */
   readonly dataMs: number
 }
 
-/** The name of a secret, and a text that changes with its value. */
-type SecretVersion = readonly [name: string, version: string]
+interface Comparison extends RestoredData {
+  readonly running: Release
+  /** The release that wrote the data. */
+  readonly writer: Release
+}
+
+interface RestoredSecrets {
+  readonly unverified: readonly Unverified[]
+  /** These also name the changed secrets of clients that do not look like a login. */
+  readonly warnings: readonly string[]
+}
+
+const unchanged: RestoredSecrets = { unverified: [], warnings: [] }
 
 /** These kinds read their secrets at each start, and keep none in their data. */
 const configuredKinds = ['service', 'detector', 'cache', 'broker', 'validator']
 
-/** Marks restored data as unverified if secrets of its database have changed since. A database keeps its passwords in its data. */
-export function unverifiedSecrets(
-  { component, resource, dataMs }: RestoredData,
-  releases: readonly Release[],
-): readonly Unverified[] {
+/** Finds the secrets of a database and its clients that have changed since its restored data, which holds the earlier passwords. */
+export async function restoredSecrets(data: RestoredData, releases: readonly Release[]): Promise<RestoredSecrets> {
+  const { component, resource, dataMs } = data
   const running = lastDeployed(releases)
   // The data may be older than the history.
   const writer = releaseAt(releases, dataMs) ?? releases.find(({ status }) => status === 'deployed')
-  if (running === undefined || !writer?.rendered.resources.some(({ id }) => id === resource)) return []
+  const store = running?.rendered.resources.find(({ id }) => id === resource)
+  if (!running || !store || !writer?.rendered.resources.some(({ id }) => id === resource)) return unchanged
   const { kind, backup } = Object(running.description).components?.[component] ?? {}
   const isChain = chainGateOf(running.rendered.workloads.find((one) => one.resource === resource))
-  if (isChain || (configuredKinds.includes(kind) && !backup?.preset && !backup?.dump)) return []
-  const earlier = new Map(secretVersions(writer, resource))
-  const changed = secretVersions(running, resource).flatMap(([name, version]) =>
-    earlier.get(name) === version ? [] : name,
-  )
-  if (changed.length === 0) return []
-  const program = JSON.stringify(running.rendered.resources.find(({ id }) => id === resource)?.body)
-  const what = `${component} gets back its passwords of release ${writer.number}, but ${changed.join(', ')} changed since. Log in with the earlier value, and set the present one again${statementFor(program)}`
-  return [{ what, command: 'windlass verify', kind: 'restored-data', subject: component }]
+  if (isChain || (configuredKinds.includes(kind) && !backup?.preset && !backup?.dump)) return unchanged
+
+  const comparison = { ...data, running, writer }
+  const logins = new Set(await changedSecrets(store, comparison))
+  const others = new Set<string>()
+  // The pods that back up a database belong to its component.
+  const clients = usersOf(running, resource).filter((one) => one.isGuest || one.component !== component)
+  for (const client of clients)
+    for (const name of await changedSecrets(client, comparison)) {
+      const group = isLogin(name, client, comparison) ? logins : others
+      if (!logins.has(name)) group.add(`${name} of ${client.component}`)
+    }
+
+  const what = `${component} gets back its passwords of release ${writer.number}, but ${[...logins].join(', ')} changed since. Log in with the earlier value, and set the present one again${statementFor(JSON.stringify(store.body))}`
+  const doubt = `${[...others].join(', ')} changed since this data was written. If ${component} stores such a value, set it there again.`
+  const warnings = others.size > 0 ? [doubt] : []
+  if (logins.size === 0) return { unverified: [], warnings }
+  return {
+    unverified: [{ what, command: 'windlass verify', kind: 'restored-data', subject: component }],
+    warnings: [`${what}.`, ...warnings],
+  }
+}
+
+/** Names the changed secrets of a resource. One that was added counts only for the database itself. */
+async function changedSecrets(resource: Resource, comparison: Comparison): Promise<readonly string[]> {
+  const { running, writer } = comparison
+  // A job gets another ID when its secrets change.
+  const earlier = writer.rendered.resources
+    .filter(({ id, component }) => id === resource.id || component === resource.component)
+    .flatMap((one) => secretVersions(writer, one))
+  const changed: string[] = []
+  for (const { name, version, foreignEntry } of secretVersions(running, resource)) {
+    const versions = earlier.flatMap((one) => (one.name === name ? one.version : []))
+    if (versions.length === 0 && resource.id !== comparison.resource) continue
+    if (!versions.includes(version) || (foreignEntry && (await isRewritten(foreignEntry, comparison))))
+      changed.push(name)
+  }
+  return changed
+}
+
+/** Whether others have written a Secret since the data. One that cannot be read counts too, but must not fail the restore. */
+async function isRewritten(entry: string, { target, dataMs, signal }: RestoredData): Promise<boolean> {
+  const writtenAtMs = await target.volumes?.secretWrittenAtMs?.(entry, signal).catch(() => Number.POSITIVE_INFINITY)
+  return writtenAtMs !== undefined && writtenAtMs > dataMs
+}
+
+/** Whether the name of a client's secret, or of a variable that gets it, refers to the database. */
+function isLogin(name: string, client: Resource, { running, component }: Comparison): boolean {
+  const { secretEnv = {} } = Object(running.description).components?.[client.component] ?? {}
+  const variables = Object.keys(secretEnv).filter((variable) => name.split(' or ').includes(secretEnv[variable]))
+  const words = `-${[name, ...variables].join('-')}-`.toLowerCase().replaceAll(/[^a-z0-9]/g, '-')
+  return /database|postgres|pgpass|sql|maria|mongo|-(db|pg)-/.test(words) || words.includes(`-${component}-`)
 }
 
 function statementFor(program: string): string {
   if (/postgres/i.test(program)) return ": ALTER ROLE name PASSWORD '…'"
   if (/mongo/i.test(program)) return ": db.changeUserPassword('name', '…')"
   return /mysql|mariadb/i.test(program) ? ": ALTER USER name IDENTIFIED BY '…'" : ''
-}
-
-function secretVersions(release: Release, id: string): readonly SecretVersion[] {
-  const { resources } = release.rendered
-  const set = processSetSchema.safeParse(resources.find((one) => one.id === id)?.body).data
-  if (set) return processSecrets(set)
-  const holder = holdersOf(release).find(({ resource }) => resource === id)
-  if (holder === undefined) return []
-  // A release knows the version of a whole Secret, and not that of each key.
-  const secrets = resources.filter((one) => secretIdsOf(holder).includes(one.id))
-  return secrets.map((secret, index) => [
-    secretNamesOf(secret.body)?.join(' or ') || secret.id,
-    holder.storedSecrets[index] ?? '',
-  ])
-}
-
-function processSecrets({ secrets, environment, replicas }: ProcessSet): readonly SecretVersion[] {
-  const compose = replicas[0]?.compose
-  // The revision lists each changed value as `NAME/SOURCE@FINGERPRINT`.
-  const parts = environment['WINDLASS_REVISION']?.split(' ') ?? []
-  const described = secrets.map(({ name, source }): SecretVersion => {
-    const fingerprint = parts.find((part) => part.startsWith(`${name}/`))?.replace(/\++$/, '')
-    // The path of a file changes when the project is moved.
-    return [name, JSON.stringify([source.from === 'file' ? source.path.split('/').at(-1) : source, fingerprint])]
-  })
-  const variables = Object.entries({ ...environment, ...compose?.variables }).filter(
-    ([name]) => looksSecret(name) && !name.endsWith('_FILE'),
-  )
-  const mounted = (compose?.mounts ?? []).flatMap((mount): SecretVersion[] => {
-    if (mount.kind === 'text' && looksSecret(mount.target)) return [[mount.target, mount.text]]
-    // One digest covers all mounted files.
-    return mount.kind === 'path' && mount.isSecret
-      ? [[`${mount.target} or another mounted file`, compose?.content ?? '']]
-      : []
-  })
-  return [...described, ...variables, ...mounted]
 }

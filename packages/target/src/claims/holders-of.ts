@@ -111,15 +111,15 @@ function namedKeys({ run, args = [], env = {}, directory }: StoredComponent): st
   return [...new Set(paths.map((path) => (path.startsWith('/') ? path : `${directory}/${path}`)))]
 }
 
-/** An own Secret is named after its values. An adopted one keeps its name, and an annotation names its values. */
 function storedSecrets({ resources }: Rendered, claims: BodyClaims): string[] {
   const ids = new Set(secretIdsOf(claims))
-  return resources
-    .filter(({ id }) => ids.has(id))
-    .map(({ id, body }) => {
-      const { metadata, data = null, stringData = null } = Object(body)
-      return metadata?.annotations?.[storedValuesAnnotation] ?? digestOf([id, data, stringData])
-    })
+  return resources.filter(({ id }) => ids.has(id)).map(secretVersionOf)
+}
+
+/** Returns a text that changes with the values of a Secret. An own one is named after them, and an adopted one has an annotation. */
+export function secretVersionOf({ id, body }: Resource): string {
+  const { metadata, data = null, stringData = null } = Object(body)
+  return metadata?.annotations?.[storedValuesAnnotation] ?? digestOf([id, data, stringData])
 }
 
 function slashingHistoryOf(component: StoredComponent): Holder['slashingHistory'] {

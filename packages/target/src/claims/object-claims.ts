@@ -7,6 +7,7 @@ type Fields<T> = { readonly [Key in keyof T]?: T[Key] | null }
 type SecretSource = Fields<{ name: string; secretName: string; key: string; items: readonly { key: string }[] }>
 type VolumeMount = Fields<{ name: string; readOnly: boolean; mountPath: string; subPath: string; subPathExpr: string }>
 type Container = Fields<{
+  name: string
   env: readonly Fields<{ valueFrom: Fields<{ secretKeyRef: SecretSource }> }>[]
   envFrom: readonly Fields<{ secretRef: SecretSource }>[]
   volumeMounts: readonly VolumeMount[]
@@ -32,6 +33,7 @@ type ControllerSpec = Fields<{
   ordinals: Fields<{ start: number }>
   strategy: Fields<{ type: string }>
   template: Fields<{ spec: PodSpec }>
+  jobTemplate: Fields<{ spec: Fields<{ template: Fields<{ spec: PodSpec }> }> }>
   volumeClaimTemplates: readonly Fields<{ metadata: Metadata }>[]
 }>
 type PodOwner = Fields<{ kind: string; metadata: Metadata; spec: ControllerSpec & PodSpec }>
@@ -48,15 +50,14 @@ export function objectClaims(
   const name = metadata?.name
   if (!kind || !lastingKinds.includes(kind) || !name || !spec) return []
   const pod: PodSpec = spec.template?.spec ?? spec
-  const containers = [...(pod.initContainers ?? []), ...(pod.containers ?? [])]
-  const mounts = containers.flatMap(({ volumeMounts }) => volumeMounts ?? []).flatMap((mount) => mounted(mount, pod))
+  const { inputs, written } = podClaims(pod)
   return [
     {
       id,
       name: isAdopted ? `${kind} ${name}` : component,
       part: name,
-      inputs: [...containers.flatMap(secretsInVariables), ...mounts.flatMap(({ claims }) => claims)],
-      data: [...templateClaims(name, spec), ...mounts.flatMap(({ claims, isWritten }) => (isWritten ? claims : []))],
+      inputs,
+      data: [...templateClaims(name, spec), ...written],
       mountPoints: (pod.containers ?? [])
         .flatMap(({ volumeMounts }) => volumeMounts ?? [])
         .flatMap((mount) => mountPointOf(mount, pod, spec)),
@@ -68,6 +69,27 @@ export function objectClaims(
       outlivesRelease: metadata.annotations?.['helm.sh/resource-policy'] === 'keep',
     },
   ]
+}
+
+/** Lists what the pods of a workload or a job read from Secrets, as `SECRET/KEY`, or as `SECRET` if they get all keys. */
+export function secretEntriesOf({ body }: Pick<Resource, 'body'>): readonly string[] {
+  const { spec } = Object(body) as PodOwner
+  const pod = (spec?.jobTemplate?.spec ?? spec)?.template?.spec
+  // The failover guard is no part of the workload: it reads the credentials of the copies.
+  const { inputs } = podClaims({
+    ...pod,
+    initContainers: pod?.initContainers?.filter(({ name }) => name !== 'guard') ?? [],
+  })
+  return [...new Set(inputs.flatMap(({ kind, name }) => (kind === 'secret' ? name : [])))]
+}
+
+function podClaims(pod: PodSpec): { readonly inputs: Claim[]; readonly written: Claim[] } {
+  const containers = [...(pod.initContainers ?? []), ...(pod.containers ?? [])]
+  const mounts = containers.flatMap(({ volumeMounts }) => volumeMounts ?? []).flatMap((mount) => mounted(mount, pod))
+  return {
+    inputs: [...containers.flatMap(secretsInVariables), ...mounts.flatMap(({ claims }) => claims)],
+    written: mounts.flatMap(({ claims, isWritten }) => (isWritten ? claims : [])),
+  }
 }
 
 /** A ReplicaSet replaces a pod as soon as that begins to stop. */

@@ -82,35 +82,38 @@ export async function restore(options: RestoreFlags, context: CommandContext): P
   if (!options.undo) sayWarningLines(restoreWarnings(opened, wholes, releases), context)
   using reporter = stepReporter(context)
   const mode = options.undo ? 'undo' : options.beside ? 'beside' : 'restore'
-  const { result, restores } = await restoreVolumes(procedureOf('restore', target, context, reporter), {
-    release: opened.release,
-    name,
-    mode,
-    atMs: options.at,
-    from,
-    formerName,
-    machine,
-    acceptQuorumLoss,
-    acceptDoubleSigning,
-    abandonMigration,
-    filesOf: (component) => nodeFilesOf(opened.stack, component),
-    toolImage: options.toolImage,
-    clients: options.clients,
-    isDryRun: options.dryRun,
-    report: reporter.step,
-    async agrees(planned, { warnings, operations }) {
-      if (!options.yes) {
-        sayWarningLines(warnings, context)
-        reporter.omit(warnings)
-      }
-      if (mode !== 'undo') for (const line of backupLines(planned, volumes.nowMs())) reporter.step(line)
-      for (const { kind, reason } of operations)
-        if (kind === 'stop-replicas' && !options.yes) reporter.step(`plan: ${reason}`)
-      reporter.rest()
-      const startsOnly = planned.every(({ restore }) => mode === 'restore' && restore.state === 'restored')
-      return !opened.release.isApplied || mode === 'beside' || startsOnly || confirm(planned, options, context)
+  const { result, restores, hasStoppedStore } = await restoreVolumes(
+    procedureOf('restore', target, context, reporter),
+    {
+      release: opened.release,
+      name,
+      mode,
+      atMs: options.at,
+      from,
+      formerName,
+      machine,
+      acceptQuorumLoss,
+      acceptDoubleSigning,
+      abandonMigration,
+      filesOf: (component) => nodeFilesOf(opened.stack, component),
+      toolImage: options.toolImage,
+      clients: options.clients,
+      isDryRun: options.dryRun,
+      report: reporter.step,
+      async agrees(planned, { warnings, operations }) {
+        if (!options.yes) {
+          sayWarningLines(warnings, context)
+          reporter.omit(warnings)
+        }
+        if (mode !== 'undo') for (const line of backupLines(planned, volumes.nowMs())) reporter.step(line)
+        for (const { kind, reason } of operations)
+          if (kind === 'stop-replicas' && !options.yes) reporter.step(`plan: ${reason}`)
+        reporter.rest()
+        const startsOnly = planned.every(({ restore }) => mode === 'restore' && restore.state === 'restored')
+        return !opened.release.isApplied || mode === 'beside' || startsOnly || confirm(planned, options, context)
+      },
     },
-  })
+  )
   reporter.rest()
   const held = result.state === 'failed' || result.state === 'interrupted' ? await heldLines(opened, context) : []
   throwFailure(result, held.join(' '))
@@ -118,7 +121,13 @@ export async function restore(options: RestoreFlags, context: CommandContext): P
   if (undone === undefined) {
     const action = result.state === 'done' ? result.action : undefined
     const unverifiedChecks = 'verdict' in result ? result.verdict.unverified : []
-    const ended = await finished(opened, restores.map(recordOf), { options, context, action, unverifiedChecks })
+    const ended = await finished(opened, restores.map(recordOf), {
+      options,
+      context,
+      action,
+      unverifiedChecks,
+      hasStoppedStore,
+    })
     const verdict = ended.verdict ?? (unverifiedChecks.length > 0 ? verified : undefined)
     const started = new Set(
       action?.operations.flatMap(({ kind, component }) => (kind === 'start-replicas' ? component : [])),
@@ -177,22 +186,18 @@ function backupLines(restores: readonly ComponentRestore[], nowMs: number): read
   )
 }
 
+interface Ending {
+  readonly options: RestoreFlags
+  readonly context: CommandContext
+  readonly action: Action | undefined
+  readonly unverifiedChecks: readonly Unverified[]
+  readonly hasStoppedStore: boolean
+}
+
 /** Verifies the release, and says where the data is that the replicas no longer have. */
-async function finished(
-  { target, release }: OpenedBackups,
-  restores: readonly Restore[],
-  {
-    options,
-    context,
-    action,
-    unverifiedChecks,
-  }: {
-    readonly options: RestoreFlags
-    readonly context: CommandContext
-    readonly action: Action | undefined
-    readonly unverifiedChecks: readonly Unverified[]
-  },
-): Promise<CommandResult> {
+async function finished(opened: OpenedBackups, restores: readonly Restore[], ending: Ending): Promise<CommandResult> {
+  const { target } = opened
+  const { options, context } = ending
   const volumes = restores.flatMap(({ id, state, volumes: all }) => all.map((volume) => ({ ...volume, id, state })))
   const pathsOf = (volume: string | undefined) => (volume && target.volumes?.pathsOf?.(volume)) || []
   if (options.beside && !options.undo) {
@@ -225,18 +230,29 @@ async function finished(
       ? `to delete them: kubectl -n ${target.place.namespace} delete pvc ${kept.join(' ')}`
       : `they are in ${keptPlaces.join('; ')}`,
   ]
-  const ended = !release.isApplied
-    ? done({ state: 'restored', restores }, ['the data is restored; deploy the stack now'])
-    : await verifyRunning(target, context, { after: action, unverifiedChecks }).catch(
-        (error: unknown): CommandResult => {
-          // The usual advice to repeat an interrupted command would replace the data once more.
-          if (!context.interruption.drain.aborted) throw error
-          const verdict = withUnverifiedChecks(verified, [
-            { what: 'no gate was awaited', command: 'windlass verify', kind: 'unobserved' },
-          ])
-          return { exitCode: exitCode.interrupted, data: { state: 'interrupted', restores }, lines: [], verdict }
-        },
-      )
+  const ended = await verifyRestored(opened, ending)
   const exchanged = ended.exitCode === 0 ? [] : ['the data was exchanged; the verification after that reports:']
   return { ...ended, lines: [...exchanged, ...ended.lines, ...(kept.length > 0 ? keptLines : [])] }
+}
+
+/** Runs the gates of the release, if its replicas run with the restored data. */
+async function verifyRestored(
+  { target, release }: OpenedBackups,
+  { context, action, unverifiedChecks, hasStoppedStore }: Ending,
+): Promise<CommandResult> {
+  if (!release.isApplied) return done({ state: 'restored' }, ['the data is restored; deploy the stack now'])
+  if (hasStoppedStore)
+    return done({ target: target.description, release: release.number, state: 'completed' }, [
+      'no gate was awaited; run `windlass verify` once everything is started',
+    ])
+  try {
+    return await verifyRunning(target, context, { after: action, unverifiedChecks })
+  } catch (error) {
+    // The usual advice to repeat an interrupted command would replace the data once more.
+    if (!context.interruption.drain.aborted) throw error
+    const verdict = withUnverifiedChecks(verified, [
+      { what: 'no gate was awaited', command: 'windlass verify', kind: 'unobserved' },
+    ])
+    return { exitCode: exitCode.interrupted, data: { state: 'interrupted' }, lines: [], verdict }
+  }
 }
