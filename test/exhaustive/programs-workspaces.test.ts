@@ -1,6 +1,11 @@
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { chmodSync, cpSync, existsSync, globSync, rmSync, utimesSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
+import { homeAt } from '../../packages/local/src/files/home.ts'
+import { runningService } from '../../packages/local/src/server/service-record.ts'
+import { unitCommand } from '../../packages/local/src/server/systemd-unit.ts'
 import { Place } from '../harness/place.ts'
 import { programProject, serverAnswering } from '../harness/program-project.ts'
 
@@ -87,7 +92,7 @@ test('a build without its workspace stays until it changes, and a rollback to it
   expect(await get()).not.toContain(place.directory)
 })
 
-test('the programs of a release win over those that a package script puts on the PATH', async () => {
+test('a release has its own programs, and of those in the checkout only node', async () => {
   await using place = await Place.make()
   const { describe, windlass, get } = programProject(place)
   const writeProgram = (path: string, line: string) => {
@@ -100,13 +105,67 @@ test('the programs of a release win over those that a package script puts on the
   }
   writeProgram('node_modules/.bin/lint', 'true')
   writeProgram('node_modules/.bin/node', `exec '${process.execPath}' "$@"`)
-  place.write('api/main.js', serverAnswering("[fs.readFileSync('built'), process.argv[2], process.pid]"))
+  place.write(
+    'api/main.js',
+    serverAnswering("[fs.readFileSync('built'), process.argv[2], process.pid, process.env.PATH]"),
+  )
   const install = ['sh', '-c', 'mkdir node_modules && cp -R tools node_modules/.bin']
-  describe({ prepare: [install, ['lint'], ['node', '--version'], ['bundle']], run: ['serve'] })
-  const output = await windlass('deploy', { PATH: `${place.directory}/node_modules/.bin:${process.env['PATH']}` })
-  expect(output.match(/\w+ from your checkout/g), output).toEqual(['lint from your checkout'])
+  const ofScript = { PATH: `${place.directory}/node_modules/.bin:/usr/bin:/bin` }
+  describe({ prepare: [install, ['lint']], run: ['serve'] })
+  expect(await windlass('deploy', ofScript)).toMatch(/^1 .*api cannot use \S+lint from your checkout/s)
+  describe({ prepare: [install, ['node', '--version'], ['bundle']], run: ['serve'] })
+  expect(await windlass('deploy', ofScript)).toMatch(/^0 (?!.*from your checkout)/s)
   const response = await get()
   expect(response).toMatch(/^release,release,/)
+  expect(response).not.toContain(place.directory)
   expect(await windlass('deploy')).toMatch(/^0 /)
   expect(await get()).toBe(response)
+})
+
+test('a deployed component whose script calls a program of the checkout keeps it', async () => {
+  await using place = await Place.make()
+  const { describe, windlass } = programProject(place)
+  place.write('node_modules/.bin/lint', '#!/bin/sh\n')
+  chmodSync(join(place.directory, 'node_modules/.bin/lint'), 0o755)
+  place.write('api/main.js', serverAnswering('1'))
+  place.write('api/build.sh', 'lint')
+  const ofScript = { PATH: `${place.directory}/node_modules/.bin:${process.env['PATH']}` }
+  describe({ prepare: [['lint']] })
+  expect(await windlass('deploy', { ...ofScript, ...inProject })).toMatch(/^0 .*api uses \S+lint from your checkout/s)
+  describe({ prepare: [['sh', 'build.sh']] })
+  expect(await windlass('deploy', ofScript)).toMatch(/^0 /)
+})
+
+test('the command of the boot unit starts a build without any variable, and never builds', async () => {
+  await using place = await Place.make()
+  const { describe, windlass, get } = programProject(place)
+  const home = homeAt(place.home)
+  const startUnit = async () => {
+    const [node = '', ...words] = unitCommand(home)
+    const unit = spawn(node, words, { cwd: '/', env: {}, stdio: 'ignore' })
+    onTestFinished(() => void unit.kill('SIGKILL'))
+    await expect.poll(() => runningService(home)).toBeDefined()
+    return async () => {
+      unit.kill()
+      await once(unit, 'exit')
+      await expect(get()).rejects.toThrow()
+    }
+  }
+  place.write('api/main.js', serverAnswering('process.cwd()'))
+  describe({ prepare: [] })
+  await windlass('deploy')
+  const directory = await get()
+  let stopUnit = await startUnit()
+  await stopUnit()
+  stopUnit = await startUnit()
+  await expect.poll(() => get()).toBe(directory)
+  await stopUnit()
+
+  rmSync(directory, { recursive: true })
+  stopUnit = await startUnit()
+  await expect.poll(() => windlass('status')).toContain('its release directory is missing')
+  expect(existsSync(directory)).toBe(false)
+  expect(await windlass('up --detach')).toMatch(/^0 /)
+  expect(await get()).not.toContain(place.directory)
+  await stopUnit()
 })

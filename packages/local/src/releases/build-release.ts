@@ -12,6 +12,7 @@ import { fileAt } from '../files/file-facts.ts'
 import { dataDirectoryVariable, type Home } from '../files/home.ts'
 import {
   appOf,
+  externalDirectoryOf,
   readBuildRecord,
   recordBuiltRelease,
   releasePath,
@@ -138,8 +139,15 @@ async function runCommands(
   )
   const own = Object.fromEntries(Object.entries(variables).map(([name, value]) => [name, reveal(value)]))
   const logPath = buildLogOf(dirname(path))
-  const env = { ...inherited, PATH: pathInRelease(inherited['PATH'] ?? '/usr/bin:/bin', { path, directory }), ...own }
-  const search = { path: env.PATH, directory, checkout: build.sources.rule.directory }
+  const release = { path, directory, sources: build.sources }
+  const { PATH: shellPath = '/usr/bin:/bin' } = inherited
+  const env = { ...inherited, PATH: pathInRelease(shellPath, release), ...own }
+  const ofCheckout = (command: readonly string[]) =>
+    'PATH' in own ? [] : checkoutPrograms(command, shellPath, release)
+  const explain = (file: string) =>
+    externalDirectoryOf(path) === undefined
+      ? `${component} uses ${file} from your checkout, which a rollback does not restore. Install its package under \`prepare\`.`
+      : `${component} cannot use ${file} from your checkout. Install its package under \`prepare\`, or on this machine.`
   const borrowed: string[] = []
   const mask = buildLogMask(home, build, env)
   const log = (lines: string) => appendFileSync(logPath, mask(lines))
@@ -150,22 +158,20 @@ async function runCommands(
     recordRunning(home, { id, component, command: shown, startedAtMs })
     report(`preparing ${component}: ${shown}`)
     const command = words.map((word) => withVariables(reveal(word), (name) => own[name]))
-    const before = checkoutPrograms(command, search)
+    const before = ofCheckout(command)
     const failure = await runBuildCommand({ command, cwd: directory, env, log, signal })
     // A shell line may install a program before it calls it, or remove it afterwards.
-    borrowed.push(...checkoutPrograms(command, search).filter((file) => before.includes(file)))
+    borrowed.push(...ofCheckout(command).filter((file) => before.includes(file)))
     if (failure === undefined) continue
     const summary = `${component} could not be prepared, so nothing was replaced: \`${shown}\` ${failure}.`
     const lines = lastBuildLines(logPath).map((line) => `  ${line}`)
-    throw new CodedError('LOCAL_BUILD_FAILED', [summary, ...lines].join('\n'), {
+    throw new CodedError('LOCAL_BUILD_FAILED', [summary, ...lines, ...borrowed.map(explain)].join('\n'), {
       hint: `Correct the cause, and deploy again. The whole output is in ${logPath}.`,
       details: { component },
     })
   }
-  for (const file of new Set([...borrowed, ...checkoutPrograms([set.program, ...set.arguments], search)]))
-    report(
-      `warning: ${component} uses ${file} from your checkout, which a rollback does not restore. Install its package under \`prepare\`.`,
-    )
+  for (const file of new Set([...borrowed, ...ofCheckout([set.program, ...set.arguments])]))
+    report(`warning: ${explain(file)}`)
   await deleteTree(scratch, { within: path })
 }
 

@@ -21,13 +21,16 @@ function unitOf(home: Home): { readonly name: string; readonly path: string } {
   return { name, path: join(isRoot() ? '/etc/systemd/system' : join(homedir(), '.config/systemd/user'), name) }
 }
 
+/** Returns the command that systemd runs at boot. */
+export function unitCommand(home: Home): readonly string[] {
+  return [process.execPath, supervisorEntry, home.root, 'service']
+}
+
 /** systemd gives `%` a meaning everywhere, and `$` in commands. */
 function unitText(home: Home, stack: string): string {
   const plain = (text: string) => text.replaceAll('%', '%%')
   const quoted = (word: string) => `"${plain(word).replaceAll(/["\\]/g, '\\$&')}"`
-  const command = [process.execPath, supervisorEntry, home.root, 'service'].map((word) =>
-    quoted(word).replaceAll('$', '$$$$'),
-  )
+  const command = unitCommand(home).map((word) => quoted(word).replaceAll('$', '$$$$'))
   return `[Unit]
 Description=Windlass: ${stack}
 Wants=network-online.target
