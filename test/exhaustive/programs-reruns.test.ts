@@ -91,7 +91,7 @@ test('the outputs in use stay after a failed deploy and a rollback, and a change
   expect(await windlass('deploy --yes')).toMatch(/^3 /)
   expect(await windlass('status')).toMatch(/^contracts.address: 0x0+1$.*not in use \(contracts.address: 0x0+2\)/ms)
   expect((await place.done(['plan'])).stdout).toMatch(/^windlass plan .*\n.* replace those in use: address\. To keep/)
-  place.write('src/Book.sol', '1')
+  place.write('src/Book.sol', '3')
   expect(await addressAfter('deploy --keep-outputs')).toBe('1')
   expect(await addressAfter('deploy')).toBe('1')
 
@@ -105,4 +105,28 @@ test('the outputs in use stay after a failed deploy and a rollback, and a change
   expect(await windlass('rollback')).toContain('The outputs of contracts go back')
   await windlass('down --yes')
   expect(await addressAfter('up --detach')).toBe('1')
+})
+
+test.each([{ prepare: [] }, {}])('a job with %j that returns to the contract in use does not run', async (base) => {
+  await using place = await Place.make()
+  using project = dapp(place, { ...base, rerunOn: ['src'] })
+  const { describe, windlass, get } = project
+  const deploy = (source: string) => {
+    place.write('src/Book.sol', source)
+    return windlass('deploy')
+  }
+  const reject = 'if ([2, 3].includes(Number(process.env.ADDRESS))) process.exit(1)'
+  place.write('api/main.js', serverAnswering('Number(process.env.ADDRESS)', reject))
+  describe({})
+  await deploy('good')
+  expect(await deploy('bad')).toMatch(/^3 /)
+  place.write('README.md', 'new')
+  expect(await deploy('good')).toMatch(/^0 (?!.*replace(s its| those)).*contracts is back at the version/s)
+  expect([await deploy('good'), await get()]).toEqual([expect.stringContaining('nothing to do'), '1'])
+
+  expect(await deploy('bad')).toMatch(/^3 /)
+  expect([await deploy('better'), await get()]).toEqual([expect.stringMatching(/^0 /), '4'])
+  expect([await windlass('rollback'), await get()]).toEqual([expect.stringMatching(/^0 /), '1'])
+  expect([await deploy('good'), await get()]).toEqual([expect.stringMatching(/^0 /), '1'])
+  expect([await deploy('good'), await get()]).toEqual([expect.stringContaining('nothing to do'), '1'])
 })

@@ -75,6 +75,7 @@ function warningAt(path: Path, target: StackTarget): StackFinding {
   const message = `has no effect on ${target === 'local' ? 'this component on one machine' : 'Kubernetes'}`
   const hints: Readonly<Record<string, string>> = {
     backup: 'No backup is made. Add a component of kind watcher, which makes them.',
+    rerunOn: 'Every change to the job or its image replaces its outputs, unless you deploy with --keep-outputs.',
     schedule: 'The job runs once for each change. Add a component of kind watcher, and it follows its schedule.',
   }
   return { path, at: 'key', severity: 'warning', message, hint: hints[String(path.at(-1))] ?? 'Remove it.' }
@@ -83,7 +84,8 @@ function warningAt(path: Path, target: StackTarget): StackFinding {
 function noteOn(settings: readonly string[], placeName: string): string {
   const names = [...new Set(settings)]
   // What protects data comes first.
-  const shown = names.toSorted((a, b) => Number(b === 'backup') - Number(a === 'backup')).slice(0, shownSettings)
+  const rank = (name: string) => ['rerunOn', 'backup'].indexOf(name)
+  const shown = names.toSorted((a, b) => rank(b) - rank(a)).slice(0, shownSettings)
   const more = names.length > shown.length ? ` and ${names.length - shown.length} more` : ''
   return `No effect in ${placeName}, only in other environments: ${shown.join(', ')}${more}.`
 }

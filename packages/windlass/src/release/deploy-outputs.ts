@@ -29,6 +29,7 @@ import {
 } from './present-outputs.ts'
 import { delayReporter, procedureOf } from './procedure.ts'
 import { choosesToKeep, sameContractRemarks } from './replace-outputs.ts'
+import { findRevertedJobs } from './reverted-jobs.ts'
 import { runningStack } from './wanted-stack.ts'
 
 type Deployed = Exclude<DeployResult, { state: 'planned' }>
@@ -90,7 +91,7 @@ function withKeptOutputs({ flags, repeatedBy, ...options }: DeployOptions): Depl
 
 /** `announce` gets the plan before each release, because new outputs may run further jobs again. */
 async function deployInStages(options: DeployOptions, announce?: (plan: Plan) => void): Promise<DeployResult> {
-  const { stack, target, flags, context } = options
+  const { stack, target, flags, context, revertedJobs = [] } = options
   const { components } = stack
   const usedBy = (name: string) => jobsUsedBy(components[name] ?? {}, (job) => components[job])
   const jobs = [...new Set(Object.keys(components).flatMap(usedBy))]
@@ -101,7 +102,8 @@ async function deployInStages(options: DeployOptions, announce?: (plan: Plan) =>
   const present = outputsOfRelease(stack, latestRelease(releases))
   const lastWritten = await withWrittenOutputs(options, jobs, recordedOutputs(stack, releases))
   const pending = pendingReplacements(stack, present, lastWritten)
-  const kept = new Set(pending.filter(({ canKeep }) => canKeep && flags.keepOutputs).map(({ component }) => component))
+  const keepable = pending.filter(({ canKeep }) => canKeep).map(({ component }) => component)
+  const kept = new Set(keepable.filter((job) => flags.keepOutputs || revertedJobs.includes(job)))
   const replaced = pending.filter(({ component }) => !kept.has(component))
   let outputs = { ...lastWritten, ...pick(present, kept) }
   const planFor = async (wanted: Stack) =>
@@ -134,6 +136,10 @@ async function deployInStages(options: DeployOptions, announce?: (plan: Plan) =>
   for (;;) {
     const wanted = { ...stack, outputs }
     const planned = await planFor(wanted)
+    const reverted =
+      done.size === 0 ? await findRevertedJobs(planned.plan, { stack, target, signal, releases, pending }) : []
+    if (reverted.some((job) => !revertedJobs.includes(job)))
+      return deployInStages({ ...options, revertedJobs: [...revertedJobs, ...reverted] }, announce)
     announce?.(planned.plan)
     const open = jobs.filter(
       (job) => !done.has(job) && (runsJob(planned.plan, job, releases) || outputs[job] === undefined),

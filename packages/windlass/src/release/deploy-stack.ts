@@ -71,6 +71,8 @@ export interface DeployOptions {
   readonly context: CommandContext
   /** The components that `set` names. */
   readonly only?: readonly string[]
+  /** The jobs that return to the version whose outputs are in use. */
+  readonly revertedJobs?: readonly string[]
   /** The deploy is a part of the change that has this hold. */
   readonly hold?: Hold
   /** When the whole deploy began, with its builds and earlier releases. */
@@ -166,6 +168,7 @@ export async function deployStack(options: DeployOptions): Promise<DeployResult>
     resumes: (command === 'up' || (target.takeover?.() ?? []).length > 0) && flags.component === undefined,
     until: flags.wait === false && !flags.dryRun ? 'applied' : 'verified',
     keepsOutputs: flags.keepOutputs,
+    revertedJobs: options.revertedJobs,
     rollbackOnFailure: flags.rollback ?? true,
     timeoutMs: flags.timeout === undefined ? undefined : flags.timeout * 1_000,
   })

@@ -21,6 +21,8 @@ interface OutputFacts {
   readonly forced: readonly string[]
   /** Whether the user has chosen to keep the outputs of changed jobs. */
   readonly keepsOutputs: boolean
+  /** The jobs that return to the version whose outputs are in use. */
+  readonly revertedJobs: readonly string[]
 }
 
 interface OutputJob extends RerunCauses {
@@ -29,6 +31,7 @@ interface OutputJob extends RerunCauses {
   readonly isChanged: boolean
   readonly canKeep: boolean
   readonly isKept: boolean
+  readonly isReverted: boolean
 }
 
 const shownCauses = 3
@@ -59,7 +62,8 @@ async function judgeJob(resource: Resource, facts: OutputFacts): Promise<OutputJ
   const isChanged = digestIn(previous) !== resource.digest
   const { files = [], settings = isChanged && hasCompleted ? ['its image or its settings'] : [] } = causes ?? {}
   const canKeep = hasCompleted && !hasNewOutput && !forced.includes(id)
-  const isKept = canKeep && (keepsOutputs || files.length + settings.length === 0)
+  const isReverted = facts.revertedJobs.includes(resource.component)
+  const isKept = canKeep && (keepsOutputs || isReverted || files.length + settings.length === 0)
   return {
     resource,
     outputs,
@@ -68,6 +72,7 @@ async function judgeJob(resource: Resource, facts: OutputFacts): Promise<OutputJ
     isChanged,
     canKeep,
     isKept,
+    isReverted,
   }
 }
 
@@ -122,6 +127,7 @@ function keptWarning(job: OutputJob): readonly string[] {
   const { component } = job.resource
   const causes = causesText(job)
   if (causes === undefined) return []
+  if (job.isReverted) return [`${component} is back at the version whose outputs are in use, so it does not run again.`]
   return [
     `${component} keeps its outputs despite the change to ${causes}, and later deploys keep them too. To replace them, run \`windlass restart ${component}\`, and deploy.`,
   ]

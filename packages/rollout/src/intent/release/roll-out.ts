@@ -82,6 +82,8 @@ export interface RollOutOptions {
   readonly reruns?: readonly string[]
   /** Whether changed jobs keep their outputs instead of running again. */
   readonly keepsOutputs?: boolean | undefined
+  /** These jobs keep their outputs in any case, because they return to the version that has written them. */
+  readonly revertedJobs?: readonly string[] | undefined
   /** Time limit for all operations together. */
   readonly timeoutMs?: number | undefined
   /**
@@ -240,7 +242,7 @@ async function planFromState(
 ): Promise<Prepared> {
   const { target, signal } = context
   const { rendered, description, intent, warnings = [] } = wanted
-  const { consents, restored = [], keepsOutputs = false } = options
+  const { consents, restored = [], keepsOutputs = false, revertedJobs = [] } = options
   const { records } = target
   const history = await readUsableReleases({ records, signal })
   const { releases } = history
@@ -279,7 +281,7 @@ async function planFromState(
         })
       : forcedRuns(rendered, [...overdue, ...setups.map(({ job }) => job)], observation)
   const outputFacts = { target, signal, rendered, releases, observation, forced: jobs.rerunJobs, keepsOutputs }
-  const outputJobs = intent.kind === 'rollback' ? [] : await findOutputJobs(outputFacts)
+  const outputJobs = intent.kind === 'rollback' ? [] : await findOutputJobs({ ...outputFacts, revertedJobs })
   const planned = planRelease({
     rendered,
     collisions: findHandovers(situation),
