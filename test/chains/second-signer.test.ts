@@ -1,4 +1,5 @@
-import { cpSync, rmSync } from 'node:fs'
+import { cpSync, existsSync, rmSync } from 'node:fs'
+import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { type Home, homeAt } from '../../packages/local/src/files/home.ts'
@@ -62,6 +63,81 @@ test('a crashing validator is held beside a spare, through down and up', { timeo
   }
   await place.done(['start', 'validator'])
   expect(await network.doubleVotes()).toEqual([])
+})
+
+test('a late witness stops a started node, and stop works for a hold and after down', {
+  timeout: 900_000,
+}, async (context) => {
+  needsProgram(context, 'minid')
+  await using network = await CosmosNetwork.start()
+  await using place = await Place.make()
+  let reachable = Promise.resolve()
+  await using proxy = createServer(async (request, response) => {
+    await reachable
+    const answer = await fetch(network.reference + request.url).catch(() => undefined)
+    response.end(await answer?.text())
+  })
+  proxy.listen(place.ports.metrics, '127.0.0.1')
+  const { sentry, validator } = network.components(place)
+  // A node with much data takes a while from its start to its first vote.
+  const run = [
+    'sh',
+    '-c',
+    'test -e "$WINDLASS_DATA_DIR/loading" && exec tail -f /dev/null; exec "$@"',
+    'start',
+    ...validator.run,
+  ]
+  const reference = `http://127.0.0.1:${place.ports.metrics}`
+  const components = { validator: { ...validator, run, reference, needs: [], env: sentry.env, observeBlocks: 1 } }
+  place.write('windlass.yaml', JSON.stringify({ name: 'cosmos', components }))
+  copyHome(network, place, 'validator-0')
+  await place.done(['up', '--detach'])
+  const home = homeAt(place.home)
+  const replica = () => readSetStatus(home, 'processes/validator')?.replicas[0]
+  cutPower(home)
+  {
+    await using _ = await network.startSpare()
+    place.write('home/data/validator-0/loading', '')
+    const witness = Promise.withResolvers<void>()
+    reachable = witness.promise
+    startSupervisor(home, { PATH: process.env['PATH'] ?? '' })
+    await expect.poll(replica).toMatchObject({ run: 2 })
+    witness.resolve()
+    await expect.poll(replica).toMatchObject({ run: 2, process: null })
+    expect(await outcomeOf(place, ['health'])).toEqual([2, expect.stringContaining('its key has voted elsewhere')])
+    expect((await place.done(['stop', 'validator'])).stdout).toContain('stopped validator-0')
+    expect((await place.run(['health'])).stdout).not.toContain('doppelganger')
+    expect(await outcomeOf(place, ['start', 'validator'])).toEqual(refusal)
+  }
+  rmSync(join(home.data, 'validator-0/loading'))
+  await place.done(['start', 'validator'])
+  await place.done(['down', '--yes'])
+  await place.done(['stop', 'validator'])
+  expect(await outcomeOf(place, ['up', '--detach'])).toEqual([0, expect.stringContaining('validator-0 is stopped')])
+  expect(await network.doubleVotes()).toEqual([])
+})
+
+test('a change fails if the chain records a duplicate vote meanwhile', { timeout: 900_000 }, async (context) => {
+  needsProgram(context, 'minid')
+  await using network = await CosmosNetwork.start()
+  await using place = await Place.make()
+  const { sentry, validator } = network.components(place)
+  // This job keeps the change open until the test removes its file.
+  const busy = join(network.homes, 'busy')
+  const run = ['sh', '-c', 'touch "$BUSY"; while test -e "$BUSY"; do sleep 1; done']
+  const components = {
+    validator: { ...validator, needs: [], env: sentry.env, observeBlocks: 1 },
+    setup: { kind: 'job', needs: ['validator'], run, env: { BUSY: busy } },
+  }
+  place.write('windlass.yaml', JSON.stringify({ name: 'cosmos', components }))
+  const outcome = outcomeOf(place, ['up', '--detach'])
+  await expect.poll(() => existsSync(busy)).toBe(true)
+  {
+    await using _ = await network.startSpare()
+    await expect.poll(() => network.doubleVotes(), { timeout: 600_000, interval: 3_000 }).not.toEqual([])
+  }
+  rmSync(busy)
+  expect(await outcome).toEqual([3, expect.stringContaining('has voted twice at height')])
 })
 
 test('validators with a Windlass each go down and return together', { timeout: 900_000 }, async (context) => {

@@ -124,4 +124,9 @@ test('the stop of a signer outlasts down, and that of a scheduled job does not',
   ])
   await place.ends(0, 'start', 'oracle')
   expect(await read('deployments,statefulsets', 'replicas')).toBe('1')
+
+  await place.ends(0, 'down', '--yes')
+  await place.ends(0, 'stop', 'oracle')
+  await place.ends(0, 'deploy')
+  expect(await read('deployments,statefulsets', 'replicas')).toBe('0')
 })

@@ -36,6 +36,8 @@ export const witnessFaults = ['refuses', 'hangs', 'is empty', 'lacks commits', '
 export class SimulatedCosmos {
   readonly simulation = simulate()
   readonly faults: Record<string, (typeof witnessFaults)[number]> = {}
+  /** The time that a reference takes for each response. */
+  readonly delaysMs: Record<string, number> = {}
   /** The key files in the node's home. */
   files: readonly VoterFile[] = [{ id: 'KEY', isConfigured: true, network: 'main' }]
   references: string[] | undefined = ['first', 'second']
@@ -68,7 +70,11 @@ export class SimulatedCosmos {
     Object.assign(target, {
       findVoters: ({ kind, name }: Claim) =>
         kind === 'directory' && !name.startsWith('sentry') ? this.#readFiles() : [],
-      callReference: async (name: string, { path }: CallRequest) => this.#respondAs(name, path),
+      callReference: async (name: string, { path }: CallRequest, signal: AbortSignal) => {
+        const ms = this.delaysMs[name]
+        if (ms) await this.simulation.clock.sleep({ ms, signal })
+        return this.#respondAs(name, path)
+      },
     })
   }
 

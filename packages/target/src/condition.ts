@@ -155,6 +155,11 @@ export function hasDoppelganger({ readiness: { condition } }: Observed): boolean
   return condition.kind === 'stopped' && condition.by !== 'user'
 }
 
+/** Whether the guard of its start holds a validator, and no `stop` has confirmed that yet. */
+export function isHeldForVotes({ readiness: { condition } }: Observed): boolean {
+  return condition.kind === 'stopped' && condition.by === 'vote-guard'
+}
+
 /** Whether the machine of a replica does not answer, so that the replica may have ended or may still run. */
 export function isOnLostMachine({ readiness: { condition } }: Observed): boolean {
   return condition.kind === 'machine-lost' || (condition.kind === 'terminating' && condition.isMachineLost === true)

@@ -11,7 +11,9 @@ export interface OwnVotes {
 
 export type VoteComparison =
   | { readonly state: 'yes'; readonly key: string; readonly height: number; readonly witness: string }
-  | { readonly state: 'no' | 'unknown' }
+  /** An answer is partial if a witness or one of its commits is missing. */
+  | { readonly state: 'no'; readonly isPartial: boolean }
+  | { readonly state: 'unknown' }
 
 interface ComparisonQuery extends Pick<VoteQuery, 'keys' | 'networks'> {
   /** Is called after a witness has answered, so that it covers every vote of the node that the witness can know. */
@@ -33,8 +35,13 @@ export async function compareVotes(
     const result = await withDeadline({ clock: witness.clock, signal: witness.signal, ms: limitMs, task })
     return result.state === 'done' ? result.value : undefined
   })
-  const answers = (await Promise.all(comparisons)).filter((answer) => answer !== undefined)
-  return answers.find(({ state }) => state === 'yes') ?? answers[0] ?? { state: 'unknown' }
+  // A foreign vote is returned at once, without waiting for the other witnesses.
+  const all = Promise.all(comparisons)
+  const untilVote = comparisons.map((one) => one.then((answer) => (answer?.state === 'yes' ? [answer] : all)))
+  const answers = await Promise.race([all, ...untilVote])
+  if (answers.every((answer) => answer === undefined)) return { state: 'unknown' }
+  const isPartial = answers.some((answer) => answer?.state !== 'no' || answer.isPartial)
+  return answers.find((answer) => answer?.state === 'yes') ?? { state: 'no', isPartial }
 }
 
 async function compareWith(witness: Witness, query: ComparisonQuery): Promise<VoteComparison | undefined> {
@@ -52,5 +59,5 @@ async function compareWith(witness: Witness, query: ComparisonQuery): Promise<Vo
     if (isLater === undefined) return undefined
     if (isLater) return { state: 'yes', key, height, witness: witness.name }
   }
-  return { state: 'no' }
+  return { state: 'no', isPartial: commits.length < Math.min(recentBlocks, head.height) }
 }

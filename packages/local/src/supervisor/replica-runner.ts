@@ -15,7 +15,7 @@ import { forgetFinished, hasFinished, recordFinished } from '../state/finished-j
 import { recordSetupRepeated } from '../state/lost-setups.ts'
 import { withSecretVariables } from '../state/secret-files.ts'
 import { exitedDetail, type ProcessExit, type ReplicaStatus } from '../state/set-status.ts'
-import { isStopped, isStoppedOutside } from '../state/stops.ts'
+import { isHeldByVoteGuard, isStopped, isStoppedOutside } from '../state/stops.ts'
 import { endPredecessors } from './compose-obstacle.ts'
 import { containerChecks } from './container-checks.ts'
 import { findLostVote, rememberData } from './data-guard.ts'
@@ -215,7 +215,7 @@ export class ReplicaRunner {
       restoreSharedLinks(home, this.#set.id, wanted.launch)
       const program = await prepareProgram({ ...wanted, launch }, this.#context, { set: this.#set, place: this.#place })
       using _ = await this.#context.addresses.reserve(wanted, () => this.#run?.hasEnded === false)
-      const start = { set: this.#set, wanted, status: this.#status }
+      const start = { set: this.#set, wanted, status: this.#status, onHold: () => this.#wakeup.wake() }
       const voteObstacle = (await findLostVote(home, wanted)) ?? (await guardVotes(this.#context, start))
       if (this.#wanted?.revision !== wanted.revision) return this.#place.close()
       if (voteObstacle !== undefined) {
@@ -301,6 +301,7 @@ export class ReplicaRunner {
     const wanted = this.#wanted
     if (run.hasEnded) return this.#stop(run, 'exited')
     if (wanted === undefined || wanted.revision !== run.revision) return this.#stop(run, 'stopped')
+    if (isHeldByVoteGuard(this.#context.home, wanted.name)) return this.#stop(run, 'stopped')
     if (hasLostNetwork(this.#context.home, wanted, this.#status.startedAtMs)) return this.#stop(run, 'stopped')
     if (this.#context.addresses.isStale(this.#set, wanted, this.#status)) return this.#stop(run, 'stopped')
     if (run.unwell !== undefined) return this.#stop(run, 'live-probe')

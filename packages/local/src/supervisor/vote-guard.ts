@@ -1,19 +1,20 @@
-import { execFile } from 'node:child_process'
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { uptime } from 'node:os'
 import { join } from 'node:path'
-import { promisify } from 'node:util'
+import { LineBuffer } from '@windlass/contract/line-buffer'
 import { describeError } from '@windlass/errors/describe-error'
 import { fileAt } from '../files/file-facts.ts'
 import { fileOfName, type Home } from '../files/home.ts'
 import { isOfThisBoot, isRunning } from '../processes/process-identity.ts'
 import { readBootCheck } from '../state/boot-check-record.ts'
-import type { DesiredReplica, DesiredSet } from '../state/desired-set.ts'
+import { type DesiredReplica, type DesiredSet, readDesiredSet } from '../state/desired-set.ts'
 import type { ReplicaStatus, SetStatus } from '../state/set-status.ts'
 import { isStopped, recordStop } from '../state/stops.ts'
 import type { RunnerContext, SetFacts, StartObstacle } from './runner-context.ts'
 import { findHold } from './start-obstacle.ts'
 
-/** The check ends by itself after 3 s, and may be slow to load on a machine that is booting. */
+/** The first answer takes 3 s of waiting, but the check may be slow to load on a machine that is booting. */
 const checkTimeoutMs = 40_000
 /** A command starts a supervisor within this time after it has written a set. */
 const commandMs = 30_000
@@ -29,45 +30,77 @@ export function unattendedStarts(home: Home, desired: DesiredSet, status: SetSta
     .filter((name) => !isStopped(home, name) && !running.some((replica) => replica.name === name))
 }
 
+interface Answer {
+  readonly state: string
+  readonly reason?: string
+}
+
 interface Start {
   readonly set: SetFacts
   readonly wanted: DesiredReplica
   readonly status: ReplicaStatus
+  /** Is called when the replica is held, which may be after its process has started. */
+  readonly onHold: () => void
 }
 
 /**
  * Guards every start of a CometBFT signer: stops the replica if something else has voted with its key. Any other result, and any
- * failure of the check, lets it start.
+ * failure of the check, lets it start. A witness that answers late can still stop it.
  */
 export async function guardVotes(context: RunnerContext, start: Start): Promise<StartObstacle | undefined> {
   const { home, log, unattended } = context
   const { name: replica } = start.wanted
   const isAtBoot = unattended.delete(replica)
-  const answer = await askChain(home, start, isAtBoot).catch((error: unknown) => ({
-    state: 'unknown',
-    reason: describeError(error).message,
-  }))
-  if (answer === undefined) return undefined
-  log('asked whether the key votes elsewhere', { replica, ...answer })
-  if (answer.state === 'yes' && !isStopped(home, replica)) recordStop(home, replica, 'boot-guard')
+  const follow = (answer: Answer, isLate: boolean) => {
+    log('asked whether the key votes elsewhere', { replica, ...answer, isLate })
+    if (answer.state !== 'yes' || isStopped(home, replica) || (isLate && !isStillWanted(home, start))) return
+    recordStop(home, replica, 'boot-guard')
+    start.onHold()
+  }
+  const answers = askChain(home, start, isAtBoot)
+  const first = await answers.next()
+  if (first.done) return undefined
+  const followLateAnswers = async () => {
+    for await (const answer of answers) follow(answer, true)
+  }
+  followLateAnswers().catch((error: unknown) =>
+    log('cannot hold the replica', { replica, error: describeError(error) }),
+  )
+  follow(first.value, false)
   // A command may also have stopped or paused the replica meanwhile.
   return findHold(home, start.wanted)
 }
 
-async function askChain(home: Home, start: Start, isAtBoot: boolean): Promise<{ readonly state: string } | undefined> {
+/** Whether no command has replaced or removed the replica since its start. */
+function isStillWanted(home: Home, { set, wanted }: Start): boolean {
+  return readDesiredSet(home, set.id)?.replicas.some(({ revision }) => revision === wanted.revision) ?? false
+}
+
+/** Runs the program of the check, and yields its answers. A failure is an answer with the state `unknown`. */
+async function* askChain(home: Home, start: Start, isAtBoot: boolean): AsyncGenerator<Answer> {
   const { set, wanted } = start
-  const record = readBootCheck(home)
-  if (!record?.sets.includes(set.id)) return undefined
-  const options = { env: { ...set.inherited, ...record.variables }, timeout: checkTimeoutMs }
-  const words = [
-    record.entry,
-    home.root,
-    wanted.name,
-    String(latestEndMs(start, isAtBoot)),
-    isAtBoot ? 'boot' : 'start',
-  ]
-  const { stdout } = await promisify(execFile)(process.execPath, words, options)
-  return JSON.parse(stdout)
+  try {
+    const record = readBootCheck(home)
+    if (!record?.sets.includes(set.id)) return
+    const endedAtMs = String(latestEndMs(start, isAtBoot))
+    const words = [record.entry, home.root, wanted.name, endedAtMs, isAtBoot ? 'boot' : 'start']
+    const env = { ...set.inherited, ...record.variables }
+    using check = spawn(process.execPath, words, { env, stdio: ['pipe', 'pipe', 'inherit'] })
+    await once(check, 'spawn')
+    const exited = once(check, 'exit')
+    using timer = setTimeout(() => check.kill(), checkTimeoutMs)
+    const lines = new LineBuffer()
+    for await (const chunk of check.stdout.setEncoding('utf8')) {
+      clearTimeout(timer)
+      for (const line of lines.push(chunk)) yield JSON.parse(line)
+    }
+    // The check of 0.3.0 prints no line break.
+    if (lines.unfinished) yield JSON.parse(lines.unfinished)
+    const [code, signal] = await exited
+    if (code !== 0) yield { state: 'unknown', reason: `the check has ended with ${signal ?? code}` }
+  } catch (error) {
+    yield { state: 'unknown', reason: describeError(error).message }
+  }
 }
 
 /** Returns a time by which the last process of a replica had certainly ended. */

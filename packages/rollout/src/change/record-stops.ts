@@ -1,7 +1,7 @@
 import type { ChangeFacts } from '../check/apply-rules.ts'
 import { stopOf } from '../check/decode-stops.ts'
 import { updateBaseline } from '../gates/baseline-record.ts'
-import { isSameReplica, overriddenInWords, type ReplicaStop, stopState, updateStopRecord } from '../plan/stop-record.ts'
+import { overriddenInWords, type ReplicaStop, stopState, updateStopRecord, withNewStops } from '../plan/stop-record.ts'
 
 /** Warns of the signers whose stop another tool has ended. The change then removes these stops from the record. */
 export function overriddenStopWarnings({ stops = [], observation }: ChangeFacts['situation']): readonly string[] {
@@ -42,10 +42,7 @@ export async function recordStopsAfter(
     const isCleared = isCompleted && stopState(stop, situation.observation) !== 'overridden'
     return state === 'stopped' || (stop.by === 'key-guard' && !isCleared)
   }
-  await updateStopRecord(changeContext, (recorded) => {
-    const all = [...recorded.filter(({ by }) => by === 'key-guard'), ...made, ...recorded]
-    return all.filter((stop) => all.find((first) => isSameReplica(first, stop)) === stop).filter(stands)
-  })
+  await updateStopRecord(changeContext, (recorded) => withNewStops(recorded, made).filter(stands))
 }
 
 function deletesData({ operations }: ChangeFacts['plan'], { resource }: ReplicaStop): boolean {

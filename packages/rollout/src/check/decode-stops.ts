@@ -1,21 +1,12 @@
-import { sharedKeyRisk } from '@windlass/facts/shared-keys'
 import type { Holder } from '@windlass/target/claim'
 import type { ObservedReplica } from '@windlass/target/observation'
 import { readBaseline } from '../gates/baseline-record.ts'
-import { isSameReplica, type ReplicaStop, stopState } from '../plan/stop-record.ts'
+import { isSameReplica, type ReplicaStop, stopReasons, stopState } from '../plan/stop-record.ts'
 import type { TargetContext } from '../plan/target-context.ts'
 import { mayHaveVoted, type Situation } from './situation.ts'
 import { hasReplica, mayHoldKey } from './unnamed-starts.ts'
 
 type StopFacts = Pick<Situation, 'observation' | 'present' | 'absent' | 'wanted' | 'signers'>
-
-const stopReasons: Readonly<Record<ReplicaStop['by'], string>> = {
-  user: 'a command has stopped it',
-  engine: 'it was stopped through Docker',
-  'key-guard': `it ${sharedKeyRisk}`,
-  'vote-guard': 'its key has voted elsewhere',
-  doppelganger: 'it has found a doppelganger',
-}
 
 /**
  * Lists every stop: the recorded ones, and those that only a mark shows. A supervisor cannot write the record, and earlier
@@ -41,7 +32,7 @@ export async function decodeStops(
     })
 }
 
-/** Describes the stop of a replica that the target has. */
+/** Describes the stop of a replica that one of the `present` holders has. */
 export function stopOf(
   context: TargetContext,
   { present }: Pick<StopFacts, 'present'>,

@@ -1,9 +1,10 @@
 import { describe, expect, test } from 'vitest'
-import { blockMs, SimulatedCosmos } from '../../testing/simulated-cosmos.ts'
+import { blockMs, requestsWithValidators, SimulatedCosmos } from '../../testing/simulated-cosmos.ts'
 import { healthOf } from '../findings/health.ts'
 import { settleVotes } from '../gates/own-votes.ts'
+import { stopRemoved } from '../intent/stop-removed.ts'
 import { readStopRecord } from '../plan/stop-record.ts'
-import { askBeforeStart } from './start-check.ts'
+import { checkStart } from './start-check.ts'
 
 const checked = /verified(?!.*could not check)/
 
@@ -24,7 +25,7 @@ describe.each([true, false])('after a crash, with a readable vote file: %s', (ha
     const start = { replica: 'a-0', endedAtMs: chain.simulation.clock.nowMs(), isAtBoot: false }
     chain.setSpare(hasSpare)
     await passBlocks(chain, 5)
-    return { chain, guard: async () => (await askBeforeStart(chain.changeContext, start))?.state }
+    return { chain, start, guard: async () => (await checkStart(chain.changeContext, start).next()).value?.state }
   }
 
   test('the guard, commands and health all find a spare', async () => {
@@ -49,6 +50,17 @@ describe.each([true, false])('after a crash, with a readable vote file: %s', (ha
     expect(await guard()).toBe('yes')
   })
 
+  test('the votes that it casts after its start do not count for a late witness', async () => {
+    const { chain, start } = await crashed({ hasSpare: false })
+    Object.assign(chain.faults, { first: 'refuses', second: 'refuses' })
+    const answers = checkStart(chain.changeContext, start)
+    expect((await answers.next()).value).toEqual({ state: 'unknown' })
+    await chain.run('restart')
+    await passBlocks(chain, 5)
+    delete chain.faults['first']
+    expect((await answers.next()).value).toMatchObject({ state: 'no' })
+  })
+
   test('witnesses that hang delay the guard by at most 3 s of simulated time', async () => {
     const { chain, guard } = await crashed({ hasSpare: false })
     Object.assign(chain.faults, { first: 'hangs', second: 'hangs' })
@@ -57,6 +69,22 @@ describe.each([true, false])('after a crash, with a readable vote file: %s', (ha
     expect(chain.simulation.clock.nowMs() - askedAtMs).toBeLessThanOrEqual(3_000)
     expect(await chain.run('restart')).toMatch(/not-verified.*could not check/)
   })
+})
+
+test.each([
+  ['hangs', 'unknown'],
+  ['stands still', 'no'],
+])('a slow witness reports a spare after the start, while the other %s', async (other, firstState) => {
+  const chain = await running({ hasVoteFile: true })
+  chain.crash()
+  const start = { replica: 'a-0', endedAtMs: chain.simulation.clock.nowMs(), isAtBoot: false }
+  if (other === 'hangs') chain.faults['second'] = 'hangs'
+  else chain.freeze('second')
+  chain.delaysMs['first'] = 4_000
+  chain.setSpare(true)
+  await passBlocks(chain, 5)
+  const answers = await Array.fromAsync(checkStart(chain.changeContext, start))
+  expect(answers.map(({ state }) => state)).toEqual([firstState, 'yes'])
 })
 
 test('a sentry with a recent head proves nothing unless it adds a block', async () => {
@@ -111,6 +139,32 @@ test.each<[string, (records: Map<string, unknown>) => unknown]>([
   chain.setSpare(false)
   expect(await chain.run('start')).toMatch(checked)
   expect([await readStopRecord(chain.changeContext), chain.hasSignedTwice]).toEqual([[], false])
+})
+
+test('after down, stop keeps a signer out of the next start, and refuses anything else', async () => {
+  const chain = await running({ sentrySyncMs: 1 })
+  const stop = (name: string, isDryRun = false) =>
+    stopRemoved(chain.changeContext, { names: [name], select: (component) => ({ component }), isDryRun })
+  expect(await stop('a')).toBeUndefined()
+  await chain.down()
+  await expect(stop('sentry')).rejects.toMatchObject({ code: 'ROLLOUT_NOT_STOPPABLE' })
+  expect([await stop('a', true), await readStopRecord(chain.changeContext)]).toEqual([['a-0'], []])
+  expect(await stop('a')).toEqual(['a-0'])
+  expect(await chain.up()).toMatch(/^not-verified.*a-0 is stopped/)
+  expect(chain.simulation.world.processes().map(({ name }) => name)).toEqual(['sentry-0'])
+})
+
+test('a stop keeps its time across down, so the votes of a spare before up count as foreign', async () => {
+  const chain = new SimulatedCosmos()
+  const custom = { requests: requestsWithValidators }
+  await chain.up(custom)
+  await chain.run('stop')
+  await chain.down()
+  chain.setSpare(true)
+  await passBlocks(chain, 10)
+  chain.halt()
+  await chain.up(custom)
+  expect(JSON.stringify(await healthOf(chain.changeContext))).toContain('votes elsewhere')
 })
 
 test('health notes a stop that another tool has ended', async () => {

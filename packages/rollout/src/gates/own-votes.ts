@@ -25,9 +25,11 @@ export async function settleVotes(context: TargetContext, replicas: readonly str
   await context.target.records.write({ name: settledRecord, value: { version: 1, untilMs }, signal: context.signal })
 }
 
-interface VoteSearch extends WitnessSearch {
+export interface VoteSearch extends WitnessSearch {
   /** When the last process of the replica ended, if the caller knows that none runs. */
   readonly endedAtMs?: number | undefined
+  /** Whether a process has started since the observation. */
+  readonly hasStarted?: boolean | undefined
   readonly limitMs?: number | undefined
 }
 
@@ -74,6 +76,6 @@ async function estimateOwnVotes(context: TargetContext, search: VoteSearch): Pro
   // Before this run, the node may have had other data with a higher head.
   if (head.state !== 'silent')
     return { height: head.height + 1, untilMs: Math.max(readiness.sinceMs, lastEnd?.atMs ?? 0) }
-  const crash = crashOf(replica)
+  const crash = search.hasStarted ? undefined : crashOf(replica)
   return crash && crash.phase !== 'retrying' ? { untilMs: lastEnd?.atMs ?? readiness.sinceMs } : {}
 }

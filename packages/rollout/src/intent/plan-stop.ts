@@ -1,4 +1,5 @@
 import { CodedError } from '@windlass/errors/coded-error'
+import { isHeldForVotes } from '@windlass/target/condition'
 import type { ObservedReplica, ObservedResource } from '@windlass/target/observation'
 import { isJobWorkload, type Resource, type Workload } from '@windlass/target/resource'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
@@ -38,8 +39,8 @@ export function planStop(options: RestartOptions): RunnablePlan {
   const stoppable = stoppableOf(options)
   refuseSeveralChains(stoppable)
   for (const { resource, workload, observed, choices } of stoppable.toReversed()) {
-    // To stop what was stopped through Docker confirms that stop.
-    const confirmed = observed.stopped?.filter(({ isStoppedOutside }) => !isStoppedOutside)
+    // To stop what Docker or the vote guard has stopped confirms that stop.
+    const confirmed = observed.stopped?.filter((replica) => !replica.isStoppedOutside && !isHeldForVotes(replica))
     const isScheduled = scheduleOf(rendered, resource.id) !== undefined
     const members = isScheduled
       ? [replicaOfJob(observed)]

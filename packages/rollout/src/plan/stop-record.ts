@@ -1,3 +1,5 @@
+import { sharedKeyRisk } from '@windlass/facts/shared-keys'
+import { isHeldForVotes } from '@windlass/target/condition'
 import type { Observation } from '@windlass/target/observation'
 import { z } from 'zod'
 import { isDamage } from './record-damage.ts'
@@ -21,6 +23,14 @@ const stopSchema = z.object({
 
 /** States that one replica must not run. The target enforces that with a mark of its own. */
 export type ReplicaStop = z.infer<typeof stopSchema>
+
+export const stopReasons: Readonly<Record<ReplicaStop['by'], string>> = {
+  user: 'a command has stopped it',
+  engine: 'it was stopped through Docker',
+  'key-guard': `it ${sharedKeyRisk}`,
+  'vote-guard': 'its key has voted elsewhere',
+  doppelganger: 'it has found a doppelganger',
+}
 
 const recordSchema = z.object({ version: z.literal(1), stops: z.array(stopSchema) })
 const name = 'stops'
@@ -55,6 +65,12 @@ export function isSameReplica(one: ReplicaPlace, other: ReplicaPlace): boolean {
   return one.resource === other.resource && one.ordinal === other.ordinal
 }
 
+/** Adds stops to the recorded ones. Each replaces the earlier stop of its replica, except for that of the `key-guard`. */
+export function withNewStops(recorded: readonly ReplicaStop[], made: readonly ReplicaStop[]): readonly ReplicaStop[] {
+  const all = [...recorded.filter(({ by }) => by === 'key-guard'), ...made, ...recorded]
+  return all.filter((stop, index) => all.findIndex((first) => isSameReplica(first, stop)) === index)
+}
+
 /** Compares a stop with the target. It is `overridden` if the replica runs, and `missing` if that was removed. */
 export function stopState(stop: ReplicaPlace, { resources }: Observation): 'stopped' | 'overridden' | 'missing' {
   const observed = resources.find(({ id, digest }) => id === stop.resource && digest !== '')
@@ -64,7 +80,7 @@ export function stopState(stop: ReplicaPlace, { resources }: Observation): 'stop
 
 /** Says for each signer who has stopped it, or that another tool has started it since. */
 export function signerStopNotes(stops: readonly ReplicaStop[], observation: Observation): readonly string[] {
-  return stops
+  return withNewStops(stops, holdsIn(observation))
     .filter(({ survivesDown, by }) => survivesDown && by !== 'key-guard')
     .filter((stop) => stopState(stop, observation) !== 'missing')
     .map((stop) =>
@@ -72,6 +88,14 @@ export function signerStopNotes(stops: readonly ReplicaStop[], observation: Obse
         ? overriddenInWords(stop)
         : `${stop.name} is stopped: ${stop.reason}${stop.author ? ` (${stop.author})` : ''}.`,
     )
+}
+
+/** Lists the stops of the vote guard. The supervisor has no lock, so only its marks show them until the next change. */
+function holdsIn({ resources }: Observation): readonly ReplicaStop[] {
+  const hold = { by: 'vote-guard', reason: stopReasons['vote-guard'], survivesDown: true } as const
+  return resources.flatMap(({ id, stopped = [] }) =>
+    stopped.filter(isHeldForVotes).map(({ ordinal, name }) => ({ ...hold, resource: id, ordinal, name })),
+  )
 }
 
 export function overriddenInWords({ name }: ReplicaStop): string {

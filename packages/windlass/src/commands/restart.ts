@@ -3,7 +3,7 @@ import { consentsOf } from '@windlass/rollout/consent'
 import { restartIntent } from '@windlass/rollout/replica-intents'
 import { scheduleOf } from '@windlass/rollout/scheduled-jobs'
 import { forgottenAlerts } from '@windlass/stack/loss-warnings'
-import type { ObservedResource } from '@windlass/target/observation'
+import type { ObservedReplica, ObservedResource } from '@windlass/target/observation'
 import { type CommandContext, type CommandResult, done } from '../command.ts'
 import { actionResult, withBriefEnd } from '../release/action-result.ts'
 import { commandWords } from '../release/command-words.ts'
@@ -56,8 +56,12 @@ export async function restart(options: RestartFlags, context: CommandContext): P
   return withBriefEnd(actionResult(result, target, done(data, lines)), result, context)
 }
 
+interface SelectableResource extends Pick<ObservedResource, 'id' | 'component' | 'stopped'> {
+  readonly replicas: readonly Pick<ObservedReplica, 'name' | 'ordinal'>[]
+}
+
 /** The component, workload or replica that `name` means. In a cluster, `node-1` also names the pod `STACK-node-1`. */
-export function replicaSelection(name: string | undefined, observed: readonly ObservedResource[]): Selection {
+export function replicaSelection(name: string | undefined, observed: readonly SelectableResource[]): Selection {
   const resources = observed.map(({ id, component, replicas, stopped = [] }) => ({
     id,
     component,

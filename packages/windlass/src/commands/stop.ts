@@ -1,6 +1,7 @@
 import { change } from '@windlass/rollout/change'
 import { consentsOf } from '@windlass/rollout/consent'
 import { startAllIntent, startIntent, stopIntent, stoppedOrStarted } from '@windlass/rollout/replica-intents'
+import { stopRemoved } from '@windlass/rollout/stop-removed'
 import { type CommandContext, type CommandResult, done, exitCode } from '../command.ts'
 import { actionResult, throwFailure, withBriefEnd } from '../release/action-result.ts'
 import { commandWords } from '../release/command-words.ts'
@@ -41,6 +42,12 @@ async function stopOrStart(command: keyof typeof commands, options: StopFlags, c
   await using target = await openRunningTarget(options, context, command, ...named)
   using reporter = await chooseReporter(context)
   const procedure = procedureOf(command, target, context, reporter)
+  const removed =
+    command === 'stop' && (await stopRemoved(procedure, { names: named, select: replicaSelection, isDryRun }))
+  if (removed) {
+    const line = `The stack is down, and its next start ${isDryRun ? 'would leave' : 'leaves'} ${removed.join(', ')} stopped.`
+    return done({ target: target.description, stopped: isDryRun ? [] : removed }, [line])
+  }
   let held: ReadonlyMap<string, string> = new Map()
   const intent =
     command === 'start' && named.length === 0

@@ -1,15 +1,21 @@
+import { writeSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { systemClock as clock } from '@windlass/facts/clock'
-import { askBeforeStart } from '@windlass/rollout/start-check'
+import { checkStart } from '@windlass/rollout/start-check'
 import { openLocal } from '../target/open-local.ts'
+import { waitingClock as clock } from './waiting-clock.ts'
 
-// The supervisor runs this program before each start of a signer. It prints as JSON whether that key has voted elsewhere.
-// Running stacks have recorded its path, and the supervisor of 0.3.0 passes only the first two arguments.
+// The supervisor runs this program before each start of a signer. It prints as lines of JSON whether that key has voted elsewhere.
+// Running stacks have recorded its path, and the supervisor of 0.3.0 passes only the first two arguments and reads one answer.
 
-const [home = '', replica = '', endedAtMs = Date.now(), occasion = 'boot'] = process.argv.slice(2)
+const [home = '', replica = '', endedAtMs = Date.now(), occasion] = process.argv.slice(2)
 const target = openLocal({ home, directory: dirname(home), environment: process.env })
 // On a busy machine, loading the client would use up the time that the witnesses have.
 await import('@windlass/service/http-request')
-const start = { replica, endedAtMs: Number(endedAtMs), isAtBoot: occasion === 'boot' }
-const answer = await askBeforeStart({ target, clock, signal: new AbortController().signal }, start)
-process.stdout.write(JSON.stringify(answer ?? { state: 'unknown' }), () => process.exit(0))
+const start = { replica, endedAtMs: Number(endedAtMs), isAtBoot: occasion !== 'start' }
+// The input ends with the supervisor.
+process.stdin.on('end', () => process.exit(0)).resume()
+const answers = checkStart({ target, clock, signal: new AbortController().signal }, start)
+const print = (answer: object) => writeSync(1, `${JSON.stringify(answer)}\n`)
+print((await answers.next()).value ?? { state: 'unknown' })
+if (occasion !== undefined) for await (const answer of answers) print(answer)
+process.exit(0)
