@@ -29,6 +29,7 @@ const call = (name) => new Promise((resolve, reject) => {
 const replica = require('node:crypto').randomUUID()
 const server = http.createServer(({ url }, response) => {
   response.setHeader('x-replica', replica)
+  if (!server.listening) response.setHeader('connection', 'close')
   if (url === env.DROPS) return response.writeHead(404).end('moved')
   if (url.startsWith('/assets/')) return response.writeHead(url === '/assets/' + own + '.js' ? 200 : 404).end('script')
   if (url === '/' || url.startsWith('/ready')) return response.end(own)
