@@ -26,7 +26,8 @@ test('no restore, undo, rollback or major upgrade leaves a gap or a duplicate in
   await reader.run(`export PATH="${providePostgres(older, join(reader.directory, '../older'))}:$PATH"`)
   const placeholders = {
     YOUR_DISK: join(reader.directory, '../disk'),
-    YOUR_NEW_POSTGRES: providePostgres(newer, join(reader.directory, '../newer')),
+    // An isolated load sees only those directories of /tmp that the variables of its program name.
+    YOUR_NEW_POSTGRES: `${providePostgres(newer, join(reader.directory, '../newer'))}:${newer}`,
   }
   const query = async (sql: string) => Number(await reader.run(`psql -Atc '${sql}'`))
   const stepsOf = (page: string, heading: string) =>
