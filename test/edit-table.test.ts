@@ -5,6 +5,7 @@ import type { Rendered, Resource } from '@windlass/target/resource'
 import { expect, test } from 'vitest'
 import { reachability } from '../packages/render/src/kubernetes/testing/reachability.ts'
 import { stackOf } from '../packages/render/src/kubernetes/testing/stack-of.ts'
+import { revertedCalleeWarnings } from '../packages/rollout/src/intent/release/outage-warnings.ts'
 import { withPredecessors } from '../packages/rollout/src/plan/operation-graph.ts'
 import type { Operation } from '../packages/rollout/src/plan/plan.ts'
 import { planRelease } from '../packages/rollout/src/plan/plan-release.ts'
@@ -146,4 +147,15 @@ test.each([
   const beforeWeb = withPredecessors(operations, ({ resource }) => resource === 'apps/v1/Deployment/shop-web')
   expect(beforeWeb.some(({ resource }) => resource.includes('/Ingress/'))).toBe(opensEarly)
   expect(warnings).toEqual(warns ? [expect.stringContaining('open only after the change of web')] : [])
+})
+
+test.each([
+  ['api', [expect.stringContaining('reverts prices before the callers (api)')]],
+  ['web', []],
+])('a rollback of prices and %s warns only if one calls the other', async (name, warnings) => {
+  const newer = { env: { VERSION: 'newer' } }
+  const plan = new Namespace(await render({ prices: newer, [name]: newer })).plan(await render({}))
+  const description = stackOf(Object(editedSystem(site, {})))
+  expect(revertedCalleeWarnings(plan, description)).toEqual([])
+  expect(revertedCalleeWarnings({ ...plan, intent: { kind: 'rollback', to: 1 } }, description)).toEqual(warnings)
 })

@@ -31,7 +31,10 @@ export class Client {
     const agent = path === '/' || path.startsWith('/assets/') ? this.#browser : false
     const options = { method, headers: { host: this.#host, cookie }, agent, signal: AbortSignal.timeout(15_000) }
     try {
-      const [response] = (await once(request(this.#origin + path, options).end(), 'response')) as [IncomingMessage]
+      const [response] = (await once(
+        request(this.#origin + path, options).end(method === 'POST' ? '{}' : undefined),
+        'response',
+      )) as [IncomingMessage]
       const { 'x-replica': replica, 'set-cookie': cookies = [] } = response.headers
       this.#lastUsedMs.set(replica, atMs)
       const body = (await response.toArray()).join('')
@@ -47,7 +50,7 @@ export class Client {
     const missedScripts: { replica: unknown; atMs: number }[] = []
     let isDone = false
     const visit = async (path: string) => {
-      // No proxy repeats a POST.
+      // No proxy repeats a POST that it has sent, and some lose its body when they try another replica.
       const first = await this.send(path, { method: path === '/' ? 'GET' : 'POST' })
       await delay(pauseMs)
       const isPage = path === '/' && first.status === 200

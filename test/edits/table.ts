@@ -153,6 +153,12 @@ function wiringEdits(site: Site): readonly Edit[] {
       targets: components,
       outages: cluster,
     },
+    {
+      name: 'take the port of the next replica',
+      change: { api: { ports: { http: site.firstPort + 14 } } },
+      targets: programs,
+      outages: programs,
+    },
     { name: 'add a port', change: { api: { ports: { metrics: freePort } } }, targets: components },
     {
       name: 'rename a routed service',

@@ -6,7 +6,7 @@ import { needsProgram } from '../harness/needs-program.ts'
 const sample = [
   'release the frontend',
   'scale down',
-  'remove a secret',
+  'rename and move a routed port',
   'move a path to another service',
   'remove a route',
 ]

@@ -10,3 +10,13 @@ export function unreadyMark(replica: string): string {
 export function mixedMark(replica: string): string {
   return `${replica}.mixed`
 }
+
+/** Returns the name of the file that lies there while a replica is ready in this version, and thus on that version's ports. */
+export function readyMark(replica: string, digest: string): string {
+  return `${replica}.${digest}.ready`
+}
+
+/** Whether a file is one of these marks of a replica. */
+export function isMarkOf(replica: string, file: string): boolean {
+  return /^(.+)\.(?:unready|mixed|[^.]*\.ready)$/.exec(file)?.[1] === replica
+}

@@ -1,6 +1,7 @@
 import type { CallReply, CallRequest } from '@windlass/contract/caller'
 import { jsonIn } from '@windlass/contract/json-text'
 import { configFileVariable } from '@windlass/contract/process-environment'
+import { upstreamPort } from '@windlass/target/caddy-upstreams'
 import { type EntryRoute, type IssuerError, type RouteAnswer, servedName } from '@windlass/target/entry-route'
 import { z } from 'zod'
 import { readFileIfPresent } from './files/atomic-file.ts'
@@ -34,8 +35,7 @@ export function caddyRoutes(root: string): readonly EntryRoute[] {
         const { upstreams, headers } = handle.at(-1) ?? {}
         const [host, path] = [match?.host[0], match?.path[0]?.replace(/\*$/, '')]
         if (upstreams === undefined || host === undefined || path === undefined) return []
-        // An upstream is an address, or a variable whose name ends with the port.
-        const ports = upstreams.map(({ dial }) => Number(/(\d+)\}?$/.exec(dial)?.[1]))
+        const ports = upstreams.map(({ dial }) => upstreamPort(dial))
         const sentHost = headers?.request.set.Host[0] ?? servedName(host)
         return [
           {

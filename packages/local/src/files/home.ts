@@ -27,6 +27,7 @@ const directories = [
  * | `desired/<id>.json` | commands | wanted state: one file per process set, named by the percent-encoded resource id |
  * | `status/<id>.json` | supervisor | observed state of that process set |
  * | `status/<replica>.unready` | supervisor | Caddy must pass over the replica |
+ * | `status/<replica>.<digest>.ready` | supervisor | Caddy may use the ports of that version |
  * | `supervisor/<n>` | supervisor | claim to be the only supervisor of this directory |
  * | `data/<component>-<ordinal>/` | processes | data of a replica; kept unless volumes are to be deleted |
  * | `volumes/<id>.json` | commands | all data directories that a process set has ever had |

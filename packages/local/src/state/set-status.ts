@@ -1,11 +1,10 @@
-import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { stopSignalSchema } from '@windlass/contract/stop-signal'
-import { mixedMark, unreadyMark } from '@windlass/contract/unready-mark'
+import { isMarkOf, mixedMark, readyMark, unreadyMark } from '@windlass/contract/unready-mark'
 import { deleteOwn } from '@windlass/data/own-files'
 import { type Readiness, type ReportedReadiness, withCondition } from '@windlass/target/observation'
 import { z } from 'zod'
-import { listDocuments, readFileIfPresent, writeFileAtomic } from '../files/atomic-file.ts'
+import { listDocuments, listFiles, readFileIfPresent, writeFileAtomic } from '../files/atomic-file.ts'
 import { fileOfName, type Home, setPrefix } from '../files/home.ts'
 import { parserWithMemory, parseUnsynced } from '../files/json-document.ts'
 import { processIdentitySchema } from '../processes/process-identity.ts'
@@ -96,22 +95,29 @@ export function readSetStatuses(home: Home): SetStatus[] {
 export function writeSetStatus(home: Home, status: SetStatus): void {
   // The marks come first: a rollout stops the next replica as soon as it reads that this one is ready.
   const { replicas } = status
-  const [first] = replicas
-  if (first)
-    setMark(
-      home,
-      mixedMark(first.name),
-      replicas.some(({ digest }) => digest !== first.digest),
-    )
-  // A single replica is never passed over.
-  for (const { name, readiness } of replicas)
-    setMark(home, unreadyMark(name), replicas.length > 1 && readiness.state !== 'ready')
+  setMarks(
+    home,
+    replicas.map(({ name }) => name),
+    marksOf(replicas),
+  )
   writeFileAtomic(statusPath(home, status.id), JSON.stringify(status), { durable: false })
 }
 
-function setMark(home: Home, name: string, isDue: boolean): void {
-  const mark = join(home.status, name)
-  if (isDue === existsSync(mark)) return
-  if (isDue) writeFileAtomic(mark, '', { durable: false })
-  else deleteOwn(mark)
+function marksOf(replicas: readonly ReplicaStatus[]): readonly string[] {
+  const [first] = replicas
+  const ofSet = first && replicas.some(({ digest }) => digest !== first.digest) ? [mixedMark(first.name)] : []
+  const ofReplicas = replicas.flatMap(({ name, digest, readiness }) => {
+    if (readiness.state === 'ready') return readyMark(name, digest)
+    // A single replica is never passed over.
+    return replicas.length > 1 ? unreadyMark(name) : []
+  })
+  return [...ofSet, ...ofReplicas]
+}
+
+/** Writes the desired marks, and deletes all other marks of these replicas. */
+export function setMarks(home: Home, replicas: readonly string[], desired: readonly string[]): void {
+  const present = listFiles(home.status).filter((file) => replicas.some((replica) => isMarkOf(replica, file)))
+  for (const mark of desired)
+    if (!present.includes(mark)) writeFileAtomic(join(home.status, mark), '', { durable: false })
+  for (const mark of present) if (!desired.includes(mark)) deleteOwn(join(home.status, mark))
 }

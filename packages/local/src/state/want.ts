@@ -1,6 +1,5 @@
 import { mkdirSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import { mixedMark, unreadyMark } from '@windlass/contract/unready-mark'
 import { deleteOwn } from '@windlass/data/own-files'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { ProcessSet } from '@windlass/target/process-set'
@@ -22,7 +21,7 @@ import { hiddenValuesFile } from './hidden-values.ts'
 import { configFileOf, holdReplicas } from './render-desired.ts'
 import { revisionRecordFile } from './revision-record.ts'
 import { type ResolvedSecret, secretOfFile } from './secret-files.ts'
-import { readSetStatus, statusPath } from './set-status.ts'
+import { readSetStatus, setMarks, statusPath } from './set-status.ts'
 import { isStateFile } from './state-files.ts'
 import { forgetStop, keepStops } from './stops.ts'
 import { claimedVolumes, claimVolumes } from './volumes.ts'
@@ -157,7 +156,7 @@ export function wantRemoved(home: Home, id: string): number | undefined {
 export function forgetSet(home: Home, id: string): void {
   for (const directory of claimedVolumes(home, id)) {
     forgetStop(home, basename(directory))
-    for (const mark of [unreadyMark, mixedMark]) deleteOwn(join(home.status, mark(basename(directory))))
+    setMarks(home, [basename(directory)], [])
   }
   deleteOwn(join(home.desired, fileOfName(id)))
   deleteOwn(statusPath(home, id))

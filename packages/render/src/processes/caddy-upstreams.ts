@@ -4,6 +4,13 @@ import type { ComponentOf } from '@windlass/stack/component'
 import { originalNameOf } from '@windlass/stack/former-name'
 import { localPort } from '@windlass/stack/replicas'
 import type { Stack } from '@windlass/stack/stack'
+import {
+  caddyData,
+  markDirectory,
+  substitutedUpstreams,
+  upstreamPort,
+  upstreamVariable,
+} from '@windlass/target/caddy-upstreams'
 import { portsOf } from '../object/ports.ts'
 import { watcherOf } from '../object/with-watcher.ts'
 import { routedReplicas } from './compose.ts'
@@ -20,9 +27,6 @@ interface Upstreams {
   readonly isClient: boolean
 }
 
-/** This is the data directory of Caddy, which lies beside those of the other replicas. */
-const ownData = '{env.XDG_DATA_HOME}'
-
 /** The supervisor marks the replicas that are not ready. The watcher marks the nodes of a chain, because it also sees forks. */
 export function upstreamsOf(
   route: ComponentOf<'ingress'>['routes'][number],
@@ -34,8 +38,8 @@ export function upstreamsOf(
   const names = replicas.map((one) => one.name)
   const [watcher = '', service] = Object.entries(components).find(([, one]) => watcherOf(one)) ?? []
   if (!service || watcherOf(service)?.described[name]?.kind !== 'chain')
-    return { names, addresses, isClient, root: `${ownData}/../../status`, marks: names.map(unreadyMark) }
-  const root = `${ownData}/../${originalNameOf({ components }, watcher)}-0`
+    return { names, addresses, isClient, root: markDirectory, marks: names.map(unreadyMark) }
+  const root = `${caddyData}/../${originalNameOf({ components }, watcher)}-0`
   return { names, addresses, isClient, root, marks: replicas.map((_, ordinal) => withdrawalFile(name, ordinal)) }
 }
 
@@ -54,25 +58,9 @@ function replicasOf(
   return { replicas, isClient: component.kind === 'chain' && component.client !== 'windlass' }
 }
 
-/** Caddy cannot drop an upstream without a reload, so `handlers` put the address of a good replica in the place of each marked one. */
-export function judgedUpstreams({ addresses, root, marks }: Upstreams): {
-  readonly handlers: readonly object[]
-  readonly dials: readonly string[]
-} {
-  const forGoodReplicas = (variables: (address: string) => readonly string[]) =>
-    addresses.map((address, ordinal) => ({
-      match: [{ not: [{ file: { root, try_files: [marks[ordinal]] } }] }],
-      handle: [{ handler: 'vars', ...Object.fromEntries(variables(address).map((name) => [name, address])) }],
-    }))
-  const routes = [
-    { handle: [{ handler: 'vars', ...Object.fromEntries(addresses.map((one) => [variableOf(one), one])) }] },
-    ...forGoodReplicas(() => addresses.map(variableOf)),
-    ...forGoodReplicas((address) => [variableOf(address)]),
-  ]
-  return {
-    handlers: [{ handler: 'subroute', routes }],
-    dials: addresses.map((one) => `{http.vars.${variableOf(one)}}`),
-  }
+/** Returns upstreams that pass over the marked replicas. */
+export function judgedUpstreams({ addresses, root, marks }: Upstreams): ReturnType<typeof substitutedUpstreams> {
+  return substitutedUpstreams(addresses, (_, ordinal) => ({ not: [{ file: { root, try_files: [marks[ordinal]] } }] }))
 }
 
 /**
@@ -85,11 +73,11 @@ export function oneVersionHandler({ names: [first = ''], addresses, root, marks 
   const chosen = addresses.map((address, ordinal) => ({
     match: [
       {
-        header: { Cookie: [`*${cookie}=${portOf(address)}*`] },
+        header: { Cookie: [`*${cookie}=${upstreamPort(address)}*`] },
         not: [{ file: { root, try_files: [marks[ordinal]] } }],
       },
     ],
-    handle: [{ handler: 'vars', ...Object.fromEntries(addresses.map((one) => [variableOf(one), address])) }],
+    handle: [{ handler: 'vars', ...Object.fromEntries(addresses.map((one) => [upstreamVariable(one), address])) }],
   }))
   const setCookie = `${cookie}={http.reverse_proxy.upstream.port}; Path=/; Max-Age=300; HttpOnly; SameSite=Lax`
   const pinning = {
@@ -100,12 +88,4 @@ export function oneVersionHandler({ names: [first = ''], addresses, root, marks 
   }
   const handle = [{ handler: 'subroute', routes: [...chosen, { handle: [pinning] }] }]
   return { handler: 'subroute', routes: [{ match: [{ file: { root, try_files: [mixedMark(first)] } }], handle }] }
-}
-
-function variableOf(address: string): string {
-  return `upstream_${portOf(address)}`
-}
-
-function portOf(address: string): string | undefined {
-  return address.split(':').at(-1)
 }

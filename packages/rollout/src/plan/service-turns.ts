@@ -1,10 +1,16 @@
 import { processSetSchema } from '@windlass/target/process-set'
 import type { Workload } from '@windlass/target/resource'
+import type { FieldChange } from './plan.ts'
 import { changesSinceApplied, type ResourceStep } from './plan-context.ts'
 
 /** Whether a workload is a service on one machine whose replicas are replaced one at a time. It has no quorum to keep. */
 export function isRollingService(workload: Workload | undefined): boolean {
   return workload?.rolling.kind === 'in-turn' && workload.resource.startsWith('processes/')
+}
+
+/** Whether a change of a process set adds or removes replicas, as opposed to changing the ports or variables of one. */
+export function isScaling({ path }: FieldChange): boolean {
+  return /^replicas(\[[^\]]*\])?$/.test(path)
 }
 
 /**
@@ -14,7 +20,7 @@ export function isRollingService(workload: Workload | undefined): boolean {
 export function skipsTurns({ context, resource, workload }: ResourceStep): boolean {
   if (!isRollingService(workload)) return false
   const changes = changesSinceApplied(context, resource)
-  if (changes.length > 0 && changes.every(({ path }) => path.startsWith('replicas'))) return true
+  if (changes.length > 0 && changes.every(isScaling)) return true
   const desired = processSetSchema.safeParse(resource.body).data?.replicas ?? []
   return (context.observed.get(resource.id)?.replicas ?? []).some(({ ordinal, addresses }) =>
     desired

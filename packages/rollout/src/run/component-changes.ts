@@ -3,6 +3,7 @@ import { isJobWorkload, type Rendered } from '@windlass/target/resource'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
 import { hasEffect } from '../plan/operation-effect.ts'
 import { changesOnlyBackup } from '../plan/plan-context.ts'
+import { isRollingService, isScaling } from '../plan/service-turns.ts'
 import type { ComponentChange } from './rollout-event.ts'
 
 /** Lists the components that a plan changes. Deleting old objects of a component that stays is no change of it. */
@@ -60,14 +61,12 @@ function effectOf(changes: readonly AnyOperation[], rendered: Rendered): Compone
   return areAll('restart-replica') || areAll('replace-replica') ? 'restarted' : 'updated'
 }
 
-function replacesAllProcesses(
-  { kind, resource, difference }: AnyOperation,
-  { workloads, resources }: Rendered,
-): boolean {
+function replacesAllProcesses(operation: AnyOperation, { workloads, resources }: Rendered): boolean {
+  const { kind, resource, difference } = operation
   const isReloaded = kind === 'apply' && difference.every(({ path }) => path.startsWith('config.apps.'))
   if (isReloaded && reloadsConfig(resources.find(({ id }) => id === resource)?.body)) return false
   const workload = workloads.find((one) => one.resource === resource)
-  const isAtOnce = workload?.replicas === 1 || (kind === 'apply' && workload?.rolling.kind === 'together')
-  const isScaled = difference.some(({ path }) => /^replicas(\[[^\]]*\])?$/.test(path))
-  return isAtOnce && resource.startsWith('processes/') && !isScaled
+  const hasNoTurns = operation.kind === 'apply' && operation.replicas === 'all' && isRollingService(workload)
+  const isAtOnce = workload?.replicas === 1 || (kind === 'apply' && workload?.rolling.kind === 'together') || hasNoTurns
+  return isAtOnce && resource.startsWith('processes/') && !difference.some(isScaling)
 }

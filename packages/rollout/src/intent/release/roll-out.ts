@@ -50,7 +50,7 @@ import { completeAdoption } from './complete-adoption.ts'
 import { fallbackRelease, recoverRelease, runsWhole, stoppedFallback } from './fallback-release.ts'
 import { awaitHaltHeights } from './halt-height.ts'
 import { impatientProbes } from './impatient-probes.ts'
-import { outageWarnings } from './outage-warnings.ts'
+import { outageWarnings, revertedCalleeWarnings } from './outage-warnings.ts'
 import { findOutputJobs, sparedAmong, withOutputJobs } from './output-jobs.ts'
 import { startRelease } from './record-release.ts'
 import type { LockedContext, Preparation, ReleaseEnd, WantedRelease } from './release-context.ts'
@@ -337,6 +337,7 @@ async function planFromState(
       ...overdue.map((job) => overdueWarning(job, kept)),
       ...setups.map(({ job, store }) => `${job.component} runs again, because the data of ${store} is gone.`),
       ...(options.isDryRun ? outageWarnings(kept, description, observation) : []),
+      ...revertedCalleeWarnings(kept, description),
       ...changedKeyWarnings(situation),
       ...(await arrivingKeyWarnings({ changeContext: context, plan: kept, situation })),
       ...impatientProbes(wanted, lastDeployed(releases)),

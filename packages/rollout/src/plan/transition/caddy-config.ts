@@ -1,3 +1,5 @@
+import { upstreamPort } from '@windlass/target/caddy-upstreams'
+
 /** A route in the configuration that Windlass renders for Caddy. */
 export interface CaddyRoute {
   readonly match?: readonly { readonly host: readonly string[]; readonly path: readonly string[] }[]
@@ -12,16 +14,11 @@ export function routeListsOf(body: unknown): readonly CaddyRoute[][] {
 }
 
 export function proxyRoutes(body: unknown): readonly CaddyRoute[] {
-  return routeListsOf(body).flatMap((routes) => routes.filter((route) => upstreamsOf(route).length > 0))
+  return routeListsOf(body).flatMap((routes) => routes.filter((route) => upstreamPortsOf(route).length > 0))
 }
 
-export function upstreamsOf({ handle }: CaddyRoute): readonly { readonly dial: string }[] {
-  return handle.at(-1)?.upstreams ?? []
-}
-
-/** An upstream is an address, or a variable whose name ends with the port. */
-export function upstreamPortsOf(route: CaddyRoute): readonly number[] {
-  return upstreamsOf(route).map(({ dial }) => Number(/(\d+)\}?$/.exec(dial)?.[1]))
+export function upstreamPortsOf({ handle }: CaddyRoute): readonly number[] {
+  return (handle.at(-1)?.upstreams ?? []).map(({ dial }) => upstreamPort(dial))
 }
 
 /** Reduces the servers of a Caddy to what a reader of a plan needs: the ports behind each host and path. */

@@ -1,5 +1,5 @@
 import { canonicalJson } from '@windlass/target/canonical-json'
-import { processSetSchema, reloadsConfig } from '@windlass/target/process-set'
+import { reloadsConfig } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'
 import { inStages, withoutOperations, withPredecessors } from '../operation-graph.ts'
 import type { Operation, OperationOf } from '../plan.ts'
@@ -128,7 +128,7 @@ function withRoutesEarly(
 function transitionalVersion(context: PlanContext, desired: Resource, outgoing: Outgoing): Resource | undefined {
   const applied = appliedVersion(context, desired.id)
   if (applied && isOwnPolicy(desired)) return formerPolicy(applied, desired, outgoing)
-  if (applied && reloadsConfig(desired.body)) return wideEntry(applied, desired, movedPorts(context))
+  if (applied && reloadsConfig(desired.body)) return wideEntry(context, applied, desired)
   const service = wideService(context, desired)
   if (service === undefined || context.gates !== 'none') return service
   context.warnings.push(
@@ -154,15 +154,4 @@ function outgoingIn(context: PlanContext, planned: readonly Operation[]): Outgoi
     hasOldPods: (selector) => selector !== undefined && selectors.includes(canonicalJson(selector)),
     hasOldRoutes: planned.some(({ kind, resource }) => kind !== 'gate' && isRouting(resource)),
   }
-}
-
-/** Pairs each port that a process set on one machine gives up with each port that it gains. */
-function movedPorts(context: PlanContext): Parameters<typeof wideEntry>[2] {
-  const portsOf = (resource: Resource | undefined) =>
-    Object.values(processSetSchema.safeParse(resource?.body).data?.replicas[0]?.ports ?? {})
-  return context.rendered.resources.flatMap((desired) => {
-    const [before, next] = [portsOf(appliedVersion(context, desired.id)), portsOf(desired)]
-    const gained = next.filter((port) => !before.includes(port))
-    return before.filter((port) => !next.includes(port)).flatMap((from) => gained.map((to) => ({ from, to })))
-  })
 }

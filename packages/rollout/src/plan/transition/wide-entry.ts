@@ -1,36 +1,64 @@
+import { readyMark } from '@windlass/contract/unready-mark'
+import { markDirectory, substitutedUpstreams, upstreamPort } from '@windlass/target/caddy-upstreams'
 import { canonicalJson, digestOf } from '@windlass/target/canonical-json'
-import { reloadsConfig } from '@windlass/target/process-set'
+import { processSetSchema, reloadsConfig } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'
-import { proxyRoutes, upstreamPortsOf, upstreamsOf } from './caddy-config.ts'
+import { appliedVersion, type PlanContext } from '../plan-context.ts'
+import { proxyRoutes, upstreamPortsOf } from './caddy-config.ts'
+
+/** A port of one version of a replica, and the file that exists while that version is ready. */
+interface Listener {
+  readonly ordinal: number
+  readonly port: number
+  readonly mark: string
+}
 
 /**
  * Returns the running version of Caddy with the desired upstreams added to each route whose service moves to other ports, or
- * `undefined` if none does. Caddy passes over the ports on which nothing listens.
+ * `undefined` if none does. It dials only the ports of ready replicas, because Caddy 2.6 loses the body of a request that it retries.
  */
-export function wideEntry(
-  applied: Resource,
-  desired: Resource,
-  movedPorts: readonly { readonly from: number; readonly to: number }[],
-): Resource | undefined {
+export function wideEntry(context: PlanContext, applied: Resource, desired: Resource): Resource | undefined {
   if (!reloadsConfig(applied.body)) return undefined
+  const sets = context.rendered.resources.map((resource) => ({
+    before: listenersOf(appliedVersion(context, resource.id)),
+    after: listenersOf(resource),
+  }))
   const body = structuredClone(applied.body)
   for (const route of proxyRoutes(body)) {
     const next = proxyRoutes(desired.body).find(({ match }) => canonicalJson(match) === canonicalJson(route.match))
-    if (
-      !next ||
-      !movedPorts.some(({ from, to }) => upstreamPortsOf(route).includes(from) && upstreamPortsOf(next).includes(to))
-    )
-      continue
-    const variables = [route, next].flatMap(({ handle }) => handle.slice(0, -1).slice(0, 1))
+    const [from, to] = [upstreamPortsOf(route), next ? upstreamPortsOf(next) : []]
+    const moved = sets.find(({ before, after }) => hasOwnPort(before, after, from) && hasOwnPort(after, before, to))
+    if (moved === undefined) continue
+    const listeners = [...moved.before, ...moved.after]
+    const addresses = [...new Set([...from, ...to])].map((port) => `127.0.0.1:${port}`)
+    const { handlers, dials } = substitutedUpstreams(addresses, (address) => {
+      const marks = listeners.filter(({ port }) => port === upstreamPort(address)).map(({ mark }) => mark)
+      return { file: { root: markDirectory, try_files: marks } }
+    })
     const proxy = {
       ...route.handle.at(-1),
-      upstreams: [route, next].flatMap(upstreamsOf),
-      // The ports that listen keep changing, so Caddy must not remember a failure, and has to try another one soon.
+      upstreams: dials.map((dial) => ({ dial })),
+      // While no replica is ready, Caddy must not remember a failure, and has to try another port soon.
       health_checks: {},
       load_balancing: { selection_policy: { policy: 'random' }, try_duration: '5s', try_interval: '10ms' },
     }
-    route.handle.splice(0, route.handle.length, ...variables, proxy)
+    route.handle.splice(0, route.handle.length, ...handlers, proxy)
   }
   const digest = digestOf(body)
   return digest === digestOf(applied.body) ? undefined : { ...applied, body, digest }
+}
+
+function listenersOf(resource: Resource | undefined): readonly Listener[] {
+  if (resource === undefined) return []
+  const replicas = processSetSchema.safeParse(resource.body).data?.replicas ?? []
+  return replicas.flatMap(({ name, ports }, ordinal) =>
+    Object.values(ports).map((port) => ({ ordinal, port, mark: readyMark(name, resource.digest) })),
+  )
+}
+
+/** Whether the first replica has one of the routed ports in this version, but not in the other one. */
+function hasOwnPort(version: readonly Listener[], other: readonly Listener[], routed: readonly number[]): boolean {
+  const has = (listeners: readonly Listener[], port: number) =>
+    listeners.some((one) => one.ordinal === 0 && one.port === port)
+  return routed.some((port) => has(version, port) && !has(other, port))
 }
