@@ -72,8 +72,12 @@ test('a restore names the job that its data has missed, and the command that it 
   const { stderr } = await place.done(['restore', 'db', '--yes'])
   expect(stderr).toMatch(/may lack what migrate wrote in release 2.*`windlass restart migrate`/)
   expect(place.read(rows)).toBe('rows')
+  place.write(rows, 'newer rows')
   await place.done(['restart', 'migrate'])
-  expect(place.read(rows)).toBe('rows migrated')
+  expect(place.read(rows)).toBe('newer rows migrated')
+  // The migration may have been the reason for the restore, so the restart has backed up what was written since.
+  await place.done(['restore', 'db', '--yes'])
+  expect(place.read(rows)).toBe('newer rows')
 })
 
 test('a rollback over new code returns to the backup, and an undo warns of the newer data', async () => {

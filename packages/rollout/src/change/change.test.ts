@@ -208,6 +208,12 @@ describe('a rollback with data', () => {
     })
   })
 
+  it('is not needed if the migration is repeated, and then its client restarts too', async () => {
+    const shop = await shopAfter({ version: 2 })
+    const advice = { kind: 'undone-migration', command: 'windlass restart migrate api' }
+    expect(await shop.type(commandOf('restore'))).toMatchObject({ unverified: [advice, advice] })
+  })
+
   it('raises no doubt about the schema when a later restore is undone', async () => {
     const shop = await shopAfter({ version: 2 })
     await shop.type(withData)

@@ -33,6 +33,13 @@ export interface ActionFacts {
 export interface WantedAction extends Pick<ChangeHeading, 'what' | 'command' | 'lock'> {
   /** Makes the plan, and throws if the action must not start. Changes nothing. */
   readonly plan: (facts: ActionFacts) => RunnablePlan | Promise<RunnablePlan>
+  /** Runs under the lock before the first step, and throws if the action must not begin. */
+  readonly before?:
+    | ((
+        held: HeldChangeContext,
+        facts: Pick<ActionFacts, 'releases'> & { readonly plan: RunnablePlan },
+      ) => Promise<void>)
+    | undefined
   /** Updates other records once the plan has completed, while the lock is still held. */
   readonly afterwards?:
     | ((changeContext: Pick<ChangeContext, 'target' | 'signal'>, plan: RunnablePlan) => Promise<void>)
@@ -90,10 +97,12 @@ export function actionIntent(wanted: WantedAction): ActionIntent {
           isEmpty ? facts : { ...facts, wanted: { rendered: plan.rendered, description } },
         ),
         ask: async (checked) => (isEmpty || !agrees || (await agrees(checked)) ? undefined : { state: 'declined' }),
-        begin: async (held, checked) =>
-          isEmpty
-            ? { result: { state: 'unchanged' }, verdict: withUnverifiedChecks(verified, plan.unverified ?? []) }
-            : beginAction(held, wanted, { plan: checked, release }),
+        async begin(held, checked) {
+          if (isEmpty)
+            return { result: { state: 'unchanged' }, verdict: withUnverifiedChecks(verified, plan.unverified ?? []) }
+          await wanted.before?.(held, { plan: checked, releases: facts.releases })
+          return beginAction(held, wanted, { plan: checked, release })
+        },
       }
     },
   }

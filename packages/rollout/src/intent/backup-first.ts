@@ -84,27 +84,32 @@ export const backupFirst: Preparation = async (facts) => {
         .catch((error: unknown) => say(`That backup would fail: ${describeError(error).message}`))
       continue
     }
-    const emit = (event: RolloutEvent) => {
-      if (event.type === 'operation-progress') say(event.verdict.reason)
-    }
-    const backup = {
+    await backUpOrRefuse(changeContext, {
       release: { rendered, isApplied: true },
       backedUp,
       report: say,
       consents,
       beforeRelease: { isHalted },
-    }
-    const unverified = await backUp({ ...changeContext, emit }, backup).catch((cause: unknown) => {
-      if (!isCodedError(cause)) throw cause
-      const message = `Nothing was changed: ${component} could not be backed up. ${cause.message}`
-      const hint = 'Correct the cause, or pass --no-backup to go on without a backup.'
-      throw new CodedError('WINDLASS_BACKUP_FAILED', message, { hint, cause })
     })
-    for (const { what } of unverified) say(`warning: ${what}`)
     // A failed release may have migrated this data. Its backup must not replace the one from before that.
     if (plan.intent.kind === 'rollback' && plan.intent.to === current.number) continue
     await recordBackup({ volumes, records, backedUp, request }, owner, { isRetry })
   }
+}
+
+/** Takes a backup without which a change must not begin. Throws `WINDLASS_BACKUP_FAILED`. */
+export async function backUpOrRefuse(...[changeContext, backup]: Parameters<typeof backUp>): Promise<void> {
+  const { backedUp, report } = backup
+  const emit = (event: RolloutEvent) => {
+    if (event.type === 'operation-progress') report(event.verdict.reason)
+  }
+  const unverified = await backUp({ ...changeContext, emit }, backup).catch((cause: unknown) => {
+    if (!isCodedError(cause)) throw cause
+    const message = `Nothing was changed: ${backedUp.component} could not be backed up. ${cause.message}`
+    const hint = 'Correct the cause, or pass --no-backup to go on without a backup.'
+    throw new CodedError('WINDLASS_BACKUP_FAILED', message, { hint, cause })
+  })
+  for (const { what } of unverified) report(`warning: ${what}`)
 }
 
 const listingMs = 20_000
@@ -133,7 +138,7 @@ async function lastBackupNote(
   }
 }
 
-function stopNotice({ component, stopsReplicas, replicas }: BackedUpComponent): string {
+export function stopNotice({ component, stopsReplicas, replicas }: BackedUpComponent): string {
   if (!stopsReplicas) return ''
   return replicas.length > 1
     ? ' The backup stops its replicas one at a time.'

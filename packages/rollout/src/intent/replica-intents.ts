@@ -9,17 +9,23 @@ import { forgetMissedHalts } from '../records/missed-halts.ts'
 import { jailedKeys, jailWarnings } from '../verdict/key-standings.ts'
 import { type ActionFacts, type ActionIntent, actionIntent } from './action-intent.ts'
 import { appliedRendered } from './applied-rendered.ts'
+import { backUpBeforeRerun } from './backup-before-rerun.ts'
 import { planRestart, type ReplicaChoice, type RestartOptions } from './plan-restart.ts'
 import { planStart, planStop } from './plan-stop.ts'
 
 /** Finds the replicas that a name means. Throws if it means none. */
 type Select = (name: string | undefined, resources: readonly ObservedResource[]) => ReplicaChoice
 
-/** Restarts replicas one after the other, each only after the one before has passed its gates. */
-export function restartIntent(names: readonly string[], select: Select): ActionIntent {
+/** Restarts replicas one after the other, each only after the one before has passed its gates. Without `backups`, it takes none. */
+export function restartIntent(
+  names: readonly string[],
+  select: Select,
+  backups?: { readonly report: (line: string) => void },
+): ActionIntent {
   return actionIntent({
     ...headingOf('restart', ...names),
     plan: (facts) => planRestart(chosenIn(facts, names, select)),
+    before: backups && ((held, facts) => backUpBeforeRerun(held, facts, backups.report)),
   })
 }
 

@@ -1,6 +1,7 @@
 import type { Unverified } from '@windlass/facts/gate-state'
 import type { DescribedRelease } from '@windlass/target/holders-of'
 import { isJobWorkload, type Rendered, type Resource } from '@windlass/target/resource'
+import { clientsOf } from '../plan/data-clients.ts'
 import { changedMigrators, type Migrator, migratorsOf } from '../plan/may-migrate.ts'
 import { readRestore } from '../plan/restore-record.ts'
 import type { TargetContext } from '../plan/target-context.ts'
@@ -40,12 +41,13 @@ export function missedJobWarnings(
     dataMs,
     releases.filter(({ status }) => status === 'deployed'),
   )
+  const release = { rendered, description: lastDeployed(releases)?.description }
   return rendered.resources.flatMap((resource) => {
     const { id: job, component, needs } = resource
     const run = needs.includes(id) && runs.findLast((one) => one.job === job)
     const writer = releaseAt(releases, dataMs)
     if (!run || (writer && runsRevision(writer, resource))) return []
-    return `This data may lack what ${component} wrote in release ${run.release}. To run that job again afterwards: \`windlass restart ${component}\`.`
+    return `This data may lack what ${component} wrote in release ${run.release}. To run that job again afterwards: \`${rerunCommand(resource, id, release)}\`.`
   })
 }
 
@@ -65,13 +67,10 @@ export function unverifiedSchemaChanges(
   )
   if (running === undefined || writer === undefined) return []
   // An earlier restore may have taken that migration away again.
-  const exchange = actions.findLast(
-    ({ status, finishedAtMs = 0, operations }) =>
-      status === 'done' &&
-      finishedAtMs > writer.createdAtMs &&
-      finishedAtMs <= dataMs &&
-      operations.some((one) => one.kind === 'exchange-volumes' && one.component === component),
+  const meanwhile = actions.filter(
+    ({ finishedAtMs = 0 }) => finishedAtMs > writer.createdAtMs && finishedAtMs <= dataMs,
   )
+  const exchange = exchangeSinceRerun(meanwhile, component, jobsOf(writer))
   const fill = exchange?.operations
     .filter((one) => one.kind === 'fill-volumes')
     .find((one) => one.component === component)
@@ -82,12 +81,49 @@ export function unverifiedSchemaChanges(
       .map(({ resource }) => resource.digest)
       .join()
   if (revisionsOf(writer) === revisionsOf(running)) return []
-  const job = jobsOf(running)[0]?.resource.component
+  const job = jobsOf(running)[0]?.resource
   const what = `${component} has the schema of release ${writer.number}, which may not fit release ${running.number}`
   const isOlder = job !== undefined && running.createdAtMs > dataMs && running.intent.kind !== 'rollback'
   if (!isOlder) return [{ what, command: 'windlass logs', kind: 'restored-data', subject: component }]
   const resource = running.rendered.workloads.find((one) => one.component === component)?.resource
-  return [{ what, command: `windlass restart ${job}`, kind: 'undone-migration', subject: job, resource }]
+  return [
+    {
+      what: `${what} (if ${job.component} has damaged the data, roll back or deploy a correction instead of repeating it)`,
+      command: rerunCommand(job, resource, running),
+      kind: 'undone-migration',
+      subject: job.component,
+      resource,
+    },
+  ]
+}
+
+/** Returns the last action that has exchanged the data of a component, unless a restart has repeated one of these jobs since. */
+export function exchangeSinceRerun(
+  actions: readonly Action[],
+  component: string,
+  jobs: readonly Migrator[],
+): Action | undefined {
+  const done = actions.filter(({ status }) => status === 'done')
+  const rerun = done.findLastIndex(({ operations }) =>
+    operations.some(
+      (one) => one.kind === 'restart-replica' && jobs.some(({ resource }) => resource.id === one.resource),
+    ),
+  )
+  return done
+    .slice(rerun + 1)
+    .findLast(({ operations }) =>
+      operations.some((one) => one.kind === 'exchange-volumes' && one.component === component),
+    )
+}
+
+/** Returns the command that repeats a job, and then restarts the clients that wait for it, which may read its work only at their start. */
+function rerunCommand(job: Resource, storeId: string | undefined, release: DescribedRelease): string {
+  const clients = storeId === undefined ? [] : clientsOf(release, storeId)
+  const waiting = clients.filter(
+    ({ resource, exemption }) =>
+      !exemption && resource.needs.includes(job.id) && !isJobWorkload(release.rendered, resource.id),
+  )
+  return ['windlass restart', job.component, ...waiting.map(({ name }) => name)].join(' ')
 }
 
 /** Returns the last release after `sinceMs` that has run a changed migration on the data of a component. */

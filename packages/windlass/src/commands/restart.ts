@@ -22,6 +22,7 @@ import { type Selection, selection } from './logs.ts'
 interface RestartFlags extends RunningFlags {
   readonly component: readonly string[]
   readonly dryRun: boolean
+  readonly backup?: boolean
   readonly acceptQuorumLoss: boolean
 }
 
@@ -33,7 +34,7 @@ export async function restart(options: RestartFlags, context: CommandContext): P
   if (stack) sayWarningLines(forgottenAlerts(stack, names.length > 0 ? names : Object.keys(stack.components)), context)
   if (stack && !isDryRun) await awaitCachePasswords(target, stack, context)
   using reporter = await chooseReporter(context)
-  const intent = restartIntent(names, replicaSelection)
+  const intent = restartIntent(names, replicaSelection, options.backup === false ? undefined : { report: reporter.say })
   const changeContext = procedureOf('restart', keepingOutputs(target), context, reporter)
   const result = await change(changeContext, intent, { consents: consentsOf(options), isDryRun })
   const restarted = result.plan.operations.flatMap((one) => (one.kind === 'restart-replica' ? one.name : []))

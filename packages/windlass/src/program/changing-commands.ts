@@ -50,6 +50,7 @@ export function addChangingCommands(program: Command, run: Run): void {
   verifying(running(program.command('restart')))
     .argument('[component...]', 'only these components, workloads or replicas: node, node-0')
     .option('--dry-run', 'only show the plan', false)
+    .option('--no-backup', 'do not back up restored data before its migration runs again')
     .description('restart replicas without your edits, one at a time and each verified')
     .action(run(async () => (await import('../commands/restart.ts')).restart))
 

@@ -1,0 +1,45 @@
+import type { HeldChangeContext } from '../change/change-context.ts'
+import type { RunnablePlan } from '../plan/action-operation.ts'
+import { noConsents } from '../plan/consent.ts'
+import { readActions } from '../records/action-history.ts'
+import { expectedRelease } from '../records/history.ts'
+import type { Release } from '../records/release.ts'
+import { exchangeSinceRerun, migratingJobs } from '../records/restored-jobs.ts'
+import { backUpOrRefuse, stopNotice } from './backup-first.ts'
+
+/**
+ * Backs up restored data before a restart repeats a migration on it, as a deploy would. That migration may have been the reason for
+ * the restore. Throws `WINDLASS_BACKUP_FAILED`.
+ */
+export async function backUpBeforeRerun(
+  context: HeldChangeContext,
+  { plan, releases }: { readonly plan: RunnablePlan; readonly releases: readonly Release[] },
+  report: (line: string) => void,
+): Promise<void> {
+  const running = expectedRelease(releases)
+  if (running === undefined) return
+  const jobs = migratingJobs(running).filter(({ resource }) =>
+    plan.operations.some((one) => one.resource === resource.id),
+  )
+  if (jobs.length === 0) return
+  const actions = await readActions({ records: context.target.records, signal: context.signal })
+  const release = { rendered: running.rendered, isApplied: true }
+  for (const backedUp of context.target.volumes?.backedUp(running.rendered) ?? []) {
+    const { component } = backedUp
+    const job = jobs.find(
+      (one) =>
+        one.others.includes(component) && exchangeSinceRerun(actions, component, [one])?.release === running.number,
+    )
+    if (job === undefined) continue
+    report(
+      `${component} is backed up first: ${job.resource.component} migrates its restored data.${stopNotice(backedUp)}`,
+    )
+    await backUpOrRefuse(context, {
+      release,
+      backedUp,
+      report,
+      consents: noConsents,
+      beforeRelease: { isHalted: false },
+    })
+  }
+}
