@@ -224,7 +224,7 @@ function stoppedStore(store: BackedUpComponent, request: ClientRequest): readonl
   const observed = resources.find(({ id }) => id === store.resource)
   if (!observed?.stopped || !isAllStopped(observed) || findClients(request, [store]).length === 0) return []
   return observed.stopped.map(({ name }) => ({
-    what: `${name} is stopped, so no client has run with this data`,
+    what: `${name} is stopped, so its clients cannot read this data yet`,
     topic: `stop of ${name}`,
     command: `windlass start ${commandNameOf(observed, resources)}`,
     kind: 'stopped-replica',
