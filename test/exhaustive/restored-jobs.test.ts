@@ -37,6 +37,7 @@ test.for([
   { name: 'db', commands: ['rollback', 'restore db --yes'] },
   { name: 'db', commands: ['restore db --yes', 'rollback'] },
   { name: 'db', commands: ['rollback --restore', 'deploy', 'rollback'] },
+  { name: 'db', commands: ['restore db --yes', 'restart migrate', 'rollback 2'] },
   { name: 'store', commands: ['rollback --restore'] },
 ])('after $commands, the next deploy leaves $name migrated once', async ({ name, commands }) => {
   await using place = await Place.make()

@@ -5,7 +5,7 @@ import { clientsOf } from '../plan/data-clients.ts'
 import { changedMigrators, type Migrator, migratorsOf } from '../plan/may-migrate.ts'
 import { readRestore } from '../plan/restore-record.ts'
 import type { TargetContext } from '../plan/target-context.ts'
-import type { Action } from './action-history.ts'
+import { type Action, readActions } from './action-history.ts'
 import { lastDeployed, readHistory, releaseAt } from './history.ts'
 import type { Release } from './release.ts'
 
@@ -104,11 +104,7 @@ export function exchangeSinceRerun(
   jobs: readonly Migrator[],
 ): Action | undefined {
   const done = actions.filter(({ status }) => status === 'done')
-  const rerun = done.findLastIndex(({ operations }) =>
-    operations.some(
-      (one) => one.kind === 'restart-replica' && jobs.some(({ resource }) => resource.id === one.resource),
-    ),
-  )
+  const rerun = done.findLastIndex((action) => jobs.some(({ resource }) => repeats(action, resource)))
   return done
     .slice(rerun + 1)
     .findLast(({ operations }) =>
@@ -151,7 +147,7 @@ function jobRunsSince(sinceMs: number, releases: readonly Release[]) {
 
 type JobContext = Pick<TargetContext, 'target' | 'signal'>
 
-/** Returns the ids of the jobs of `release` that may migrate, and whose work a restore has taken away. */
+/** Returns the ids of the jobs of `release` that may migrate, and whose work a restore has taken away and no restart has repeated. */
 export async function undoneJobs(
   context: JobContext,
   release: DescribedRelease,
@@ -165,10 +161,15 @@ export async function undoneJobs(
   for (const { component, resource: store, restore } of await lastRestores(context, releases)) {
     if (restore.state !== 'restored') continue
     const dataMs = Math.min(...restore.volumes.map(({ atMs }) => atMs))
+    const actions = await readActions({ records, signal: context.signal })
+    const later = actions.filter(({ createdAtMs }) => createdAtMs > restore.startedAtMs)
     const name = release.rendered.resources.find(({ id }) => id === store)?.component ?? component
     for (const { resource } of jobs.filter(({ others }) => others.length === 0 || others.includes(name))) {
       const ranAtMs = releases.findLast((one) => runsRevision(one, resource))?.createdAtMs
-      if (ranAtMs !== undefined && ranAtMs >= dataMs && ranAtMs <= restore.startedAtMs) undone.add(resource.id)
+      if (ranAtMs === undefined || ranAtMs < dataMs || ranAtMs > restore.startedAtMs) continue
+      const numbers = releases.filter((one) => hasRevision(one, resource)).map(({ number }) => number)
+      if (!later.some((action) => repeats(action, resource) && numbers.includes(action.release ?? 0)))
+        undone.add(resource.id)
     }
   }
   return [...undone]
@@ -189,7 +190,17 @@ export function migratingJobs(release: DescribedRelease): readonly Migrator[] {
   return [...migratorsOf(release).values()].filter(({ kind }) => kind === 'job')
 }
 
-function runsRevision(release: Release, { id, digest }: Resource): boolean {
-  const hasRevision = release.rendered.resources.some((one) => one.id === id && one.digest === digest)
-  return hasRevision && release.operations.some((one) => one.kind === 'apply' && !one.hasRun && one.resource === id)
+function repeats({ status, operations }: Action, job: Resource): boolean {
+  return status === 'done' && operations.some(({ kind, resource }) => kind === 'restart-replica' && resource === job.id)
+}
+
+function hasRevision({ rendered }: Release, { id, digest }: Resource): boolean {
+  return rendered.resources.some((one) => one.id === id && one.digest === digest)
+}
+
+function runsRevision(release: Release, job: Resource): boolean {
+  return (
+    hasRevision(release, job) &&
+    release.operations.some((one) => one.kind === 'apply' && !one.hasRun && one.resource === job.id)
+  )
 }
