@@ -98,7 +98,7 @@ test('a restore restarts the clients in a compose project, names their changed l
   await using place = await Place.make({ ownProcess: true })
   const db = {
     image,
-    environment: { ...variables, POSTGRES_PASSWORD: 'for-tests' },
+    environment: { ...variables, POSTGRES_PASSWORD: 'for-tests', PGPASSWORD: 'for-tests' },
     volumes: [`data:${dataPath}`],
     healthcheck: { test: ['CMD', 'pg_isready'], interval: '1s', retries: 120 },
   }
