@@ -19,11 +19,11 @@ export function outageWarnings(plan: Plan, description: unknown, observation: Ob
 /** Names the services that a rollback reverts before their callers. It keeps that order, because the fault may lie in them. */
 export function revertedCalleeWarnings(plan: Plan, description: unknown): readonly string[] {
   if (plan.intent.kind !== 'rollback') return []
-  const components: Readonly<Record<string, Component>> = Object(description).components ?? {}
+  const components: Readonly<Record<string, Partial<Component>>> = Object(description).components ?? {}
   const reverted = componentChanges(plan)
     .filter(({ component, effect }) => effect === 'updated' && components[component]?.kind === 'service')
     .map(({ component }) => component)
-  const calleesOf = (caller: string) => components[caller]?.needs.filter((name) => reverted.includes(name)) ?? []
+  const calleesOf = (caller: string) => components[caller]?.needs?.filter((name) => reverted.includes(name)) ?? []
   const callers = reverted.filter((name) => calleesOf(name).length > 0)
   if (callers.length === 0) return []
   const callees = new Set(callers.flatMap(calleesOf))
