@@ -42,7 +42,12 @@ const patient = { testTimeout: 600_000, hookTimeout: 600_000, expect: { poll: { 
 /** The waits of these tests fail sooner if nothing progresses. Tests of other programs wait for the timers of these. */
 const watchful = {
   ...patient,
-  setupFiles: [fixedSeed, 'test/harness/measure-file.ts', 'test/harness/patient-polls.ts'],
+  setupFiles: [
+    fixedSeed,
+    'test/harness/measure-file.ts',
+    'test/harness/patient-polls.ts',
+    'test/harness/stop-simulations.ts',
+  ],
 }
 /**
  * Tests with processes wait half of their time. Vitest runs projects with different numbers of workers only one after

@@ -5,6 +5,14 @@ interface Timer {
   readonly wake: () => void
 }
 
+const pendingJumps = new Set<NodeJS.Immediate>()
+
+/** Stops every clock on which something still waits. */
+export function stopSimulatedClocks(): void {
+  for (const jump of pendingJumps) clearImmediate(jump)
+  pendingJumps.clear()
+}
+
 /**
  * Time that passes only when nothing else is left to do: it jumps to the next timer once all promises have settled.
  *
@@ -44,11 +52,13 @@ export class SimulatedClock implements Clock {
   #schedule(): void {
     if (this.#scheduled || this.#timers.length === 0) return
     this.#scheduled = true
-    setImmediate(() => {
+    const jump = setImmediate(() => {
+      pendingJumps.delete(jump)
       this.#scheduled = false
       this.#jump()
       this.#schedule()
     })
+    pendingJumps.add(jump)
   }
 
   #jump(): void {

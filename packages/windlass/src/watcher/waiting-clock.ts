@@ -1,8 +1,14 @@
 import { type Clock, systemClock } from '@windlass/facts/clock'
 
-const nowMs = () => performance.timeOrigin + performance.nodeTiming.idleTime
+/** Work counts a little, because no deadline would otherwise end in a process that never waits. */
+const workWeight = 0.1
 
-/** A clock that advances only while this process waits, so that its own work on a busy machine uses up no deadline. */
+function nowMs(): number {
+  const waitedMs = performance.nodeTiming.idleTime
+  return performance.timeOrigin + waitedMs + (performance.now() - waitedMs) * workWeight
+}
+
+/** A clock that slows down while this process works, so that its own work on a busy machine does not use up a deadline. */
 export const waitingClock: Clock = {
   nowMs,
   async sleep({ ms, signal }) {
