@@ -8,7 +8,7 @@ const rows = 'home/data/db-0/rows'
 
 /** Starts a database whose rows are backed up. The job `migrate` appends to them. */
 async function startDatabase(place: Place) {
-  const describe = ({ name = 'db', isMigrated = false }) => {
+  const describe = ({ name = 'db', isMigrated = false, others = {} }) => {
     const copies = { to: join(place.directory, 'copies'), password: { from: 'file', path: 'password' } }
     const database = {
       kind: 'database',
@@ -21,7 +21,10 @@ async function startDatabase(place: Place) {
     const script = `fs.appendFileSync(${JSON.stringify(join(place.directory, rows))}, ' migrated')`
     const migrate = isMigrated ? { kind: 'job', run: [process.execPath, '-e', script], needs: [name] } : undefined
     const watcher = { kind: 'watcher', ports: { api: place.ports.api } }
-    place.write('windlass.yaml', JSON.stringify({ name: 'shop', components: { [name]: database, migrate, watcher } }))
+    place.write(
+      'windlass.yaml',
+      JSON.stringify({ name: 'shop', components: { [name]: database, migrate, watcher, ...others } }),
+    )
   }
   place.write('password', 'for-tests')
   mkdirSync(join(place.directory, 'db'))
@@ -77,6 +80,22 @@ test('a restore names the job that its data has missed, and the command that it 
   await place.done(['restart', 'migrate'])
   expect(place.read(rows)).toBe('newer rows migrated')
   // The migration may have been the reason for the restore, so the restart has backed up what was written since.
+  await place.done(['restore', 'db', '--yes'])
+  expect(place.read(rows)).toBe('newer rows')
+})
+
+test('only the first restart of a migration on restored data takes a backup, also after an unrelated deploy', async () => {
+  await using place = await Place.make()
+  const describe = await startDatabase(place)
+  describe({ isMigrated: true })
+  await place.done(['deploy'])
+  await place.done(['restore', 'db', '--yes'])
+  describe({ isMigrated: true, others: { report: { kind: 'job', run: [process.execPath, '--version'] } } })
+  await place.done(['deploy'])
+  place.write(rows, 'newer rows')
+  await place.done(['restart', 'migrate'])
+  await place.done(['restart', 'migrate'])
+  expect(place.read(rows)).toBe('newer rows migrated migrated')
   await place.done(['restore', 'db', '--yes'])
   expect(place.read(rows)).toBe('newer rows')
 })

@@ -1,10 +1,9 @@
 import type { HeldChangeContext } from '../change/change-context.ts'
 import type { RunnablePlan } from '../plan/action-operation.ts'
 import { noConsents } from '../plan/consent.ts'
-import { readActions } from '../records/action-history.ts'
 import { expectedRelease } from '../records/history.ts'
 import type { Release } from '../records/release.ts'
-import { exchangeSinceRerun, migratingJobs } from '../records/restored-jobs.ts'
+import { migratingJobs, pendingMigrations } from '../records/restored-jobs.ts'
 import { backUpOrRefuse, stopNotice } from './backup-first.ts'
 
 /**
@@ -18,22 +17,15 @@ export async function backUpBeforeRerun(
 ): Promise<void> {
   const running = expectedRelease(releases)
   if (running === undefined) return
-  const jobs = migratingJobs(running).filter(({ resource }) =>
-    plan.operations.some((one) => one.resource === resource.id),
-  )
-  if (jobs.length === 0) return
-  const actions = await readActions({ records: context.target.records, signal: context.signal })
+  const restarted = new Set(plan.operations.map(({ resource }) => resource))
+  if (!migratingJobs(running).some(({ resource }) => restarted.has(resource.id))) return
+  const pending = await pendingMigrations(context, running, releases)
   const release = { rendered: running.rendered, isApplied: true }
   for (const backedUp of context.target.volumes?.backedUp(running.rendered) ?? []) {
     const { component } = backedUp
-    const job = jobs.find(
-      (one) =>
-        one.others.includes(component) && exchangeSinceRerun(actions, component, [one])?.release === running.number,
-    )
+    const job = pending.find((one) => one.component === component && restarted.has(one.job.id))?.job
     if (job === undefined) continue
-    report(
-      `${component} is backed up first: ${job.resource.component} migrates its restored data.${stopNotice(backedUp)}`,
-    )
+    report(`${component} is backed up first: ${job.component} migrates its restored data.${stopNotice(backedUp)}`)
     await backUpOrRefuse(context, {
       release,
       backedUp,

@@ -98,7 +98,7 @@ export function unverifiedSchemaChanges(
 }
 
 /** Returns the last action that has exchanged the data of a component, unless a restart has repeated one of these jobs since. */
-export function exchangeSinceRerun(
+function exchangeSinceRerun(
   actions: readonly Action[],
   component: string,
   jobs: readonly Migrator[],
@@ -147,32 +147,51 @@ function jobRunsSince(sinceMs: number, releases: readonly Release[]) {
 
 type JobContext = Pick<TargetContext, 'target' | 'signal'>
 
+/** A job that may migrate restored data, and that has not run since that restore. */
+interface PendingMigration {
+  readonly job: Resource
+  /** The present name of the restored component. */
+  readonly component: string
+  /** Whether the restore has taken away what this job wrote in a release. */
+  readonly isUndone: boolean
+}
+
+/** Returns the jobs of `release` that neither a release nor a restart has run on restored data which they may migrate. */
+export async function pendingMigrations(
+  context: JobContext,
+  release: DescribedRelease,
+  recent: readonly Release[],
+): Promise<readonly PendingMigration[]> {
+  const { records, volumes } = context.target
+  const jobs = migratingJobs(release)
+  if (jobs.length === 0 || !volumes?.backedUp(release.rendered).length) return []
+  const { releases } = await readHistory({ records, signal: context.signal, known: recent })
+  const restores = (await lastRestores(context, releases)).filter(({ restore }) => restore.state === 'restored')
+  if (restores.length === 0) return []
+  const actions = await readActions({ records, signal: context.signal })
+  return restores.flatMap(({ component: formerName, resource: store, restore }) => {
+    const dataMs = Math.min(...restore.volumes.map(({ atMs }) => atMs))
+    const later = actions.filter(({ createdAtMs }) => createdAtMs > restore.startedAtMs)
+    const component = release.rendered.resources.find(({ id }) => id === store)?.component ?? formerName
+    return jobs
+      .filter(({ others }) => others.length === 0 || others.includes(component))
+      .flatMap(({ resource: job }) => {
+        const ranAtMs = releases.findLast((one) => runsRevision(one, job))?.createdAtMs ?? -Infinity
+        const numbers = releases.filter((one) => hasRevision(one, job)).map(({ number }) => number)
+        const isRepeated = later.some((action) => repeats(action, job) && numbers.includes(action.release ?? 0))
+        return isRepeated || ranAtMs > restore.startedAtMs ? [] : { job, component, isUndone: ranAtMs >= dataMs }
+      })
+  })
+}
+
 /** Returns the ids of the jobs of `release` that may migrate, and whose work a restore has taken away and no restart has repeated. */
 export async function undoneJobs(
   context: JobContext,
   release: DescribedRelease,
   recent: readonly Release[],
 ): Promise<readonly string[]> {
-  const { records, volumes } = context.target
-  const jobs = migratingJobs(release)
-  if (jobs.length === 0 || !volumes?.backedUp(release.rendered).length) return []
-  const { releases } = await readHistory({ records, signal: context.signal, known: recent })
-  const undone = new Set<string>()
-  for (const { component, resource: store, restore } of await lastRestores(context, releases)) {
-    if (restore.state !== 'restored') continue
-    const dataMs = Math.min(...restore.volumes.map(({ atMs }) => atMs))
-    const actions = await readActions({ records, signal: context.signal })
-    const later = actions.filter(({ createdAtMs }) => createdAtMs > restore.startedAtMs)
-    const name = release.rendered.resources.find(({ id }) => id === store)?.component ?? component
-    for (const { resource } of jobs.filter(({ others }) => others.length === 0 || others.includes(name))) {
-      const ranAtMs = releases.findLast((one) => runsRevision(one, resource))?.createdAtMs
-      if (ranAtMs === undefined || ranAtMs < dataMs || ranAtMs > restore.startedAtMs) continue
-      const numbers = releases.filter((one) => hasRevision(one, resource)).map(({ number }) => number)
-      if (!later.some((action) => repeats(action, resource) && numbers.includes(action.release ?? 0)))
-        undone.add(resource.id)
-    }
-  }
-  return [...undone]
+  const pending = await pendingMigrations(context, release, recent)
+  return [...new Set(pending.filter(({ isUndone }) => isUndone).map(({ job }) => job.id))]
 }
 
 /** Reads the last restore under each name that a component has had. A resync is none: it gives one node the same chain again. */
