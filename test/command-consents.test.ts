@@ -1,7 +1,7 @@
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { type Consent, flagOf } from '../packages/rollout/src/plan/consent.ts'
+import { type Consent, flagOf } from '../packages/rollout/src/store/consent.ts'
 import { runCommand } from './harness/run-command.ts'
 
 const packages = join(import.meta.dirname, '../packages')

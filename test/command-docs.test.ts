@@ -2,7 +2,7 @@ import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeAll, describe, expect, test } from 'vitest'
 import { causes } from '../packages/rollout/src/findings/causes.ts'
-import { commandText } from '../packages/rollout/src/plan/command.ts'
+import { commandText } from '../packages/rollout/src/store/command.ts'
 import { exitCode } from '../packages/windlass/src/command.ts'
 import { runCommand } from './harness/run-command.ts'
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { stackOf } from '../packages/render/src/kubernetes/testing/stack-of.ts'
 import { renderStack } from '../packages/render/src/render-stack.ts'
-import { clientsOf } from '../packages/rollout/src/plan/data-clients.ts'
+import { clientsOf } from '../packages/rollout/src/plan/data/data-clients.ts'
 
 test('in a cluster, the clients of a database are those that use it directly or through a migration', async () => {
   const service = { kind: 'service', image: 'shop:1', ports: { http: 8080 } } as const

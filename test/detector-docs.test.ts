@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { expect, test, vi } from 'vitest'
-import { alertKinds } from '../packages/contract/src/alert-choice.ts'
+import { alertKinds } from '../packages/contract/src/alerts/alert-choice.ts'
 import { forecastSeriesSchema } from '../packages/contract/src/stream-status.ts'
 import { detectors } from '../packages/detect/src/analyse/detectors/detectors.ts'
 import { Pipeline } from '../packages/detect/src/analyse/pipeline.ts'

@@ -13,10 +13,10 @@ import { idleStateOf, statusIn } from '../packages/rollout/src/findings/status.t
 import { runGate } from '../packages/rollout/src/gates/run-gate.ts'
 import { planRestart } from '../packages/rollout/src/intent/plan-restart.ts'
 import { planStart, planStop } from '../packages/rollout/src/intent/plan-stop.ts'
-import { commandOf } from '../packages/rollout/src/plan/command.ts'
-import { planRelease } from '../packages/rollout/src/plan/plan-release.ts'
+import { planRelease } from '../packages/rollout/src/plan/release/plan-release.ts'
 import { workloadsOf } from '../packages/rollout/src/plan/workloads.ts'
 import type { Release } from '../packages/rollout/src/records/release.ts'
+import { commandOf } from '../packages/rollout/src/store/command.ts'
 import { stillFailing } from '../packages/rollout/src/verdict/unused-changes.ts'
 import { Watch } from '../packages/rollout/src/watch/watch.ts'
 import { watchStateSchema } from '../packages/rollout/src/watch/watch-state.ts'
@@ -24,7 +24,7 @@ import { chainRelease } from '../packages/rollout/testing/simulated-release.ts'
 import { simulate } from '../packages/rollout/testing/simulation.ts'
 import { type Observation, type ObservedResource, stoppedReadiness } from '../packages/target/src/observation.ts'
 import type { Rendered, Resource } from '../packages/target/src/resource.ts'
-import { deployResult } from '../packages/windlass/src/release/deploy-result.ts'
+import { deployResult } from '../packages/windlass/src/deploy/deploy-result.ts'
 
 /** Apart from the first two, these would mislead code that reads the words. */
 const noises = [

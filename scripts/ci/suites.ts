@@ -251,7 +251,7 @@ export const suites: readonly Suite[] = [
   {
     name: 'docker-server',
     minutes: 4,
-    sources: ['packages/local/src/{images,launch,supervisor}', 'packages/windlass/src/release/adopt'],
+    sources: ['packages/local/src/{images,launch,supervisor}', 'packages/windlass/src/adopt'],
     tests: ['test/exhaustive/docker-{habits,routine,unattended}'],
     needs: ['cluster', 'podman'],
     place: 'docker',

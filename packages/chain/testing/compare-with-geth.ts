@@ -11,7 +11,7 @@ import {
 import { testSeed } from '@windlass/contract/testing/generated-inputs'
 import { expect, test } from 'vitest'
 import { developmentAccount } from '../src/development-account.ts'
-import { decodeBlock } from '../src/ledger/block-encoding.ts'
+import { decodeBlock } from '../src/ledger/encoding/block-encoding.ts'
 import type { Ledger } from '../src/ledger/ledger.ts'
 import { openLedger } from '../src/ledger/open-ledger.ts'
 import { TransactionPool } from '../src/pool/transaction-pool.ts'

@@ -1,7 +1,7 @@
 import { basename, join } from 'node:path'
 import { readSecret } from './read/files/read-secret.ts'
 import { BlockFiles, type BlockFilesOptions } from './read/sources/block-files.ts'
-import { etherscanTransport } from './read/sources/etherscan.ts'
+import { etherscanTransport } from './read/sources/exports/etherscan.ts'
 import type { NodeFollowerOptions } from './read/sources/follower-options.ts'
 import { validateAddress } from './read/sources/node-access.ts'
 import { NodeFollower } from './read/sources/node-follower.ts'

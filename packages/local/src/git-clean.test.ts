@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { ensureHome, homeAt } from './files/home.ts'
-import { createLocalTarget } from './local-target.ts'
+import { createLocalTarget } from './target/local-target.ts'
 
 const { signal } = new AbortController()
 const commit = 'git -c user.name=test -c user.email=test@example.invalid commit -q --allow-empty -m first'

@@ -8,8 +8,8 @@ import type { Resource } from '@windlass/target/resource'
 import { describe, expect, test } from 'vitest'
 import { type LocalPlace, makeLocalPlace, processesOf } from '../testing/local-place.ts'
 import { pruneCode } from './code/code-store.ts'
+import { unverifiedFiles } from './in-place/unverified-files.ts'
 import { recordFormerRoot } from './state/moves.ts'
-import { unverifiedFiles } from './unverified-files.ts'
 
 type Files = Readonly<Record<string, string>>
 

@@ -5,8 +5,8 @@ import { expect, onTestFinished, test } from 'vitest'
 import { ensureHome, type Home, homeAt } from './files/home.ts'
 import type { DesiredReplica } from './state/desired-set.ts'
 import { isStopped, recordStop } from './state/stops.ts'
-import { findLostData, recordHeldData } from './supervisor/held-data.ts'
-import { rememberVote, unguardedVoteWarnings } from './supervisor/last-votes.ts'
+import { findLostData, recordHeldData } from './supervisor/guards/held-data.ts'
+import { rememberVote, unguardedVoteWarnings } from './supervisor/guards/last-votes.ts'
 
 /** Makes a home in which `node-0` has these records, by their extensions. */
 function homeWith(records: Readonly<Record<string, string>>): Home {

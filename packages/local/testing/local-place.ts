@@ -3,10 +3,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { SuiteContext, type SuiteOptions, type SuitePlace } from '@windlass/target/conformance-context'
 import { type Home, homeAt } from '../src/files/home.ts'
-import { createLocalTarget, type LocalTarget, type LocalTargetOptions } from '../src/local-target.ts'
 import { isRunning } from '../src/processes/process-identity.ts'
 import { findStrays } from '../src/processes/stray-processes.ts'
 import { presentSupervisor, type Supervisor } from '../src/state/supervisor-claim.ts'
+import { createLocalTarget, type LocalTarget, type LocalTargetOptions } from '../src/target/local-target.ts'
 import { fixtureResource } from './fixture-resource.ts'
 
 /** A home in a temporary directory; disposing of it kills its processes and checks that none is left. */

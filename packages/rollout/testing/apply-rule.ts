@@ -1,5 +1,5 @@
 import { applyRules, type Rule } from '../src/check/apply-rules.ts'
-import { noConsents } from '../src/plan/consent.ts'
+import { noConsents } from '../src/store/consent.ts'
 
 /** Applies one rule as the checker does, without any consent. It rejects with the refusal. */
 export async function applyRule<Facts>(rule: Rule<Facts>, facts: NoInfer<Facts>): Promise<void> {

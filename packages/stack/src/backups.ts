@@ -1,6 +1,6 @@
-import type { Backup } from './components/backup.ts'
 import { nameFrom } from './components/name.ts'
-import type { SecretSource } from './components/secret.ts'
+import type { Backup } from './components/settings/backup.ts'
+import type { SecretSource } from './components/settings/secret.ts'
 import { hasPassword } from './copies-address.ts'
 import type { Draft } from './draft.ts'
 import type { Path } from './path.ts'

@@ -1,8 +1,8 @@
 import { z } from 'zod'
 import { componentKinds } from './component.ts'
-import { cidrSchema } from './components/egress.ts'
 import { dnsLabelSchema, nameSchema, secretNameSchema } from './components/name.ts'
-import { secretSourceSchema } from './components/secret.ts'
+import { cidrSchema } from './components/settings/egress.ts'
+import { secretSourceSchema } from './components/settings/secret.ts'
 import { registrySchema } from './registry.ts'
 
 const placeSchema = z.strictObject({

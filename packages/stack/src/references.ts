@@ -1,5 +1,5 @@
 import type { ComponentKind, ComponentOf } from './component.ts'
-import type { SecretSource } from './components/secret.ts'
+import type { SecretSource } from './components/settings/secret.ts'
 import { secretOfReceiver, type Watcher } from './components/watcher.ts'
 import type { Draft } from './draft.ts'
 import { isRecord, type Path, valueAt } from './path.ts'

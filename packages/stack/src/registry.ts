@@ -1,6 +1,6 @@
 import { z } from 'zod'
-import { buildSchema } from './components/container.ts'
 import { nameSchema } from './components/name.ts'
+import { buildSchema } from './components/settings/container.ts'
 import { isBuiltinProgram } from './program.ts'
 
 /** A name without a dot or a port would be an account on Docker Hub. */

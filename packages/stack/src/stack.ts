@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { componentSchema } from './component.ts'
 import { externalChainSchema } from './components/external-chain.ts'
 import { nameSchema } from './components/name.ts'
-import { localPodSchema } from './components/pod.ts'
+import { localPodSchema } from './components/settings/pod.ts'
 import {
   failoverSchema,
   meshSchema,

@@ -3,8 +3,8 @@ import type { Common } from '@ethereumjs/common'
 import type { HeaderFields } from '../consensus/engine.ts'
 import { blockWith, headerWith } from '../consensus/header-fields.ts'
 import { listRoot } from '../trie/list-root.ts'
-import { blobGasOf } from './blob-gas.ts'
 import type { Execution } from './executor.ts'
+import { blobGasOf } from './gas/blob-gas.ts'
 
 /** Returns a block without transactions, as the context to execute transactions in. */
 export function emptyBlock(header: HeaderFields, common: Common): Block {

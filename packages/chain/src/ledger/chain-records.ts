@@ -4,8 +4,8 @@ import type { TxReceipt } from '@ethereumjs/vm'
 import type { ConsensusRules } from '@windlass/contract/consensus-rules'
 import { encodeRlp } from '../trie/rlp.ts'
 import type { RecordWrite } from './database.ts'
+import { encodeReceipts } from './encoding/receipt-encoding.ts'
 import { heightBytes, logIndexRecords } from './log-index-records.ts'
-import { encodeReceipts } from './receipt-encoding.ts'
 
 /** Database keys: a letter for the type of record, followed by what identifies the record. */
 export const recordKeys = {

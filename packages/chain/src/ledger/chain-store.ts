@@ -6,11 +6,11 @@ import { CodedError } from '@windlass/errors/coded-error'
 import { LRUCache } from 'lru-cache'
 import type { ForkSchedule } from '../consensus/fork-schedule.ts'
 import { bytesToHex } from '../crypto/bytes-to-hex.ts'
-import { decodeBlock } from './block-encoding.ts'
 import { type BlockLogs, readBlockLogs } from './block-logs.ts'
 import { parseAtHeight, recordKeys } from './chain-records.ts'
 import { type Database, type RecordWrite, reopenDatabase, requireSpace } from './database.ts'
-import { decodeReceipts } from './receipt-encoding.ts'
+import { decodeBlock } from './encoding/block-encoding.ts'
+import { decodeReceipts } from './encoding/receipt-encoding.ts'
 
 /** Number of decoded blocks in the cache: those that reorgs, peers and JSON-RPC clients read most. */
 const cachedBlocks = 64

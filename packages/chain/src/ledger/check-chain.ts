@@ -3,9 +3,9 @@ import { equalsBytes } from '@ethereumjs/util'
 import { bytesToHex } from '../crypto/bytes-to-hex.ts'
 import type { ChainStore } from './chain-store.ts'
 import { checkBody } from './execution-rules.ts'
-import { HashSet } from './hash-set.ts'
 import { removeFrom } from './rewind.ts'
-import { walkState } from './state-walk.ts'
+import { HashSet } from './state/hash-set.ts'
+import { walkState } from './state/state-walk.ts'
 
 /** A missing or invalid record of a stored chain. */
 interface Damage {

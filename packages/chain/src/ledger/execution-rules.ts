@@ -5,8 +5,8 @@ import { type BrokenRule, differs } from '../consensus/engine.ts'
 import { bytesToHex } from '../crypto/bytes-to-hex.ts'
 import { keccak256 } from '../crypto/keccak256.ts'
 import { listRoot } from '../trie/list-root.ts'
-import { blobGasOf } from './blob-gas.ts'
 import type { Execution } from './executor.ts'
+import { blobGasOf } from './gas/blob-gas.ts'
 
 /** Validates the uncles, transactions, withdrawals and blob gas of a block against its header. */
 export function checkBody(block: Block): BrokenRule | undefined {

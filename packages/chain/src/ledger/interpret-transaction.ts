@@ -6,9 +6,9 @@ import { environmentOf } from '../evm/context.ts'
 import { isDelegation } from '../evm/delegation.ts'
 import { fixedGasOf } from '../evm/fixed-gas.ts'
 import type { Interpreted } from '../evm/interpret.ts'
-import { blobGasOf } from './blob-gas.ts'
+import { blobGasOf } from './gas/blob-gas.ts'
 import type { PausingEvm } from './pausing-evm.ts'
-import type { WorldState } from './world-state.ts'
+import type { WorldState } from './state/world-state.ts'
 
 /**
  * Executes a transaction that fits into its block with the interpreter.

@@ -8,7 +8,7 @@ import type { AssemblyOptions, BrokenRule, ConsensusEngine } from '../consensus/
 import type { ForkSchedule } from '../consensus/fork-schedule.ts'
 import type { EvmImplementation } from '../schemas/node-config.ts'
 import type { BlockLogs } from './block-logs.ts'
-import type { StoredState } from './stored-state.ts'
+import type { StoredState } from './state/stored-state.ts'
 
 /** Origin of a block. */
 export type BlockSource = 'mined' | 'gossip' | 'sync'

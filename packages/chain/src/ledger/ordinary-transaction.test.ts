@@ -6,7 +6,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { createChainCommon } from '../consensus/chain-common.ts'
 import { developmentAccount } from '../development-account.ts'
-import { readOrdinaryTransaction } from './transaction-encoding.ts'
+import { readOrdinaryTransaction } from './encoding/transaction-encoding.ts'
 
 const common = createChainCommon({ chainId: 1337 })
 const { privateKey } = developmentAccount(0)

@@ -5,8 +5,8 @@ import { Address, bigIntToBytes, bytesToBigInt, concatBytes, hexToBytes, setLeng
 import { afterEach, describe, expect, test, vi } from 'vitest'
 import { createChainCommon } from '../consensus/chain-common.ts'
 import { PausingEvm } from './pausing-evm.ts'
-import { StateDatabase } from './state-database.ts'
-import { WorldState } from './world-state.ts'
+import { StateDatabase } from './state/state-database.ts'
+import { WorldState } from './state/world-state.ts'
 
 afterEach(() => vi.restoreAllMocks())
 

@@ -21,8 +21,8 @@ import type { EvmImplementation } from '../schemas/node-config.ts'
 import { cpuMs, evmTurn } from '../turn-time.ts'
 import type { PrecompileRequest } from './precompile-worker.ts'
 import { addressOfPrecompile, precompileAddresses, runPrecompile } from './precompiles.ts'
+import { WorldState } from './state/world-state.ts'
 import { WorkQueue } from './work-queue.ts'
-import { WorldState } from './world-state.ts'
 
 /** Maximum CPU time of a call, including that of other work during its pauses. */
 const callTimeoutMs = 10_000

@@ -11,9 +11,9 @@ import { developmentAccount } from '../development-account.ts'
 import { Ancestors } from './ancestors.ts'
 import { emptyBlock } from './block-template.ts'
 import { Executor } from './executor.ts'
-import { writeGenesisState } from './genesis-state.ts'
 import { Senders } from './senders.ts'
-import { StateDatabase } from './state-database.ts'
+import { writeGenesisState } from './state/genesis-state.ts'
+import { StateDatabase } from './state/state-database.ts'
 
 const common = createChainCommon({ chainId: 1337 })
 const baseFeePerGas = 7n

@@ -3,7 +3,7 @@ import type { Common } from '@ethereumjs/common'
 import { TransactionType, type TypedTransaction } from '@ethereumjs/tx'
 import { Account, type Address, MAX_INTEGER } from '@ethereumjs/util'
 import type { TxReceipt, VM } from '@ethereumjs/vm'
-import type { WorldState } from './world-state.ts'
+import type { WorldState } from './state/world-state.ts'
 
 /** Gas of a transfer without data. */
 const transferGas = 21_000n

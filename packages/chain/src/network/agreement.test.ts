@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { createImportOnlyEngine } from '../consensus/import-only/engine.ts'
 import { agreementWith } from './agreement.ts'
-import type { Peer } from './peer-table.ts'
+import type { Peer } from './peers/peer-table.ts'
 
 const { prefers } = createImportOnlyEngine()
 const own = { own: { height: 10n, totalDifficulty: 100n, hash: new Uint8Array(32) }, prefers }

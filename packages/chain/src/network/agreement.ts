@@ -1,6 +1,6 @@
 import { bigIntMax } from '@ethereumjs/util'
 import type { ChainWeight, ConsensusEngine } from '../consensus/engine.ts'
-import type { Peer } from './peer-table.ts'
+import type { Peer } from './peers/peer-table.ts'
 
 /** Compares this node's chain with those of its peers. */
 export interface Agreement {

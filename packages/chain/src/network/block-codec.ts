@@ -1,7 +1,7 @@
 import type { Block, BlockBytes, BlockHeader } from '@ethereumjs/block'
 import { checkRlp, maxBlockDepth } from '../check-rlp.ts'
 import type { ForkSchedule } from '../consensus/fork-schedule.ts'
-import { blockOfFields, decodeBlock, decodeHeader } from '../ledger/block-encoding.ts'
+import { blockOfFields, decodeBlock, decodeHeader } from '../ledger/encoding/block-encoding.ts'
 import { checkedHeight, type RlpItem } from './rlp-fields.ts'
 
 /** Returns a decoder for serialized blocks of this chain. It throws if the bytes are not a valid block. */

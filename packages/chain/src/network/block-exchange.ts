@@ -1,6 +1,6 @@
 import type { Block } from '@ethereumjs/block'
 import { equalsBytes } from '@ethereumjs/util'
-import { headerOfSerialized } from '../ledger/block-encoding.ts'
+import { headerOfSerialized } from '../ledger/encoding/block-encoding.ts'
 import type { Ledger } from '../ledger/ledger.ts'
 import { blockDecoder, headerDecoder } from './block-codec.ts'
 import {

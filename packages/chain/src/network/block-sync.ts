@@ -10,8 +10,8 @@ import { type BlocksRequest, maxBlocksPerRequest, maxHeadersPerRequest } from '.
 import type { NetworkLedger } from './network-ledger.ts'
 import type { NetworkParts } from './network-parts.ts'
 import { pause } from './pause.ts'
-import type { PeerBans } from './peer-bans.ts'
-import type { Peer } from './peer-table.ts'
+import type { PeerBans } from './peers/peer-bans.ts'
+import type { Peer } from './peers/peer-table.ts'
 import { verifiedHead } from './verified-head.ts'
 
 type SyncOutcome =

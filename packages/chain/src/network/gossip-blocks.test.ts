@@ -7,8 +7,8 @@ import { heldLedger } from '../../testing/memory-ledger.ts'
 import { developmentAccount } from '../development-account.ts'
 import { checkBody } from '../ledger/execution-rules.ts'
 import { encodeBlockAnnouncement, validateBlock } from './gossip-blocks.ts'
-import type { Offence } from './peer-bans.ts'
-import { createPeerTable } from './peer-table.ts'
+import type { Offence } from './peers/peer-bans.ts'
+import { createPeerTable } from './peers/peer-table.ts'
 import { createRefusedBlocks } from './refused-blocks.ts'
 
 const genesis = firstBlock()

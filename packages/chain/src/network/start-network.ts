@@ -12,7 +12,7 @@ import { createLibp2pHost, type ListenAddress } from './libp2p-host.ts'
 import { libp2pTransport } from './libp2p-transport.ts'
 import { joinNetwork, type Network, type NetworkOptions } from './network.ts'
 import { identityOfKey } from './node-key.ts'
-import { checkAddresses } from './peer-addresses.ts'
+import { checkAddresses } from './peers/peer-addresses.ts'
 
 interface StartNetworkOptions extends Omit<NetworkOptions, 'transport'> {
   /** Directory for the identity of the node, unless a key file is configured. */

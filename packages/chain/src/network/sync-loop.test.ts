@@ -9,8 +9,8 @@ import { blocksAfter } from './block-exchange.ts'
 import type { BlocksRequest } from './block-messages.ts'
 import { startSyncLoop } from './block-sync.ts'
 import type { NetworkLedger } from './network-ledger.ts'
-import { createPeerBans } from './peer-bans.ts'
-import { createPeerTable } from './peer-table.ts'
+import { createPeerBans } from './peers/peer-bans.ts'
+import { createPeerTable } from './peers/peer-table.ts'
 import { createRefusedBlocks } from './refused-blocks.ts'
 
 const chain = blocksOn(firstBlock(), 5)

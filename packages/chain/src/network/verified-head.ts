@@ -1,5 +1,5 @@
 import type { Ledger } from '../ledger/ledger.ts'
-import type { PeerHead } from './peer-table.ts'
+import type { PeerHead } from './peers/peer-table.ts'
 
 /**
  * Checks an announced head against our ledger. If we have the block, its known total difficulty replaces the announced.

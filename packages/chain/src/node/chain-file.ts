@@ -3,7 +3,7 @@ import { equalsBytes } from '@ethereumjs/util'
 import { deleteOwn } from '@windlass/data/own-files'
 import { CodedError } from '@windlass/errors/coded-error'
 import { bytesToHex } from '../crypto/bytes-to-hex.ts'
-import { decodeBlock } from '../ledger/block-encoding.ts'
+import { decodeBlock } from '../ledger/encoding/block-encoding.ts'
 import type { Ledger } from '../ledger/ledger.ts'
 
 /** Larger lists are refused, because the file is then damaged or of another kind. */

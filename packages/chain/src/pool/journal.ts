@@ -5,7 +5,7 @@ import type { TypedTransaction } from '@ethereumjs/tx'
 import { hexToBytes, type PrefixedHexString } from '@ethereumjs/util'
 import { writeAtomically } from '@windlass/service/write-atomically'
 import { bytesToHex } from '../crypto/bytes-to-hex.ts'
-import { decodeTransaction } from '../ledger/transaction-encoding.ts'
+import { decodeTransaction } from '../ledger/encoding/transaction-encoding.ts'
 import type { TransactionPool } from './transaction-pool.ts'
 
 const firstLine = 'windlass transaction pool 1'

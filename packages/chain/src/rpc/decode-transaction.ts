@@ -13,7 +13,7 @@ import { describeError } from '@windlass/errors/describe-error'
 import { sha256 } from 'ethereum-cryptography/sha256.js'
 import { checkRlp } from '../check-rlp.ts'
 import { bytesToHex } from '../crypto/bytes-to-hex.ts'
-import { decodeTransaction as decode } from '../ledger/transaction-encoding.ts'
+import { decodeTransaction as decode } from '../ledger/encoding/transaction-encoding.ts'
 import { serverError } from './server/rpc-method.ts'
 
 type Item = Uint8Array | readonly Item[]

@@ -3,7 +3,7 @@ import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { fillMissing, mediansOf } from '../models/model.ts'
 import type { FeatureSubject } from '../read/features/feature-subject.ts'
 import type { Rows } from '../read/features/tree-table.ts'
-import { readRecords } from '../read/sources/read-records.ts'
+import { readRecords } from '../read/sources/exports/read-records.ts'
 import type { TransactionField } from '../read/transactions/known-fields.ts'
 import { plainForm } from '../read/transactions/plain-form.ts'
 

@@ -10,8 +10,8 @@ import { beginPause, endPause } from '../state/pauses.ts'
 import { processSetOf } from '../state/render-desired.ts'
 import type { SetStatus } from '../state/set-status.ts'
 import { wantReplaced } from '../state/want.ts'
-import { repositoryOf } from './copies.ts'
-import type { Repository } from './restic.ts'
+import { repositoryOf } from './copies/copies.ts'
+import type { Repository } from './copies/restic.ts'
 
 /** Saves the chain of a running node of Windlass as a file in a directory, and makes a data directory of such a file. */
 export interface NodeSnapshots {

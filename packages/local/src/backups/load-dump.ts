@@ -10,9 +10,14 @@ import { askRuntime } from '../processes/container-runtime.ts'
 import type { DesiredReplica, Launch } from '../state/desired-set.ts'
 import type { BackupContext } from './backup-context.ts'
 import type { DataMount } from './compose-mounts.ts'
+import { until, untilReady } from './drill/isolated-readiness.ts'
+import {
+  type IsolatedReplica,
+  loadContainerOf,
+  removeIsolatedContainer,
+  startIsolated,
+} from './drill/isolated-replica.ts'
 import type { Loader } from './dump-commands.ts'
-import { until, untilReady } from './isolated-readiness.ts'
-import { type IsolatedReplica, loadContainerOf, removeIsolatedContainer, startIsolated } from './isolated-replica.ts'
 import { failedStatementsIn } from './postgres-script.ts'
 import { readDump, type StoredDump } from './read-dump.ts'
 import { dumpVariables } from './replica-command.ts'

@@ -6,11 +6,11 @@ import { CodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
 import type { ExportRequest } from '@windlass/target/volumes'
 import { type BackupContext, backedUpSet } from './backup-context.ts'
-import { contentsOfCopy } from './copies.ts'
+import { contentsOfCopy } from './copies/copies.ts'
+import { type Repository, restic } from './copies/restic.ts'
+import { dumpFile } from './copies/write-copy.ts'
 import type { DumpKind } from './dump-commands.ts'
 import { loadableScript } from './postgres-script.ts'
-import { type Repository, restic } from './restic.ts'
-import { dumpFile } from './write-copy.ts'
 
 export interface StoredDump {
   readonly repository: Repository

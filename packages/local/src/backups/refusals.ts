@@ -15,7 +15,7 @@ import {
 } from '../files/file-facts.ts'
 import type { Home } from '../files/home.ts'
 import type { DataMount } from './compose-mounts.ts'
-import type { Repository } from './restic.ts'
+import type { Repository } from './copies/restic.ts'
 
 /* What restic would do without complaint, and should not. Each throws `LOCAL_BACKUP_FAILED`. */
 

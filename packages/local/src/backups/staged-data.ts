@@ -16,7 +16,7 @@ import { type BackupContext, pauseReplica, setOf } from './backup-context.ts'
 import { type ComposeReplica, type DataMount, dataMountsOf, ensureMounts, lacksVolume } from './compose-mounts.ts'
 import { dataPlaceOf } from './data-place.ts'
 import { dataTool } from './data-tool.ts'
-import { loadContainerOf, removeIsolatedContainer } from './isolated-replica.ts'
+import { loadContainerOf, removeIsolatedContainer } from './drill/isolated-replica.ts'
 
 /*
  * Here a claim is the name of a replica, or that name with a suffix. Its volume is a directory below `data`, or for a compose

@@ -1,5 +1,5 @@
 import { writeSync } from 'node:fs'
-import { serveDrill } from '../backups/drill-agent.ts'
+import { serveDrill } from '../backups/drill/drill-agent.ts'
 import { giveUpClaim, readClaim } from '../files/fenced-claim.ts'
 import { protectUnmarkedHome } from '../files/git-protection.ts'
 import { ensureHome, homeAt } from '../files/home.ts'

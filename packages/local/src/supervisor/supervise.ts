@@ -12,12 +12,12 @@ import { readSetStatus, type SetStatus, statusPath } from '../state/set-status.t
 import { readStartRules } from '../state/start-rules.ts'
 import { checkSignal } from '../state/supervisor-claim.ts'
 import { AddressKeeper } from './address-keeper.ts'
+import { unattendedStarts } from './guards/vote-guard.ts'
 import { PlannedStops } from './planned-stops.ts'
 import type { RunnerContext, RunningReplicas, SupervisorLog } from './runner-context.ts'
 import { createSetRunner, type SetRunner } from './set-runner.ts'
 import { awaitedSet } from './start-order.ts'
 import { mayStop } from './stop-order.ts'
-import { unattendedStarts } from './vote-guard.ts'
 import { WriteWatch } from './write-watch.ts'
 
 /**

@@ -1,6 +1,6 @@
 import type { Rendered } from '@windlass/target/resource'
 import type { Amounts, Machine, Survey, VolumeUse } from '@windlass/target/survey'
-import type { TargetContext } from '../plan/target-context.ts'
+import type { TargetContext } from '../store/target-context.ts'
 import { adviseContainers, bytesText, type ContainerAdvice, containerRules, volumeRules } from './container-advice.ts'
 import { type Components, maxSharingReplicas, sizingOf } from './sizing.ts'
 

@@ -3,8 +3,8 @@ import { isCodedError } from '@windlass/errors/coded-error'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { type ShopFile, SimulatedShop } from '../../testing/simulated-shop.ts'
-import { type Command, commandOf } from '../plan/command.ts'
 import type { Verdict } from '../records/verdict-schema.ts'
+import { type Command, commandOf } from '../store/command.ts'
 
 const deploy = commandOf('deploy')
 const mostAdvisedSteps = 3

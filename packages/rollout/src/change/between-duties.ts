@@ -6,10 +6,10 @@ import { spanInWords } from '@windlass/facts/validator-key'
 import type { Observation } from '@windlass/target/observation'
 import { z } from 'zod'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
-import { flagOf } from '../plan/consent.ts'
 import { serves } from '../plan/replica-state.ts'
 import { type Stop, stopsOf } from '../plan/stops.ts'
 import type { RunPlanOptions } from '../run/run-plan.ts'
+import { flagOf } from '../store/consent.ts'
 
 /** An operation keeps a working validator of Ethereum from signing: it stops the validator itself, or its only beacon node. */
 interface Interruption {

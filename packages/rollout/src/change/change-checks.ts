@@ -1,14 +1,14 @@
 import type { Unverified } from '@windlass/facts/gate-state'
 import type { RunnablePlan } from '../plan/action-operation.ts'
 import type { Plan } from '../plan/plan.ts'
-import type { TargetContext } from '../plan/target-context.ts'
 import { withoutRepeats } from '../plan/unverified.ts'
 import { expectedRelease, readUsableReleases } from '../records/history.ts'
 import type { Release } from '../records/release.ts'
 import type { Verdict } from '../records/verdict-schema.ts'
+import type { TargetContext } from '../store/target-context.ts'
 import type { Trace } from '../verdict/judge.ts'
-import { openChecks } from '../verdict/open-checks.ts'
-import { isRemark, storeChecks } from '../verdict/stored-checks.ts'
+import { openChecks } from '../verdict/open-checks/open-checks.ts'
+import { isRemark, storeChecks } from '../verdict/open-checks/stored-checks.ts'
 import type { RunSettings } from './trace-run.ts'
 
 interface CheckedChange extends Pick<RunSettings, 'stage' | 'release'> {

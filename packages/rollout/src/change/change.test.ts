@@ -6,10 +6,10 @@ import { type ShopFile, SimulatedShop } from '../../testing/simulated-shop.ts'
 import { SimulatedTarget } from '../../testing/simulated-target.ts'
 import { simulate } from '../../testing/simulation.ts'
 import { adviceOn } from '../findings/advice.ts'
-import { commandOf } from '../plan/command.ts'
 import type { Release } from '../records/release.ts'
 import { readVerdicts } from '../records/verdicts.ts'
 import type { RolloutEvent } from '../run/rollout-event.ts'
+import { commandOf } from '../store/command.ts'
 import { overviewOf } from '../verdict/overview.ts'
 
 const deploy = commandOf('deploy')

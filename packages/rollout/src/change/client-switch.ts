@@ -1,6 +1,6 @@
 import type { NodeContext } from '@windlass/facts/replica-call'
 import { spanInWords } from '@windlass/facts/validator-key'
-import { pendingWaits, quietEpochs } from '../check/client-switch.ts'
+import { pendingWaits, quietEpochs } from '../check/keys/client-switch.ts'
 import type { RunnablePlan } from '../plan/action-operation.ts'
 import type { RunPlanOptions } from '../run/run-plan.ts'
 import { findTimedBeacon } from './between-duties.ts'

@@ -3,8 +3,8 @@ import type { Observation } from '@windlass/target/observation'
 import { observeChains } from '../findings/observe-chains.ts'
 import type { RunnablePlan } from '../plan/action-operation.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
-import type { Consents } from '../plan/consent.ts'
 import { strategyOf } from '../plan/plan-strategy.ts'
+import type { Consents } from '../store/consent.ts'
 import type { ChangeContext } from './change-context.ts'
 
 /** Returns the ids of the chains whose disagreement with their references cannot be blamed on a plan that is about to run. */

@@ -1,9 +1,9 @@
 import type { LeaseLock } from '@windlass/target/target'
-import { type Command, commandOf, commandText } from '../plan/command.ts'
-import { writeOpenChange } from '../plan/open-change.ts'
 import { recordPrefixes, releaseNumber } from '../records/release.ts'
 import { readStandingChange } from '../records/standing-change.ts'
 import { isWatcher, withLock } from '../records/with-lock.ts'
+import { type Command, commandOf, commandText } from '../store/command.ts'
+import { writeOpenChange } from '../store/open-change.ts'
 import type { ChangeContext, Hold } from './change-context.ts'
 
 /** These fields say how a change appears on record while it is open. */

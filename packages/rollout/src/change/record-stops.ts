@@ -1,7 +1,7 @@
 import type { ChangeFacts } from '../check/apply-rules.ts'
 import { stopOf } from '../check/decode-stops.ts'
 import { updateBaseline } from '../gates/baseline-record.ts'
-import { overriddenInWords, type ReplicaStop, stopState, updateStopRecord, withNewStops } from '../plan/stop-record.ts'
+import { overriddenInWords, type ReplicaStop, stopState, updateStopRecord, withNewStops } from '../store/stop-record.ts'
 
 /** Warns of the signers whose stop another tool has ended. The change then removes these stops from the record. */
 export function overriddenStopWarnings({ stops = [], observation }: ChangeFacts['situation']): readonly string[] {

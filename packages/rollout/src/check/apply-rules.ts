@@ -1,9 +1,9 @@
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import type { Unverified } from '@windlass/facts/gate-state'
 import type { RunnablePlan } from '../plan/action-operation.ts'
-import type { Consent, Consents } from '../plan/consent.ts'
 import type { Obstacle } from '../plan/plan.ts'
-import type { TargetContext } from '../plan/target-context.ts'
+import type { Consent, Consents } from '../store/consent.ts'
+import type { TargetContext } from '../store/target-context.ts'
 import type { Situation } from './situation.ts'
 
 /** Facts that every change has before it runs. */

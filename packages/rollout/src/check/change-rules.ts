@@ -1,8 +1,8 @@
 import { refusalOf } from '@windlass/errors/coded-error'
 import { refuseMissedHalts } from '../records/missed-halts.ts'
 import type { ChangeFacts, Rule } from './apply-rules.ts'
-import { keyInUse } from './key-in-use.ts'
-import { signsElsewhere } from './signs-elsewhere.ts'
+import { keyInUse } from './keys/key-in-use.ts'
+import { signsElsewhere } from './keys/signs-elsewhere.ts'
 import { unreadFacts } from './unread-facts.ts'
 
 /** Every plan passes these rules, whichever intent has made it. */

@@ -1,8 +1,8 @@
 import type { Holder } from '@windlass/target/claim'
 import type { ObservedReplica } from '@windlass/target/observation'
 import { readBaseline } from '../gates/baseline-record.ts'
-import { isSameReplica, type ReplicaStop, stopReasons, stopState } from '../plan/stop-record.ts'
-import type { TargetContext } from '../plan/target-context.ts'
+import { isSameReplica, type ReplicaStop, stopReasons, stopState } from '../store/stop-record.ts'
+import type { TargetContext } from '../store/target-context.ts'
 import { mayHaveVoted, type Situation } from './situation.ts'
 import { hasReplica, mayHoldKey } from './unnamed-starts.ts'
 

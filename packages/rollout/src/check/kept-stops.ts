@@ -1,7 +1,7 @@
 import type { Holder } from '@windlass/target/claim'
 import type { Rendered } from '@windlass/target/resource'
-import type { Consents } from '../plan/consent.ts'
-import { type ReplicaStop, stopState } from '../plan/stop-record.ts'
+import type { Consents } from '../store/consent.ts'
+import { type ReplicaStop, stopState } from '../store/stop-record.ts'
 import type { Situation } from './situation.ts'
 
 /** Lists the stops of a holder whose replicas were removed, as by `down` or `scale`, and that a release creates again. */

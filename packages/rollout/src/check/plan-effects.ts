@@ -1,9 +1,9 @@
 import { type Holder, secretIdsOf, sharedClaims } from '@windlass/target/claim'
 import type { Rendered } from '@windlass/target/resource'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
-import { isSameReplica, type ReplicaStop } from '../plan/stop-record.ts'
 import { type Stop, stopsOf } from '../plan/stops.ts'
-import { findHandovers, type Handover } from './handovers.ts'
+import { isSameReplica, type ReplicaStop } from '../store/stop-record.ts'
+import { findHandovers, type Handover } from './keys/handovers.ts'
 import type { Situation } from './situation.ts'
 
 /** Whether an operation can start a replica that reaches the network. Every new kind of operation must say so here. */

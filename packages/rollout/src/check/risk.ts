@@ -1,8 +1,8 @@
 import { maySign } from '@windlass/contract/signing'
 import { type Claim, claimsExcept, claimsInWords, type Holder } from '@windlass/target/claim'
-import { flagOf } from '../plan/consent.ts'
 import type { Obstacle } from '../plan/plan.ts'
-import type { PastSigner } from '../plan/signer-record.ts'
+import { flagOf } from '../store/consent.ts'
+import type { PastSigner } from '../store/signer-record.ts'
 import { replicasOf, type Situation } from './situation.ts'
 
 /** A rule reports a risk. That refuses the plan, unless it is a warning or the user has accepted it. */

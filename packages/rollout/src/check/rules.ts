@@ -8,7 +8,7 @@ import {
   signersWithLaterVotes,
   stoppedSigners,
   vanishedData,
-} from './past-signers.ts'
+} from './keys/past-signers.ts'
 import type { PlanEffects } from './plan-effects.ts'
 import type { Risk } from './risk.ts'
 import {

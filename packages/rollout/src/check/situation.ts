@@ -11,10 +11,10 @@ import {
 } from '@windlass/target/claim'
 import type { Signer } from '@windlass/target/ethereum-operations'
 import type { Observation, ObservedReplica } from '@windlass/target/observation'
-import type { PastSigner } from '../plan/signer-record.ts'
-import type { ReplicaStop } from '../plan/stop-record.ts'
 import type { Release } from '../records/release.ts'
-import type { LeftMigration } from './migration-rule.ts'
+import type { PastSigner } from '../store/signer-record.ts'
+import type { ReplicaStop } from '../store/stop-record.ts'
+import type { LeftMigration } from './data/migration-rule.ts'
 
 /** Everything that the safety rules know besides the plan. */
 export interface Situation {

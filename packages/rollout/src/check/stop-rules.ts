@@ -1,10 +1,10 @@
 import { countsPower } from '@windlass/facts/chain-spec'
 import { type Member, mayServe, type Need, whyNeeded } from '@windlass/facts/quorum'
 import type { Workload } from '@windlass/target/resource'
-import { flagOf } from '../plan/consent.ts'
 import { membersOf, quorumOf, takesTurns } from '../plan/members.ts'
 import type { Obstacle } from '../plan/plan.ts'
-import type { LeftMigration } from './migration-rule.ts'
+import { flagOf } from '../store/consent.ts'
+import type { LeftMigration } from './data/migration-rule.ts'
 import type { PlanEffects, PlannedStop } from './plan-effects.ts'
 import type { Situation } from './situation.ts'
 

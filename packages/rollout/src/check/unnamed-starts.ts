@@ -1,8 +1,8 @@
 import { maySign } from '@windlass/contract/signing'
 import { sharedKeyRisk } from '@windlass/facts/shared-keys'
 import type { Holder } from '@windlass/target/claim'
-import type { TargetContext } from '../plan/target-context.ts'
 import { missedHeightOf } from '../records/missed-halts.ts'
+import type { TargetContext } from '../store/target-context.ts'
 import { hadToStopForKey, keySources, type Situation } from './situation.ts'
 
 /**

@@ -1,8 +1,8 @@
 import type { Unverified } from '@windlass/facts/gate-state'
 import { claimsInWords, type Holder, sharedClaims } from '@windlass/target/claim'
 import type { ChangeFacts, Rule } from './apply-rules.ts'
-import { startingReplicas } from './key-start.ts'
-import { asPastSigner } from './past-signers.ts'
+import { startingReplicas } from './keys/key-start.ts'
+import { asPastSigner } from './keys/past-signers.ts'
 import { mayHaveVoted, type Situation, stateOf } from './situation.ts'
 
 /** Reports the facts that the rules about a starting signer needed, and that could not be read. */

@@ -1,4 +1,4 @@
-import { commandOf, commandText } from '../plan/command.ts'
+import { commandOf, commandText } from '../store/command.ts'
 import type { Step } from './cause-row.ts'
 import { type Cause, causes } from './causes.ts'
 import type { Finding } from './finding.ts'

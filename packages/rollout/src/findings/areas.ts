@@ -5,7 +5,7 @@ import { serves } from '../plan/replica-state.ts'
 import { expectedRelease } from '../records/history.ts'
 import { isFailure } from '../routes/route-history.ts'
 import type { ReleaseSnapshot } from './snapshot.ts'
-import { fullShare } from './usage-findings.ts'
+import { fullShare } from './subjects/usage-findings.ts'
 
 /** Health of one part of a release, as one line. */
 export interface AreaHealth {

@@ -8,8 +8,8 @@ import type { Survey } from '@windlass/target/survey'
 import { type Baseline, updateBaseline } from '../gates/baseline-record.ts'
 import { stoppedNames } from '../gates/reported-keys.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
-import type { TargetContext } from '../plan/target-context.ts'
 import type { Release } from '../records/release.ts'
+import type { TargetContext } from '../store/target-context.ts'
 import { observeChains } from './observe-chains.ts'
 
 /**

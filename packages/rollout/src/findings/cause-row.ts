@@ -1,5 +1,5 @@
 import type { FindingOf } from '@windlass/facts/node-finding'
-import { type Command, commandOf } from '../plan/command.ts'
+import { type Command, commandOf } from '../store/command.ts'
 
 /** How `health`, `diagnose` and the watcher treat the findings of one cause. */
 interface CausePolicy {

@@ -1,7 +1,7 @@
 import type { SourceStatus, StreamStatus } from '@windlass/contract/stream-status'
 import { expect, test } from 'vitest'
 import { lagFindings, topicLines } from './consumer-lag.ts'
-import { metricsIn } from './detector-findings.ts'
+import { metricsIn } from './subjects/detector-findings.ts'
 
 function statusWith(source: Partial<SourceStatus>): StreamStatus {
   const sources: SourceStatus[] = [{ kind: 'kafka', name: 'chain', phase: 'reading', transactionsScored: 0, ...source }]

@@ -8,13 +8,13 @@ import type { Observation, ObservedReplica, ObservedResource } from '@windlass/t
 import { isJobWorkload, type Rendered } from '@windlass/target/resource'
 import { harmCondition } from '../gates/earlier-nodes.ts'
 import { serves } from '../plan/replica-state.ts'
-import { drifted } from '../plan/resource-change.ts'
+import { drifted } from '../plan/resource/resource-change.ts'
 import type { Failure } from '../run/rollout-event.ts'
 import { runbookOf } from './advice.ts'
 import { type Cause, hasTrait } from './causes.ts'
 import { bySpecificity } from './essential-findings.ts'
 import { type Finding, withSeverity } from './finding.ts'
-import { explainCondition, problemOf, replicaFindings } from './replica-findings.ts'
+import { explainCondition, problemOf, replicaFindings } from './subjects/replica-findings.ts'
 
 /** Input of a diagnosis. */
 export interface DiagnosisInput {

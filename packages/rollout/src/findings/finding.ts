@@ -1,6 +1,6 @@
 import type { Detected, FindingOf } from '@windlass/facts/node-finding'
-import type { Command } from '../plan/command.ts'
 import type { ReleaseWorkload } from '../plan/workloads.ts'
+import type { Command } from '../store/command.ts'
 import { type Cause, causes } from './causes.ts'
 
 /** One problem of a release. Each is detected once; `health`, `diagnose` and failed deploys all report these. */

@@ -6,10 +6,10 @@ import type { Rendered } from '@windlass/target/resource'
 import { describe, expect, it } from 'vitest'
 import { adviceOn, runbookOf } from './advice.ts'
 import { type Cause, causes } from './causes.ts'
-import { type DetectorReading, detectorFindings, metricsIn } from './detector-findings.ts'
 import { essentialFindings } from './essential-findings.ts'
-import { edgeFindings, endpointFindings } from './network-findings.ts'
-import { resourceFindings } from './resource-findings.ts'
+import { type DetectorReading, detectorFindings, metricsIn } from './subjects/detector-findings.ts'
+import { edgeFindings, endpointFindings } from './subjects/network-findings.ts'
+import { resourceFindings } from './subjects/resource-findings.ts'
 
 const ready = withCondition({ state: 'ready', reason: 'Ready', detail: '', sinceMs: 0 })
 

@@ -6,7 +6,7 @@ import type { NodeBaselines } from '@windlass/facts/node-baseline'
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
 import { chainGateOf } from '../plan/chain-gate.ts'
-import type { ReplicaStop } from '../plan/stop-record.ts'
+import type { ReplicaStop } from '../store/stop-record.ts'
 
 interface ObservedRelease {
   readonly rendered: Rendered

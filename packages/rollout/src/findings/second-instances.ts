@@ -4,7 +4,7 @@ import { type DescribedRelease, holdersOf } from '@windlass/target/holders-of'
 import type { Observation } from '@windlass/target/observation'
 import { processSetSchema } from '@windlass/target/process-set'
 import type { Target } from '@windlass/target/target'
-import { outsideStops, unverifiedOutsideStops } from '../plan/outside-stops.ts'
+import { outsideStops, unverifiedOutsideStops } from '../plan/resource/outside-stops.ts'
 import { type Finding, findingFor } from './finding.ts'
 
 /**

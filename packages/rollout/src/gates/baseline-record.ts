@@ -1,7 +1,7 @@
 import { nodeBaselineSchema } from '@windlass/facts/node-baseline'
 import type { RecordStore } from '@windlass/target/target'
 import { z } from 'zod'
-import { isDamage } from '../plan/record-damage.ts'
+import { isDamage } from '../store/record-damage.ts'
 
 /**
  * The state of nodes and disks when the last release passed. It is a separate record, which earlier versions of

@@ -3,7 +3,7 @@ import { type AnsweringNode, comparedDepthBlocks } from '@windlass/facts/chain-f
 import { baselineOf, type EarlierNode, type EarlierNodes, type NodeBaseline } from '@windlass/facts/node-baseline'
 import { sourceOf } from '@windlass/facts/node-source'
 import type { NodeContext } from '@windlass/facts/replica-call'
-import type { TargetContext } from '../plan/target-context.ts'
+import type { TargetContext } from '../store/target-context.ts'
 
 /** The condition of a gate that failed for the keys or the history of a node. */
 export const harmCondition = 'KeyOrHistoryChanged'

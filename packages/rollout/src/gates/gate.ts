@@ -5,8 +5,8 @@ import { callReplica, type ReplicaReply } from '@windlass/facts/replica-call'
 import type { KeyedNode } from '@windlass/facts/shared-keys'
 import type { Rendered, Workload } from '@windlass/target/resource'
 import type { OperationOf } from '../plan/plan.ts'
-import type { TargetContext } from '../plan/target-context.ts'
 import { workloadsOf } from '../plan/workloads.ts'
+import type { TargetContext } from '../store/target-context.ts'
 
 /** Input of a gate. */
 export interface GateContext<Spec extends GateSpec = GateSpec> extends TargetContext {

@@ -1,6 +1,6 @@
 import { quotedLine } from '@windlass/contract/log-text'
 import type { AskedNode } from '@windlass/facts/node-report'
-import type { TargetContext } from '../plan/target-context.ts'
+import type { TargetContext } from '../store/target-context.ts'
 
 /**
  * Whether the Cosmos SDK has logged that it stops at this height. A node that is restarted there ends before its RPC opens,

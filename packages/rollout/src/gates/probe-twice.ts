@@ -1,6 +1,6 @@
 import { describeError } from '@windlass/errors/describe-error'
 import type { ProbeAnswer } from '@windlass/target/target'
-import type { TargetContext } from '../plan/target-context.ts'
+import type { TargetContext } from '../store/target-context.ts'
 
 const retryMs = 1_000
 

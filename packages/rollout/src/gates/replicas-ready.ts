@@ -4,7 +4,7 @@ import { type GateReport, type GateState, type ReplicaFact, worstVerdict } from 
 import { crashOf, hasDoppelganger, isBlockedBy } from '@windlass/target/condition'
 import type { Observation, ObservedReplica, ObservedResource } from '@windlass/target/observation'
 import type { Resource, Workload } from '@windlass/target/resource'
-import { storeAwayAt, storesBeside } from '../plan/absent-stores.ts'
+import { storeAwayAt, storesBeside } from '../plan/data/absent-stores.ts'
 import { objectName } from '../plan/plan-context.ts'
 import { failedExtras, replicaCount } from '../plan/replica-state.ts'
 import { EarlyExits } from './early-exits.ts'

@@ -5,7 +5,7 @@ import { type KeyedNode, namesKeys, whyUsingStoppedKey } from '@windlass/facts/s
 import type { Observation } from '@windlass/target/observation'
 import type { Workload } from '@windlass/target/resource'
 import { chainGateOf } from '../plan/chain-gate.ts'
-import type { TargetContext } from '../plan/target-context.ts'
+import type { TargetContext } from '../store/target-context.ts'
 
 /** Asks the nodes of these workloads for their validator keys. Returns those that answer; an external one has no replica. */
 export async function askKeys(context: TargetContext, workloads: readonly Workload[]) {

@@ -8,7 +8,7 @@ import type { Observation } from '@windlass/target/observation'
 import type { Rendered, Workload } from '@windlass/target/resource'
 import type { VoterFile } from '@windlass/target/voter-file'
 import { chainGateOf } from '../plan/chain-gate.ts'
-import type { TargetContext } from '../plan/target-context.ts'
+import type { TargetContext } from '../store/target-context.ts'
 
 /** Whether the nodes of a chain vote with CometBFT keys of their own. */
 export function holdsVotingKeys(spec: ChainGateSpec | undefined): spec is ChainGateSpec {

@@ -1,5 +1,5 @@
 import type { Rendered } from '@windlass/target/resource'
-import { withPossibleNeeds } from '../plan/resource-order.ts'
+import { withPossibleNeeds } from '../plan/release/resource-order.ts'
 import { brokenOffRelease, expectedRelease } from '../records/history.ts'
 import type { ActionFacts } from './action-intent.ts'
 

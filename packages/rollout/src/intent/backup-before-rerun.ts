@@ -1,9 +1,9 @@
 import type { HeldChangeContext } from '../change/change-context.ts'
 import type { RunnablePlan } from '../plan/action-operation.ts'
-import { noConsents } from '../plan/consent.ts'
 import { expectedRelease } from '../records/history.ts'
 import type { Release } from '../records/release.ts'
 import { migratingJobs, pendingMigrations } from '../records/restored-jobs.ts'
+import { noConsents } from '../store/consent.ts'
 import { backUpOrRefuse, stopNotice } from './backup-first.ts'
 
 /**

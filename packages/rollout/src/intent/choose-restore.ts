@@ -2,16 +2,6 @@ import { CodedError } from '@windlass/errors/coded-error'
 import type { Rendered } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
 import type { BackedUpComponent } from '@windlass/target/volumes'
-import { breakWarning, readBreaks } from '../plan/data-breaks.ts'
-import { unfinishedChange } from '../plan/open-change.ts'
-import {
-  type ComponentRestore,
-  changeOf,
-  openRestore,
-  type Restore,
-  readRestore,
-  replicasOf,
-} from '../plan/restore-record.ts'
 import {
   type BackupChoice,
   findBackups,
@@ -21,6 +11,16 @@ import {
   volumesOf,
 } from '../run/choose-backups.ts'
 import { deletedVolumes, requireReplaced } from '../run/volume-operations.ts'
+import { breakWarning, readBreaks } from '../store/data-breaks.ts'
+import { unfinishedChange } from '../store/open-change.ts'
+import {
+  type ComponentRestore,
+  changeOf,
+  openRestore,
+  type Restore,
+  readRestore,
+  replicasOf,
+} from '../store/restore-record.ts'
 
 /** The part of a request that decides which restore one component gets. */
 export interface RestoreChoice extends BackupChoice {

@@ -5,7 +5,7 @@ import { chainRelease } from '../../testing/simulated-release.ts'
 import { SimulatedTarget } from '../../testing/simulated-target.ts'
 import { type Simulation, simulate } from '../../testing/simulation.ts'
 import { healthOf } from '../findings/health.ts'
-import { commandOf } from '../plan/command.ts'
+import { commandOf } from '../store/command.ts'
 import { type DiagnoseOptions, diagnoseRelease } from './diagnose-release.ts'
 
 const { signal } = new AbortController()

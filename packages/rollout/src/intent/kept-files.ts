@@ -5,7 +5,7 @@ import type { BackedUpComponent } from '@windlass/target/volumes'
 import type { ChangeContext } from '../change/change-context.ts'
 import { readSituation } from '../check/read-situation.ts'
 import { mayHaveVoted } from '../check/situation.ts'
-import type { KeptFiles } from '../plan/restore-record.ts'
+import type { KeptFiles } from '../store/restore-record.ts'
 import type { ActionFacts } from './action-intent.ts'
 
 /** Asks the nodes of a chain which files they keep in an exchange, and whether they may have a key. It changes nothing. */

@@ -3,8 +3,8 @@ import type { Rendered, Resource } from '@windlass/target/resource'
 import type { BackedUpComponent } from '@windlass/target/volumes'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
 import { operationOn } from '../plan/plan-context.ts'
-import { type ComponentRestore, replicasOf } from '../plan/restore-record.ts'
 import { noRestore } from '../run/volume-operations.ts'
+import { type ComponentRestore, replicasOf } from '../store/restore-record.ts'
 
 interface RestorePlanOptions {
   readonly rendered: Rendered

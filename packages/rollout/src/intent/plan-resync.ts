@@ -4,9 +4,9 @@ import type { Rendered } from '@windlass/target/resource'
 import type { BackedUpComponent, BackedUpReplica } from '@windlass/target/volumes'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
-import { gateOperations } from '../plan/gate-operations.ts'
 import { planContext } from '../plan/plan-context.ts'
-import type { ComponentRestore } from '../plan/restore-record.ts'
+import { gateOperations } from '../plan/resource/gate-operations.ts'
+import type { ComponentRestore } from '../store/restore-record.ts'
 import { planRestore } from './plan-restore.ts'
 
 /** One node, and the component that it belongs to. */

@@ -4,14 +4,14 @@ import type { ObservedReplica, ObservedResource } from '@windlass/target/observa
 import { isJobWorkload, type Resource, type Workload } from '@windlass/target/resource'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
-import { consentsOf } from '../plan/consent.ts'
-import { gateOperations } from '../plan/gate-operations.ts'
 import { membersOf } from '../plan/members.ts'
 import { objectName, operationOn, planContext } from '../plan/plan-context.ts'
+import { orderResources } from '../plan/release/resource-order.ts'
 import { isAllStopped } from '../plan/replica-state.ts'
-import { orderResources } from '../plan/resource-order.ts'
+import { gateOperations } from '../plan/resource/gate-operations.ts'
 import { replicaOfJob, resumptionInWords, scheduleOf } from '../plan/scheduled-jobs.ts'
 import { leftAtZero } from '../plan/workloads.ts'
+import { consentsOf } from '../store/consent.ts'
 import { followersIn } from './followers.ts'
 import {
   choicesOf,

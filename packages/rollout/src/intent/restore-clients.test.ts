@@ -1,7 +1,7 @@
 import { isCodedError } from '@windlass/errors/coded-error'
 import { expect, test } from 'vitest'
 import { SimulatedShop } from '../../testing/simulated-shop.ts'
-import { commandOf } from '../plan/command.ts'
+import { commandOf } from '../store/command.ts'
 
 const restore = commandOf('restore')
 const undo = commandOf('restore', '--undo')

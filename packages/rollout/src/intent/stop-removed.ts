@@ -6,8 +6,8 @@ import type { ChangeContext } from '../change/change-context.ts'
 import { headingOf, holdLocks } from '../change/hold-locks.ts'
 import { stopOf } from '../check/decode-stops.ts'
 import { readSituation } from '../check/read-situation.ts'
-import { type ReplicaStop, updateStopRecord, withNewStops } from '../plan/stop-record.ts'
 import { latestRelease, readUsableReleases } from '../records/history.ts'
+import { type ReplicaStop, updateStopRecord, withNewStops } from '../store/stop-record.ts'
 import { isChosen, type ReplicaChoice } from './plan-restart.ts'
 
 interface RemovedResource extends Pick<Resource, 'id' | 'component'> {

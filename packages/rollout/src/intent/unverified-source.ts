@@ -1,8 +1,8 @@
 import type { Unverified } from '@windlass/facts/gate-state'
 import type { ChangeContext } from '../change/change-context.ts'
 import type { RunnablePlan } from '../plan/action-operation.ts'
-import { keptDirectories } from '../plan/lacking-directories.ts'
-import { readRestore } from '../plan/restore-record.ts'
+import { keptDirectories } from '../store/lacking-directories.ts'
+import { readRestore } from '../store/restore-record.ts'
 
 /** Says what the gates cannot prove about the data that the plan of a resync has given its node. */
 export async function unverifiedSource(

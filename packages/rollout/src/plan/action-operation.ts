@@ -1,8 +1,8 @@
 import type { Upload } from '@windlass/data/upload'
 import type { Unverified } from '@windlass/facts/gate-state'
 import { z } from 'zod'
+import { keptFilesSchema, purposeSchema, restoreSchema } from '../store/restore-record.ts'
 import { type Operation, operationFields, operationSchema, type Plan } from './plan.ts'
-import { keptFilesSchema, purposeSchema, restoreSchema } from './restore-record.ts'
 
 const replicasSchema = z.array(z.strictObject({ ordinal: z.int(), name: z.string() }))
 

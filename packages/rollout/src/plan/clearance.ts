@@ -1,6 +1,6 @@
+import type { PastSigner } from '../store/signer-record.ts'
 import type { RunnablePlan } from './action-operation.ts'
 import { withoutOperations } from './operation-graph.ts'
-import type { PastSigner } from './signer-record.ts'
 
 /** The checker's permission to run the changes of a plan. Only `checkPlan` gives it, and `runPlan` changes nothing without it. */
 export interface Clearance {

@@ -6,8 +6,8 @@ import { SimulatedClock } from '../../testing/simulated-clock.ts'
 import { chainRelease } from '../../testing/simulated-release.ts'
 import { SimulatedWorld } from '../../testing/simulated-world.ts'
 import { describePlan } from './describe-plan.ts'
-import { planRelease } from './plan-release.ts'
-import { planRemoval } from './plan-removal.ts'
+import { planRelease } from './release/plan-release.ts'
+import { planRemoval } from './release/plan-removal.ts'
 
 const intent = { kind: 'deploy' } as const
 

@@ -1,7 +1,7 @@
 import type { Member } from '@windlass/facts/quorum'
 import type { ObservedResource } from '@windlass/target/observation'
 import type { Workload } from '@windlass/target/resource'
-import { isRollingService } from './service-turns.ts'
+import { isRollingService } from './resource/service-turns.ts'
 
 /** Returns the members of a workload in the order of their ordinals. */
 export function membersOf(workload: Workload | undefined, observed: ObservedResource | undefined): readonly Member[] {

@@ -1,12 +1,12 @@
 import type { ResourceDifference } from '@windlass/target/difference'
 import type { Observation, ObservedResource } from '@windlass/target/observation'
 import type { Rendered, Resource, Workload } from '@windlass/target/resource'
-import { type Consents, noConsents } from './consent.ts'
+import { type Consents, noConsents } from '../store/consent.ts'
+import type { ReplicaStop } from '../store/stop-record.ts'
 import { fieldDifference } from './field-difference.ts'
 import type { ClientSwitch, FieldChange, Obstacle, Operation, ReleasePurpose } from './plan.ts'
 import { type PlanStrategy, strategyOf } from './plan-strategy.ts'
 import type { FailedBefore } from './replica-state.ts'
-import type { ReplicaStop } from './stop-record.ts'
 import { withPlainRoutes } from './transition/caddy-config.ts'
 
 /** Two resources of which only one can run at a time. */

@@ -3,10 +3,10 @@ import { gateScopeSchema } from '@windlass/facts/gate-scope'
 import type { FieldOwner } from '@windlass/target/difference'
 import type { Canary, Rendered, Resource } from '@windlass/target/resource'
 import { z } from 'zod'
-import type { Consent } from './consent.ts'
+import type { Consent } from '../store/consent.ts'
+import type { ReplicaStop } from '../store/stop-record.ts'
 import { gateSpecSchema } from './rendered-schema.ts'
 import type { FailedBefore } from './replica-state.ts'
-import type { ReplicaStop } from './stop-record.ts'
 
 /** The purpose of a release: the kind of command that started it. */
 export const intentSchema = z.discriminatedUnion('kind', [

@@ -1,7 +1,7 @@
 import { usedOutputs } from '@windlass/stack/job-outputs'
 import type { BuildAttempt } from '@windlass/target/builds'
 import type { Target } from '@windlass/target/target'
-import { readOpenChange } from '../plan/open-change.ts'
+import { readOpenChange } from '../store/open-change.ts'
 import type { PublicOutputs } from './public-outputs.ts'
 import type { Release } from './release.ts'
 

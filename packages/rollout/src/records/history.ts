@@ -4,7 +4,7 @@ import type { Unverified } from '@windlass/facts/gate-state'
 import type { Observation } from '@windlass/target/observation'
 import type { RecordStore } from '@windlass/target/target'
 import { z } from 'zod'
-import { isDamage } from '../plan/record-damage.ts'
+import { isDamage } from '../store/record-damage.ts'
 import {
   type JournalEntry,
   journalEntrySchema,

@@ -1,6 +1,6 @@
 import { z } from 'zod'
-import type { StoredRecords } from '../plan/open-change.ts'
-import { isDamage } from '../plan/record-damage.ts'
+import type { StoredRecords } from '../store/open-change.ts'
+import { isDamage } from '../store/record-damage.ts'
 
 const name = 'contracts'
 const keptContracts = 1_000

@@ -6,8 +6,8 @@ import { type Stack, stackSchema } from '@windlass/stack/stack'
 import type { DescribedRelease } from '@windlass/target/holders-of'
 import type { LostSetup } from '@windlass/target/release-queries'
 import { isJobWorkload, type Rendered, type Resource } from '@windlass/target/resource'
-import { readRestore } from '../plan/restore-record.ts'
-import type { TargetContext } from '../plan/target-context.ts'
+import { readRestore } from '../store/restore-record.ts'
+import type { TargetContext } from '../store/target-context.ts'
 import { readHistory } from './history.ts'
 
 /* A completed job has set up data in the components that it needs, such as tables or a contract. That data can vanish. */

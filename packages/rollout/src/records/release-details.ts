@@ -1,6 +1,6 @@
 import { z } from 'zod'
-import type { StoredRecords } from '../plan/open-change.ts'
-import { isDamage } from '../plan/record-damage.ts'
+import type { StoredRecords } from '../store/open-change.ts'
+import { isDamage } from '../store/record-damage.ts'
 import type { Release } from './release.ts'
 
 /* Older commands and watchers refuse a release with unknown fields, so its further facts have a record of their own. */

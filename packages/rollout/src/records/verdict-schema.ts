@@ -1,8 +1,8 @@
 import { type Unverified, unverifiedKinds } from '@windlass/facts/gate-state'
 import { z } from 'zod'
-import { commandSchema, commandText } from '../plan/command.ts'
 import { unverifiedLine, withoutRepeats } from '../plan/unverified.ts'
 import { measurementSchema } from '../routes/measurement.ts'
+import { commandSchema, commandText } from '../store/command.ts'
 
 const nextStepSchema = z.discriminatedUnion('kind', [
   /** The checker passed this command, with its consents, when the verdict was made. `purpose` follows the word "to". */

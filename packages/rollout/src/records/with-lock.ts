@@ -1,7 +1,7 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { spanInWords } from '@windlass/facts/validator-key'
 import type { LeaseHolder, LeaseLock } from '@windlass/target/target'
-import type { TargetContext } from '../plan/target-context.ts'
+import type { TargetContext } from '../store/target-context.ts'
 import { readActions } from './action-history.ts'
 import { readRecentReleases } from './history.ts'
 import { hasBegun, readPreparedUpgrade } from './prepared-upgrade.ts'

@@ -4,7 +4,7 @@ import { callReplica } from '@windlass/facts/replica-call'
 import type { EntryRoute, RouteAnswer, RouteReply, RouteRequest } from '@windlass/target/entry-route'
 import type { Observation } from '@windlass/target/observation'
 import { serves } from '../plan/replica-state.ts'
-import type { TargetContext } from '../plan/target-context.ts'
+import type { TargetContext } from '../store/target-context.ts'
 import { type Judgement, judgeResponse } from './judge-response.ts'
 import type { TestRequest, TestSubject } from './test-request.ts'
 

@@ -6,7 +6,7 @@ import { digestOf } from '@windlass/target/canonical-json'
 import type { EntryRoute, RouteRequest } from '@windlass/target/entry-route'
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
-import type { TargetContext } from '../plan/target-context.ts'
+import type { TargetContext } from '../store/target-context.ts'
 
 /** What a test request is about. It holds no secret. */
 export interface TestSubject {

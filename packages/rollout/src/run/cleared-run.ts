@@ -1,7 +1,7 @@
 import type { RecordStore } from '@windlass/target/target'
 import type { AnyOperation } from '../plan/action-operation.ts'
 import type { CheckedPlan, ClearedOperation } from '../plan/clearance.ts'
-import { readSigners, withLatest, writeSigners } from '../plan/signer-record.ts'
+import { readSigners, withLatest, writeSigners } from '../store/signer-record.ts'
 
 /** Holds a run to the conditions under which the checker has passed its plan. */
 export class ClearedRun {

@@ -3,7 +3,7 @@ import { isJobWorkload, type Rendered } from '@windlass/target/resource'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
 import { hasEffect } from '../plan/operation-effect.ts'
 import { changesOnlyBackup } from '../plan/plan-context.ts'
-import { isRollingService, isScaling } from '../plan/service-turns.ts'
+import { isRollingService, isScaling } from '../plan/resource/service-turns.ts'
 import type { ComponentChange } from './rollout-event.ts'
 
 /** Lists the components that a plan changes. Deleting old objects of a component that stays is no change of it. */

@@ -4,7 +4,7 @@ import { type Drill, drillPrefix, isGoodDrill } from '@windlass/target/drill'
 import type { Target } from '@windlass/target/target'
 import { compareRestoredBlocks } from '../gates/restored-blocks.ts'
 import type { AnyOperationOf } from '../plan/action-operation.ts'
-import { uncheckedCopyNotes, unverifiedCopies } from '../plan/copy-consistency.ts'
+import { uncheckedCopyNotes, unverifiedCopies } from '../plan/data/copy-consistency.ts'
 import { findBackups, newestBackups, volumesOf } from './choose-backups.ts'
 import { discardVolumes, fillVolumes, type VolumeWork } from './volume-operations.ts'
 

@@ -1,8 +1,8 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import type { Fetching } from '../plan/action-operation.ts'
-import { lackingIn, openChoice } from '../plan/lacking-directories.ts'
-import { misplacedArchive } from '../plan/misplaced-archive.ts'
-import { type Restore, restoredName, writeRestore } from '../plan/restore-record.ts'
+import { misplacedArchive } from '../plan/data/misplaced-archive.ts'
+import { lackingIn, openChoice } from '../store/lacking-directories.ts'
+import { type Restore, restoredName, writeRestore } from '../store/restore-record.ts'
 import { volumesOf } from './choose-backups.ts'
 import { recordOf, type VolumeWork } from './volume-operations.ts'
 

@@ -6,7 +6,7 @@ import { hasLoggedHalt, loggedHeight } from '../gates/logged-height.ts'
 import type { RunnablePlan } from '../plan/action-operation.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
 import type { OperationOf } from '../plan/plan.ts'
-import type { TargetContext } from '../plan/target-context.ts'
+import type { TargetContext } from '../store/target-context.ts'
 
 const askAgainMs = 1_000
 

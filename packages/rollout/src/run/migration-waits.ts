@@ -3,7 +3,7 @@ import { decodeReason } from '@windlass/target/condition'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
 import { haltHeightIn } from '../plan/chain-gate.ts'
 import type { OperationOf } from '../plan/plan.ts'
-import type { TargetContext } from '../plan/target-context.ts'
+import type { TargetContext } from '../store/target-context.ts'
 import { describeMigration, type Migrations } from './migrations.ts'
 
 interface MigrationWait extends TargetContext {

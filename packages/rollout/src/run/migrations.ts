@@ -5,10 +5,10 @@ import type { DescribedRelease } from '@windlass/target/holders-of'
 import type { Observation, ObservedReplica } from '@windlass/target/observation'
 import type { Resource } from '@windlass/target/resource'
 import { chainGateOf } from '../plan/chain-gate.ts'
-import { changedMigrators, type Migrator } from '../plan/may-migrate.ts'
+import { changedMigrators, type Migrator } from '../plan/data/may-migrate.ts'
 import type { OperationOf } from '../plan/plan.ts'
 import { isInFirstRun } from '../plan/replica-state.ts'
-import type { TargetContext } from '../plan/target-context.ts'
+import type { TargetContext } from '../store/target-context.ts'
 import { logIn, readMaskedLogs } from './replica-log.ts'
 
 /** A replica that runs another program on its data, and has not answered yet. Stopping it could ruin the data. */

@@ -1,8 +1,8 @@
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
 import { hasEffect } from '../plan/operation-effect.ts'
-import { removalPhase } from '../plan/plan-removal.ts'
-import type { TargetContext } from '../plan/target-context.ts'
+import { removalPhase } from '../plan/release/plan-removal.ts'
 import { isRouting, narrowingPhase, routingPhase } from '../plan/transition/open-first.ts'
+import type { TargetContext } from '../store/target-context.ts'
 
 type WaitContext = TargetContext & { readonly plan: RunnablePlan }
 

@@ -8,7 +8,7 @@ import { chainGateOf } from '../plan/chain-gate.ts'
 import type { CheckedPlan } from '../plan/clearance.ts'
 import { membersOf, quorumOf, takesTurns } from '../plan/members.ts'
 import { stopsOf } from '../plan/stops.ts'
-import type { TargetContext } from '../plan/target-context.ts'
+import type { TargetContext } from '../store/target-context.ts'
 import { untilReplicaHalts } from './halted-replica.ts'
 
 /** This context is needed to find out what an operation waits for. */

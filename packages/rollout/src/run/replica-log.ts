@@ -1,5 +1,5 @@
 import { withDeadline } from '@windlass/facts/clock'
-import type { TargetContext } from '../plan/target-context.ts'
+import type { TargetContext } from '../store/target-context.ts'
 
 type Files = Readonly<Record<string, string>>
 

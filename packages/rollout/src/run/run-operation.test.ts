@@ -5,7 +5,7 @@ import { watchServing } from '../../testing/serving-watch.ts'
 import { goodBody } from '../../testing/simulated-body.ts'
 import { chainRelease, quorumRelease } from '../../testing/simulated-release.ts'
 import { simulate } from '../../testing/simulation.ts'
-import { planRelease } from '../plan/plan-release.ts'
+import { planRelease } from '../plan/release/plan-release.ts'
 import type { RolloutEvent } from './rollout-event.ts'
 import { runPlan } from './run-plan.ts'
 

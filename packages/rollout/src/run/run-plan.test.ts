@@ -5,7 +5,7 @@ import { goodBody, type SimulatedBody, simulatedResource } from '../../testing/s
 import { quorumRelease, workload } from '../../testing/simulated-release.ts'
 import { SimulatedTarget } from '../../testing/simulated-target.ts'
 import { type Simulation, simulate } from '../../testing/simulation.ts'
-import { planRelease } from '../plan/plan-release.ts'
+import { planRelease } from '../plan/release/plan-release.ts'
 import type { RolloutEvent } from './rollout-event.ts'
 import { type RunPlanOptions, runPlan } from './run-plan.ts'
 

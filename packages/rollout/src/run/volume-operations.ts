@@ -3,8 +3,8 @@ import { CodedError } from '@windlass/errors/coded-error'
 import type { Target } from '@windlass/target/target'
 import type { BackupRequest, VolumeRequest } from '@windlass/target/volumes'
 import type { AnyOperationOf, RunnablePlan } from '../plan/action-operation.ts'
-import { breaksOfExchange, readBreaks, writeBreaks } from '../plan/data-breaks.ts'
-import { keptDirectories } from '../plan/lacking-directories.ts'
+import { breaksOfExchange, readBreaks, writeBreaks } from '../store/data-breaks.ts'
+import { keptDirectories } from '../store/lacking-directories.ts'
 import {
   type Restore,
   type RestoreRecord,
@@ -13,7 +13,7 @@ import {
   restoredName,
   restoreSchema,
   writeRestore,
-} from '../plan/restore-record.ts'
+} from '../store/restore-record.ts'
 import { volumesOf } from './choose-backups.ts'
 
 /** An operation on the volumes of one component. */

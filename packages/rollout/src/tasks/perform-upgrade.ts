@@ -7,7 +7,6 @@ import { observeChains } from '../findings/observe-chains.ts'
 import { backupFirst } from '../intent/backup-first.ts'
 import type { Preparation } from '../intent/release/release-context.ts'
 import { releaseIntent } from '../intent/release-intent.ts'
-import { commandOf } from '../plan/command.ts'
 import { readRecentReleases } from '../records/history.ts'
 import {
   baseRelease,
@@ -19,6 +18,7 @@ import {
   upgradedRelease,
 } from '../records/prepared-upgrade.ts'
 import type { Release } from '../records/release.ts'
+import { commandOf } from '../store/command.ts'
 import { firstVotes, voteInWords } from '../watch/first-votes.ts'
 import { actionContext } from './repair-tasks.ts'
 import type { Watching } from './watcher-task.ts'

@@ -1,7 +1,7 @@
 import { firstLine } from '@windlass/contract/log-text'
 import { isCodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
-import { outlookOf } from '../findings/upgrade-findings.ts'
+import { outlookOf } from '../findings/subjects/upgrade-findings.ts'
 import { HaltWatch } from '../intent/release/halt-watch.ts'
 import { baseRelease, fitsRelease, hasBegun, type PreparedUpgrade } from '../records/prepared-upgrade.ts'
 import { firstVotes, voteInWords } from '../watch/first-votes.ts'

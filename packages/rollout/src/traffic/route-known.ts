@@ -1,7 +1,7 @@
 import { describeError } from '@windlass/errors/describe-error'
 import type { GateReport } from '@windlass/facts/gate-state'
 import type { Canary } from '@windlass/target/resource'
-import type { TargetContext } from '../plan/target-context.ts'
+import type { TargetContext } from '../store/target-context.ts'
 import { countedSince, readCounts } from './request-counts.ts'
 
 const lookMs = 1_000

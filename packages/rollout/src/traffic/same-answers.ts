@@ -4,7 +4,7 @@ import { callRpc } from '@windlass/facts/replica-call'
 import { canonicalJson } from '@windlass/target/canonical-json'
 import { z } from 'zod'
 import type { CanaryGate } from '../plan/plan.ts'
-import type { TargetContext } from '../plan/target-context.ts'
+import type { TargetContext } from '../store/target-context.ts'
 
 interface Call {
   readonly method: string

@@ -1,7 +1,7 @@
 import type { GateReport } from '@windlass/facts/gate-state'
 import type { Canary } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
-import type { TargetContext } from '../plan/target-context.ts'
+import type { TargetContext } from '../store/target-context.ts'
 import { grouped } from './compare-versions.ts'
 import { countedSince, noRequests, type RequestCounts, readCounts, requestCountsSchema } from './request-counts.ts'
 

@@ -2,7 +2,7 @@ import { detectorMetrics } from '@windlass/detect/schemas/detector-metrics'
 import { callReplica, callRpc } from '@windlass/facts/replica-call'
 import type { Canary, Rendered } from '@windlass/target/resource'
 import { z } from 'zod'
-import type { TargetContext } from '../plan/target-context.ts'
+import type { TargetContext } from '../store/target-context.ts'
 import { failsMore, failuresText } from './compare-versions.ts'
 
 /** These checks can stop a canary. Each throws if the chain or the detector does not answer. */

@@ -1,9 +1,9 @@
 import { crashLines } from '@windlass/contract/log-text'
 import { crashOf, hasCondition } from '@windlass/target/condition'
 import type { Observation } from '@windlass/target/observation'
-import type { TargetContext } from '../plan/target-context.ts'
 import { logIn, readMaskedLogs } from '../run/replica-log.ts'
 import type { Failure } from '../run/rollout-event.ts'
+import type { TargetContext } from '../store/target-context.ts'
 
 /** The condition of a failure for which a new replica has crashed. */
 export const crashCondition = 'CrashLoop'

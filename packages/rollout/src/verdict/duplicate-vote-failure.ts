@@ -7,8 +7,8 @@ import { askKeys } from '../gates/reported-keys.ts'
 import { witnessesOf } from '../gates/voter-witnesses.ts'
 import type { RunnablePlan } from '../plan/action-operation.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
-import type { TargetContext } from '../plan/target-context.ts'
 import type { Failure } from '../run/rollout-event.ts'
+import type { TargetContext } from '../store/target-context.ts'
 
 const limits = { callMs: 3_000, totalMs: 15_000 }
 

@@ -10,7 +10,7 @@ import {
   sampleFollowers,
   stateOfFollower,
 } from '../findings/followers.ts'
-import { migratorsOf } from '../plan/may-migrate.ts'
+import { migratorsOf } from '../plan/data/may-migrate.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { Release } from '../records/release.ts'
 import type { Failure } from '../run/rollout-event.ts'

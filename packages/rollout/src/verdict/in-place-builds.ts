@@ -4,11 +4,11 @@ import { type Stack, stackSchema } from '@windlass/stack/stack'
 import type { DescribedRelease } from '@windlass/target/holders-of'
 import { isJobWorkload, type Rendered, type Resource } from '@windlass/target/resource'
 import type { AnyOperation } from '../plan/action-operation.ts'
-import { effectiveDeclaration, migratorsOf } from '../plan/may-migrate.ts'
-import type { TargetContext } from '../plan/target-context.ts'
+import { effectiveDeclaration, migratorsOf } from '../plan/data/may-migrate.ts'
 import { readActions } from '../records/action-history.ts'
 import { readHistory } from '../records/history.ts'
 import type { Release } from '../records/release.ts'
+import type { TargetContext } from '../store/target-context.ts'
 
 /* A program without `prepare` reads its build output in the user's directory, which no release stores. */
 

@@ -9,8 +9,8 @@ import { observeChains } from '../findings/observe-chains.ts'
 import { readBaseline } from '../gates/baseline-record.ts'
 import { holdsVotingKeys } from '../gates/voter-witnesses.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
-import type { TargetContext } from '../plan/target-context.ts'
-import type { CheckContext } from './check-row.ts'
+import type { TargetContext } from '../store/target-context.ts'
+import type { CheckContext } from './open-checks/check-row.ts'
 
 interface ChosenReplicas {
   readonly rendered: Rendered

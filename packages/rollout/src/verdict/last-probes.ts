@@ -1,9 +1,9 @@
 import type { Unverified } from '@windlass/facts/gate-state'
 import type { Observation, ObservedResource } from '@windlass/target/observation'
 import { probeTwice } from '../gates/probe-twice.ts'
-import type { TargetContext } from '../plan/target-context.ts'
 import { workloadsOf } from '../plan/workloads.ts'
 import type { Release } from '../records/release.ts'
+import type { TargetContext } from '../store/target-context.ts'
 
 /**
  * Probes the ready replicas of these resources once more, and names those that give no good answer. Readiness alone may be

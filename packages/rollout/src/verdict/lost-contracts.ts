@@ -7,7 +7,7 @@ import { stackSchema } from '@windlass/stack/stack'
 import { chainsOf } from '../findings/observe-chains.ts'
 import { type KnownContract, readKnownContracts, writeKnownContracts } from '../records/known-contracts.ts'
 import { readPublicOutputs } from '../records/public-outputs.ts'
-import type { CheckContext } from './check-row.ts'
+import type { CheckContext } from './open-checks/check-row.ts'
 
 /** An address among the outputs of a job, paired with one chain that the job needs. */
 interface AddressOutput extends KnownContract {

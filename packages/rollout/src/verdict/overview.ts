@@ -6,12 +6,12 @@ import { hasTrait } from '../findings/causes.ts'
 import type { Finding } from '../findings/finding.ts'
 import { type SnapshotOptions, takeSnapshot } from '../findings/snapshot.ts'
 import { type ReleaseStatusReport, statusIn } from '../findings/status.ts'
-import type { TargetContext } from '../plan/target-context.ts'
 import { brokenOffRelease, expectedRelease, latestRelease } from '../records/history.ts'
 import type { Release } from '../records/release.ts'
 import type { Verdict } from '../records/verdict-schema.ts'
 import { migratedVerdict, readVerdicts } from '../records/verdicts.ts'
-import { openChecksIn } from './shown-checks.ts'
+import type { TargetContext } from '../store/target-context.ts'
+import { openChecksIn } from './open-checks/shown-checks.ts'
 
 /** A chain that gets no blocks. */
 interface Halt {

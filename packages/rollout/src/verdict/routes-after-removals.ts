@@ -1,10 +1,10 @@
 import type { Unverified } from '@windlass/facts/gate-state'
 import type { AnyOperation } from '../plan/action-operation.ts'
-import type { TargetContext } from '../plan/target-context.ts'
 import type { Release } from '../records/release.ts'
 import { askRoutes } from '../routes/ask-routes.ts'
 import { hasTestRequests } from '../routes/test-request.ts'
-import { unknownState } from './open-checks.ts'
+import type { TargetContext } from '../store/target-context.ts'
+import { unknownState } from './open-checks/open-checks.ts'
 import { unverifiedRoutes } from './route-rules.ts'
 
 /**

@@ -1,11 +1,11 @@
 import type { Observation } from '@windlass/target/observation'
 import type { RunnablePlan } from '../plan/action-operation.ts'
-import type { TargetContext } from '../plan/target-context.ts'
 import { isFailure, type RouteHistory, withHistory } from '../routes/route-history.ts'
 import type { Samples } from '../routes/samples.ts'
 import { sendRequest } from '../routes/send-request.ts'
 import { listTestRequests, type TestRequest, type TestSubject } from '../routes/test-request.ts'
 import type { RolloutEvent } from '../run/rollout-event.ts'
+import type { TargetContext } from '../store/target-context.ts'
 
 interface TestClientOptions extends TargetContext {
   readonly plan: RunnablePlan

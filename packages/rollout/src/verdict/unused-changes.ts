@@ -11,11 +11,11 @@ import { changedKeys, changesValues } from '../plan/changed-settings.ts'
 import type { CheckedPlan } from '../plan/clearance.ts'
 import { objectName } from '../plan/plan-context.ts'
 import { isAllStopped } from '../plan/replica-state.ts'
-import type { TargetContext } from '../plan/target-context.ts'
 import { isScaledToZero, leftAtZero, workloadsOf } from '../plan/workloads.ts'
 import { readHistory } from '../records/history.ts'
 import type { Release } from '../records/release.ts'
 import { readVerdicts } from '../records/verdicts.ts'
+import type { TargetContext } from '../store/target-context.ts'
 import { isJob } from './new-replicas.ts'
 
 /**

@@ -1,6 +1,6 @@
 import type { Unverified } from '@windlass/facts/gate-state'
 import type { Observation } from '@windlass/target/observation'
-import { crashFindings } from '../findings/crash-findings.ts'
+import { crashFindings } from '../findings/subjects/crash-findings.ts'
 
 /** Lists the replicas that are ready, but keep crashing. */
 export function crashingReplicas(observation: Observation): readonly Unverified[] {

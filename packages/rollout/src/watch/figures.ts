@@ -2,7 +2,7 @@ import { type FigureKind, keptHours, type WatchReport } from '@windlass/contract
 import { answeringNodes } from '@windlass/facts/chain-facts'
 import { positionOf } from '../findings/followers.ts'
 import type { ReleaseSnapshot } from '../findings/snapshot.ts'
-import { fullShare } from '../findings/usage-findings.ts'
+import { fullShare } from '../findings/subjects/usage-findings.ts'
 import type { FigureRows } from './watch-state.ts'
 
 type Values = FigureRows[number]['values']

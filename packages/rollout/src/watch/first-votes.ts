@@ -4,7 +4,7 @@ import { askerOf } from '@windlass/facts/described-request'
 import type { AskedNode } from '@windlass/facts/node-report'
 import { sourceOf } from '@windlass/facts/node-source'
 import { powerOf } from '@windlass/facts/voting-power'
-import type { TargetContext } from '../plan/target-context.ts'
+import type { TargetContext } from '../store/target-context.ts'
 
 /** A validator that has caught up gets this many block times to vote. */
 const awaitedBlocks = 20

@@ -9,11 +9,11 @@ import { findProblems } from '../findings/find-problems.ts'
 import type { ReleaseSnapshot } from '../findings/snapshot.ts'
 import { planRestart } from '../intent/plan-restart.ts'
 import type { RunnablePlan } from '../plan/action-operation.ts'
-import { isHidden } from '../plan/hidden-resources.ts'
 import { refuseObstacles } from '../plan/plan.ts'
 import { operationOn } from '../plan/plan-context.ts'
-import { planRelease } from '../plan/plan-release.ts'
+import { planRelease } from '../plan/release/plan-release.ts'
 import { isInFirstRun } from '../plan/replica-state.ts'
+import { isHidden } from '../plan/resource/hidden-resources.ts'
 import { expectedRelease } from '../records/history.ts'
 
 /** A change that a watcher may make by itself. */

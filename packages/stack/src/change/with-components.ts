@@ -1,10 +1,10 @@
 import { CodedError } from '@windlass/errors/coded-error'
+import { unwrittenSettings } from '../derived/running-defaults.ts'
 import { nameIn } from '../former-name.ts'
 import { resolveComponents } from '../load/resolve.ts'
 import { formatPath } from '../path.ts'
 import { invalidStack, unknownComponent } from '../problem.ts'
 import { imageRepository, imagesOf } from '../references.ts'
-import { unwrittenSettings } from '../running-defaults.ts'
 import type { Stack } from '../stack.ts'
 
 /** Replaces the components of a stack and checks the result like a file. Throws `STACK_INVALID` if it is invalid. */

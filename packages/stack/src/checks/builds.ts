@@ -1,4 +1,4 @@
-import { buildContextOf } from '../components/container.ts'
+import { buildContextOf } from '../components/settings/container.ts'
 import { builtinPrograms, isBuiltinProgram } from '../program.ts'
 import { isBuilt } from '../registry.ts'
 import { eachComponent } from './system.ts'

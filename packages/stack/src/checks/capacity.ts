@@ -1,4 +1,4 @@
-import type { Storage } from '../components/workload.ts'
+import type { Storage } from '../components/settings/workload.ts'
 import type { StackFinding } from '../finding.ts'
 import { bytes, milliCpus } from '../quantity.ts'
 import { mostReplicas } from '../replicas.ts'

@@ -1,5 +1,5 @@
+import { outputNamesOf, usedOutputs } from '../derived/job-outputs.ts'
 import { alternatives } from '../finding.ts'
-import { outputNamesOf, usedOutputs } from '../job-outputs.ts'
 import { eachComponent, type Findings } from './system.ts'
 
 /** Reports outputs that a job cannot have, and references to outputs that no job writes. */

@@ -1,7 +1,7 @@
 import type { ComponentKind } from '../component.ts'
-import { buildContextOf, publishedPorts } from '../components/container.ts'
 import { ownPorts } from '../components/custom-chain.ts'
 import { isBundledSample } from '../components/detector.ts'
+import { buildContextOf, publishedPorts } from '../components/settings/container.ts'
 import type { Draft } from '../draft.ts'
 import type { StackFinding } from '../finding.ts'
 import { builtinPrograms, isBuiltinProgram, isProgramFile } from '../program.ts'

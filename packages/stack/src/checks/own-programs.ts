@@ -1,5 +1,5 @@
-import { mostMountedBytes } from '../components/container.ts'
 import { ownPorts } from '../components/custom-chain.ts'
+import { mostMountedBytes } from '../components/settings/container.ts'
 import type { Draft } from '../draft.ts'
 import { alternatives } from '../finding.ts'
 import { isBuiltinProgram, isProgramFile } from '../program.ts'

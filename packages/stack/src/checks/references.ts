@@ -1,6 +1,6 @@
 import type { ComponentOf } from '../component.ts'
 import { ownPorts } from '../components/custom-chain.ts'
-import { phases } from '../components/placement.ts'
+import { phases } from '../components/settings/placement.ts'
 import type { Draft } from '../draft.ts'
 import { alternatives, type StackFinding } from '../finding.ts'
 import type { Path } from '../path.ts'

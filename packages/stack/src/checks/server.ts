@@ -1,7 +1,7 @@
 import { leastQuorum } from '@windlass/contract/chain-requests'
 import { maySign, signingOf } from '@windlass/contract/signing'
 import { backupsIn, copiesIn, type DescribedBackup, dumpSettingsIn } from '../backups.ts'
-import type { Backup } from '../components/backup.ts'
+import type { Backup } from '../components/settings/backup.ts'
 import { hasPassword } from '../copies-address.ts'
 import type { Draft } from '../draft.ts'
 import type { StackFinding } from '../finding.ts'

@@ -1,9 +1,9 @@
 import { tcpPortSchema } from '@windlass/contract/quantities'
 import { z } from 'zod'
-import { backupSchema } from './backup.ts'
 import { nameSchema } from './name.ts'
-import { placementFields } from './placement.ts'
-import { secretSourceSchema } from './secret.ts'
+import { backupSchema } from './settings/backup.ts'
+import { placementFields } from './settings/placement.ts'
+import { secretSourceSchema } from './settings/secret.ts'
 import {
   imageSchema,
   probesSchema,
@@ -11,7 +11,7 @@ import {
   resourcesDefault,
   storageSchema,
   workloadFields,
-} from './workload.ts'
+} from './settings/workload.ts'
 
 /** Image of the proxy that routes to the master of a replicated cache. */
 export const defaultProxyImage = 'haproxy:3.2'

@@ -4,15 +4,15 @@ import { consensusRulesSchema } from '@windlass/contract/consensus-rules'
 import { healthPaths } from '@windlass/contract/health'
 import { tcpPortSchema } from '@windlass/contract/quantities'
 import { z } from 'zod'
-import { chainAutoscalingSchema } from './autoscaling.ts'
-import { backupSchema } from './backup.ts'
 import { customChainFields } from './custom-chain.ts'
 import { describedSettings } from './described-settings.ts'
 import { checkClients, ethereumFields, publicNetworks } from './ethereum.ts'
 import { nameSchema, portNameSchema } from './name.ts'
-import { placementFields } from './placement.ts'
-import { checksSchema } from './request-check.ts'
-import { secretSourceSchema } from './secret.ts'
+import { chainAutoscalingSchema } from './settings/autoscaling.ts'
+import { backupSchema } from './settings/backup.ts'
+import { placementFields } from './settings/placement.ts'
+import { checksSchema } from './settings/request-check.ts'
+import { secretSourceSchema } from './settings/secret.ts'
 import {
   imageSchema,
   localFields,
@@ -21,7 +21,7 @@ import {
   resourcesDefault,
   storageSchema,
   workloadFields,
-} from './workload.ts'
+} from './settings/workload.ts'
 
 function hasPortNames(ports: object): boolean {
   return Object.keys(ports).every((name) => portNameSchema.safeParse(name).success)

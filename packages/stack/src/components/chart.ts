@@ -1,9 +1,9 @@
 import { z } from 'zod'
 import { adoptedMigratesSchema, adoptedSignsSchema, statefulSetChainsSchema } from './adopted-chain.ts'
-import { statefulSetBackupsSchema } from './backup.ts'
 import { kubernetesObjectSchema } from './manifests.ts'
 import { dnsLabelSchema } from './name.ts'
-import { placementFields } from './placement.ts'
+import { statefulSetBackupsSchema } from './settings/backup.ts'
+import { placementFields } from './settings/placement.ts'
 
 /** helm would parse a leading dash as an option. */
 const chartReferenceSchema = z

@@ -3,9 +3,9 @@ import { followsSchema } from '@windlass/contract/follower-spec'
 import { tcpPortSchema } from '@windlass/contract/quantities'
 import { z } from 'zod'
 import { adoptedChainSchema, adoptedMigratesSchema, adoptedSignsSchema, adoptedVoteSchema } from './adopted-chain.ts'
-import { serviceBackupsSchema } from './backup.ts'
-import { placementFields } from './placement.ts'
-import { composeChecksSchema } from './request-check.ts'
+import { serviceBackupsSchema } from './settings/backup.ts'
+import { placementFields } from './settings/placement.ts'
+import { composeChecksSchema } from './settings/request-check.ts'
 
 const pathsSchema = z.array(z.string().min(1))
 

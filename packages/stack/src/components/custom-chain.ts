@@ -1,11 +1,11 @@
 import { type ChainRequests, chainRequestsSchema, quorumRuleSchema } from '@windlass/contract/chain-requests'
 import { z } from 'zod'
 import { type ChainPreset, chainPresets, presetNames, presetsInWords } from './chain-presets.ts'
-import { servingProgramFields } from './container.ts'
 import { containerPathSchema } from './name.ts'
-import { ownFilesSchema } from './own-files.ts'
-import { secretSourceSchema } from './secret.ts'
-import { metricsSchema } from './workload.ts'
+import { servingProgramFields } from './settings/container.ts'
+import { ownFilesSchema } from './settings/own-files.ts'
+import { secretSourceSchema } from './settings/secret.ts'
+import { metricsSchema } from './settings/workload.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 

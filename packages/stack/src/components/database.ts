@@ -1,10 +1,10 @@
 import { tcpPortSchema } from '@windlass/contract/quantities'
 import { z } from 'zod'
-import { backupSchema } from './backup.ts'
-import { servingProgramFields } from './container.ts'
 import { containerPathSchema, portNameSchema } from './name.ts'
-import { placementFields } from './placement.ts'
-import { checksSchema } from './request-check.ts'
+import { backupSchema } from './settings/backup.ts'
+import { servingProgramFields } from './settings/container.ts'
+import { placementFields } from './settings/placement.ts'
+import { checksSchema } from './settings/request-check.ts'
 import {
   healthPathSchema,
   metricsSchema,
@@ -14,7 +14,7 @@ import {
   resourcesDefault,
   storageSchema,
   workloadFields,
-} from './workload.ts'
+} from './settings/workload.ts'
 
 export const databaseSchema = z
   .strictObject({

@@ -11,13 +11,13 @@ import {
   withdrawalsSchema,
 } from '@windlass/detect/schemas/detector-config'
 import { z } from 'zod'
-import { detectorAutoscalingSchema } from './autoscaling.ts'
-import { backupSchema } from './backup.ts'
 import { describedSettings } from './described-settings.ts'
 import { secretNameSchema } from './name.ts'
-import { placementFields } from './placement.ts'
-import { checksSchema } from './request-check.ts'
-import { strategySchema } from './strategy.ts'
+import { detectorAutoscalingSchema } from './settings/autoscaling.ts'
+import { backupSchema } from './settings/backup.ts'
+import { placementFields } from './settings/placement.ts'
+import { checksSchema } from './settings/request-check.ts'
+import { strategySchema } from './settings/strategy.ts'
 import {
   frontSchema,
   imageSchema,
@@ -26,7 +26,7 @@ import {
   resourcesDefault,
   storageSchema,
   workloadFields,
-} from './workload.ts'
+} from './settings/workload.ts'
 
 const ownSecretSchema = secretNameSchema.describe('Name of one of the `secrets` of this component')
 

@@ -4,8 +4,8 @@ import { addressSchema, tcpPortSchema } from '@windlass/contract/quantities'
 import { z } from 'zod'
 import { checkCustomChain, refuseCustomFields } from './custom-chain.ts'
 import { objectNameSchema, variablesSchema } from './name.ts'
-import { secretSourceSchema } from './secret.ts'
-import { resourcesDefault } from './workload.ts'
+import { secretSourceSchema } from './settings/secret.ts'
+import { resourcesDefault } from './settings/workload.ts'
 
 /** Images and ports of the execution clients, as their projects publish them. */
 const executionClients = {

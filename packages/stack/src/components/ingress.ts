@@ -1,9 +1,9 @@
 import { tcpPortSchema } from '@windlass/contract/quantities'
 import { z } from 'zod'
-import { cidrSchema } from './egress.ts'
 import { dnsLabelSchema, labelsSchema, objectNameSchema, urlPathSchema } from './name.ts'
-import { placementFields } from './placement.ts'
-import { secretSourceSchema } from './secret.ts'
+import { cidrSchema } from './settings/egress.ts'
+import { placementFields } from './settings/placement.ts'
+import { secretSourceSchema } from './settings/secret.ts'
 
 const routeSchema = z.strictObject({
   path: urlPathSchema.default('/'),

@@ -1,8 +1,8 @@
 import { z } from 'zod'
-import { ownProgramFields } from './container.ts'
-import { placementFields } from './placement.ts'
-import { releaseDirectoryFields } from './release-directory.ts'
-import { programFields, resourcesDefault, workloadFields } from './workload.ts'
+import { ownProgramFields } from './settings/container.ts'
+import { placementFields } from './settings/placement.ts'
+import { releaseDirectoryFields } from './settings/release-directory.ts'
+import { programFields, resourcesDefault, workloadFields } from './settings/workload.ts'
 
 const outputNamesSchema = z
   .array(z.string().regex(/^[A-Za-z_]\w*$/, 'expected the name of an output: letters, digits, underscores'))

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { adoptedMigratesSchema, adoptedSignsSchema, statefulSetChainsSchema } from './adopted-chain.ts'
-import { statefulSetBackupsSchema } from './backup.ts'
-import { placementFields } from './placement.ts'
+import { statefulSetBackupsSchema } from './settings/backup.ts'
+import { placementFields } from './settings/placement.ts'
 
 /** One Kubernetes object, with whatever fields its kind has. */
 export const kubernetesObjectSchema = z.looseObject({

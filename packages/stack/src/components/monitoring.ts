@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { dnsLabelSchema, labelsSchema, objectNameSchema, secretKeySchema } from './name.ts'
-import { placementFields } from './placement.ts'
+import { placementFields } from './settings/placement.ts'
 
 const secretEntrySchema = z.strictObject({
   name: objectNameSchema.describe('Secret that already exists in the namespace of the stack'),

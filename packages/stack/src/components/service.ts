@@ -1,14 +1,14 @@
 import { followsSchema } from '@windlass/contract/follower-spec'
 import { tcpPortSchema } from '@windlass/contract/quantities'
 import { z } from 'zod'
-import { autoscalingSchema } from './autoscaling.ts'
-import { backupSchema } from './backup.ts'
-import { servingProgramFields } from './container.ts'
 import { portNameSchema } from './name.ts'
-import { placementFields } from './placement.ts'
-import { releaseDirectoryFields } from './release-directory.ts'
-import { checksSchema } from './request-check.ts'
-import { strategySchema } from './strategy.ts'
+import { autoscalingSchema } from './settings/autoscaling.ts'
+import { backupSchema } from './settings/backup.ts'
+import { servingProgramFields } from './settings/container.ts'
+import { placementFields } from './settings/placement.ts'
+import { releaseDirectoryFields } from './settings/release-directory.ts'
+import { checksSchema } from './settings/request-check.ts'
+import { strategySchema } from './settings/strategy.ts'
 import {
   frontSchema,
   healthPathSchema,
@@ -19,7 +19,7 @@ import {
   resourcesDefault,
   storageSchema,
   workloadFields,
-} from './workload.ts'
+} from './settings/workload.ts'
 
 export const serviceSchema = z
   .strictObject({

@@ -1,9 +1,9 @@
 import { addressSchema, tcpPortSchema } from '@windlass/contract/quantities'
 import { z } from 'zod'
 import { ethereumFields } from './ethereum.ts'
-import { placementFields } from './placement.ts'
-import { secretSourceSchema } from './secret.ts'
-import { imageSchema, localFields, resourcesDefault, storageSchema, workloadFields } from './workload.ts'
+import { placementFields } from './settings/placement.ts'
+import { secretSourceSchema } from './settings/secret.ts'
+import { imageSchema, localFields, resourcesDefault, storageSchema, workloadFields } from './settings/workload.ts'
 
 const publicKeySchema = z
   .string()

@@ -2,9 +2,9 @@ import { messageChoiceSchema as only } from '@windlass/contract/alert-choice'
 import { tcpPortSchema } from '@windlass/contract/quantities'
 import { severitySchema } from '@windlass/contract/severity'
 import { z } from 'zod'
-import { placementFields } from './placement.ts'
-import { secretSourceSchema } from './secret.ts'
-import { bytesSchema, imageSchema, resourcesDefault, storageSchema, workloadFields } from './workload.ts'
+import { placementFields } from './settings/placement.ts'
+import { secretSourceSchema } from './settings/secret.ts'
+import { bytesSchema, imageSchema, resourcesDefault, storageSchema, workloadFields } from './settings/workload.ts'
 
 const apiSchema = (address: string) =>
   z

@@ -1,5 +1,5 @@
 import { dirname, resolve } from 'node:path'
-import { buildSchema } from '../components/container.ts'
+import { buildSchema } from '../components/settings/container.ts'
 import { originalNameOf } from '../former-name.ts'
 import { isRecord, valueAt } from '../path.ts'
 import { builtinPrograms, isBuiltinProgram } from '../program.ts'

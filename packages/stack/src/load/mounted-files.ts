@@ -1,5 +1,5 @@
 import { resolve } from 'node:path'
-import { mostMountedBytes } from '../components/container.ts'
+import { mostMountedBytes } from '../components/settings/container.ts'
 import type { StackFinding } from '../finding.ts'
 import { recordAt, valueAt } from '../path.ts'
 import { componentPaths } from './place.ts'

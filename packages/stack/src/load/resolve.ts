@@ -1,6 +1,5 @@
 import { resolve } from 'node:path'
 import { backupsIn, copiesIn } from '../backups.ts'
-import { checkSecretsOf } from '../checked-workloads.ts'
 import { checkSystem } from '../checks/check-system.ts'
 import type { System } from '../checks/system.ts'
 import {
@@ -10,14 +9,15 @@ import {
   componentSchemas,
   isComponentKind,
 } from '../component.ts'
-import { defaultBackupImage } from '../components/backup.ts'
 import { customChainDefaults } from '../components/custom-chain.ts'
 import { isBundledSample } from '../components/detector.ts'
 import { ethereumDefaults } from '../components/ethereum.ts'
+import { defaultBackupImage } from '../components/settings/backup.ts'
+import { checkSecretsOf } from '../derived/checked-workloads.ts'
+import { jobsUsedBy } from '../derived/job-outputs.ts'
 import { type Draft, draftOf } from '../draft.ts'
 import type { StackTarget } from '../environment.ts'
 import { alternatives, type StackFinding } from '../finding.ts'
-import { jobsUsedBy } from '../job-outputs.ts'
 import { isRecord, valueAt } from '../path.ts'
 import { builtinPrograms, isBuiltinProgram, isProgramFile } from '../program.ts'
 import { imagesOf, referencesOf, secretsOf } from '../references.ts'

@@ -1,8 +1,8 @@
 import { longestAcknowledgementDays } from '@windlass/contract/watcher-report'
 import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
-import { acknowledgeAlarm, openAlarms } from '../release/call-watcher.ts'
-import { procedureOf } from '../release/procedure.ts'
-import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
+import { openRunningTarget, type RunningFlags } from '../load/running-release.ts'
+import { acknowledgeAlarm, openAlarms } from '../operate/call-watcher.ts'
+import { procedureOf } from '../operate/procedure.ts'
 import { alarmLine } from '../reporters/alarm-line.ts'
 
 interface AcknowledgeFlags extends RunningFlags {

@@ -11,13 +11,13 @@ import { verified, withUnverifiedChecks } from '@windlass/rollout/verdict-schema
 import { backupsOf, copiesIn } from '@windlass/stack/backups'
 import { backupWarnings } from '@windlass/stack/loss-warnings'
 import { type DataBreak, type FoundBackup, otherMachine } from '@windlass/target/volumes'
+import { type BackupFlags, openBackups } from '../backups/open-backups.ts'
 import { type CommandContext, type CommandResult, done, FailedAction } from '../command.ts'
+import { sayWarningLines } from '../deploy/loss-warnings.ts'
 import { errorLines } from '../error-report.ts'
-import { sayWarningLines } from '../release/loss-warnings.ts'
-import { type BackupFlags, openBackups } from '../release/open-backups.ts'
-import { delayReporter, procedureOf } from '../release/procedure.ts'
+import { delayReporter, procedureOf } from '../operate/procedure.ts'
 import { durationText } from '../reporters/duration-text.ts'
-import { stepReporter } from '../reporters/step-reporter.ts'
+import { stepReporter } from '../reporters/rollout/step-reporter.ts'
 import { tableLines } from '../reporters/text-layout.ts'
 
 /** Backs up components now, one after the other. It takes no lock, unless it stops replicas or applies resources. */

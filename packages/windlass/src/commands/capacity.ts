@@ -8,7 +8,7 @@ import type { StackChange } from '@windlass/stack/change'
 import { originalNameOf } from '@windlass/stack/former-name'
 import type { Stack } from '@windlass/stack/stack'
 import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
-import { openRunningTarget, type RunningFlags, stackOfRunning } from '../release/running-release.ts'
+import { openRunningTarget, type RunningFlags, stackOfRunning } from '../load/running-release.ts'
 import { amountTexts, capacityLines } from '../reporters/capacity-lines.ts'
 import { changedFile } from './set.ts'
 

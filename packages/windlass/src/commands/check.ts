@@ -5,8 +5,8 @@ import { checkStack } from '@windlass/stack/load-stack'
 import { describeProblem, inFileOrder, isError } from '@windlass/stack/problem'
 import type { Stack } from '@windlass/stack/stack'
 import { type CommandContext, type CommandResult, exitCode } from '../command.ts'
-import { requiredSource } from '../release/stack-source.ts'
-import { stackFiles } from '../release/text-file.ts'
+import { requiredSource } from '../load/stack-source.ts'
+import { stackFiles } from '../load/text-file.ts'
 
 /** Reports every problem of a description, in each of its environments or only the named one. */
 export async function check(
@@ -28,11 +28,11 @@ export async function check(
     const kinds = new Set(Object.values(stack.components).map(({ kind }) => kind))
     const read =
       kinds.has('manifests') || kinds.has('chart')
-        ? await (await import('../release/adopt/check-sources.ts')).checkSources(stack, file, signal)
+        ? await (await import('../adopt/check-sources.ts')).checkSources(stack, file, signal)
         : { problems: [], notes: [], stack }
     sources.push(read)
     if (kinds.has('compose'))
-      sources.push(await (await import('../release/check-compose.ts')).checkCompose(stack, file, context))
+      sources.push(await (await import('../compose/check-compose.ts')).checkCompose(stack, file, context))
     if (stack.target === 'local' || read.stack === undefined) continue
     try {
       needs.push(await needsOf(read.stack))

@@ -4,7 +4,7 @@ import { renderDrillWorkflow, renderGithubWorkflow } from '@windlass/render/work
 import { loadEveryStack } from '@windlass/stack/load-stack'
 import { invalidStack } from '@windlass/stack/problem'
 import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
-import { stackFiles } from '../release/text-file.ts'
+import { stackFiles } from '../load/text-file.ts'
 
 /** Generates a GitHub Actions workflow for a description and prints it, or writes it to `output`. */
 export async function ciGithub(

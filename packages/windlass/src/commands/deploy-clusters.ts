@@ -1,9 +1,9 @@
 import { currentRelease, readRecentReleases } from '@windlass/rollout/history'
 import type { Stack } from '@windlass/stack/stack'
 import type { CommandContext, CommandResult } from '../command.ts'
-import { openClusters } from '../release/clusters.ts'
-import { commandWords } from '../release/command-words.ts'
-import { onEveryCluster } from '../release/every-cluster.ts'
+import { openClusters } from '../failover/clusters.ts'
+import { onEveryCluster } from '../failover/every-cluster.ts'
+import { commandWords } from '../load/command-words.ts'
 import { withVerdictShown } from '../reporters/verdict-report.ts'
 import { type DeployArguments, deploy } from './deploy.ts'
 

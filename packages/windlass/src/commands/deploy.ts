@@ -2,16 +2,16 @@ import { outputsInUse } from '@windlass/rollout/deploy-progress'
 import { readPublicOutputs } from '@windlass/rollout/public-outputs'
 import { pinImages, takeComponents } from '@windlass/stack/with-components'
 import { type CommandContext, type CommandResult, done } from '../command.ts'
+import { deployResult } from '../deploy/deploy-result.ts'
+import type { DeployFlags } from '../deploy/deploy-stack.ts'
+import { sayWarningLines } from '../deploy/loss-warnings.ts'
+import { deployWithOutputs } from '../deploy/outputs/deploy-outputs.ts'
+import { withRole } from '../failover/clusters.ts'
 import { withImages } from '../images/with-images.ts'
-import { withRole } from '../release/clusters.ts'
-import { deployWithOutputs } from '../release/deploy-outputs.ts'
-import { deployResult } from '../release/deploy-result.ts'
-import type { DeployFlags } from '../release/deploy-stack.ts'
-import { sayWarningLines } from '../release/loss-warnings.ts'
-import { routeLines, serviceAddresses, serviceAddressLines, worthNaming } from '../release/service-addresses.ts'
-import { withOutputsShown } from '../release/shown-outputs.ts'
-import { stackFiles } from '../release/text-file.ts'
-import { loadWanted, runningStack, sayWarnings } from '../release/wanted-stack.ts'
+import { stackFiles } from '../load/text-file.ts'
+import { loadWanted, runningStack, sayWarnings } from '../load/wanted-stack.ts'
+import { routeLines, serviceAddresses, serviceAddressLines, worthNaming } from '../operate/service-addresses.ts'
+import { withOutputsShown } from '../operate/shown-outputs.ts'
 import { withImageLines } from '../reporters/image-reporter.ts'
 import { envFileWarnings } from '../target/env-files.ts'
 import { openTarget, sayTarget } from '../target/open-target.ts'
@@ -40,7 +40,7 @@ export async function deploy(options: DeployArguments, context: CommandContext):
   sayTarget(target, context, command, options.file ?? loaded.stack.name)
   sayWarnings(loaded.warnings, context)
   if (loaded.stack.target !== 'local') sayWarningLines(envFileWarnings(context), context)
-  if (options.pull) await (await import('../release/pull-tags.ts')).pullTags(options, target, context)
+  if (options.pull) await (await import('../compose/pull-tags.ts')).pullTags(options, target, context)
   const { image: references = [], component: only, updateImages: update } = options
   const pinned = pinImages({ stack: loaded.stack, references, directory: context.directory, exists: stackFiles.exists })
   const { stack: wanted, images } = await withImages(pinned, target, context, { build: !options.dryRun, update, only })

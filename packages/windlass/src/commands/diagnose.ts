@@ -10,8 +10,8 @@ import { unknownComponent } from '@windlass/stack/problem'
 import type { Stack } from '@windlass/stack/stack'
 import { findWorkload, type NamedWorkload } from '@windlass/target/workload-names'
 import { type CommandContext, type CommandResult, exitCode } from '../command.ts'
-import { commandWords } from '../release/command-words.ts'
-import { openRunningTarget, type RunningFlags, stackOfRunning } from '../release/running-release.ts'
+import { commandWords } from '../load/command-words.ts'
+import { openRunningTarget, type RunningFlags, stackOfRunning } from '../load/running-release.ts'
 
 interface DiagnoseFlags extends RunningFlags {
   /** Only the findings about this component or workload are shown. */

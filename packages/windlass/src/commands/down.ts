@@ -5,14 +5,14 @@ import { defaultEnvironment } from '@windlass/stack/description'
 import { stackSchema } from '@windlass/stack/stack'
 import { operatorVolumes, unmarkedSecrets } from '@windlass/target/object-warnings'
 import type { ObservedResource } from '@windlass/target/observation'
+import { replacedDataNotes } from '../backups/replaced-data-notes.ts'
 import { type CommandContext, type CommandResult, exitCode } from '../command.ts'
-import { agrees } from '../release/agrees.ts'
-import { commandWords } from '../release/command-words.ts'
-import { refuseDeletingExternals } from '../release/compose-externals.ts'
-import { sayWarningLines } from '../release/loss-warnings.ts'
-import { removeStack } from '../release/remove-stack.ts'
-import { replacedDataNotes } from '../release/replaced-data-notes.ts'
-import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
+import { refuseDeletingExternals } from '../compose/compose-externals.ts'
+import { sayWarningLines } from '../deploy/loss-warnings.ts'
+import { commandWords } from '../load/command-words.ts'
+import { openRunningTarget, type RunningFlags } from '../load/running-release.ts'
+import { agrees } from '../operate/agrees.ts'
+import { removeStack } from '../operate/remove-stack.ts'
 import { startLine } from '../reporters/brief-result.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
 
@@ -21,7 +21,7 @@ export async function down(
   options: RunningFlags & { readonly yes: boolean; readonly volumes: boolean; readonly leave?: boolean },
   context: CommandContext,
 ): Promise<CommandResult> {
-  if (options.leave) return (await import('../release/adopt/leave.ts')).leave(options, context)
+  if (options.leave) return (await import('../adopt/leave.ts')).leave(options, context)
   await using target = await openRunningTarget({ ...options, deletesData: options.volumes }, context, 'down')
   if (options.volumes && target.place === undefined) await refuseDeletingExternals(target.records, context)
   if (!options.volumes) await warnOfLosses(target, context)

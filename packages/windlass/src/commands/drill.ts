@@ -6,12 +6,12 @@ import { backupsOf } from '@windlass/stack/backups'
 import type { Stack } from '@windlass/stack/stack'
 import { type Drill, meetsObjectives } from '@windlass/target/drill'
 import type { BackedUpComponent } from '@windlass/target/volumes'
+import { drillText, readDrills } from '../backups/drills.ts'
+import { type BackupFlags, openBackups } from '../backups/open-backups.ts'
 import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
-import { actionResult, throwFailure, undoneResult } from '../release/action-result.ts'
-import { drillText, readDrills } from '../release/drills.ts'
-import { type BackupFlags, openBackups } from '../release/open-backups.ts'
-import { procedureOf } from '../release/procedure.ts'
-import { stepReporter } from '../reporters/step-reporter.ts'
+import { actionResult, throwFailure, undoneResult } from '../operate/action-result.ts'
+import { procedureOf } from '../operate/procedure.ts'
+import { stepReporter } from '../reporters/rollout/step-reporter.ts'
 
 interface DrillFlags extends BackupFlags, ConsentFlags {
   readonly from?: 'snapshot' | 'copy' | undefined

@@ -1,7 +1,7 @@
 import { keptHours } from '@windlass/contract/watcher-report'
 import { type CommandContext, type CommandResult, done, exitCode } from '../command.ts'
-import { testReceivers, watchReport } from '../release/call-watcher.ts'
-import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
+import { openRunningTarget, type RunningFlags } from '../load/running-release.ts'
+import { testReceivers, watchReport } from '../operate/call-watcher.ts'
 import { alarmLine } from '../reporters/alarm-line.ts'
 
 interface EventsFlags extends RunningFlags {

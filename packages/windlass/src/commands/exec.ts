@@ -1,6 +1,6 @@
 import { type AttachedCommand, runAttached } from '@windlass/local/run-program'
 import { type CommandContext, type CommandResult, type ExitCode, usageError } from '../command.ts'
-import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
+import { openRunningTarget, type RunningFlags } from '../load/running-release.ts'
 import { selection } from './logs.ts'
 
 /** Runs a command in a replica, with the input and output of this one, and ends with its exit code. */
@@ -10,7 +10,7 @@ export async function exec(
 ): Promise<CommandResult> {
   await using target = await openRunningTarget(options, context)
   if (options.new) {
-    const { prepareOneOff } = await import('../release/one-off.ts')
+    const { prepareOneOff } = await import('../operate/one-off.ts')
     return run(await prepareOneOff(target, options, context))
   }
   const { resources } = await target.observe({ isQuick: true, signal: context.interruption.drain })

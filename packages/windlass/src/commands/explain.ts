@@ -2,8 +2,8 @@ import { existsSync } from 'node:fs'
 import { readdir, readFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
-import { stackFileHere } from '../release/stack-file.ts'
-import { shippedFile } from '../release/text-file.ts'
+import { stackFileHere } from '../load/stack-file.ts'
+import { shippedFile } from '../load/text-file.ts'
 
 /** Prints what the documentation says about an error code, or prints a runbook. */
 export async function explain({ code }: { readonly code: string }, context: CommandContext): Promise<CommandResult> {

@@ -3,10 +3,10 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import { dirname, join, relative, resolve } from 'node:path'
 import { CodedError } from '@windlass/errors/coded-error'
 import { stackJsonSchema } from '@windlass/stack/json-schema'
+import type { DescribedSource } from '../adopt/describe-source.ts'
 import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
-import type { DescribedSource } from '../release/adopt/describe-source.ts'
-import { shellWord } from '../release/command-words.ts'
-import { nextStep, readTemplate, templateNames } from '../release/stack-template.ts'
+import { shellWord } from '../load/command-words.ts'
+import { nextStep, readTemplate, templateNames } from '../load/stack-template.ts'
 
 interface InitFlags {
   readonly file: string
@@ -59,11 +59,11 @@ async function describePaths(
   context: CommandContext,
 ): Promise<DescribedSource> {
   const { directory, interruption } = context
-  const { describeCompose } = await import('../release/adopt/describe-compose.ts')
+  const { describeCompose } = await import('../adopt/describe-compose.ts')
   const project = await describeCompose(paths, dirname(resolve(directory, file)), context)
   if (project)
     return { ...project, remarks: [...project.remarks, `See what would change with: windlass plan ${shellWord(file)}`] }
-  const { describeSource } = await import('../release/adopt/describe-source.ts')
+  const { describeSource } = await import('../adopt/describe-source.ts')
   const { text, remarks } = await describeSource({
     paths,
     directory: dirname(resolve(directory, file)),

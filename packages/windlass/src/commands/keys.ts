@@ -8,7 +8,7 @@ import { nodeKeyNames } from '@windlass/stack/replicas'
 import type { SecretSource } from '@windlass/stack/secret'
 import type { Stack } from '@windlass/stack/stack'
 import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
-import { loadWanted } from '../release/wanted-stack.ts'
+import { loadWanted } from '../load/wanted-stack.ts'
 import { tableLines } from '../reporters/text-layout.ts'
 
 interface KeysFlags {

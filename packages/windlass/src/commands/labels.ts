@@ -1,6 +1,6 @@
 import { labelSchema, labelsSchema, suggestionsSchema } from '@windlass/detect/label-schemas'
 import { type CommandContext, type CommandResult, done } from '../command.ts'
-import { type DetectorFlags, explainOlder, withDetector } from '../release/call-detector.ts'
+import { type DetectorFlags, explainOlder, withDetector } from '../operate/call-detector.ts'
 import { tableLines } from '../reporters/text-layout.ts'
 
 const path = '/api/v1/labels'

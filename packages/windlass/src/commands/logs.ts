@@ -4,7 +4,7 @@ import type { ObservedReplica, ObservedResource } from '@windlass/target/observa
 import type { LogLine } from '@windlass/target/target'
 import { commandNameOf, findWorkload } from '@windlass/target/workload-names'
 import { type CommandContext, type CommandResult, done } from '../command.ts'
-import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
+import { openRunningTarget, type RunningFlags } from '../load/running-release.ts'
 import { inTimeOrder, interleaved } from '../reporters/merge-logs.ts'
 
 const nothingRuns =

@@ -8,7 +8,7 @@ import {
 import { CodedError } from '@windlass/errors/coded-error'
 import { systemClock } from '@windlass/facts/clock'
 import { type CommandContext, type CommandResult, done, type Execute } from '../command.ts'
-import { type AskDetector, type DetectorFlags, withDetector } from '../release/call-detector.ts'
+import { type AskDetector, type DetectorFlags, withDetector } from '../operate/call-detector.ts'
 import { tableLines } from '../reporters/text-layout.ts'
 
 const path = '/api/v1/models'

@@ -1,7 +1,7 @@
 import type { ForwardEvent, ForwardOptions } from '@windlass/cluster/forward-port'
 import { findWorkload } from '@windlass/target/workload-names'
 import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
-import { openRunningTarget, type RunningFlags } from '../release/running-release.ts'
+import { openRunningTarget, type RunningFlags } from '../load/running-release.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
 
 /** Forwards a port of this host to a replica until Ctrl-C; with `--json` each event is a document. */

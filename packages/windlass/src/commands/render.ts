@@ -11,11 +11,11 @@ import type { Stack } from '@windlass/stack/stack'
 import { storedValuesAnnotation } from '@windlass/target/resource'
 import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
 import { withImageTags } from '../images/with-images.ts'
-import { readSources } from '../release/adopt/read-sources.ts'
-import { readComposeProjects } from '../release/compose-projects.ts'
-import { requiredSource } from '../release/stack-source.ts'
-import { stackFiles } from '../release/text-file.ts'
-import { writeRendered } from '../release/write-rendered.ts'
+import { readComposeProjects } from '../load/compose-projects.ts'
+import { readSources } from '../load/read-sources.ts'
+import { requiredSource } from '../load/stack-source.ts'
+import { stackFiles } from '../load/text-file.ts'
+import { writeRendered } from '../load/write-rendered.ts'
 
 interface RenderOptions {
   readonly file?: string | undefined

@@ -6,12 +6,12 @@ import { type ClientResync, clientResyncIntent } from '@windlass/rollout/resync-
 import { nodeFilesOf } from '@windlass/stack/node-files'
 import { parseStack } from '@windlass/stack/stack'
 import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
-import { actionResult, throwFailure } from '../release/action-result.ts'
-import { agrees } from '../release/agrees.ts'
-import { commandWords } from '../release/command-words.ts'
-import { procedureOf } from '../release/procedure.ts'
-import { openRunningTarget } from '../release/running-release.ts'
-import { stepReporter } from '../reporters/step-reporter.ts'
+import { commandWords } from '../load/command-words.ts'
+import { openRunningTarget } from '../load/running-release.ts'
+import { actionResult, throwFailure } from '../operate/action-result.ts'
+import { agrees } from '../operate/agrees.ts'
+import { procedureOf } from '../operate/procedure.ts'
+import { stepReporter } from '../reporters/rollout/step-reporter.ts'
 import type { ResyncFlags } from './resync-source.ts'
 
 /** Lets one client of an Ethereum node sync again, or gives it its old database back. */

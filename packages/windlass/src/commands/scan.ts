@@ -6,8 +6,8 @@ import type { Monitor } from '@windlass/detect/schemas/monitor-config'
 import { CodedError } from '@windlass/errors/coded-error'
 import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
 import { type Alert, follow as followAlerts, type Note, type Progress, scan as scanAlerts } from '../library/detect.ts'
-import type { DetectorFlags } from '../release/call-detector.ts'
-import { nodeOfDetector, scannedDetector } from '../release/scanned-detector.ts'
+import type { DetectorFlags } from '../operate/call-detector.ts'
+import { nodeOfDetector, scannedDetector } from '../operate/scanned-detector.ts'
 import { ScanReporter, scanVerdict } from '../reporters/scan-reporter.ts'
 
 interface ScanFlags extends DetectorFlags {

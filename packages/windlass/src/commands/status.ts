@@ -6,17 +6,17 @@ import { checksBesideProblems, openChecksIn } from '@windlass/rollout/shown-chec
 import { statusOf } from '@windlass/rollout/status'
 import { unverifiedLine } from '@windlass/rollout/unverified'
 import { withoutCondition } from '@windlass/target/observation'
+import { replacedDataNotes } from '../backups/replaced-data-notes.ts'
 import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
-import { type CheckoutStanding, checkoutStanding, lackingCommitText } from '../release/checkout-standing.ts'
-import { commandWords } from '../release/command-words.ts'
-import { onEveryCluster } from '../release/every-cluster.ts'
-import { outdatedPodNotes } from '../release/outdated-pods.ts'
-import { replacedDataNotes } from '../release/replaced-data-notes.ts'
-import { rollbackNotes } from '../release/rollback-notes.ts'
-import { openRunningTarget, type RunningFlags, readRunning, stackOfRunning } from '../release/running-release.ts'
-import { outputLines, runningOutputs } from '../release/shown-outputs.ts'
-import { stackFileHere } from '../release/stack-file.ts'
-import { editsSince } from '../release/undeployed-edits.ts'
+import { type CheckoutStanding, checkoutStanding, lackingCommitText } from '../deploy/checkout-standing.ts'
+import { outdatedPodNotes } from '../deploy/outdated-pods.ts'
+import { rollbackNotes } from '../deploy/rollback-notes.ts'
+import { editsSince } from '../deploy/undeployed-edits.ts'
+import { onEveryCluster } from '../failover/every-cluster.ts'
+import { commandWords } from '../load/command-words.ts'
+import { openRunningTarget, type RunningFlags, readRunning, stackOfRunning } from '../load/running-release.ts'
+import { stackFileHere } from '../load/stack-file.ts'
+import { outputLines, runningOutputs } from '../operate/shown-outputs.ts'
 import { briefStatusLines, undeployedLines } from '../reporters/brief-status.ts'
 import { buildLines } from '../reporters/build-lines.ts'
 import { jointStatusLines, statusLines } from '../reporters/status-lines.ts'
@@ -51,7 +51,7 @@ async function statusOfTarget(
   if (options.watch) {
     const { drain } = context.interruption
     const signal = AbortSignal.any([drain, context.terminal.stdout.abandoned])
-    const { showUntil } = await import('../release/show-until.ts')
+    const { showUntil } = await import('../operate/show-until.ts')
     await showUntil({
       target,
       context,

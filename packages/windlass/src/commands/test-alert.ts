@@ -4,15 +4,15 @@ import { isCodedError } from '@windlass/errors/coded-error'
 import { systemClock as clock } from '@windlass/facts/clock'
 import { sightOfMonitor } from '@windlass/rollout/status'
 import { type CommandContext, type CommandResult, exitCode } from '../command.ts'
+import { openRunningTarget, stackOfRunning } from '../load/running-release.ts'
 import {
   callDetector,
   type DetectorFlags,
   detectorAuthorization,
   detectorOf,
   explainOlder,
-} from '../release/call-detector.ts'
-import { testReceivers } from '../release/call-watcher.ts'
-import { openRunningTarget, stackOfRunning } from '../release/running-release.ts'
+} from '../operate/call-detector.ts'
+import { testReceivers } from '../operate/call-watcher.ts'
 
 /** The detector waits for the answers of its webhooks. */
 const callMs = 15_000

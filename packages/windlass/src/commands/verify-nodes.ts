@@ -3,7 +3,7 @@ import { type CommandContext, type CommandResult, done, exitCode } from '../comm
 import { readSavedNode, saveNode } from '../external/saved-nodes.ts'
 import { openChain } from '../library/open-chain.ts'
 import { areAllWell, isBack, mayStop, type Verdict } from '../library/verify.ts'
-import { chainOfFlags, type NodeFlags } from '../release/node-flags.ts'
+import { chainOfFlags, type NodeFlags } from '../load/node-flags.ts'
 import { answerLines, waitReporter } from '../reporters/answer-lines.ts'
 
 export interface VerifyNodesFlags extends NodeFlags {

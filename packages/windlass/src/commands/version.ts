@@ -1,6 +1,6 @@
 import { builtCommit, version } from '@windlass/contract/version'
 import { type CommandContext, type CommandResult, done } from '../command.ts'
-import { commitAround } from '../release/git-commit.ts'
+import { commitAround } from '../load/git-commit.ts'
 
 /** Names the version and its commit. Only the sources ask Git, because a bundle may lie in the user's own repository. */
 export async function showVersion(_: unknown, context: CommandContext): Promise<CommandResult> {

@@ -1,5 +1,5 @@
 import { type Command, Option } from 'commander'
-import { onEveryCluster } from '../release/every-cluster.ts'
+import { onEveryCluster } from '../failover/every-cluster.ts'
 import { collect, type Run, running } from './shared-options.ts'
 import { timeMs } from './time-option.ts'
 

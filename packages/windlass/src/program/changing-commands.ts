@@ -1,5 +1,5 @@
 import type { Command } from 'commander'
-import { onEveryCluster } from '../release/every-cluster.ts'
+import { onEveryCluster } from '../failover/every-cluster.ts'
 import { clientsOption } from './backup-commands.ts'
 import {
   choosing,

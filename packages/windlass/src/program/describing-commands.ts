@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
 import { done } from '../command.ts'
-import { templateNames } from '../release/stack-template.ts'
+import { templateNames } from '../load/stack-template.ts'
 import { collect, describing, ofStackFile, type Run } from './shared-options.ts'
 
 /** Commands that read a description and do not affect the running release. */

@@ -1,6 +1,6 @@
 import { type Command, Option } from 'commander'
 import { exitCode } from '../command.ts'
-import { onEveryCluster } from '../release/every-cluster.ts'
+import { onEveryCluster } from '../failover/every-cluster.ts'
 import { judgingNodes } from './node-options.ts'
 import {
   collect,

@@ -5,7 +5,7 @@ import { Command, CommanderError } from 'commander'
 import { type CommandContext, type CommandResult, type ExitCode, exitCode, FailedAction } from '../command.ts'
 import { errorLines, exitCodeOf, inEnvironment } from '../error-report.ts'
 import { listenForInterruption } from '../interruption.ts'
-import { commandWords } from '../release/command-words.ts'
+import { commandWords } from '../load/command-words.ts'
 import { fitLines } from '../reporters/text-layout.ts'
 import { fullDisk } from '../target/full-disk.ts'
 import { findHome, homeBeside, stackFileAt, unwritableHome } from '../target/home.ts'
@@ -88,7 +88,7 @@ export function createProgram(host: NodeJS.Process): { run(): Promise<ExitCode> 
         )
       // `--env` names an environment of a stack file, so the project's stack file is used if none is given.
       if (options.env !== undefined && takesStackFile)
-        options.file ??= (await import('../release/stack-file.ts')).stackFileHere(context)
+        options.file ??= (await import('../load/stack-file.ts')).stackFileHere(context)
       // Exit only after the other listeners have stopped the processes that would be left behind.
       interruption.force.addEventListener('abort', () => setImmediate(() => host.exit(exitCode.interrupted)))
       code = await runCommand(context, async () => {

@@ -1,6 +1,6 @@
 import { type Command, InvalidArgumentError } from 'commander'
 import type { Execute } from '../command.ts'
-import { requiredStackFile } from '../release/stack-file.ts'
+import { requiredStackFile } from '../load/stack-file.ts'
 
 /** Describes the argument of commands that need a stack file. */
 const requiredStackFileText = 'stack file (default: windlass.yaml in this directory)'

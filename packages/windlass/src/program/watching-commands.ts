@@ -1,6 +1,6 @@
 import { type Command, Option } from 'commander'
 import { exitCode } from '../command.ts'
-import { onEveryCluster } from '../release/every-cluster.ts'
+import { onEveryCluster } from '../failover/every-cluster.ts'
 import { collect, describing, positiveNumber, type Run, running, seconds, wholeNumber } from './shared-options.ts'
 import { agoMs, aheadMs } from './time-option.ts'
 

@@ -10,8 +10,8 @@ import type { Stack } from '@windlass/stack/stack'
 import { processSetSchema } from '@windlass/target/process-set'
 import type { Rendered } from '@windlass/target/resource'
 import type { CommandContext } from '../command.ts'
-import { codeOptionsOf } from '../release/code-options.ts'
-import { readComposeProjects } from '../release/compose-projects.ts'
+import { codeOptionsOf } from '../load/code-options.ts'
+import { readComposeProjects } from '../load/compose-projects.ts'
 
 /** Checks whether a description can run on this machine. Builds, downloads and changes nothing. */
 export async function serverPreflight(

@@ -13,7 +13,7 @@ import {
 } from '@ethereumjs/util'
 import type { Environment } from '../../evm/context.ts'
 import type { LastStep } from '../../evm/failures.ts'
-import type { TransactionGas } from '../../ledger/block-gas.ts'
+import type { TransactionGas } from '../../ledger/gas/block-gas.ts'
 import { feeOffer } from '../../pool/fees.ts'
 import type { CallRequest } from './call-request.ts'
 

@@ -11,7 +11,7 @@ import {
 } from '@ethereumjs/util'
 import type { TxReceipt } from '@ethereumjs/vm'
 import { bytesToHex } from '../../crypto/bytes-to-hex.ts'
-import { blobGasOf } from '../../ledger/blob-gas.ts'
+import { blobGasOf } from '../../ledger/gas/blob-gas.ts'
 
 /** The transaction fields in JSON-RPC, with or without a signature. */
 export interface TransactionFields {

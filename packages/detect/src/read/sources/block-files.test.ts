@@ -6,7 +6,7 @@ import { expect, test } from 'vitest'
 import { rpcBlock } from '../../../testing/rpc-blocks.ts'
 import { temporaryDirectory } from '../../../testing/temporary-directory.ts'
 import { BlockFiles } from './block-files.ts'
-import { readRecords } from './read-records.ts'
+import { readRecords } from './exports/read-records.ts'
 
 const parentHash = `0x${'0'.repeat(64)}`
 const block = (height: number) => rpcBlock({ height, parentHash })

@@ -5,7 +5,7 @@ import { includedData } from '../included-data.ts'
 import { ExportContext, type ExportOptions } from '../tables/export-context.ts'
 import { missingTimeHint } from '../tables/join-blocks.ts'
 import { type BlockPaths, findBlockPaths } from './block-paths.ts'
-import { ExportReader, mayHoldTransfers, unreadable } from './export-reader.ts'
+import { ExportReader, mayHoldTransfers, unreadable } from './exports/export-reader.ts'
 import type { BlockSource, SourcedBlock, SourceEvents, SourceState } from './source.ts'
 
 /** Special path for the sample of mainnet blocks that ships with the detector. */

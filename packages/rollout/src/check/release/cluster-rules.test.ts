@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { applyRule } from '../../../testing/apply-rule.ts'
-import { noConsents } from '../../plan/consent.ts'
+import { noConsents } from '../../store/consent.ts'
 import { applyRules } from '../apply-rules.ts'
 import { entryClassRule, kindRule, permissionRule } from './cluster-rules.ts'
 import type { ReleaseFacts } from './release-facts.ts'

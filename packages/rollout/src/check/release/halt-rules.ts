@@ -5,7 +5,6 @@ import { parseStack, type Stack } from '@windlass/stack/stack'
 import { mayUpgrade, undoesUpgrade } from '@windlass/stack/upgrades'
 import type { Target } from '@windlass/target/target'
 import { haltHeightIn } from '../../plan/chain-gate.ts'
-import { openRestores } from '../../plan/restore-record.ts'
 import {
   baseRelease,
   fitsRelease,
@@ -15,6 +14,7 @@ import {
 } from '../../records/prepared-upgrade.ts'
 import type { Release } from '../../records/release.ts'
 import { busyError } from '../../records/with-lock.ts'
+import { openRestores } from '../../store/restore-record.ts'
 import type { ReleaseRule, StackRule } from './release-facts.ts'
 
 /**

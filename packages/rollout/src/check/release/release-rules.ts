@@ -1,7 +1,7 @@
 import { stackSchema } from '@windlass/stack/stack'
 import type { Plan, ReleasePurpose } from '../../plan/plan.ts'
 import { type Rule, withFacts } from '../apply-rules.ts'
-import { switchOutlasts } from '../client-switch.ts'
+import { switchOutlasts } from '../keys/client-switch.ts'
 import { addressRule } from './address-rule.ts'
 import { backedUpDataExists, backupsCanRun } from './backup-rule.ts'
 import { buildsExist } from './build-rule.ts'

@@ -1,8 +1,8 @@
-import { unfinishedChange } from '../../plan/open-change.ts'
-import { openRestores } from '../../plan/restore-record.ts'
 import { runsJob } from '../../records/job-runs.ts'
 import { undoneJobs } from '../../records/restored-jobs.ts'
 import { readStandingChange } from '../../records/standing-change.ts'
+import { unfinishedChange } from '../../store/open-change.ts'
+import { openRestores } from '../../store/restore-record.ts'
 import type { ReleaseRule } from './release-facts.ts'
 
 /** No release runs while a restore is unfinished, because its claims may be missing. */

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { type Program, statefulSet } from '../../../testing/signing-stack.ts'
 import { simulate } from '../../../testing/simulation.ts'
 import { VoteAuditor } from '../../../testing/vote-auditor.ts'
-import { commandOf } from '../../plan/command.ts'
+import { commandOf } from '../../store/command.ts'
 
 const description = { components: { api: { kind: 'chart' }, db: { kind: 'chart' } } }
 

@@ -1,10 +1,10 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import type { ChangeContext } from '../../change/change-context.ts'
 import { withLock } from '../../records/with-lock.ts'
-import type { CheckContext } from '../../verdict/check-row.ts'
-import { checkTable } from '../../verdict/check-table.ts'
-import { openChecks } from '../../verdict/open-checks.ts'
-import { readStoredChecks, storeChecks } from '../../verdict/stored-checks.ts'
+import type { CheckContext } from '../../verdict/open-checks/check-row.ts'
+import { checkTable } from '../../verdict/open-checks/check-table.ts'
+import { openChecks } from '../../verdict/open-checks/open-checks.ts'
+import { readStoredChecks, storeChecks } from '../../verdict/open-checks/stored-checks.ts'
 
 /**
  * Closes the checks of these components that a user may complete by hand. Throws `ROLLOUT_LOCKED`, or `ROLLOUT_NO_OPEN_CHECK` if

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { goodBody, type SimulatedBody, simulatedResource } from '../../../testing/simulated-body.ts'
 import { chainRelease } from '../../../testing/simulated-release.ts'
 import { simulate } from '../../../testing/simulation.ts'
-import { planRelease } from '../../plan/plan-release.ts'
+import { planRelease } from '../../plan/release/plan-release.ts'
 import { failedBefore } from '../../plan/replica-state.ts'
 import type { RolloutEvent } from '../../run/rollout-event.ts'
 

@@ -2,9 +2,9 @@ import type { Observation, ObservedResource } from '@windlass/target/observation
 import type { Rendered } from '@windlass/target/resource'
 import type { ChangeContext } from '../../change/change-context.ts'
 import type { Operation, Plan } from '../../plan/plan.ts'
-import { planRelease } from '../../plan/plan-release.ts'
-import { removalPhase } from '../../plan/plan-removal.ts'
-import { withPossibleNeeds } from '../../plan/resource-order.ts'
+import { planRelease } from '../../plan/release/plan-release.ts'
+import { removalPhase } from '../../plan/release/plan-removal.ts'
+import { withPossibleNeeds } from '../../plan/release/resource-order.ts'
 import { isFormerPolicy } from '../../plan/transition/former-policies.ts'
 import {
   adoptedIn,

@@ -5,7 +5,7 @@ import { goodBody, simulatedResource } from '../../../testing/simulated-body.ts'
 import { chainGate, workload } from '../../../testing/simulated-release.ts'
 import { simulate } from '../../../testing/simulation.ts'
 import { haltAfter } from '../../check/release/halt-rules.ts'
-import { planRelease } from '../../plan/plan-release.ts'
+import { planRelease } from '../../plan/release/plan-release.ts'
 
 const { signal } = new AbortController()
 const requests: ChainRequests = { head: { get: '/', height: 'height' }, hash: { get: '/{height}', value: 'hash' } }

@@ -7,7 +7,7 @@ import type { Observation } from '@windlass/target/observation'
 import type { Workload } from '@windlass/target/resource'
 import { hasLoggedHalt } from '../../gates/logged-height.ts'
 import { chainGateOf } from '../../plan/chain-gate.ts'
-import type { TargetContext } from '../../plan/target-context.ts'
+import type { TargetContext } from '../../store/target-context.ts'
 
 /** The workloads that are upgraded at one height. */
 export interface Halt {

@@ -1,6 +1,6 @@
 import type { DescribedRelease } from '@windlass/target/holders-of'
 import { probeLimitsOf } from '@windlass/target/pod-traits'
-import { changedMigrators } from '../../plan/may-migrate.ts'
+import { changedMigrators } from '../../plan/data/may-migrate.ts'
 
 const patientSeconds = 86_400
 

@@ -5,15 +5,15 @@ import { type Changed, change } from '../../change/change.ts'
 import type { ChangeContext } from '../../change/change-context.ts'
 import { headingOf } from '../../change/hold-locks.ts'
 import type { Begun, Draft } from '../../change/intent.ts'
+import { forgetKeyChecks } from '../../check/keys/unchecked-keys.ts'
 import { readSituation } from '../../check/read-situation.ts'
 import { removalRules } from '../../check/release/removal-rules.ts'
-import { forgetKeyChecks } from '../../check/unchecked-keys.ts'
 import { endedStopWarnings } from '../../check/unnamed-starts.ts'
 import { sentence } from '../../findings/finding.ts'
 import { chainGateOf } from '../../plan/chain-gate.ts'
-import { hiddenRemovalWarnings } from '../../plan/hidden-resources.ts'
 import type { Plan } from '../../plan/plan.ts'
-import { planRemoval } from '../../plan/plan-removal.ts'
+import { planRemoval } from '../../plan/release/plan-removal.ts'
+import { hiddenRemovalWarnings } from '../../plan/resource/hidden-resources.ts'
 import {
   adoptedResources,
   type DamagedRecord,

@@ -2,15 +2,15 @@ import type { DescribedRelease } from '@windlass/target/holders-of'
 import type { Observation } from '@windlass/target/observation'
 import { isJobWorkload, type Rendered, type Resource } from '@windlass/target/resource'
 import { hasData } from '../../check/read-situation.ts'
-import { effectiveDeclaration, hasSameCommand, usesData } from '../../plan/may-migrate.ts'
+import { effectiveDeclaration, hasSameCommand, usesData } from '../../plan/data/may-migrate.ts'
 import { type Plan, skippedJobs } from '../../plan/plan.ts'
 import { serves } from '../../plan/replica-state.ts'
-import type { TargetContext } from '../../plan/target-context.ts'
 import { readHistory } from '../../records/history.ts'
 import type { Release } from '../../records/release.ts'
 import { migratingJobs } from '../../records/restored-jobs.ts'
 import { stillSkippedJobs } from '../../records/skipped-jobs.ts'
 import type { Failure, RolloutEvent } from '../../run/rollout-event.ts'
+import type { TargetContext } from '../../store/target-context.ts'
 
 /* A rollback must not run an old migration on newer data, but must run an old build. Both may be a job with `before`. */
 

@@ -1,7 +1,7 @@
 import { hasCondition } from '@windlass/target/condition'
 import type { Observation } from '@windlass/target/observation'
 import type { Resource } from '@windlass/target/resource'
-import type { TargetContext } from '../../plan/target-context.ts'
+import type { TargetContext } from '../../store/target-context.ts'
 
 /** A change waits this long to learn why a process has ended. */
 const settleMs = 10_000

@@ -10,7 +10,7 @@ import { releaseChanges } from '@windlass/rollout/release-changes'
 import type { RecordStore } from '@windlass/target/target'
 import { type CommandContext, type CommandResult, exitCode } from '../../command.ts'
 import { errorLines } from '../../error-report.ts'
-import type { RunningFlags } from '../../release/running-release.ts'
+import type { RunningFlags } from '../../load/running-release.ts'
 import { withVerdictShown } from '../../reporters/verdict-report.ts'
 
 /** The page was started with these flags, which decide what its actions apply to. */

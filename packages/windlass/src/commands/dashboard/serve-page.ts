@@ -9,15 +9,15 @@ import { findPortHolder } from '@windlass/local/port-holder'
 import { writeDecision } from '@windlass/rollout/traffic-decision'
 import type { Stack } from '@windlass/stack/stack'
 import { isGoodDrill } from '@windlass/target/drill'
+import { drillText, readDrills } from '../../backups/drills.ts'
 import type { CommandContext } from '../../command.ts'
-import { callDetector } from '../../release/call-detector.ts'
-import { watchReport } from '../../release/call-watcher.ts'
-import { commandWords } from '../../release/command-words.ts'
-import { drillText, readDrills } from '../../release/drills.ts'
-import { nextSteps } from '../../release/next-steps.ts'
-import { currentUser } from '../../release/procedure.ts'
-import { stackFileHere } from '../../release/stack-file.ts'
-import { runningStack } from '../../release/wanted-stack.ts'
+import { commandWords } from '../../load/command-words.ts'
+import { stackFileHere } from '../../load/stack-file.ts'
+import { runningStack } from '../../load/wanted-stack.ts'
+import { callDetector } from '../../operate/call-detector.ts'
+import { watchReport } from '../../operate/call-watcher.ts'
+import { nextSteps } from '../../operate/next-steps.ts'
+import { currentUser } from '../../operate/procedure.ts'
 import type { OpenedTarget } from '../../target/opened-target.ts'
 import { CommandActions, type PageFlags } from './command-actions.ts'
 
@@ -91,7 +91,7 @@ export async function servePage(options: {
           throw error
         }),
       edits: async () =>
-        (await import('../../release/undeployed-edits.ts')).undeployedEdits(flags.described, target, context),
+        (await import('../../deploy/undeployed-edits.ts')).undeployedEdits(flags.described, target, context),
       clusters: async (_, ended) => (await options.clusters?.(ended)) ?? [],
       drills: async (_, ended) =>
         (await readDrills(target.records, ended)).map((one) => ({

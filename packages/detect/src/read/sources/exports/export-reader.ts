@@ -1,0 +1,160 @@
+import { stat } from 'node:fs/promises'
+import { basename } from 'node:path'
+import { CodedError, isCodedError } from '@windlass/errors/coded-error'
+import { describeError } from '@windlass/errors/describe-error'
+import type { FileRecord } from '../../files/file-record.ts'
+import type { Cells } from '../../tables/cells.ts'
+import { type ColumnMapping, usualMeanings } from '../../tables/column-mapping.ts'
+import type { ExportContext } from '../../tables/export-context.ts'
+import { joinBlocks } from '../../tables/join-blocks.ts'
+import { RowProblem } from '../../tables/parse-cells.ts'
+import { type Entity, entityOf, hasStatus, parseRow } from '../../tables/parse-row.ts'
+import type { Row } from '../../tables/row.ts'
+import { TableReport } from '../../tables/table-report.ts'
+import { contentOf } from '../../transactions/json-content.ts'
+import type { Block } from '../../transactions/transaction.ts'
+import type { SkippedFile } from '../block-paths.ts'
+import { hasKnownColumns, readRecords } from './read-records.ts'
+
+const mappingHint = `To tell a scan what a column holds, pass --column NAME=MEANING, with ${usualMeanings}.`
+const mainTable = 'transactions'
+
+interface ExportReaderOptions {
+  readonly context: ExportContext
+  readonly reportsColumns: boolean
+  readonly onSkipped: (skipped: SkippedFile) => void
+  readonly signal: AbortSignal
+}
+
+/** Reads the files of one export, and assigns them to tables by their content. */
+export class ExportReader {
+  readonly #options: ExportReaderOptions
+  #hasInvalidLog = false
+
+  constructor(options: ExportReaderOptions) {
+    this.#options = options
+  }
+
+  /** @throws CodedError `DETECT_BLOCKS_UNREADABLE` or `DETECT_BLOCK_INVALID` */
+  async *blocks(files: readonly string[]): AsyncGenerator<Block> {
+    const { context } = this.#options
+    const tableNames: string[] = []
+    for (const file of files) tableNames.push(files.length === 1 ? mainTable : await this.#tableOf(file))
+    // With nothing to join, only one file at a time has to be in memory.
+    if (tableNames.every((name) => name === mainTable)) {
+      for (const file of files) yield* joinBlocks([this.#rows([file])], context)
+      return
+    }
+    const tables = Map.groupBy(files, (_, index) => tableNames[index])
+    yield* joinBlocks(
+      [...tables.values()].map((parts) => this.#rows(parts)),
+      context,
+    )
+  }
+
+  /** Identifies the table of a file by its first record, which may also name the chain for the other tables. */
+  async #tableOf(file: string): Promise<string> {
+    const { context, signal } = this.#options
+    try {
+      for await (const { json } of unwrappedRecords(file, context.columns, signal)) {
+        const cells = context.cellsOf(Object(json))
+        const entity = entityOf(cells, context)
+        context.observe(cells)
+        if (entity === 'block' || entity === 'transaction' || entity === 'other') break
+        return entity === 'transfer' ? Object.values(cells.names).join() : entity
+      }
+    } catch {
+      // The error recurs when it is the turn of this file, after the blocks before it.
+      signal.throwIfAborted()
+    }
+    return mainTable
+  }
+
+  async *#rows(files: readonly string[]): AsyncGenerator<Row> {
+    const { context, onSkipped, signal } = this.#options
+    for (const file of files) {
+      const report = new TableReport()
+      let reason: string | undefined = 'empty'
+      for await (const record of unwrappedRecords(file, context.columns, signal)) {
+        const cells = context.cellsOf(Object(record.json))
+        const entity = entityOf(cells, context)
+        if (reason !== undefined) reason = entity === 'other' ? 'it has no transactions, transfers or logs' : undefined
+        report.add(cells, entity)
+        const row = this.#parse(cells, entity, file, record)
+        if (row !== undefined) yield row
+      }
+      if (reason !== undefined) onSkipped({ file, reason })
+      const reading = report.describe()
+      if (reading !== undefined && this.#options.reportsColumns)
+        context.note(`${basename(file)} was read as ${reading}`, { topic: reading })
+    }
+  }
+
+  #parse(cells: Cells, entity: Entity, file: string, { origin, mayHaveDecimalComma }: FileRecord): Row | undefined {
+    const { context, onSkipped } = this.#options
+    context.seenTables.transactions ||= entity === 'transaction'
+    if (entity === 'receipt') context.seenTables.receiptsWithStatus ||= hasStatus(cells, entity)
+    else context.hasStatus ||= hasStatus(cells, entity)
+    let isSkippable = false
+    try {
+      context.observe(cells)
+      // An invalid log must not keep the transactions from being analysed.
+      isSkippable = entity === 'log'
+      return parseRow(cells, entity, { file, origin, mayHaveDecimalComma, context })
+    } catch (error) {
+      if (!(error instanceof RowProblem)) throw error
+      const { message, hint } = error
+      if (!isSkippable)
+        throw new CodedError('DETECT_BLOCK_INVALID', `${origin} is not a valid ${entity}: ${message}`, {
+          hint: hint.includes('--column') ? hint : `${hint} ${mappingHint}`,
+          details: { origin },
+        })
+      if (!this.#hasInvalidLog) onSkipped({ file: origin, reason: `the first invalid log: ${message}` })
+      this.#hasInvalidLog = true
+      return undefined
+    }
+  }
+}
+
+/** Yields the records of a file without their envelopes, and the items of lists separately. */
+async function* unwrappedRecords(
+  path: string,
+  columns: ColumnMapping | undefined,
+  signal: AbortSignal,
+): AsyncGenerator<FileRecord> {
+  try {
+    for await (const record of readRecords(path, { isHeader: (row) => hasKnownColumns(row, columns), signal })) {
+      const content = contentOf(record.json)
+      if (!Array.isArray(content)) yield { ...record, json: content }
+      else
+        for (const [index, item] of content.entries())
+          yield { json: contentOf(item), origin: `${record.origin} [${index}]` }
+    }
+  } catch (cause) {
+    if (isCodedError(cause)) throw cause
+    throw unreadable(path, `it is neither JSON nor Parquet nor a table: ${describeError(cause).message}`, cause)
+  }
+}
+
+/** Returns whether a file is a spreadsheet, or starts with a record that has a hash and a sender. */
+export async function mayHoldTransfers(path: string, context: ExportContext, signal: AbortSignal): Promise<boolean> {
+  if (/\.(xlsx?|ods)$/i.test(path)) return true
+  try {
+    // Opening a pipe would wait for its writer.
+    if (!(await stat(path)).isFile()) return false
+    for await (const { json } of unwrappedRecords(path, context.columns, signal)) {
+      const cells = context.cellsOf(Object(json))
+      return cells.has('hash') && cells.has('from')
+    }
+  } catch {
+    // It is no table.
+  }
+  return false
+}
+
+export function unreadable(path: string, why: string, cause?: unknown): CodedError {
+  return new CodedError('DETECT_BLOCKS_UNREADABLE', `cannot read blocks from ${path}: ${why}`, {
+    hint: 'Use a file or folder of transactions, transfers or eth_getBlockByNumber responses, or mainnet-sample for the sample that ships with Windlass. A scan reads other column names with --column NAME=MEANING.',
+    cause,
+  })
+}

@@ -1,0 +1,223 @@
+import { existsSync, readFileSync } from 'node:fs'
+import { dirname, join, relative, resolve } from 'node:path'
+import type { FileChange } from '@windlass/target/observation'
+import { changesToUndo } from '../code/changes-to-undo.ts'
+import { latestVersions, wasReleased } from '../code/code-store.ts'
+import { earlierCode, writtenCopies } from '../code/earlier-copies.ts'
+import { isDatabase, isDotenv, isSource } from '../code/file-kinds.ts'
+import { keptPlaces } from '../code/kept-files.ts'
+import { chosenBy, codeLimits, declaredFiles } from '../code/list-code.ts'
+import {
+  type CodeChange,
+  type CodeVersion,
+  codeChanges,
+  type Manifest,
+  manifestPath,
+  readManifestAt,
+} from '../code/manifest.ts'
+import { readCode, stampOf } from '../code/read-code.ts'
+import { readRunState, replicasInRunDirectories } from '../code/run-directory.ts'
+import { walkDirectory } from '../code/walk-directory.ts'
+import type { WrittenFiles } from '../code/written-files.ts'
+import { fileAt, ifReadable, isInside } from '../files/file-facts.ts'
+import type { Home } from '../files/home.ts'
+import type { DesiredSet } from '../state/desired-set.ts'
+import { appliedVersion, type PreparedCode } from './prepare-code.ts'
+import { presentWrites } from './present-writes.ts'
+
+/* What a user should know about the code and data of programs, in sentences. */
+
+/** The changed files of a component, and warnings for its plan. */
+export interface CodeAdvice {
+  readonly changes: readonly FileChange[]
+  readonly warnings: readonly string[]
+}
+
+/**
+ * Returns advice on the code that a deploy has read from disk. `running` is the applied process set, if there is one.
+ */
+export async function deployAdvice(options: {
+  readonly home: Home
+  readonly component: string
+  readonly prepared: PreparedCode
+  readonly running: DesiredSet | undefined
+}): Promise<CodeAdvice> {
+  const { home, component, prepared, running } = options
+  const { present, known, written, content } = prepared
+  const { rule, packages } = present.manifest
+  const before = running && appliedVersion(running)
+  const isChanged = before !== undefined && before.content !== content
+  const launch = running?.applied[0]?.launch
+  // A built-in program or a container comes back without stored code.
+  const hadCode = launch?.content !== undefined || launch?.directory !== undefined
+  const isStored =
+    known ?? (isChanged && launch && (await earlierCode({ home, content: launch.content, rule, program: launch })))
+  const turnedData = Object.entries(known?.files ?? {}).filter(([name, { stamp }]) => {
+    const path = resolve(rule.directory, name)
+    const stats = name in present.manifest.files ? undefined : fileAt(path)
+    return stats !== undefined && stampOf(stats) !== stamp && written.isData(path)
+  })
+  const entries = Array.isArray(rule.follows) ? rule.follows.filter((entry) => !entry.startsWith('!')) : []
+  const unmatched = entries.filter((entry) => chosenBy([entry], rule.directory).length === 0)
+  const wasReplaced =
+    isChanged &&
+    known !== undefined &&
+    latestVersions(home).some((one) => one.component === component && one.content !== content) &&
+    content !== undefined &&
+    existsSync(manifestPath(home, { component, content, digest: '' })) &&
+    wasReleased(home, content)
+  const warnings = [
+    wasReplaced && `${component} gets code again that was rolled back or replaced before, because your files have it.`,
+    present.isTooLarge &&
+      `The directory of ${component} has more than ${codeLimits.files.toLocaleString('en')} files or ${codeLimits.bytes / 2 ** 20} MiB, so only the files that its command names are deployed and rolled back. List its code under \`files\`, or the rest in .gitignore.`,
+    unmatched.length > 0 && `No file of ${component} matches ${listed(unmatched)} under \`files\`.`,
+    isChanged &&
+      turnedData.length > 0 &&
+      `${component} has data that changed while programs wrote files, and is neither deployed nor rolled back: ${listed(turnedData.map(([name]) => name))}. If it is code, name it under \`files\`.`,
+    isChanged && needlessRestartWarning(component, present),
+    isChanged &&
+      hadCode &&
+      !isStored &&
+      `The running code of ${component} is not stored, so a rollback cannot bring it back.`,
+    isChanged && known && known.packages !== packages && packagesWarning(component, 'a rollback runs the old code'),
+  ]
+  return {
+    changes: isChanged ? fileChanges(present.changes) : [],
+    warnings: warnings.filter((one) => typeof one === 'string'),
+  }
+}
+
+/** Folders that hold a part of a program, not a whole one. */
+const sourceFolders = /(^|\/)(src|dist|build|bin|lib|out|scripts|target)(\/.*)?$/
+
+/**
+ * Suggests the setting `directory` if a program has its own folder and restarts only because files outside the folder
+ * changed.
+ */
+function needlessRestartWarning(component: string, { manifest, changes }: PreparedCode['present']): string | undefined {
+  const { directory, command, follows } = manifest.rule
+  const script = command
+    .map((word) => relative(directory, resolve(directory, word)))
+    .find((path) => Object.hasOwn(manifest.files, path))
+  const folder = dirname(script ?? '').replace(sourceFolders, '')
+  if (follows !== 'directory' || folder === '' || folder.startsWith('.')) return undefined
+  const paths = changes.map(({ path }) => path)
+  if (paths.length === 0 || paths.some((path) => path.startsWith(`${folder}/`) || isDotenv(path))) return undefined
+  return `${component} restarts because ${listed(paths)} changed. If all its code and data are in ${folder}, set \`directory: ${folder}\`, and make the paths in \`run\` relative to that.`
+}
+
+/** Returns advice on a stored version of the code that replaces the running version, as in a rollback. */
+export async function returnAdvice(
+  home: Home,
+  version: CodeVersion,
+  running: DesiredSet | undefined,
+): Promise<CodeAdvice> {
+  const { component } = version
+  const before = running && appliedVersion(running)
+  const manifest = readManifestAt(manifestPath(home, version))
+  if (manifest === undefined) {
+    const isLost = version.content === undefined && before?.content !== undefined
+    return {
+      changes: [],
+      warnings: isLost ? [`The earlier code of ${component} is not stored: it runs its present files.`] : [],
+    }
+  }
+  if (before?.content === version.content) return { changes: [], warnings: [] }
+  const from = before && readManifestAt(manifestPath(home, before))
+  const written = await presentWrites(home, [from ?? manifest])
+  const present = await readCode({ home, rule: manifest.rule, known: manifest, written })
+  const doubtful = (await changesToUndo(home, manifest, present))
+    .filter(({ path, from, to }) => from && to && !isSource(path))
+    .map(({ path }) => path)
+  const warnings = [
+    doubtful.length > 0 && `${component} gets the earlier ${listed(doubtful)} too.`,
+    manifest.packages !== present.manifest.packages && packagesWarning(component, 'the earlier code runs'),
+  ]
+  return {
+    changes: from ? fileChanges(codeChanges(from, manifest, (path) => written.isData(path))) : [],
+    warnings: warnings.filter((one) => typeof one === 'string'),
+  }
+}
+
+function packagesWarning(component: string, what: string): string {
+  return `The installed packages of ${component} have changed and are not stored: ${what} with the present ones. With \`prepare\`, each release keeps its own.`
+}
+
+/** Converts changes of code into the lines of a plan. */
+export function fileChanges(changes: readonly CodeChange[]): readonly FileChange[] {
+  return changes.map(({ path, from, to }) => {
+    // A weak password could be guessed from the hash of its file.
+    const shown = (hash: string | undefined) => (hash && isDotenv(path) ? '(hidden)' : hash)
+    return { path: `file ${path}`, from: shown(from), to: shown(to) }
+  })
+}
+
+/** Says which files are not deployed, and names the setting that changes it. */
+export function unfollowedRemarks(manifests: ReadonlyMap<string, Manifest>, written: WrittenFiles): readonly string[] {
+  const rules = [...manifests.values()].map(({ rule }) => rule).filter(({ follows }) => follows !== 'command')
+  const declared = new Set(rules.flatMap((rule) => [...declaredFiles(rule)]))
+  const data = written.list().flatMap((path) => {
+    const directory = rules.find((rule) => isInside(path, rule.directory))?.directory
+    return directory === undefined || declared.has(path) || !existsSync(path) ? [] : [relative(directory, path)]
+  })
+  if (data.length === 0) return []
+  return [`Written by programs, and so not deployed: ${listed(data)}. To deploy one, name it under \`files\`.`]
+}
+
+/** Says how often notes mention edited sources that do not run. Notes that may concern data are always given. */
+export type EditNotes = 'per-replica' | 'once' | 'never'
+
+/** Reports unexpected locations of programs and data. Paths are relative to the directory `from`. */
+export function codeNotes(home: Home, from: string, edits: EditNotes = 'per-replica'): readonly string[] {
+  const editedSources = new Set<string>()
+  const shown = (path: string) => (relative(from, path).startsWith('..') ? path : relative(from, path))
+  const running = replicasInRunDirectories(home).flatMap((replica) => {
+    const state = ifReadable(() => readRunState(home, replica))
+    if (state === undefined) return []
+    const place = Object.keys(state.directories).length === 0 ? '' : `, in ${shown(state.root)}`
+    // The user may have checked out the code of the release since.
+    const differs = (path: string) =>
+      [path, join(state.root, path)].some(existsSync) &&
+      !ifReadable(() => readFileSync(path).equals(readFileSync(join(state.root, path))))
+    const replaced = state.replaced.filter((name) => differs(resolve(state.directory, name)))
+    // A mount ends when the file below it is replaced.
+    const isUncovered = (path: string) =>
+      (fileAt(path)?.birthtimeMs ?? 0) > (fileAt(join(state.root, path))?.birthtimeMs ?? 0)
+    const uncovered = Object.keys(state.mounted).filter(isUncovered).filter(differs).map(shown)
+    if (uncovered.length > 0)
+      return `${replica} runs stored code, but can read ${listed(uncovered)} as you have replaced it since. Deploy, or \`windlass restart ${replica}\`.`
+    const hasNewDatabase =
+      place !== '' &&
+      [...walkDirectory(join(state.root, state.directory), 'writes')].some(
+        ({ path }) => isDatabase(path) && !existsSync(path.slice(state.root.length)),
+      )
+    const late = hasNewDatabase ? ` Its new database appears in your folder only after ${replica} stops.` : ''
+    if (replaced.every((name) => edits !== 'per-replica' && isSource(name))) {
+      for (const name of replaced) editedSources.add(shown(resolve(state.directory, name)))
+      return place === '' ? [] : `${replica} runs a copy of your code${place}.${late}`
+    }
+    return `${replica} runs with the stored code of its release instead of your ${listed(replaced)}${place}. What it writes to these files is kept apart; its other data goes to your directory.${late}`
+  })
+  return [
+    ...running,
+    ...(edits === 'once' && editedSources.size > 0
+      ? [`Your edit to ${listed([...editedSources])} is still on disk, but is not deployed.`]
+      : []),
+    ...keptPlaces(home).map(
+      (place) =>
+        `${shown(place)} keeps versions of files that would have been lost. Compare them with yours, then delete it.`,
+    ),
+    ...writtenCopies(home).map(
+      (copy) =>
+        `A program has written to ${shown(copy)} under an earlier version of Windlass. That data may exist nowhere else: move what you need to its directory.`,
+    ),
+  ]
+}
+
+const shownNames = 5
+
+/** The first few names, and the number of the others. */
+export function listed(names: readonly string[]): string {
+  const more = names.length - shownNames
+  return `${names.slice(0, shownNames).join(', ')}${more > 0 ? ` and ${more} more` : ''}`
+}

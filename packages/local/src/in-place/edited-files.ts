@@ -1,0 +1,51 @@
+import { resolve } from 'node:path'
+import { isSource } from '../code/file-kinds.ts'
+import { manifestPath, readManifestAt } from '../code/manifest.ts'
+import { readCode, stampOf } from '../code/read-code.ts'
+import { WrittenFiles } from '../code/written-files.ts'
+import { mountedVersion } from '../compose/prepare-project.ts'
+import { fileAt, hashFile } from '../files/file-facts.ts'
+import { type Home, homeAt } from '../files/home.ts'
+import { editedSources } from '../releases/read-sources.ts'
+import { appliedRelease, type DesiredReplica, type DesiredSet, readDesiredSets } from '../state/desired-set.ts'
+import { appliedVersion } from './prepare-code.ts'
+import { presentWrites } from './present-writes.ts'
+
+/** Returns the absolute paths of the code and the mounted files that differ from what the release in a home holds. */
+export async function editedFiles(root: string): Promise<readonly string[]> {
+  const home = homeAt(root)
+  const edited: string[] = []
+  for (const set of readDesiredSets(home)) {
+    edited.push(...(await editedCode(home, set)))
+    for (const replica of set.replicas) edited.push(...(await editedMounts(home, replica)))
+  }
+  return [...new Set(edited)]
+}
+
+async function editedCode(home: Home, set: DesiredSet): Promise<readonly string[]> {
+  const release = appliedRelease(home, set)
+  if (release) return editedSources(home, release.sources)
+  const version = appliedVersion(set)
+  const known = version && readManifestAt(manifestPath(home, version))
+  if (known === undefined) return []
+  const { rule } = known
+  const changedWith = async (written: WrittenFiles) =>
+    (await readCode({ home, rule, known, written })).changes.map(({ path }) => resolve(rule.directory, path))
+  const changed = await changedWith(new WrittenFiles(home))
+  // Any other file may have been written by a program since the supervisor last looked.
+  return changed.every((path) => isSource(path)) ? changed : changedWith(await presentWrites(home, [known]))
+}
+
+/** Returns the mounted files of a compose service that differ from what its release holds. */
+export async function editedMounts(home: Home, { name, launch }: DesiredReplica): Promise<readonly string[]> {
+  const compose = launch.container?.compose
+  if (compose === undefined) return []
+  const { files = {} } = readManifestAt(manifestPath(home, mountedVersion(name, compose.content))) ?? {}
+  const edited: string[] = []
+  for (const [file, { hash, stamp }] of Object.entries(files)) {
+    const path = resolve(compose.directory, file)
+    const stats = fileAt(path)
+    if (stats && stampOf(stats) !== stamp && (await hashFile(path).catch(() => hash)) !== hash) edited.push(path)
+  }
+  return edited
+}

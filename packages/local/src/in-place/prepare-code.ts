@@ -1,0 +1,179 @@
+import { statSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { digestOf } from '@windlass/target/canonical-json'
+import type { ProcessSet } from '@windlass/target/process-set'
+import type { Resource } from '@windlass/target/resource'
+import { latestVersions } from '../code/code-store.ts'
+import { earlierCode } from '../code/earlier-copies.ts'
+import { dotenvFiles, isDotenv } from '../code/file-kinds.ts'
+import {
+  type CodeChange,
+  type CodeRule,
+  type CodeVersion,
+  codeDirectory,
+  contentOf,
+  type Manifest,
+  manifestPath,
+  readManifestAt,
+} from '../code/manifest.ts'
+import { isInstalledProgram } from '../code/named-files.ts'
+import { type PresentCode, readCode } from '../code/read-code.ts'
+import { WrittenFiles } from '../code/written-files.ts'
+import { fileAt } from '../files/file-facts.ts'
+import { fileOfName, type Home } from '../files/home.ts'
+import { type DesiredSet, readDesiredSet } from '../state/desired-set.ts'
+import { runsFromRelease } from '../state/release-directories.ts'
+import { processSetOf } from '../state/render-desired.ts'
+import type { RevisionRecord } from '../state/revision-record.ts'
+import { readSetStatus } from '../state/set-status.ts'
+import type { StartRules } from '../state/start-rules.ts'
+import { presentWrites } from './present-writes.ts'
+
+/** The facts from the stack file and the command that decide which code is deployed. */
+export interface CodeOptions {
+  /** The components that are services. By default, every file in the directory of a service counts as code. */
+  readonly services: readonly string[]
+  /** The components that may sign. */
+  readonly signers?: readonly string[] | undefined
+  readonly startRules?: StartRules | undefined
+  /** The programs of the clients of Ethereum, by component. */
+  readonly clients?: Readonly<Record<string, readonly string[]>> | undefined
+  /** The components that are custom chains. */
+  readonly customChains?: readonly string[] | undefined
+  /** Absolute paths that are never code: the stack file and secret files. */
+  readonly excluded: readonly string[]
+  /** Absolute paths of the secret files and local repositories of backups, which no release directory gets either. */
+  readonly backupPaths?: readonly string[] | undefined
+  /** The `rerunOn` of jobs, by component. */
+  readonly rerunOn?: Readonly<Record<string, string[] | undefined>> | undefined
+  /** The directory of the stack file, against which a relative `build` path is resolved. */
+  readonly directory?: string | undefined
+  /** The components whose changed code is deployed; all if omitted. The others keep the code that runs. */
+  readonly changing?: readonly string[] | undefined
+  /** The compose projects whose files were read. The others keep their images and mounted files. */
+  readonly projects?: readonly string[] | undefined
+  /** The paths of the compose files from which `projects` were read. */
+  readonly projectFiles?: readonly string[] | undefined
+  /** Whether compose containers may lose what they have written to stored copies of mounted files. */
+  readonly dropsWrites?: boolean | undefined
+  /** Whether the release is only planned. */
+  readonly isPlanned?: boolean | undefined
+}
+
+/** The code that a resource gets. */
+export interface PreparedCode {
+  readonly content: string | undefined
+  /** The files of `content`; omitted if they are only stored in the format of an earlier version. */
+  readonly manifest: Manifest | undefined
+  /** The files as they are on disk, compared with those that were deployed last. */
+  readonly present: PresentCode
+  /** The version that was deployed last, if it is stored. */
+  readonly known: Manifest | undefined
+  readonly written: WrittenFiles
+}
+
+/** Returns the version of the code that was last applied to a process set. */
+export function appliedVersion({ component, applied: [first] }: DesiredSet): CodeVersion | undefined {
+  return first && { component, content: first.launch.content, digest: first.digest }
+}
+
+/** Returns the applied process set, unless it runs from a release directory. */
+export function runningInPlace(home: Home, id: string): DesiredSet | undefined {
+  const set = readDesiredSet(home, id)
+  return set?.applied.some(({ launch }) => runsFromRelease(launch)) ? undefined : set
+}
+
+/** Reads the code of a program. Unchanged code keeps its `content`, so that nothing restarts. Changes nothing. */
+export async function prepareCode(
+  home: Home,
+  resource: Resource,
+  options: CodeOptions & { readonly revisions: RevisionRecord },
+): Promise<PreparedCode> {
+  const { id, component } = resource
+  const set = processSetOf(resource)
+  const rule = ruleOf(set, component, options)
+  const desired = runningInPlace(home, id)
+  const before = (desired && appliedVersion(desired)) ?? latestVersions(home).find((one) => one.component === component)
+  const known = before && readManifestAt(manifestPath(home, before))
+  let written = new WrittenFiles(home)
+  let present = await readCode({ home, rule, known, written })
+  // The supervisor may not have recorded the last writes yet.
+  if (known === undefined || present.changes.length > 0) {
+    written = await presentWrites(home, [known ?? present.manifest])
+    present = await readCode({ home, rule, known, written, hashed: present.manifest })
+  }
+  const facts = { present, known, written }
+  const isKept = options.changing?.includes(component) === false && desired !== undefined && hasCommand(desired, set)
+  if (before && isKept) return { ...facts, content: before.content, manifest: known }
+  // Earlier versions of Windlass did not store a `.env`, although the program had read it.
+  const wasRead = ({ path, from }: CodeChange) =>
+    from === undefined &&
+    dotenvFiles.includes(path) &&
+    !known?.rule.command.includes(path) &&
+    (desired === undefined || (fileAt(join(rule.directory, path))?.mtimeMs ?? 0) < startOf(home, desired))
+  if (before && known && present.changes.every(wasRead) && known.packages === present.manifest.packages)
+    return { ...facts, content: before.content, manifest: present.manifest }
+  const isTakenOver = desired && before && !known && (await isUnchangedSinceStart(home, desired, present.manifest))
+  return {
+    ...facts,
+    content: isTakenOver ? before.content : shownContent(present.manifest, options.revisions),
+    manifest: present.manifest,
+  }
+}
+
+/**
+ * Returns the digest of the code that plans and the history show. If the code includes a `.env` file, the digest is
+ * keyed, so that nobody can use it to guess the values in the file.
+ */
+function shownContent(manifest: Manifest, revisions: RevisionRecord): string | undefined {
+  const content = contentOf(manifest)
+  return content && Object.keys(manifest.files).some(isDotenv) ? digestOf(revisions.fingerprint(content)) : content
+}
+
+function ruleOf(set: ProcessSet, component: string, { services, signers, excluded, rerunOn }: CodeOptions): CodeRule {
+  const command = [set.program, ...set.arguments]
+  const directory = codeDirectory(set.program, set.directory)
+  const paths = ['PYTHONPATH', 'NODE_PATH'].flatMap((name) => set.environment[name]?.split(':') ?? [])
+  const modules = paths
+    .filter((path) => !/site-packages|node_modules/.test(path))
+    .map((path) => resolve(directory, path))
+  const followsDirectory = services.includes(component) && !isInstalledProgram(command, directory)
+  const storesDotenv = followsDirectory && !signers?.includes(component)
+  return {
+    directory,
+    command: storesDotenv ? [...command, ...dotenvFiles] : command,
+    follows: set.files ?? (followsDirectory ? 'directory' : 'command'),
+    listed: rerunOn?.[component],
+    modules: modules.length > 0 ? modules : undefined,
+    excluded: [...excluded],
+  }
+}
+
+function hasCommand({ applied: [first] }: DesiredSet, set: ProcessSet): boolean {
+  const { entry, directory, arguments: words = [] } = first?.launch ?? {}
+  const isSame = (word: string, index: number) => word === words[index] || word.includes('$(')
+  return entry === set.program && directory === set.directory && set.arguments.every(isSame)
+}
+
+/**
+ * Whether the files are unchanged since an earlier version of Windlass started the program. Earlier versions stored few
+ * files or none, so the other files are judged by their modification time.
+ */
+async function isUnchangedSinceStart(home: Home, desired: DesiredSet, { rule, files }: Manifest): Promise<boolean> {
+  const launch = desired.applied[0]?.launch
+  const earlier = launch && (await earlierCode({ home, content: launch.content, rule, program: launch }))
+  const stored = earlier?.manifest.files ?? {}
+  const startedAtMs = startOf(home, desired)
+  const isOld = (name: string) =>
+    (fileAt(resolve(rule.directory, name))?.mtimeMs ?? Number.POSITIVE_INFINITY) < startedAtMs
+  return (
+    Object.entries(stored).every(([name, { hash }]) => (files[name] ? files[name].hash === hash : isOld(name))) &&
+    Object.keys(files).every((name) => name in stored || isOld(name))
+  )
+}
+
+/** When the oldest process of a set started, in milliseconds since the epoch. */
+function startOf(home: Home, { id }: DesiredSet): number {
+  const starts = readSetStatus(home, id)?.replicas.flatMap(({ startedAtMs }) => startedAtMs ?? []) ?? []
+  return starts.length > 0 ? Math.min(...starts) : statSync(join(home.desired, fileOfName(id))).mtimeMs
+}

@@ -1,0 +1,147 @@
+import { existsSync, statSync } from 'node:fs'
+import { dirname, join, relative, resolve } from 'node:path'
+import { parseEnv } from 'node:util'
+import { CodedError } from '@windlass/errors/coded-error'
+import type { Resource } from '@windlass/target/resource'
+import { latestVersions } from '../code/code-store.ts'
+import { isDataByName, isDatabase, isDotenv, isSkippedName } from '../code/file-kinds.ts'
+import { chosenBy } from '../code/list-code.ts'
+import { type Manifest, manifestPath, readManifestAt } from '../code/manifest.ts'
+import { walkDirectory } from '../code/walk-directory.ts'
+import { readFileIfPresent } from '../files/atomic-file.ts'
+import { entriesOf, fileAt, isDirectory, isInside, realDirectory, upFrom } from '../files/file-facts.ts'
+import { dataDirectoryOf, type Home } from '../files/home.ts'
+import { listWritten } from '../releases/inventory.ts'
+import { forbiddenPaths, omittedPaths } from '../releases/list-sources.ts'
+import type { PlannedBuild } from '../releases/plan-build.ts'
+import { sourceChanges } from '../releases/read-sources.ts'
+import { appliedRelease, readDesiredSet } from '../state/desired-set.ts'
+import { type BuiltRelease, readBuiltRelease, releasePath, type Sources } from '../state/release-directories.ts'
+import { processSetOf } from '../state/render-desired.ts'
+import { type CodeAdvice, fileChanges, listed } from './code-advice.ts'
+import { appliedVersion } from './prepare-code.ts'
+import { presentWrites } from './present-writes.ts'
+
+/* What a plan says about the files of components with `prepare`. */
+
+/** Returns the changed files and the warnings for a resource with `prepare`. `build` is omitted for a stored release. */
+export async function releaseAdvice(
+  home: Home,
+  resource: Resource,
+  build: PlannedBuild | undefined,
+): Promise<CodeAdvice> {
+  const { id, component } = resource
+  const running = readDesiredSet(home, id)
+  const previous = appliedRelease(home, running)
+  const path = releasePath(home, id, processSetOf(resource).content)
+  const stored = build ? undefined : readBuiltRelease(path)
+  const sources = (build ?? stored)?.sources
+  if (sources === undefined || previous?.path === path) return { changes: [], warnings: [] }
+  const written = previous ? await listWritten(previous) : []
+  const warnings = [
+    ...(build ? sourceWarnings(home, build) : []),
+    ...(build && previous ? unsharedWarnings(build, previous) : []),
+    ...(stored ? dotenvWarnings(component, stored, previous) : []),
+  ]
+  if (written.length > 0)
+    warnings.push(
+      `${component} has written ${listed(written)} in ${previous?.directory}, which its next release does not see. Move data to your directory, and list it under \`shared\`.`,
+    )
+  return { changes: previous ? fileChanges(sourceChanges(previous.sources, sources)) : [], warnings }
+}
+
+function sourceWarnings(home: Home, build: PlannedBuild): readonly string[] {
+  const { component, sources, keys } = build
+  const { directory, files = [] } = sources.rule
+  const unmatched = files.filter((entry) => !entry.startsWith('!') && chosenBy([entry], directory).length === 0)
+  const uncopied = inPlaceManifest(home, build) ? uncopiedEntries(home, sources) : []
+  return [
+    unmatched.length > 0 && `No file of ${component} matches ${listed(unmatched)} under \`files\`.`,
+    keys.length > 0 &&
+      `Keys are never copied, so ${component} does not get ${listed(keys)}. If it needs one, declare it under \`secrets\`.`,
+    uncopied.length > 0 &&
+      `${component} moves to a release directory without ${listed(uncopied)}. If it keeps data there, list that under \`shared\`.`,
+  ].filter((one) => typeof one === 'string')
+}
+
+/** Names the existing paths that the running release shares, and a build does not. */
+function unsharedWarnings({ component, sources: { rule } }: PlannedBuild, previous: BuiltRelease): readonly string[] {
+  const targetsOf = ({ directory, shared }: Sources['rule']) => shared.map((name) => resolve(directory, name))
+  const unshared = targetsOf(previous.sources.rule)
+    .filter((path) => existsSync(path) && !targetsOf(rule).some((next) => isInside(path, next)))
+    .map((path) => relative(rule.directory, path))
+  if (unshared.length === 0) return []
+  return [
+    `${component} no longer shares ${listed(unshared)}, so that data stays behind in your directory. To keep using it, list it under \`shared\`.`,
+  ]
+}
+
+/** Lists what lies beside the sources without being one. Windlass does not watch what programs write to ignored paths. */
+function uncopiedEntries(home: Home, { rule, files, links }: Sources): readonly string[] {
+  const copied = [files, links].flatMap(Object.keys).map((name) => resolve(rule.directory, name))
+  const covered = new Set([...copied.flatMap(upFrom), ...upFrom(realDirectory(home.root))])
+  const [isForbidden, isOmitted] = [forbiddenPaths(home, rule), omittedPaths(rule)]
+  return [...new Set([rule.directory, ...copied.map(dirname)])]
+    .flatMap(entriesOf)
+    .filter(({ name }) => !isSkippedName(name) && !isDataByName(name))
+    .map(({ parentPath, name }) => join(parentPath, name))
+    .filter((path) => isInside(path, rule.directory) && !covered.has(path) && !isForbidden(path) && !isOmitted(path))
+    .map((path) => relative(rule.directory, path))
+}
+
+/** Names the keys of `.env` files that a rollback changes, but never their values. */
+function dotenvWarnings(
+  component: string,
+  stored: BuiltRelease,
+  previous: BuiltRelease | undefined,
+): readonly string[] {
+  const names = Object.keys({ ...previous?.sources.files, ...stored.sources.files }).filter(isDotenv)
+  return names.flatMap((name) => {
+    const read = (directory: string) => parseEnv(readFileIfPresent(join(directory, name)) ?? '')
+    const [current, earlier] = [read(previous?.directory ?? stored.sources.rule.directory), read(stored.directory)]
+    const keys = Object.keys({ ...current, ...earlier }).filter((key) => current[key] !== earlier[key])
+    return keys.length === 0 ? [] : `These keys in the ${name} of ${component} go back: ${keys.toSorted().join(', ')}.`
+  })
+}
+
+/** Returns the code of a component if it last ran in the user's directory. */
+function inPlaceManifest(home: Home, { id, component }: PlannedBuild): Manifest | undefined {
+  const running = readDesiredSet(home, id)
+  const last = (running && appliedVersion(running)) ?? latestVersions(home).find((one) => one.component === component)
+  return last && readManifestAt(manifestPath(home, last))
+}
+
+/** Throws `LOCAL_DATA_LEFT_BEHIND` if a program would move to its first release directory without data that it has written. */
+export async function refuseLeftData(home: Home, build: PlannedBuild): Promise<void> {
+  const manifest = inPlaceManifest(home, build)
+  if (manifest === undefined) return
+  const { id, component, sources } = build
+  const { directory, files = [] } = sources.rule
+  const written = await presentWrites(home, [manifest])
+  // Generated code and pages are no data: a build creates them again.
+  const marked = written.list().filter((path) => isDirectory(path) || written.isAlwaysData(path))
+  // Databases count as data by their names, so the supervisor does not record them.
+  const firstStartMs = statSync(dataDirectoryOf(home, id, 0), { throwIfNoEntry: false })?.birthtimeMs ?? 0
+  const databases = [...walkDirectory(manifest.rule.directory, 'writes')]
+    .map(({ path }) => path)
+    .filter((path) => isDatabase(path) && (fileAt(path)?.mtimeMs ?? -1) >= firstStartMs)
+  const isOmitted = omittedPaths(sources.rule)
+  const isSettled = (path: string): boolean =>
+    isOmitted(path) ||
+    files.some((entry) => resolve(directory, entry) === path) ||
+    (isDirectory(path) && entriesOf(path).every(({ name }) => isSettled(join(path, name))))
+  const left = [...marked, ...databases]
+    .filter((path) => isInside(path, manifest.rule.directory) && existsSync(path) && !isSettled(path))
+    .map((path) => relative(directory, path))
+  if (left.length === 0) return
+  const others = uncopiedEntries(home, sources).filter((path) => !left.includes(path))
+  const reminder = others.length > 0 ? ` Also share any of these that hold data: ${listed(others)}.` : ''
+  throw new CodedError(
+    'LOCAL_DATA_LEFT_BEHIND',
+    `Nothing was changed: with \`prepare\`, ${component} would leave behind data that was written in its directory: ${listed(left)}.`,
+    {
+      hint: `To keep using it, add it to \`shared\`, as in \`shared: [${left[0]}]\`. If ${component} does not need it, exclude it, as in \`files: ['!${left[0]}']\`.${reminder}`,
+      details: { component, paths: left },
+    },
+  )
+}

@@ -1,0 +1,179 @@
+import { join, matchesGlob, relative, resolve } from 'node:path'
+import { parseEnv } from 'node:util'
+import { runsForVariable } from '@windlass/contract/process-environment'
+import { canonicalJson } from '@windlass/target/canonical-json'
+import type { ProcessSet } from '@windlass/target/process-set'
+import type { JobVersions, RerunCauses } from '@windlass/target/release-queries'
+import type { Resource } from '@windlass/target/resource'
+import { storedFile } from '../code/code-store.ts'
+import { isDotenv } from '../code/file-kinds.ts'
+import { type CodeChange, codeChanges, manifestPath, readManifestAt } from '../code/manifest.ts'
+import { readCode } from '../code/read-code.ts'
+import { WrittenFiles } from '../code/written-files.ts'
+import { readFileIfPresent } from '../files/atomic-file.ts'
+import { isInside, upFrom } from '../files/file-facts.ts'
+import { type Home, setNameOf } from '../files/home.ts'
+import { readSources, sourceChanges } from '../releases/read-sources.ts'
+import { hasCompletedRun } from '../state/finished-jobs.ts'
+import { withTexts } from '../state/moves.ts'
+import { appOf, readBuildRecord, releasePath } from '../state/release-directories.ts'
+import { processSetOf } from '../state/render-desired.ts'
+import type { PreparedRelease } from './prepared-release.ts'
+import { declaredVariables } from './secret-variables.ts'
+
+/* Every change gives a job a new revision and a new build. Only some run a job with outputs again, because that replaces its contract. */
+
+interface Context {
+  readonly home: Home
+  readonly prepared: PreparedRelease
+}
+
+/** Compares the files of a job with those of its previous version. */
+interface Comparison {
+  readonly directory: string
+  /** The differences between the two versions, which may also come from another selection of files. */
+  readonly deployed: readonly CodeChange[]
+  /** The edits among the files that the previous version selects. */
+  readonly edited: readonly CodeChange[]
+  readonly hasOtherPackages: boolean
+  previousText(name: string): string | undefined
+}
+
+/** Lists the changes that run a job with outputs again. Returns `undefined` if it has not completed. */
+export async function findRerunCauses(
+  context: Context,
+  id: string,
+  versions: JobVersions,
+): Promise<RerunCauses | undefined> {
+  const [previous, desired] = [versions.previous, versions.desired].map((all) => all.find((one) => one.id === id))
+  if (!previous || !desired || !hasCompletedRun(context.home, `${setNameOf(id)}-0`)) return undefined
+  const [before, after] = [processSetOf(previous), processSetOf(desired)]
+  const settings = changedSettings(before, after, movedPorts(versions))
+  const listed = context.prepared.codeOptions.rerunOn?.[desired.component]
+  if (before.content === after.content || listed?.length === 0) return { files: [], settings }
+  const comparison = await (after.prepare ? compareSources(context, previous) : compareCode(context, previous, desired))
+  if (comparison === undefined) return { files: [], settings: settings.length > 0 ? settings : ['its files'] }
+  const { directory, deployed, edited, hasOtherPackages } = comparison
+  const secrets = declaredVariables([...versions.previous, ...versions.desired])
+  const files = deployed
+    .filter(({ path, to }) => edited.some((edit) => edit.path === path && edit.to === to))
+    .map(({ path }) => path)
+    .filter((name) => listed === undefined || isListed(name, listed, directory))
+    .filter((name) => !isDotenv(name) || changedKeys(name, comparison).some((key) => !secrets.includes(key)))
+  return { files, settings: hasOtherPackages && !listed ? [...settings, 'its installed packages'] : settings }
+}
+
+async function compareSources({ home, prepared }: Context, previous: Resource): Promise<Comparison | undefined> {
+  const path = releasePath(home, previous.id, processSetOf(previous).content)
+  const before = readBuildRecord(path)?.sources
+  const after = prepared.builds.find(({ id }) => id === previous.id)?.sources
+  if (before === undefined || after?.rule.directory !== before.rule.directory) return undefined
+  // The new selection may be the user's remedy for sources that the previous one can no longer read.
+  const { sources: present } = await readSources(home, before.rule, after).catch(() => ({ sources: after }))
+  return {
+    directory: after.rule.directory,
+    deployed: sourceChanges(before, after),
+    edited: sourceChanges(before, present),
+    hasOtherPackages: false,
+    previousText: (name) => readFileIfPresent(join(appOf(path), before.subdirectory, name)),
+  }
+}
+
+async function compareCode(
+  { home, prepared }: Context,
+  previous: Resource,
+  desired: Resource,
+): Promise<Comparison | undefined> {
+  const { component, digest } = previous
+  const before = readManifestAt(manifestPath(home, { component, digest, content: processSetOf(previous).content }))
+  const after = prepared.code.get(desired.digest)?.manifest
+  if (before === undefined || after?.rule.directory !== before.rule.directory) return undefined
+  const present = await readCode({ home, rule: before.rule, known: before, written: new WrittenFiles(home) })
+  return {
+    directory: after.rule.directory,
+    deployed: codeChanges(before, after, () => false),
+    edited: present.changes,
+    hasOtherPackages: before.packages !== present.manifest.packages,
+    previousText: (name) => before.files[name] && readFileIfPresent(storedFile(home, before.files[name].hash)),
+  }
+}
+
+/** A list that has only entries with `!` selects all other files. */
+function isListed(name: string, entries: readonly string[], directory: string): boolean {
+  const path = resolve(directory, name)
+  const matches = (entry: string) => {
+    const place = resolve(directory, entry.replace(/^!/, ''))
+    const pattern = relative(directory, place)
+    return (
+      isInside(path, place) ||
+      upFrom(path).some((above) => !isInside(directory, above) && matchesGlob(relative(directory, above), pattern))
+    )
+  }
+  const { included, excluded = [] } = Object.groupBy(entries, (entry) =>
+    entry.startsWith('!') ? 'excluded' : 'included',
+  )
+  return (included?.some(matches) ?? true) && !excluded.some(matches)
+}
+
+function changedKeys(name: string, { directory, previousText }: Comparison): readonly string[] {
+  return differingKeys(parseEnv(previousText(name) ?? ''), parseEnv(readFileIfPresent(join(directory, name)) ?? ''))
+}
+
+function differingKeys(
+  one: Readonly<Record<string, unknown>>,
+  other: Readonly<Record<string, unknown>>,
+): readonly string[] {
+  return Object.keys({ ...one, ...other }).filter(
+    (key) => canonicalJson(one[key] ?? null) !== canonicalJson(other[key] ?? null),
+  )
+}
+
+interface MovedPort {
+  readonly setName: string
+  readonly from: string
+  readonly to: string
+}
+
+function movedPorts({ previous, desired }: JobVersions): readonly MovedPort[] {
+  return previous.flatMap((resource) => {
+    const next = desired.find(({ id }) => id === resource.id)
+    const replicas = next ? processSetOf(next).replicas : []
+    return processSetOf(resource).replicas.flatMap(({ ports }, index) =>
+      Object.entries(ports).flatMap(([name, from]) => {
+        const to = replicas[index]?.ports[name] ?? from
+        return to === from ? [] : { setName: setNameOf(resource.id), from: String(from), to: String(to) }
+      }),
+    )
+  })
+}
+
+const localPort = /(?<=(?:localhost|127\.0\.0\.1|host\.docker\.internal|_HOST\)):)\d+/g
+
+/** Names the settings that differ, unless they only follow a component to its new port. */
+function changedSettings(before: ProcessSet, after: ProcessSet, moved: readonly MovedPort[]): readonly string[] {
+  const follow = (port: string) => moved.find(({ from }) => from === port)?.to ?? port
+  const [previous, desired] = [runSettingsOf(before, moved), runSettingsOf(after, moved)]
+  const followed = Object.entries(withTexts(previous, (text) => text.replaceAll(localPort, follow))).map(
+    ([name, value]) => [name, name.endsWith('PORT') ? follow(String(value)) : value],
+  )
+  const changed = differingKeys(previous, desired)
+  return differingKeys(Object.fromEntries(followed), desired).filter((name) => changed.includes(name))
+}
+
+/** Returns the settings on which the result of a job depends, under the words by which a plan names them. */
+function runSettingsOf(set: ProcessSet, moved: readonly MovedPort[]): Readonly<Record<string, unknown>> {
+  const { [runsForVariable]: runsFor, ...variables } = set.environment
+  const related = (runsFor?.split(' ') ?? [])
+    .map((word) => word.split('@'))
+    .filter(([name]) => !moved.some(({ setName }) => setName === name))
+  return {
+    'its command': [set.container ? null : set.program, ...set.arguments],
+    'its container': set.container && { ...set.container, image: set.program, calls: [] },
+    'its directory': set.directory,
+    'its `prepare`': set.prepare,
+    'its `config`': set.config,
+    'its list of secrets': { secrets: set.secrets, variables: set.secretVariables },
+    ...Object.fromEntries(Object.entries(variables).map(([name, value]) => [`the variable ${name}`, value])),
+    ...Object.fromEntries(related.map(([name, digest]) => [`the settings of ${name}`, digest])),
+  }
+}

@@ -1,0 +1,112 @@
+import { join, relative, resolve } from 'node:path'
+import { parseEnv } from 'node:util'
+import type { InPlaceChanges } from '@windlass/target/release-queries'
+import type { Resource } from '@windlass/target/resource'
+import { dotenvFiles, isBuildOutput, isDotenv, isSource } from '../code/file-kinds.ts'
+import { codeLimits, mayBeCode } from '../code/list-code.ts'
+import { type Manifest, manifestPath, readManifestAt } from '../code/manifest.ts'
+import { readCode } from '../code/read-code.ts'
+import { walkDirectory } from '../code/walk-directory.ts'
+import { WrittenFiles } from '../code/written-files.ts'
+import { readFileIfPresent } from '../files/atomic-file.ts'
+import { fileAt, ifReadable, isDirectory, isInside, realDirectory } from '../files/file-facts.ts'
+import { fileOfName, type Home, homeAt } from '../files/home.ts'
+import { listed } from '../in-place/code-advice.ts'
+import { omittedPaths } from '../releases/list-sources.ts'
+import { processSetOf } from '../state/render-desired.ts'
+import type { PreparedRelease } from './prepared-release.ts'
+import { declaredVariables } from './secret-variables.ts'
+
+/* Files beside programs that run in place, which no release holds. They are only reported, and never deployed or rolled back. */
+
+const outputFolders = ['dist', 'build', 'out', '.next', '.output']
+
+/** Names the source files that have changed since the programs beside them were deployed, and that no component tracks. */
+export function untrackedRemarks(home: Home, prepared: PreparedRelease): readonly string[] {
+  const { resources, code, seen, projects, directory } = prepared
+  const programs = resources.flatMap(({ id, digest }) => {
+    const rule = code.get(digest)?.manifest?.rule
+    const appliedAtMs = fileAt(join(home.desired, fileOfName(id)))?.mtimeMs
+    return rule && appliedAtMs ? { rule, appliedAtMs } : []
+  })
+  const [first] = programs
+  if (first === undefined) return []
+  const base = realDirectory(directory ?? first.rule.directory)
+  const tracked = new Set([
+    ...[
+      ...seen.manifests,
+      ...(seen.sources ?? []),
+      ...projects.mounted.flatMap(({ manifest }) => manifest ?? []),
+    ].flatMap(pathsOf),
+    ...[...seen.images.values()].flatMap((files) => [...files.keys()]),
+  ])
+  const omissions = [
+    ...programs.map(({ rule }) => ({ ...rule, files: Array.isArray(rule.follows) ? rule.follows : [], shared: [] })),
+    ...(seen.sources ?? []).map(({ rule }) => rule),
+  ].map(omittedPaths)
+  const isChanged = (path: string) => {
+    const beside = programs.filter(({ rule }) => isInside(path, rule.directory))
+    return (beside.length > 0 ? beside : programs).every(({ appliedAtMs }) => modifiedAtMs(path) > appliedAtMs)
+  }
+  const roots = new Set([base, ...programs.map(({ rule }) => rule.directory)])
+  const changed = [...new Set([...roots].flatMap((root) => sourcesIn(home, { ...first.rule, directory: root })))]
+    .filter((path) => !tracked.has(path) && isChanged(path) && !omissions.some((isOmitted) => isOmitted(path)))
+    .filter((path) => !holdsOnly(path, declaredVariables(resources)))
+    .map((path) => relative(base, path))
+    .toSorted()
+  if (changed.length === 0) return []
+  return [
+    `No component tracks these changed files: ${listed(changed)}. Add them to \`files\`, or set \`prepare\`, which deploys a whole directory.`,
+  ]
+}
+
+/** Compares the directory of a service with its release, which was deployed at `sinceMs`. */
+export async function inPlaceChanges(root: string, resource: Resource, sinceMs: number): Promise<InPlaceChanges> {
+  const home = homeAt(root)
+  const known = readManifestAt(manifestPath(home, { ...resource, content: processSetOf(resource).content }))
+  if (known === undefined) return { hasEdits: false, outputs: [] }
+  const { rule } = known
+  const { changes } = await readCode({ home, rule, known, written: new WrittenFiles(home) })
+  const tracked = new Set(pathsOf(known))
+  const sources = sourcesIn(home, rule)
+  const hasEdits = changes.length > 0 || sources.some((path) => !tracked.has(path) && modifiedAtMs(path) > sinceMs)
+  const outputs = found(rule.directory, 'directory')
+    .flatMap((directory) => outputFolders.map((name) => join(directory, name)))
+    .filter((folder) => isDirectory(folder) && ![...tracked].some((path) => isInside(path, folder)))
+    .filter((folder) => {
+      const builtAtMs = newestMs(found(folder, 'file'))
+      // Output is right again once it was built after the sources of the release were back.
+      return builtAtMs > sinceMs && (hasEdits || builtAtMs < newestMs([...tracked]))
+    })
+  return { hasEdits, outputs: outputs.map((folder) => relative(rule.directory, folder)) }
+}
+
+function sourcesIn(home: Home, rule: Manifest['rule']): readonly string[] {
+  const { directory } = rule
+  const [isAllowed, written] = [mayBeCode(home, rule), new WrittenFiles(home)]
+  return [...found(directory, 'file'), ...dotenvFiles.map((name) => join(directory, name))]
+    .filter((path) => isSource(path) || /\.(html?|s?css|sql|graphql)$/.test(path))
+    .filter((path) => isAllowed(path) && !written.isData(path) && !isBuildOutput(relative(directory, path)))
+}
+
+/** Whether a file is a `.env` that only supplies secrets, which are part of the revisions. */
+function holdsOnly(path: string, variables: readonly string[]): boolean {
+  if (!isDotenv(path)) return false
+  return Object.keys(parseEnv(ifReadable(() => readFileIfPresent(path)) ?? '')).every((key) => variables.includes(key))
+}
+
+function found(root: string, kind: 'file' | 'directory'): readonly string[] {
+  return [...walkDirectory(root).take(codeLimits.files)].filter((one) => one.kind === kind).map(({ path }) => path)
+}
+
+function pathsOf({ rule, files }: { readonly rule: { readonly directory: string }; readonly files: object }): string[] {
+  return Object.keys(files).map((name) => resolve(rule.directory, name))
+}
+
+function modifiedAtMs(path: string): number {
+  return fileAt(path)?.mtimeMs ?? 0
+}
+
+function newestMs(paths: readonly string[]): number {
+  return paths.reduce((newest, path) => Math.max(newest, modifiedAtMs(path)), 0)
+}

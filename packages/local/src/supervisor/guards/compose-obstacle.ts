@@ -1,0 +1,65 @@
+import { type EngineContainer, hasEnded } from '../../compose/engine-containers.ts'
+import {
+  exclusiveOneOff,
+  foreignContainers,
+  isCopyOf,
+  isRetired,
+  recordedPredecessors,
+  retire,
+} from '../../compose/predecessors.ts'
+import type { Home } from '../../files/home.ts'
+import { type DesiredReplica, readDesiredSet } from '../../state/desired-set.ts'
+import { readSetStatus } from '../../state/set-status.ts'
+import type { StartObstacle } from '../runner-context.ts'
+
+const turnRetryMs = 500
+const copyRetryMs = 5_000
+
+/**
+ * Ends the containers of compose that a replica of the set `id` follows, or says why it cannot start. The replicas of a set take
+ * their turns, so that the nodes of a chain keep their quorum; those that were stopped come first.
+ */
+export async function endPredecessors(
+  home: Home,
+  id: string,
+  wanted: DesiredReplica,
+): Promise<StartObstacle | undefined> {
+  const { container, dataDirectory } = wanted.launch
+  if (container?.compose === undefined) return undefined
+  const { runtime, compose } = container
+  const oneOff = exclusiveOneOff(runtime, compose)
+  if (oneOff !== undefined) {
+    const detail = `its key is in use by the one-off container ${oneOff.Name}; it starts when that is gone`
+    return { finding: { state: 'failed', reason: 'SecondCopy', detail }, retryMs: copyRetryMs }
+  }
+  const replicas = readDesiredSet(home, id)?.replicas ?? []
+  const count = replicas.filter(({ launch }) => launch.container?.compose?.service === compose.service).length
+  const agreed = recordedPredecessors(dataDirectory)
+  const foreign = foreignContainers(home, runtime, compose.project)
+  const ready = readSetStatus(home, id)?.replicas.filter(({ readiness }) => readiness.state === 'ready') ?? []
+  const before = replicas
+    .filter(({ ordinal }) => ordinal !== wanted.ordinal && !ready.some((one) => one.ordinal === ordinal))
+    .find((other) => other.ordinal < wanted.ordinal || !runsInCompose(other, foreign))
+  const copies = foreign.filter((found) => isCopyOf(found, compose, count))
+  for (const copy of copies.filter((found) => !isRetired(found))) {
+    const isAgreed = agreed.some(({ id: other, name }) => other === copy.Id && name === copy.Name)
+    if (!hasEnded(copy) && !isAgreed) {
+      const detail = `compose runs an instance of it, ${copy.Name}. Stop that, or take it over with \`windlass up\`.`
+      return { finding: { state: 'failed', reason: 'SecondCopy', detail }, retryMs: copyRetryMs }
+    }
+    if (!hasEnded(copy) && before !== undefined) {
+      const detail = `replaces ${copy.Name} when ${before.name} is ready`
+      return { finding: { state: 'progressing', reason: 'Waiting', detail }, retryMs: turnRetryMs }
+    }
+    await retire(runtime, copy, compose.stopGraceMs)
+  }
+  return undefined
+}
+
+function runsInCompose({ launch }: DesiredReplica, foreign: readonly EngineContainer[]): boolean {
+  const compose = launch.container?.compose
+  return (
+    compose !== undefined &&
+    foreign.some((found) => !hasEnded(found) && isCopyOf(found, compose, Number.POSITIVE_INFINITY))
+  )
+}

@@ -1,0 +1,104 @@
+import { opendirSync, realpathSync, statSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { deleteOwn } from '@windlass/data/own-files'
+import { z } from 'zod'
+import { writeFileAtomic } from '../../files/atomic-file.ts'
+import { ifReadable, upFrom } from '../../files/file-facts.ts'
+import type { Home } from '../../files/home.ts'
+import { firstVersionSchema, readDocument } from '../../files/json-document.ts'
+import { askRuntimeLater, containerRuntimeSchema } from '../../processes/container-runtime.ts'
+
+/*
+ * Where each replica had data when it last ran. Programs and engines create a missing directory or volume without a word, so
+ * only this record tells a first start from a loss.
+ */
+
+const directorySchema = z.object({ path: z.string(), mountPoint: z.string(), identity: z.string() })
+
+const heldSchema = z.object({
+  version: firstVersionSchema,
+  directories: z.array(directorySchema),
+  volumes: z.array(z.string()),
+  runtime: containerRuntimeSchema.optional(),
+})
+
+type Held = z.infer<typeof heldSchema>
+type HeldDirectory = z.infer<typeof directorySchema>
+
+/** The directories and volumes that a replica may write to. */
+export interface DataPlaces extends Omit<Held, 'version' | 'directories'> {
+  readonly paths: readonly string[]
+}
+
+const recordOf = (home: Home, replica: string) => join(home.volumes, `${replica}.held`)
+
+function readHeld(home: Home, replica: string): Held {
+  return readDocument(recordOf(home, replica), heldSchema) ?? { version: 1, directories: [], volumes: [] }
+}
+
+/** Records which places of a replica that runs, or has just ended, hold data. */
+export function recordHeldData(home: Home, replica: string, { paths, volumes, runtime }: DataPlaces): void {
+  const before = readHeld(home, replica)
+  const directories = paths.flatMap((path) => {
+    const known = before.directories.find((directory) => directory.path === path)
+    const present = directoryAt(path)
+    // A program may empty its directory. One that was deleted or unmounted under it stays on record.
+    if (known && present?.identity !== known.identity && hasVanished(known)) return [known]
+    return present && hasEntries(path) ? [present] : []
+  })
+  const text = JSON.stringify({ version: 1, directories, volumes, runtime })
+  if (text !== JSON.stringify(before)) writeFileAtomic(recordOf(home, replica), text, { durable: true })
+}
+
+/** The paths and the names of the volumes that held data of a replica and have vanished. */
+export async function findLostData(home: Home, replica: string): Promise<string[]> {
+  const { directories, volumes, runtime } = readHeld(home, replica)
+  // An engine that does not answer has lost nothing, and the start reports it.
+  const listed = runtime && volumes.length > 0 ? await askRuntimeLater(runtime, ['volume', 'ls', '--quiet']) : undefined
+  return [
+    ...directories.filter(hasVanished).map(({ path }) => path),
+    ...volumes.filter((name) => listed !== undefined && !listed.split('\n').includes(name)),
+  ]
+}
+
+/** The mount points of the disks that held data of a replica and are not mounted now. */
+export function unmountedDisks(home: Home, replica: string): string[] {
+  return readHeld(home, replica).directories.flatMap(({ mountPoint }) => (isMounted(mountPoint) ? [] : mountPoint))
+}
+
+export function isMounted(mountPoint: string): boolean {
+  return directoryAt(mountPoint)?.mountPoint === mountPoint
+}
+
+/** Lets the next start of a replica go without what has vanished. */
+export async function acceptLostData(home: Home, replica: string): Promise<void> {
+  if ((await findLostData(home, replica)).length > 0) forgetHeldData(home, replica)
+}
+
+export function forgetHeldData(home: Home, replica: string): void {
+  deleteOwn(recordOf(home, replica))
+}
+
+/** Below the mount point of a missing disk there may be other files, from an earlier start without that disk. */
+function hasVanished({ path, mountPoint }: HeldDirectory): boolean {
+  const present = directoryAt(path)
+  return present === undefined || !hasEntries(path) || upFrom(mountPoint).slice(1).includes(present.mountPoint)
+}
+
+function directoryAt(path: string): HeldDirectory | undefined {
+  const stats = ifReadable(() => statSync(path))
+  if (!stats?.isDirectory()) return undefined
+  // The numbers of devices may change with a reboot, so a disk is known by where it is mounted.
+  const mountPoint = upFrom(realpathSync(path)).find((place) => statSync(dirname(place)).dev !== stats.dev) ?? '/'
+  return { path, mountPoint, identity: `${stats.ino}-${stats.birthtimeMs}` }
+}
+
+/** A directory that only the user of a container may read counts as filled. */
+function hasEntries(path: string): boolean {
+  const directory = ifReadable(() => opendirSync(path))
+  try {
+    return directory?.readSync() !== null
+  } finally {
+    directory?.closeSync()
+  }
+}

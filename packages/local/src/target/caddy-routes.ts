@@ -1,0 +1,103 @@
+import type { CallReply, CallRequest } from '@windlass/contract/caller'
+import { jsonIn } from '@windlass/contract/json-text'
+import { configFileVariable } from '@windlass/contract/process-environment'
+import { upstreamPort } from '@windlass/target/caddy-upstreams'
+import { type EntryRoute, type IssuerError, type RouteAnswer, servedName } from '@windlass/target/entry-route'
+import { z } from 'zod'
+import { readFileIfPresent } from '../files/atomic-file.ts'
+import { type Home, homeAt } from '../files/home.ts'
+import { readLogs } from '../logs/read-logs.ts'
+import { loopbackRequest } from '../processes/loopback-request.ts'
+import { type DesiredSet, readDesiredSets } from '../state/desired-set.ts'
+
+/* The routes are read from the configuration that Caddy runs with, which every release of Windlass has written in this form. */
+
+const handlerSchema = z.object({
+  upstreams: z.array(z.object({ dial: z.string() })).optional(),
+  headers: z.object({ request: z.object({ set: z.object({ Host: z.array(z.string()) }) }) }).optional(),
+})
+const routeSchema = z.object({
+  match: z.array(z.object({ host: z.array(z.string()), path: z.array(z.string()) })).optional(),
+  handle: z.array(handlerSchema),
+})
+const serverSchema = z.object({ listen: z.tuple([z.string()]), routes: z.array(routeSchema) })
+const configSchema = z.object({ apps: z.object({ http: z.object({ servers: z.record(z.string(), serverSchema) }) }) })
+
+const searchedLogLines = 500
+
+/** Lists the routes of the Caddy that serves the ingresses of a home. */
+export function caddyRoutes(root: string): readonly EntryRoute[] {
+  const home = homeAt(root)
+  const sets = readDesiredSets(home)
+  return sets.flatMap((set) =>
+    Object.entries(serversOf(set)).flatMap(([server, { listen, routes }]) =>
+      routes.flatMap(({ match: [match] = [], handle }): EntryRoute[] => {
+        const { upstreams, headers } = handle.at(-1) ?? {}
+        const [host, path] = [match?.host[0], match?.path[0]?.replace(/\*$/, '')]
+        if (upstreams === undefined || host === undefined || path === undefined) return []
+        const ports = upstreams.map(({ dial }) => upstreamPort(dial))
+        const sentHost = headers?.request.set.Host[0] ?? servedName(host)
+        return [
+          {
+            resource: set.id,
+            host,
+            path,
+            isSecure: server === 'secure',
+            backends: sets.filter((other) => listensOn(other, ports)).map(({ component }) => component),
+            address: addressOf(listen[0]),
+            isLocal: true,
+            resemblesOwnError,
+            askReplicas: (request, signal) =>
+              askPorts(ports, { ...request, headers: { host: sentHost, ...request.headers } }, signal),
+            issuerError: (signal) => issuerError(home, { component: set.component, host }, signal),
+          },
+        ]
+      }),
+    ),
+  )
+}
+
+function serversOf({ replicas: [replica] }: DesiredSet): Readonly<Record<string, z.infer<typeof serverSchema>>> {
+  const file = replica?.launch.entry === 'caddy' ? replica.launch.environment[configFileVariable] : undefined
+  if (file === undefined) return {}
+  return configSchema.safeParse(jsonIn(readFileIfPresent(file) ?? '')).data?.apps.http.servers ?? {}
+}
+
+/** Caddy's own errors are empty. Since version 2.10, it also marks each answer of an application with `Via`. */
+function resemblesOwnError({ status, body, via }: RouteAnswer): boolean {
+  return [502, 503, 504].includes(status) && body === '' && via === undefined
+}
+
+function listensOn({ replicas }: DesiredSet, ports: readonly number[]): boolean {
+  return replicas.some(({ launch }) => Object.values(launch.ports).some((port) => ports.includes(port)))
+}
+
+function addressOf(listen: string): EntryRoute['address'] {
+  const colon = listen.lastIndexOf(':')
+  const host = listen.slice(0, colon).replaceAll(/[[\]]/g, '')
+  return { host: ['', '0.0.0.0', '::'].includes(host) ? '127.0.0.1' : host, port: Number(listen.slice(colon + 1)) }
+}
+
+async function askPorts(
+  ports: readonly number[],
+  request: CallRequest,
+  signal: AbortSignal,
+): Promise<readonly CallReply[]> {
+  const replies = await Promise.allSettled(ports.map((port) => loopbackRequest({ ...request, port, signal })))
+  signal.throwIfAborted()
+  return replies.flatMap((reply) => (reply.status === 'fulfilled' ? reply.value : []))
+}
+
+async function issuerError(
+  home: Home,
+  { component, host }: { readonly component: string; readonly host: string },
+  signal: AbortSignal,
+): Promise<IssuerError | undefined> {
+  const lines = await Array.fromAsync(readLogs(home, { component, tailLines: searchedLogLines, follow: false, signal }))
+  const last = lines
+    .map(({ text }): Readonly<Record<string, unknown>> => Object(jsonIn(text)))
+    .filter(({ identifier }) => identifier === host)
+    // An error before the last success says nothing about the present order.
+    .findLast(({ level, error, msg }) => (level === 'error' && error) || msg === 'certificate obtained successfully')
+  return typeof last?.['error'] === 'string' ? { text: last['error'], isPending: false } : undefined
+}

@@ -1,0 +1,41 @@
+import { join } from 'node:path'
+import { deleteOwn } from '@windlass/data/own-files'
+import type { RecordStore } from '@windlass/target/target'
+import { z } from 'zod'
+import { pruneCode } from '../code/code-store.ts'
+import { listDocuments, syncDirectory, writeFileAtomic } from '../files/atomic-file.ts'
+import { ensureHome, fileOfName, type Home } from '../files/home.ts'
+import { readDocument } from '../files/json-document.ts'
+import { pruneImageTags } from '../images/image-tags.ts'
+import { pruneHiddenValues } from '../state/hidden-values.ts'
+
+/** Stores records as files; a write is on disk when it returns. */
+export function createFileRecords(home: Home): RecordStore {
+  const pathOf = (name: string) => join(home.records, fileOfName(name))
+  return {
+    async list({ prefix, signal }) {
+      signal.throwIfAborted()
+      return listDocuments(home.records, prefix)
+    },
+    async read({ name, signal }) {
+      signal.throwIfAborted()
+      return readDocument(pathOf(name), z.unknown())
+    },
+    async write({ name, value, signal }) {
+      signal.throwIfAborted()
+      ensureHome(home)
+      writeFileAtomic(pathOf(name), JSON.stringify(value), { durable: true })
+    },
+    async remove({ name, signal }) {
+      signal.throwIfAborted()
+      ensureHome(home)
+      if (name.startsWith('release-')) pruneImageTags(home, name)
+      deleteOwn(pathOf(name))
+      if (name.startsWith('release-')) {
+        pruneCode(home)
+        pruneHiddenValues(home)
+      }
+      syncDirectory(home.records)
+    },
+  }
+}

@@ -1,0 +1,108 @@
+import { existsSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import type { Mount } from '@windlass/contract/container-settings'
+import type { LostSetup, RepeatedSetup } from '@windlass/target/release-queries'
+import type { Resource } from '@windlass/target/resource'
+import type { Home } from '../files/home.ts'
+import { isRunning } from '../processes/process-identity.ts'
+import { recordLostData } from '../state/backup-times.ts'
+import type { DesiredReplica } from '../state/desired-set.ts'
+import { finishedJobsNeeding, forgetJobsNeeding } from '../state/finished-jobs.ts'
+import { leaveOutputsToRelease, readOutputsSince } from '../state/job-outputs.ts'
+import { readRepeatedLosses, readSetupLosses, type SetupLoss } from '../state/lost-setups.ts'
+import { processSetOf } from '../state/render-desired.ts'
+import { readSetStatus } from '../state/set-status.ts'
+import { isStopped } from '../state/stops.ts'
+import { acceptLostData, findLostData, isMounted, unmountedDisks } from '../supervisor/guards/held-data.ts'
+import { unguardedVoteWarnings } from '../supervisor/guards/last-votes.ts'
+import { type DataOwner, findTotalLoss, lostPlacesOf, recordTotalLoss } from '../supervisor/guards/total-loss.ts'
+
+/** Warnings for a plan about the replicas whose data has vanished, also since `down`. */
+export async function lostDataWarnings(home: Home, wanted: readonly Resource[]): Promise<string[]> {
+  const warnings: string[] = []
+  for (const resource of wanted)
+    for (const owner of ownersIn(resource)) {
+      if (processSetOf(resource).lastVote === undefined) warnings.push(...unguardedVoteWarnings(home, owner.name))
+      const lost = await lostPlacesOf(home, owner)
+      if (lost.length > 0)
+        warnings.push(
+          `The data of ${owner.name} in ${lost.join(', ')} has vanished, and a deploy does not bring it back. Check that its disk is mounted.`,
+        )
+    }
+  return warnings
+}
+
+/** Finds the completed jobs whose work is missing: a component has started without its data, or will in the next deploy. */
+export async function findLostSetups(home: Home, resources: readonly Resource[]): Promise<readonly LostSetup[]> {
+  const losses = readSetupLosses(home).filter(isLasting)
+  for (const resource of resources) {
+    const owners = ownersIn(resource)
+    // A process keeps working with the deleted files that it has open, and a deploy starts no stopped one.
+    const hasProcess = readSetStatus(home, resource.id)?.replicas.some(({ process }) => process && isRunning(process))
+    if (!hasProcess && !owners.every(({ name }) => isStopped(home, name)))
+      losses.push(...(await findTotalLoss(home, resource.id, owners)))
+  }
+  return losses.map(({ job, store, atMs, unmounted }) => ({ job, store, atMs, isUnmounted: unmounted.length > 0 }))
+}
+
+/** Finds the losses after which a job has run again, with the outputs that it has written since. */
+export function findRepeatedSetups(home: Home): readonly RepeatedSetup[] {
+  return readRepeatedLosses(home)
+    .filter(isLasting)
+    .map(({ job, store, atMs, repeatedAtMs }) => ({
+      job,
+      store,
+      atMs,
+      outputs: readOutputsSince(home, job, repeatedAtMs),
+    }))
+}
+
+/** Data that was only on unmounted disks is back once they are mounted. */
+function isLasting({ unmounted }: SetupLoss): boolean {
+  return unmounted.length === 0 || !unmounted.every(isMounted)
+}
+
+/** Lets the `starting` ones of the replicas of a set go without the data that they have lost, because a deploy has warned of that. */
+export async function acceptLosses(
+  home: Home,
+  { id, replicas }: { readonly id: string; readonly replicas: readonly DesiredReplica[] },
+  starting = replicas,
+): Promise<void> {
+  const unstopped = starting.filter(({ name }) => !isStopped(home, name))
+  const owners = replicas.map(({ name, launch: { container } }) =>
+    ownerOf(name, container?.compose?.mounts ?? container?.mounts),
+  )
+  if (unstopped.length > 0) await recordTotalLoss(home, id, owners)
+  for (const { name, care } of unstopped) {
+    if (care.isBackedUp && (await findLostData(home, name)).length > 0) recordLostData(home, name)
+    await acceptLostData(home, name)
+  }
+}
+
+/**
+ * Accepts the losses of a set that is being applied. If it has no data directory at all, the jobs that need it no longer count as
+ * completed, unless its disk is only unmounted.
+ */
+export async function acceptLossesOfApplied(
+  home: Home,
+  id: string,
+  replicas: readonly DesiredReplica[],
+): Promise<void> {
+  const isUnmounted = replicas.some(({ name }) => unmountedDisks(home, name).length > 0)
+  await acceptLosses(home, { id, replicas })
+  if (isUnmounted) {
+    // A job runs again without its own data directory, which may be on the same disk.
+    const directories = finishedJobsNeeding(home, id).map(({ replica }) => join(home.data, replica))
+    for (const dataDirectory of directories.filter((path) => !existsSync(path)))
+      leaveOutputsToRelease({ dataDirectory })
+  } else if (!replicas.some(({ launch }) => existsSync(launch.dataDirectory))) forgetJobsNeeding(home, id)
+}
+
+function ownersIn(resource: Resource): readonly DataOwner[] {
+  const { replicas, container } = processSetOf(resource)
+  return replicas.map(({ name, compose }) => ownerOf(name, compose?.mounts ?? container?.mounts))
+}
+
+function ownerOf(name: string, mounts: readonly Mount[] = []): DataOwner {
+  return { name, paths: mounts.flatMap((mount) => (mount.kind === 'path' ? resolve(mount.source) : [])) }
+}

@@ -1,0 +1,33 @@
+import { basename } from 'node:path'
+import { composeNotes } from '../compose/compose-notes.ts'
+import type { Home } from '../files/home.ts'
+import { codeNotes, type EditNotes } from '../in-place/code-advice.ts'
+import { dataDirectoryOfProcess, findStrays } from '../processes/stray-processes.ts'
+import { shutdownNotes } from '../server/user-manager.ts'
+import { readDesiredSets } from '../state/desired-set.ts'
+import { unseenVotes } from '../supervisor/guards/last-votes.ts'
+
+/** Reports what a user would not expect about a release on this machine. Paths are relative to `directory`. */
+export function notesOf(home: Home, directory: string, edits?: EditNotes): readonly string[] {
+  return [
+    ...codeNotes(home, directory, edits),
+    ...composeNotes(home, directory),
+    ...unseenVotes(home).map(
+      ({ replica, path }) => `No vote of ${replica} has been seen in ${path}: check \`lastVote\`.`,
+    ),
+    ...forgottenProcessNotes(home),
+    ...shutdownNotes(home),
+  ]
+}
+
+/** Programs keep running when their state directory is deleted, as by `git clean`. */
+export function forgottenProcessNotes(home: Home): readonly string[] {
+  if (readDesiredSets(home).length > 0) return []
+  const names = findStrays(home, new Set()).map(
+    ({ pid }) => `${basename(dataDirectoryOfProcess(pid) ?? '')} (process ${pid})`,
+  )
+  if (names.length === 0) return []
+  return [
+    `These still run, although ${home.root} has no record of them: ${names.join(', ')}. \`windlass up\` replaces them.`,
+  ]
+}

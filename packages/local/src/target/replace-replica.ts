@@ -1,0 +1,39 @@
+import { CodedError } from '@windlass/errors/coded-error'
+import type { Home } from '../files/home.ts'
+import { readDesiredSet } from '../state/desired-set.ts'
+import type { ReplicaStatus, SetStatus } from '../state/set-status.ts'
+import { isHeldByVoteGuard } from '../state/stops.ts'
+import { wantReplaced } from '../state/want.ts'
+import { acceptLosses } from './lost-data.ts'
+
+/** Asks the supervisor to replace a replica. Returns a test of whether its successor has started, which throws if it cannot. */
+export async function replaceReplica(
+  home: Home,
+  { id, ordinal }: { readonly id: string; readonly ordinal: number },
+  how: { readonly restart: boolean },
+): Promise<(status: SetStatus) => boolean> {
+  const { replicas = [] } = readDesiredSet(home, id) ?? {}
+  const replaced = replicas.filter((one) => one.ordinal === ordinal)
+  if (!how.restart) await acceptLosses(home, { id, replicas }, replaced)
+  const { generation, replica } = wantReplaced(home, id, ordinal, how)
+  return (status) => {
+    const seen = status.replicas.find((one) => one.ordinal === ordinal)
+    if (status.generation < generation || seen?.revision !== replica.revision) return false
+    if (isHeldByVoteGuard(home, seen.name)) throw votesElsewhere(seen)
+    if (seen.readiness.state === 'failed' && seen.startedAtMs === null) throw notStarted(seen)
+    return seen.startedAtMs !== null
+  }
+}
+
+function notStarted(seen: ReplicaStatus): CodedError {
+  return new CodedError('LOCAL_REPLICA_NOT_STARTED', `${seen.name} could not be started: ${seen.readiness.detail}`, {
+    hint: 'Correct the cause, or roll back to the previous release.',
+    details: { reason: seen.readiness.reason },
+  })
+}
+
+function votesElsewhere({ name }: ReplicaStatus): CodedError {
+  return new CodedError('LOCAL_KEY_SIGNS', `Something else has signed with the key of ${name}, which stays stopped.`, {
+    hint: `Stop that signer for good, and then run \`windlass start ${name}\`.`,
+  })
+}

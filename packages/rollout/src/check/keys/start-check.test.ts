@@ -1,0 +1,175 @@
+import { describe, expect, test } from 'vitest'
+import { blockMs, requestsWithValidators, SimulatedCosmos } from '../../../testing/simulated-cosmos.ts'
+import { healthOf } from '../../findings/health.ts'
+import { settleVotes } from '../../gates/own-votes.ts'
+import { stopRemoved } from '../../intent/stop-removed.ts'
+import { readStopRecord } from '../../store/stop-record.ts'
+import { checkStart } from './start-check.ts'
+
+const checked = /verified(?!.*could not check)/
+
+async function running(settings: Partial<SimulatedCosmos> = {}): Promise<SimulatedCosmos> {
+  const chain = Object.assign(new SimulatedCosmos(), settings)
+  await chain.up()
+  return chain
+}
+
+function passBlocks({ changeContext: { clock, signal } }: SimulatedCosmos, count: number): Promise<void> {
+  return clock.sleep({ ms: count * blockMs, signal })
+}
+
+describe.each([true, false])('after a crash, with a readable vote file: %s', (hasVoteFile) => {
+  async function crashed({ hasSpare }: { readonly hasSpare: boolean }) {
+    const chain = await running({ hasVoteFile })
+    chain.crash()
+    const start = { replica: 'a-0', endedAtMs: chain.simulation.clock.nowMs(), isAtBoot: false }
+    chain.setSpare(hasSpare)
+    await passBlocks(chain, 5)
+    return { chain, start, guard: async () => (await checkStart(chain.changeContext, start).next()).value?.state }
+  }
+
+  test('the guard, commands and health all find a spare', async () => {
+    const { chain, guard } = await crashed({ hasSpare: true })
+    expect(await guard()).toBe('yes')
+    expect([await chain.run('restart'), await chain.up()]).toEqual(['WINDLASS_KEY_SIGNS', 'WINDLASS_KEY_SIGNS'])
+    expect(JSON.stringify(await healthOf(chain.changeContext))).toContain('the key of a-0 votes elsewhere')
+    expect(chain.hasSignedTwice).toBe(false)
+  })
+
+  test('its own votes do not hold the node', async () => {
+    const { chain, guard } = await crashed({ hasSpare: false })
+    expect(await guard()).toBe('no')
+    expect(await chain.run('restart')).toMatch(checked)
+  })
+
+  test('settled votes never hold it again, but later ones do', async () => {
+    const { chain, guard } = await crashed({ hasSpare: true })
+    await settleVotes(chain.changeContext, ['a-0'], chain.simulation.clock.nowMs())
+    expect(await guard()).toBe('no')
+    await passBlocks(chain, 5)
+    expect(await guard()).toBe('yes')
+  })
+
+  test('the votes that it casts after its start do not count for a late witness', async () => {
+    const { chain, start } = await crashed({ hasSpare: false })
+    Object.assign(chain.faults, { first: 'refuses', second: 'refuses' })
+    const answers = checkStart(chain.changeContext, start)
+    expect((await answers.next()).value).toEqual({ state: 'unknown' })
+    await chain.run('restart')
+    await passBlocks(chain, 5)
+    delete chain.faults['first']
+    expect((await answers.next()).value).toMatchObject({ state: 'no' })
+  })
+
+  test('witnesses that hang delay the guard by at most 3 s of simulated time', async () => {
+    const { chain, guard } = await crashed({ hasSpare: false })
+    Object.assign(chain.faults, { first: 'hangs', second: 'hangs' })
+    const askedAtMs = chain.simulation.clock.nowMs()
+    expect(await guard()).toBe('unknown')
+    expect(chain.simulation.clock.nowMs() - askedAtMs).toBeLessThanOrEqual(3_000)
+    expect(await chain.run('restart')).toMatch(/not-verified.*could not check/)
+  })
+})
+
+test.each([
+  ['hangs', 'unknown'],
+  ['stands still', 'no'],
+])('a slow witness reports a spare after the start, while the other %s', async (other, firstState) => {
+  const chain = await running({ hasVoteFile: true })
+  chain.crash()
+  const start = { replica: 'a-0', endedAtMs: chain.simulation.clock.nowMs(), isAtBoot: false }
+  if (other === 'hangs') chain.faults['second'] = 'hangs'
+  else chain.freeze('second')
+  chain.delaysMs['first'] = 4_000
+  chain.setSpare(true)
+  await passBlocks(chain, 5)
+  const answers = await Array.fromAsync(checkStart(chain.changeContext, start))
+  expect(answers.map(({ state }) => state)).toEqual([firstState, 'yes'])
+})
+
+test('a sentry with a recent head proves nothing unless it adds a block', async () => {
+  const chain = await running({ references: undefined, sentrySyncMs: 1 })
+  await chain.run('stop')
+  chain.freeze('sentry')
+  chain.setSpare(true)
+  expect([await chain.run('start'), chain.hasSignedTwice]).toEqual(['WINDLASS_KEY_UNCHECKED', false])
+})
+
+test('references that stand at different heights confirm no halt', async () => {
+  const chain = await running()
+  await chain.run('stop')
+  chain.freeze('first')
+  await passBlocks(chain, 4)
+  chain.freeze('second')
+  expect(await chain.run('start')).toBe('WINDLASS_KEY_UNCHECKED')
+})
+
+test('after down, frozen references do not replace the wait for the sentry', async () => {
+  const chain = await running({ sentrySyncMs: 5_000 })
+  await chain.down()
+  for (const reference of ['first', 'second']) chain.freeze(reference)
+  chain.setSpare(true)
+  expect([await chain.up(), chain.hasSignedTwice]).toEqual(['failed', false])
+})
+
+test('a duplicate vote fails the change that has started the key, but not its stop', async () => {
+  const chain = await running()
+  chain.hasEvidence = true
+  expect(await chain.run('restart')).toBe('failed')
+  expect(await chain.run('stop')).not.toMatch(/^failed/)
+})
+
+test.each<[string, (records: Map<string, unknown>) => unknown]>([
+  ['its record', () => undefined],
+  ['the records of 0.3.0', (records) => records.delete('stops')],
+  ['a damaged record', (records) => records.set('stops', 'damaged')],
+])('the stop of a signer outlasts down with %s, and up starts the rest', async (_, alter) => {
+  const chain = await running({ sentrySyncMs: 1 })
+  const { world } = chain.simulation
+  await chain.run('stop')
+  expect(await readStopRecord(chain.changeContext)).toMatchObject([{ name: 'a-0', by: 'user', author: 'a test' }])
+  chain.setSpare(true)
+  for (let round = 0; round < 2; round++) {
+    await chain.down()
+    alter(world.records)
+    expect(await chain.up()).toMatch(/^not-verified.*a-0 is stopped/)
+    expect(world.processes().map(({ name }) => name)).toEqual(['sentry-0'])
+  }
+  expect(await chain.run('start')).toBe('WINDLASS_KEY_SIGNS')
+  chain.setSpare(false)
+  expect(await chain.run('start')).toMatch(checked)
+  expect([await readStopRecord(chain.changeContext), chain.hasSignedTwice]).toEqual([[], false])
+})
+
+test('after down, stop keeps a signer out of the next start, and refuses anything else', async () => {
+  const chain = await running({ sentrySyncMs: 1 })
+  const stop = (name: string, isDryRun = false) =>
+    stopRemoved(chain.changeContext, { names: [name], select: (component) => ({ component }), isDryRun })
+  expect(await stop('a')).toBeUndefined()
+  await chain.down()
+  await expect(stop('sentry')).rejects.toMatchObject({ code: 'ROLLOUT_NOT_STOPPABLE' })
+  expect([await stop('a', true), await readStopRecord(chain.changeContext)]).toEqual([['a-0'], []])
+  expect(await stop('a')).toEqual(['a-0'])
+  expect(await chain.up()).toMatch(/^not-verified.*a-0 is stopped/)
+  expect(chain.simulation.world.processes().map(({ name }) => name)).toEqual(['sentry-0'])
+})
+
+test('a stop keeps its time across down, so the votes of a spare before up count as foreign', async () => {
+  const chain = new SimulatedCosmos()
+  const custom = { requests: requestsWithValidators }
+  await chain.up(custom)
+  await chain.run('stop')
+  await chain.down()
+  chain.setSpare(true)
+  await passBlocks(chain, 10)
+  chain.halt()
+  await chain.up(custom)
+  expect(JSON.stringify(await healthOf(chain.changeContext))).toContain('votes elsewhere')
+})
+
+test('health notes a stop that another tool has ended', async () => {
+  const chain = await running()
+  await chain.run('stop')
+  chain.simulation.world.startStopped('sim/a', [0])
+  expect((await healthOf(chain.changeContext)).notes.join()).toContain('another tool has started it')
+})

@@ -1,0 +1,220 @@
+import type { ChainGateSpec } from '@windlass/contract/gate-spec'
+import { maySign } from '@windlass/contract/signing'
+import { isCometBft } from '@windlass/facts/cosmos-upgrade'
+import { askForeignVotes, type VoteQuery } from '@windlass/facts/foreign-votes'
+import type { NodeBaselines } from '@windlass/facts/node-baseline'
+import { claimsExcept, type Holder } from '@windlass/target/claim'
+import { crashOf, hasCondition } from '@windlass/target/condition'
+import { guardsVote } from '@windlass/target/object-traits'
+import type { Observation } from '@windlass/target/observation'
+import type { VoterFile } from '@windlass/target/voter-file'
+import { readBaseline } from '../../gates/baseline-record.ts'
+import { findForeignVote } from '../../gates/own-votes.ts'
+import { holdsVotingKeys, voteQueryOf, voterFilesOf, witnessesOf } from '../../gates/voter-witnesses.ts'
+import { chainGateOf, haltUpgradeOf } from '../../plan/chain-gate.ts'
+import { lastDeployed } from '../../records/history.ts'
+import type { ChangeFacts } from '../apply-rules.ts'
+import { removedStops } from '../kept-stops.ts'
+import { replicasOf } from '../situation.ts'
+import { type KeyStart, latestEndMs, runningKeys, type StartingReplica, startingReplicas } from './key-start.ts'
+import { awaitedSentries, startingSentries } from './starting-sentries.ts'
+
+interface VoterFacts extends ChangeFacts {
+  readonly holder: Holder
+  readonly spec: ChainGateSpec
+  readonly recorded: NodeBaselines
+  readonly late: LateQuery | undefined
+}
+
+/** A repeated query, once the plan has started sentries. */
+interface LateQuery {
+  readonly replicas: readonly string[]
+  readonly observation: Observation
+  /** Whether a sentry has caught up, so that the references need not be asked again. */
+  readonly hasCaughtUp: boolean
+}
+
+const remedy = 'move its last vote here or wait for a few blocks'
+
+/** Asks a CometBFT chain about the keys that a plan starts in one holder. */
+export async function askVoterStarts(
+  facts: ChangeFacts,
+  holder: Holder,
+  late?: LateQuery,
+): Promise<readonly KeyStart[]> {
+  const { changeContext, plan, situation } = facts
+  const workload = plan.rendered.workloads.find(({ resource }) => resource === holder.resource)
+  const spec = chainGateOf(workload)
+  if (!workload || !holdsVotingKeys(spec) || isTakenOver(facts, holder)) return []
+  const isAtHalt = haltUpgradeOf(workload, lastDeployed(situation.releases ?? [])?.rendered) !== undefined
+  const replicas = startingReplicas(facts, holder).filter(({ name }) => late?.replicas.includes(name) ?? true)
+  if (replicas.length === 0) return []
+  const { nodes: recorded } = await readBaseline(changeContext.target.records, changeContext.signal)
+  const voter = { ...facts, holder, spec, recorded, late }
+  const starts = await Promise.all(
+    replicas.map((replica) => (replica.isRunning ? askRestart(voter, replica, isAtHalt) : askStart(voter, replica))),
+  )
+  return starts.filter((start) => start !== undefined)
+}
+
+/** Whether any key of a replica is known before it starts. Otherwise no witness can be asked about it. */
+export function hasKnownKey({ changeContext }: ChangeFacts, holder: Holder, replica: string): boolean {
+  return holder.keys.length > 0 || voterFilesOf(changeContext, holder, replica).length > 0
+}
+
+/** An adopted pod, or the container of a compose project, signs until Windlass has taken it over. */
+function isTakenOver({ plan, situation }: ChangeFacts, { id, resource }: Holder): boolean {
+  if (situation.present.some((holder) => holder.id === id)) return false
+  return (
+    id.startsWith('compose/') ||
+    plan.operations.some((one) => one.kind === 'apply' && one.resource === resource && one.joins)
+  )
+}
+
+/** Asks about a replica that no user has stopped. Its state does not prove that the votes of its key are its own. */
+async function askRestart(
+  facts: VoterFacts,
+  replica: StartingReplica,
+  isAtHalt: boolean,
+): Promise<KeyStart | undefined> {
+  const { changeContext, plan, situation, holder, spec, late } = facts
+  const { target, signal } = changeContext
+  const { name } = replica
+  const compare = async (observation: Observation): Promise<KeyStart | undefined> => {
+    const vote = await findForeignVote(changeContext, { rendered: plan.rendered, observation, spec, replica: name })
+    if (vote?.state !== 'yes') return undefined
+    return { name, answer: { state: 'yes', keys: [vote.key] }, needsAnswer: false, remedy, isUnstopped: true }
+  }
+  const readLastVote = () => voteQueryOf(voterFilesOf(changeContext, holder, name)).lastVoteHeight
+  const lastVoteHeight = readLastVote()
+  const start = isAtHalt ? undefined : await askStart(facts, replica)
+  // A supervisor compares the votes of a running node itself, once that has ended.
+  if (start === undefined) return target.guardsStarts ? undefined : compare(late?.observation ?? situation.observation)
+  if (!replica.isDown || start.answer.state !== 'yes') return start
+  // A crashing node may have come back and voted while the witnesses were watched.
+  const observation = await target.observe({ isQuick: true, signal })
+  const now = replicasOf({ observation }, holder).find((one) => one.name === name)
+  const mayHaveRun =
+    now !== undefined && (!hasCondition(now, 'crashed', 'down', 'blocked') || crashOf(now)?.phase === 'retrying')
+  const mayHaveVoted = lastVoteHeight === undefined ? mayHaveRun : readLastVote() !== lastVoteHeight
+  return mayHaveVoted ? compare(observation) : { ...start, isUnstopped: true }
+}
+
+async function askStart(facts: VoterFacts, replica: StartingReplica): Promise<KeyStart | undefined> {
+  const { changeContext, plan, situation, holder, spec, recorded, late } = facts
+  const { name, stopped } = replica
+  const { observation, signers } = situation
+  const files = voterFilesOf(changeContext, holder, name)
+  if (files.some(({ genesisAtMs = 0 }) => genesisAtMs > observation.atMs)) return undefined
+  const isRevived = replica.isDown && !files.some(({ hasRemoteSigner }) => hasRemoteSigner)
+  const query =
+    replica.isRunning && !isRevived ? changedKeyQuery(facts, name, files) : returningKeyQuery(facts, replica, files)
+  const witnesses = witnessesOf(changeContext, {
+    rendered: plan.rendered,
+    observation: late?.observation ?? observation,
+    spec,
+    replica: name,
+  }).filter(({ reference }) => reference === undefined || !late?.hasCaughtUp)
+  const isValidator =
+    holder.signs === 'yes' || plan.rendered.resources.some((one) => one.id === holder.resource && guardsVote(one))
+  const unchecked = (reason: string): KeyStart => ({
+    name,
+    answer: { state: 'unknown', reason, isPartial: true },
+    needsAnswer: false,
+    remedy,
+  })
+  if (query === undefined) {
+    if (isRevived) return undefined
+    // On one machine, a home without a key usually belongs to a new full node.
+    const mayVote = isValidator || (holder.mayHavePower && !changeContext.target.findVoters)
+    return mayVote && witnesses.length > 0 ? unchecked('its key cannot be read before it starts') : undefined
+  }
+  if (query.keys.length === 0) return undefined
+
+  const known = [...signers.flatMap(({ keys }) => keys), ...Object.values(recorded).flatMap(({ id }) => id ?? [])]
+  // A node that has crashed before it ever reported its key has run with that key already.
+  const hasRunWithKey = isRevived && recorded[name]?.id === undefined
+  const isNew = query.keys.some((key) => !known.includes(key))
+  // Every full node has a key too.
+  const isFullNode = !isNew && !isValidator && !holder.mayHavePower
+  if (witnesses.length === 0) {
+    const mayBeNewChain = isNew && !query.lastVoteHeight
+    if (isFullNode || mayBeNewChain) return undefined
+    if (startingSentries(facts, holder).length > 0) return unchecked('no sentry runs yet, and it has no `reference`')
+    const sentries = stopped ? stoppedSentries(facts) : []
+    if (sentries.length === 0) return undefined
+    const reason = `its only witnesses are stopped, so start ${sentries.join(', ')} too`
+    return { name, answer: { state: 'unknown', reason, isPartial: false }, needsAnswer: true, remedy }
+  }
+  // The time is only a fallback: after a boot, a stop dates from later than the node's end.
+  const idleSinceMs = isRevived ? observation.atMs : (stopped?.readiness.sinceMs ?? latestEndMs(situation, holder))
+  const endedAtMs = query.lastVoteHeight ? undefined : idleSinceMs
+  const needsAnswer =
+    (isNew && !hasRunWithKey) || stopped !== undefined || removedStops(situation, plan.rendered, holder).length > 0
+  const awaitsSentries = awaitedSentries(facts, holder).length > 0
+  const answer = await askForeignVotes(witnesses, {
+    ...query,
+    endedAtMs: isNew && !hasRunWithKey ? undefined : endedAtMs,
+    needsBlock: awaitsSentries && !(late && needsAnswer),
+    stackKeys: [...known, ...query.keys, ...keysInFiles(facts)],
+  })
+  if (answer.state === 'unknown' && isFullNode) return undefined
+  return { name, answer, needsAnswer, remedy }
+}
+
+function stoppedSentries({ plan, situation }: VoterFacts): readonly string[] {
+  return situation.observation.resources.flatMap(({ id, stopped = [] }) => {
+    const spec = chainGateOf(plan.rendered.workloads.find(({ resource }) => resource === id))
+    return spec && isCometBft(spec) && spec.custom?.signs === false ? stopped.map(({ name }) => name) : []
+  })
+}
+
+/** The keys in the files of all replicas, including those that have never run. */
+function keysInFiles({ changeContext, situation }: VoterFacts): readonly string[] {
+  return situation.wanted
+    .filter(({ signs }) => maySign(signs))
+    .flatMap((holder) =>
+      holder.addresses
+        .filter(({ kind }) => kind === 'replica')
+        .flatMap(({ name }) => voterFilesOf(changeContext, holder, name)),
+    )
+    .map(({ id }) => id)
+}
+
+/** Selects the keys that a running replica would gain with its restart. */
+function changedKeyQuery(facts: VoterFacts, name: string, files: readonly VoterFile[]): VoteQuery {
+  const signing = keysSigningHere(facts)
+  const configured = files.filter(({ isConfigured }) => isConfigured).map(({ id }) => id)
+  const { present } = facts.situation
+  // If the node has never reported a key, the one in its home is the one that it runs with.
+  const hasReported = facts.recorded[name]?.id ?? present.find(({ id }) => id === facts.holder.id)?.keys[0]
+  const swapped = hasReported && !configured.some((id) => signing.includes(id)) ? configured : []
+  const keys = [...new Set([...swapped, ...gainedKeys(facts)])].filter((id) => !signing.includes(id))
+  return { ...voteQueryOf(files), keys }
+}
+
+/** Selects the keys of a replica that does not run. Returns undefined if none is known. */
+function returningKeyQuery(
+  facts: VoterFacts,
+  { name, stopped, isDown }: StartingReplica,
+  files: readonly VoterFile[],
+): VoteQuery | undefined {
+  const query = voteQueryOf(files, facts.recorded[name])
+  const candidates = [...new Set([...(query.keys.length > 0 ? query.keys : facts.holder.keys), ...gainedKeys(facts)])]
+  const signing = keysSigningHere(facts).filter((id) => !(stopped || isDown) || id !== facts.recorded[name]?.id)
+  return candidates.length === 0 ? undefined : { ...query, keys: candidates.filter((id) => !signing.includes(id)) }
+}
+
+function keysSigningHere({ situation, recorded }: VoterFacts): readonly string[] {
+  const { resources, isAllStopped } = situation.observation
+  const running = isAllStopped ? [] : resources.flatMap(({ replicas }) => replicas)
+  return [...runningKeys(situation), ...running.flatMap(({ name }) => recorded[name]?.id ?? [])]
+}
+
+/** The keys in the secrets and mounts that the holder did not have when it last ran. A start script may install them. */
+function gainedKeys({ changeContext, situation, holder }: VoterFacts): readonly string[] {
+  const before = situation.signers.findLast(({ id }) => id === holder.id)?.inputs ?? []
+  return claimsExcept(holder.inputs, before)
+    .flatMap((claim) => changeContext.target.findVoters?.(claim) ?? [])
+    .map(({ id }) => id)
+}

@@ -1,0 +1,70 @@
+import type { Baseline } from '../../gates/baseline-record.ts'
+import { isWithdrawn } from '../../routes/route-history.ts'
+import type { AskedRoute } from '../../routes/send-request.ts'
+import { type Finding, findingFor } from '../finding.ts'
+import type { ReleaseSnapshot } from '../snapshot.ts'
+
+/** Returns what clients find wrong with the entries of a release. The routes of a host share the finding about its certificate. */
+export function routeFindings({ routes = [], baseline, endpoints }: ReleaseSnapshot): readonly Finding[] {
+  // The finding about a detector's endpoint says the same as its built-in check, and names the replica.
+  const isRepeated = ({ state, check, backends }: AskedRoute) =>
+    state === 'check-fails' &&
+    check?.isBuiltIn &&
+    endpoints?.asked.some((one) => !one.answers && backends.includes(one.component))
+  const findings = routes.filter((asked) => !isRepeated(asked)).flatMap((asked) => findingOf(asked, baseline) ?? [])
+  return [...new Map(findings.map((finding) => [finding.facts, finding])).values()]
+}
+
+function findingOf(asked: AskedRoute, baseline: Baseline | undefined): Finding | undefined {
+  const { state, facts, component, id, route, backends, check, detour } = asked
+  const ofHost = { component, subject: route?.host, facts, suspects: [] }
+  switch (state) {
+    case 'fails': {
+      const suspects = baseline?.excusedRoutes?.includes(id) ? [] : [component, ...backends]
+      return findingFor('route-fails', { component, subject: id, facts, suspects })
+    }
+    case 'hangs': {
+      const suspects = baseline?.silencedRoutes?.includes(id) ? [component, ...backends] : []
+      const likely = 'It used to answer, so the program behind it hangs, is paused or is overloaded.'
+      return findingFor('route-fails', { component, subject: id, facts, likely, suspects })
+    }
+    case 'check-fails':
+    case 'regressed':
+      return applicationFinding(asked, baseline)
+    case 'certificate-ordered':
+      return { ...ofHost, cause: 'certificate-missing', state: 'unknown', likely: 'It is still being ordered.' }
+    case 'certificate-missing':
+      return findingFor('certificate-missing', ofHost)
+    case 'untaken':
+      // Some controllers serve an entry without ever reporting an address.
+      return route?.absentClass ? findingFor('entry-untaken', ofHost) : findingFor('not-seen', ofHost)
+    case 'silent':
+    case 'skipped':
+    case 'unseen':
+      return check?.isBuiltIn && !route ? undefined : findingFor('not-seen', ofHost)
+    case 'answers':
+      if (asked.hasLostRoute) return applicationFinding(asked, baseline)
+      return detour === undefined
+        ? undefined
+        : findingFor('not-seen', { ...ofHost, facts: `${route?.host}: ${detour}` })
+    case 'unserved':
+      return undefined
+  }
+}
+
+/** No release is suspected, because each has decided for itself whether it may be rolled back for this. */
+function applicationFinding(asked: AskedRoute, baseline: Baseline | undefined): Finding {
+  const { id, state, facts, component, backends, check } = asked
+  const hasWorked = baseline?.workingRoutes?.[id] !== undefined
+  const isOutage = !isWithdrawn(asked) && !check?.isBuiltIn && (state === 'regressed' || hasWorked)
+  return findingFor('requests-fail', {
+    component: backends[0] ?? component,
+    state: isOutage ? 'unhealthy' : 'degraded',
+    subject: id,
+    facts,
+    likely: check?.isBuiltIn
+      ? 'It cannot reach its cache. If the password has changed, restart the detector too.'
+      : undefined,
+    suspects: [],
+  })
+}

@@ -1,0 +1,81 @@
+import type { DescribedRelease } from '@windlass/target/holders-of'
+import { chainGateOf } from '../chain-gate.ts'
+import type { Operation } from '../plan.ts'
+import { changedMigrators, type Migrator, migratorsOf } from './may-migrate.ts'
+
+/** A plan may change the data of a component so that the running programs cannot read it. */
+export interface DataChange {
+  readonly why: string
+  /** Whether a migration is likely enough for a backup that stops replicas. */
+  readonly isLikely: boolean
+  /** Whether a user should hear that the component has no backups. Many volumes of compose hold only caches. */
+  readonly deservesBackup: boolean
+}
+
+const otherProgram = 'another image, command or variable may change its data'
+
+/** Says whose data the operations of a release may change. The keys are the names of components in `wanted`. Pure. */
+export function changedData(
+  wanted: DescribedRelease,
+  running: DescribedRelease,
+  operations: readonly Operation[],
+): ReadonlyMap<string, DataChange> {
+  const changed = new Set(changedMigrators(wanted, running).map(({ resource }) => resource.id))
+  const changes = new Map<string, DataChange>()
+  for (const [id, migrator] of migratorsOf(wanted)) {
+    const starts = operations.filter((operation) => operation.resource === id && startsProgram(operation))
+    const hasNewCode = starts.some(({ difference }) => difference.some(({ path }) => path.startsWith('file ')))
+    if (starts.length === 0 || !(changed.has(id) || hasNewCode || migrator.kind === 'job')) continue
+    const { component } = migrator.resource
+    const own = migrator.hasOwnData ? ownChange(migrator, starts, { wanted, running }) : undefined
+    if (own && !changes.has(component)) changes.set(component, own)
+    for (const other of migrator.others) changes.set(other, likely(`${component} may migrate its data`))
+  }
+  return changes
+}
+
+/** A release that continues a failed one applies nothing, but gives the remaining nodes the new program. */
+function startsProgram(operation: Operation): boolean {
+  return operation.kind === 'replace-replica' || (operation.kind === 'apply' && !operation.hasRun)
+}
+
+function ownChange(
+  { kind, resource }: Migrator,
+  starts: readonly Operation[],
+  { wanted, running }: Readonly<Record<'wanted' | 'running', DescribedRelease>>,
+): DataChange | undefined {
+  const { rendered, description } = wanted
+  if (kind === 'declared') return likely('its new version may migrate its data')
+  if (kind !== 'chain')
+    return resource.id.startsWith('processes/')
+      ? { why: otherProgram, isLikely: false, deservesBackup: false }
+      : undefined
+  const { custom, source } = chainGateOf(rendered.workloads.find((one) => one.resource === resource.id)) ?? {}
+  // Windlass's own node reads the data of its other versions.
+  if (custom === undefined && source === undefined) return undefined
+  const isDescribed = Object(description).components?.[resource.component]?.kind === 'chain'
+  const [before, now] = [localClients(running, resource), localClients(wanted, resource)]
+  const isReplacedInPlace = installedPrograms(running, resource) !== installedPrograms(wanted, resource)
+  const hasOtherClient =
+    isReplacedInPlace || (source === 'ethereum' && resource.id.startsWith('processes/') && before !== now)
+  if (isDescribed && (hasOtherClient || starts.some(({ safety }) => safety === 'needs-snapshot')))
+    return likely('its new client may convert the database')
+  return { why: otherProgram, isLikely: false, deservesBackup: true }
+}
+
+/** On one machine, the program of an Ethereum node is a script. Its clients show in their commands and its code. */
+function localClients({ rendered, description }: DescribedRelease, { id }: Migrator['resource']): string {
+  const { component = '', body } = rendered.resources.find((one) => one.id === id) ?? {}
+  const { run, beacon } = Object(description).components?.[component] ?? {}
+  return JSON.stringify([run, beacon?.run, Object(body).content])
+}
+
+/** The part of a local revision that stands for programs outside the project. */
+function installedPrograms({ rendered }: DescribedRelease, { id }: Migrator['resource']): string | undefined {
+  const { environment } = Object(rendered.resources.find((one) => one.id === id)?.body)
+  return environment?.WINDLASS_REVISION?.match(/program:\S+/g)?.join()
+}
+
+function likely(why: string): DataChange {
+  return { why, isLikely: true, deservesBackup: true }
+}

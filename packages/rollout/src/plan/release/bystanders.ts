@@ -1,0 +1,79 @@
+import { firstLine } from '@windlass/contract/log-text'
+import type { Unverified } from '@windlass/facts/gate-state'
+import { canonicalJson } from '@windlass/target/canonical-json'
+import { isJobWorkload, type Resource } from '@windlass/target/resource'
+import { chainGateOf } from '../chain-gate.ts'
+import { fieldDifference } from '../field-difference.ts'
+import type { Operation } from '../plan.ts'
+import type { PlanContext } from '../plan-context.ts'
+import { isHidden } from '../resource/hidden-resources.ts'
+
+/**
+ * Finds the resources whose trouble must not fail a release, because it neither changes them nor anything that they use. A
+ * release that changes nothing is a repair or a verification, and answers for everything. Only a job that is due can
+ * fail a rollback; other jobs cannot.
+ */
+export function bystandersOf(context: PlanContext, operations: readonly Operation[]): ReadonlySet<string> {
+  const { rendered } = context
+  const concerned = concernedComponents(context, operations)
+  const isBystander = ({ id, component }: Resource) =>
+    (!context.runsOneTimeSteps && isJobWorkload(rendered, id) && !context.dueJobs.has(id)) ||
+    (context.unwellBefore.has(id) && !context.unproven.has(id)) ||
+    concerned?.has(component) === false
+  return new Set(rendered.resources.filter(isBystander).map(({ id }) => id))
+}
+
+/** These objects act on all pods of a namespace. */
+const ofNamespace = /\/(Namespace|NetworkPolicy|ResourceQuota|LimitRange)\//
+
+/** Returns `undefined` if the release concerns all components. */
+function concernedComponents(context: PlanContext, operations: readonly Operation[]): ReadonlySet<string> | undefined {
+  const { rendered, observed } = context
+  const changed = [
+    ...rendered.resources.filter((resource) => isChanged(context, resource)),
+    ...operations.filter(({ kind }) => kind === 'remove').map(({ resource: id, component }) => ({ id, component })),
+  ]
+  if (changed.length === 0 || changed.some(({ id }) => ofNamespace.test(id))) return undefined
+  const concerned = new Set(changed.map(({ component }) => component))
+  // The nodes of different components may be peers, such as a validator and its sentries.
+  const chains = rendered.workloads.filter(chainGateOf).map(({ component }) => component)
+  if (chains.some((chain) => concerned.has(chain))) for (const chain of chains) concerned.add(chain)
+
+  const componentOf = new Map(rendered.resources.map(({ id, component }) => [id, component]))
+  const uses = rendered.resources.flatMap(({ component: user, needs }) =>
+    needs.map((id) => ({ user, id, used: componentOf.get(id) ?? user })),
+  )
+  for (const component of concerned) for (const { user, used } of uses) if (used === component) concerned.add(user)
+  // A program cannot pass its gates without what it needs. A rollback does not wait for what is merely slow.
+  const isMissed = (id: string) => {
+    const state = observed.get(id)?.readiness.state
+    return context.restoresServiceFirst ? state === 'failed' : state !== 'ready'
+  }
+  for (const component of concerned)
+    for (const { user, used, id } of uses) if (user === component && isMissed(id)) concerned.add(used)
+  return concerned
+}
+
+/** Whether the resource differs from what runs, or from what has last passed its gates. */
+function isChanged(context: PlanContext, { id, digest }: Resource): boolean {
+  const { observed, versions, differences, previous, rendered } = context
+  if (isHidden(context.observation, id)) return false
+  const seen = observed.get(id)
+  if (seen === undefined || context.unproven.has(id) || !previous?.resources.some((one) => one.id === id)) return true
+  const difference = differences.get(id)
+  const [gatesBefore, gates] = [previous, rendered].map(({ workloads }) =>
+    canonicalJson(workloads.find(({ resource }) => resource === id)?.gates ?? []),
+  )
+  const replicas = id.startsWith('batch/') || isJobWorkload(rendered, id) ? [] : seen.replicas
+  return (
+    [seen, ...replicas, ...(versions.get(id) ?? [])].some((one) => one.digest !== digest) ||
+    (difference !== undefined && fieldDifference(difference).length > 0) ||
+    gatesBefore !== gates
+  )
+}
+
+/** Says that a bystander is in trouble. */
+export function bystanderTrouble(component: string, detail: string): Unverified {
+  const what = `${component} has a problem that does not fail this release: ${firstLine(detail)}`
+  return { what, command: 'windlass diagnose', kind: 'bystander', subject: component, topic: `trouble of ${component}` }
+}

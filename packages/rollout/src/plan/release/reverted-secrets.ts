@@ -1,0 +1,40 @@
+import { isSecretObject, secretNamesOf } from '@windlass/target/object-traits'
+import type { Rendered, Resource } from '@windlass/target/resource'
+import type { AnyOperation } from '../action-operation.ts'
+import { changedKeys, changesValues } from '../changed-settings.ts'
+import { withoutContentHash } from '../secrets.ts'
+
+const revokedValuesNote = 'Values that were revoked since do not work.'
+
+/** Lists the Secrets of own components whose values differ from those in `previous`. They are named after their content. */
+export function returningSecrets(rendered: Rendered, previous: Rendered | undefined): readonly Resource[] {
+  const present = new Map(previous?.resources.map(({ id }) => [withoutContentHash(id), id]))
+  return rendered.resources.filter(
+    ({ id, body }) => isSecretObject(body) && (present.get(withoutContentHash(id)) ?? id) !== id,
+  )
+}
+
+/** Warns that a rollback to `release` restores former secrets, which have often been revoked. */
+export function returningSecretWarnings(
+  rendered: Rendered,
+  previous: Rendered | undefined,
+  release: number,
+): readonly string[] {
+  return returningSecrets(rendered, previous).map(({ component, body }) => {
+    const keys = secretNamesOf(body)?.join(', ') ?? 'all of them'
+    return `${component} gets the secrets of release ${release} again: ${keys}. ${revokedValuesNote}`
+  })
+}
+
+/** Whether an operation changes the values of an adopted Secret, which keeps its name. */
+export function changesSecretValues(operation: AnyOperation): boolean {
+  return operation.resource.startsWith('v1/Secret/') && changesValues(operation)
+}
+
+/** Names the keys of adopted Secrets that the operations of a rollback to `release` revert. */
+export function revertedKeyWarnings(operations: readonly AnyOperation[], release: number): readonly string[] {
+  return operations.filter(changesSecretValues).map((one) => {
+    const keys = changedKeys(one)?.join(', ') ?? 'all of them'
+    return `Secret ${one.resource.split('/').at(-1)} gets the values of release ${release} again: ${keys}. ${revokedValuesNote}`
+  })
+}

@@ -1,0 +1,178 @@
+import type { FieldOwner, ResourceDifference } from '@windlass/target/difference'
+import type { Observation } from '@windlass/target/observation'
+import type { Rendered, Resource, Workload } from '@windlass/target/resource'
+import type { Obstacle } from '../plan.ts'
+import { type PlanContext, subjectOf } from '../plan-context.ts'
+import { adoptionRefusal, reviewInheritedFields } from './adoption.ts'
+import { reviewHeldPods } from './held-pods.ts'
+import { reviewScaledVolumes } from './user-manifest-losses.ts'
+
+/** Describes how a resource reaches its wanted state, as far as the target reports it. */
+export interface ResourceChange {
+  /** `leave`: only others have changed the resource, and their values are kept. */
+  readonly way: 'in-place' | 'recreate' | 'around-replicas' | 'leave'
+  readonly growsVolumes: boolean
+  readonly takes: readonly FieldOwner[]
+  /** Whether an existing object is adopted. */
+  readonly adopts: boolean
+  /** Says why the resource is applied again although its wanted version was the last one applied. */
+  readonly drift: string | undefined
+  /** Whether replicas of the revision applied last restart; `undefined` if unknown. */
+  readonly restarts: boolean | undefined
+}
+
+/** Determines how a resource changes, and adds obstacles and warnings to the plan. */
+export function resourceChange(
+  context: PlanContext,
+  resource: Resource,
+  workload: Workload | undefined,
+): ResourceChange {
+  const difference = context.differences.get(resource.id)
+  if (!difference) return unknownChange
+  const { holder, owners, changedBy, way, refused, volumes, replicas } = difference
+  const subject = subjectOf(context, resource)
+  const isApplied = context.observed.get(resource.id)?.digest === resource.digest
+  const obstruct: Obstruct = (obstacle) => context.obstacles.push({ resource: resource.id, ...obstacle })
+
+  if (workload === undefined) reviewHeldPods(context, resource, difference)
+  reviewScaledVolumes(context, resource, difference)
+  reviewInheritedFields(context, resource, difference)
+  const review = { context, subject, obstruct }
+  const takes = [...changedBy, ...owners]
+  if (holder.kind === 'others' || holder.kind === 'another-release') {
+    const refusal = adoptionRefusal({ context, resource, workload, subject, holder, difference })
+    if (refusal) obstruct({ code: 'ROLLOUT_NAME_TAKEN', ...refusal })
+    return refusal ? unknownChange : { ...unknownChange, adopts: true, takes }
+  }
+  if (isInvalidUserManifest(context, resource, difference))
+    obstruct({
+      code: 'ROLLOUT_OBJECT_INVALID',
+      why: `the cluster rejects ${subject}: ${refused}`,
+      hint: 'Correct it in its file.',
+    })
+  else if (refused !== undefined) context.warnings.push(`The cluster rejects ${subject}: ${refused}`)
+  if (volumes === 'fixed')
+    context.warnings.push(
+      `The kept volumes of ${subject} stay smaller than described, because their storage class cannot expand them.`,
+    )
+  if (holder.kind === 'none') return { ...unknownChange, growsVolumes: volumes === 'grow' }
+  if (owners.length > 0 && context.owned === 'refuse')
+    obstruct({
+      code: 'ROLLOUT_FIELD_OWNED',
+      why: `other field managers changed ${subject}: ${ownersInWords(owners)}`,
+      hint: 'Remove these fields from the stack file, release them in the other manager, or take them over with `--force-conflicts`.',
+      consent: 'conflicts',
+    })
+  if (owners.length > 0 && context.owned === 'yield' && isApplied) {
+    context.warnings.push(`${subject} keeps the fields set by other managers: ${ownersInWords(owners)}.`)
+    return { ...unknownChange, way: 'leave' }
+  }
+  if (owners.length > 0 && context.owned !== 'refuse')
+    context.warnings.push(`${subject} takes over fields from other managers: ${ownersInWords(owners)}.`)
+  if (way.kind === 'none')
+    obstruct({ code: 'ROLLOUT_IMMUTABLE', why: `${subject} cannot be changed: ${way.why}`, hint: way.hint })
+  if (context.adopted.has(resource.id) && (way.kind === 'recreate' || way.kind === 'around-replicas'))
+    // The former state is stored in the object itself, so it would be lost if the object were recreated.
+    obstruct({
+      code: 'ROLLOUT_NAME_TAKEN',
+      why: `${subject} existed before this release, and cannot be changed in place as described`,
+      hint: 'Remove it, or choose another name.',
+    })
+  else if (way.kind === 'recreate') adviseRecreation(review, workload, way.fields)
+  if (volumes === 'larger') adviseLarger(review)
+
+  return {
+    way: way.kind === 'recreate' || way.kind === 'around-replicas' ? way.kind : 'in-place',
+    growsVolumes: volumes === 'grow',
+    takes,
+    adopts: !context.observed.has(resource.id),
+    drift: isApplied
+      ? `${driftOf(difference)}${volumes === 'grow' && takes.length === 0 ? '' : ' and is reset'}`
+      : undefined,
+    restarts: replicas === 'unknown' ? undefined : replicas === 'restart',
+  }
+}
+
+/** A custom resource may become valid with a definition that the same release changes. A rollback is always tried. */
+function isInvalidUserManifest(
+  { differences, refusesRiskyChanges }: PlanContext,
+  { isGuest }: Resource,
+  { isInvalid }: ResourceDifference,
+): boolean {
+  if (!isGuest || !isInvalid || !refusesRiskyChanges) return false
+  return ![...differences.keys()].some((id) => id.includes('/CustomResourceDefinition/'))
+}
+
+const unknownChange: ResourceChange = {
+  way: 'in-place',
+  growsVolumes: false,
+  takes: [],
+  adopts: false,
+  drift: undefined,
+  restarts: undefined,
+}
+
+function adviseRecreation(review: Review, workload: Workload | undefined, fields: readonly string[]): void {
+  const { context, subject, obstruct } = review
+  const fixed = `${fields.join(', ')} cannot be changed in place`
+  if (workload?.rolling.kind === 'one-at-a-time' && !context.consents.has('quorum-loss'))
+    obstruct({
+      code: 'ROLLOUT_IMMUTABLE',
+      why: `${subject} would lose all of its replicas at once: ${fixed}`,
+      hint: 'Keep these fields, or accept the loss with `--accept-quorum-loss`.',
+      consent: 'quorum-loss',
+    })
+  else context.warnings.push(`${subject} is removed and recreated, and unavailable meanwhile: ${fixed}.`)
+}
+
+function adviseLarger({ context, subject, obstruct }: Review): void {
+  if (!context.refusesRiskyChanges)
+    context.warnings.push(`The volumes of ${subject} stay larger than described, because volumes cannot shrink.`)
+  else
+    obstruct({
+      code: 'ROLLOUT_IMMUTABLE',
+      why: `the volumes of ${subject} are larger than described, and cannot shrink`,
+      hint: 'Set their current size, or a larger one.',
+    })
+}
+
+function ownersInWords(owners: readonly FieldOwner[]): string {
+  return [...Map.groupBy(owners, ({ owner }) => owner)]
+    .map(([owner, fields]) => `${owner} manages ${fields.map(({ field }) => field).join(', ')}`)
+    .join('; ')
+}
+
+/** Says how a resource differs although its wanted version was the last one applied. */
+function driftOf({ changedBy, owners, volumes }: ResourceDifference): string {
+  const changers = [...changedBy, ...owners]
+  if (volumes === 'grow' && changers.length === 0) return 'has smaller volumes than described'
+  return `was changed by ${whoIn(changers)}`
+}
+
+function whoIn(owners: readonly FieldOwner[]): string {
+  return [...new Set(owners.map(({ owner }) => owner))].join(' and ') || 'an unknown user'
+}
+
+/** A resource by its name in messages, and how to add an obstacle for it to the plan. */
+type Review = { readonly context: PlanContext; readonly subject: string; readonly obstruct: Obstruct }
+type Obstruct = (obstacle: Omit<Obstacle, 'resource'>) => void
+
+interface Drifted {
+  readonly component: string
+  readonly difference: ResourceDifference
+  /** The author of the change, as the target reports it: `v1/ConfigMap/web was changed by kubectl-edit`. */
+  readonly facts: string
+}
+
+/** Resources that differ although their wanted version was the last one applied: they have been changed since. */
+export function drifted(rendered: Rendered, observation: Observation | undefined): readonly Drifted[] {
+  const { resources = [], differences = [] } = observation ?? {}
+  return differences.flatMap((difference) => {
+    const { id } = difference
+    const wanted = rendered.resources.find((resource) => resource.id === id)
+    const observed = resources.find((resource) => resource.id === id)
+    if (wanted === undefined || observed?.digest !== wanted.digest) return []
+    const facts = `${id} ${driftOf(difference)}`
+    return [{ component: wanted.component, difference, facts }]
+  })
+}

@@ -1,0 +1,31 @@
+import { processSetSchema } from '@windlass/target/process-set'
+import type { Workload } from '@windlass/target/resource'
+import type { FieldChange } from '../plan.ts'
+import { changesSinceApplied, type ResourceStep } from '../plan-context.ts'
+
+/** Whether a workload is a service on one machine whose replicas are replaced one at a time. It has no quorum to keep. */
+export function isRollingService(workload: Workload | undefined): boolean {
+  return workload?.rolling.kind === 'in-turn' && workload.resource.startsWith('processes/')
+}
+
+/** Whether a change of a process set adds or removes replicas, as opposed to changing the ports or variables of one. */
+export function isScaling({ path }: FieldChange): boolean {
+  return /^replicas(\[[^\]]*\])?$/.test(path)
+}
+
+/**
+ * Whether such a service is applied at once after all. Scaling replaces no replica, and with other ports a new replica may need
+ * the port of an old one.
+ */
+export function skipsTurns({ context, resource, workload }: ResourceStep): boolean {
+  if (!isRollingService(workload)) return false
+  const changes = changesSinceApplied(context, resource)
+  if (changes.length > 0 && changes.every(isScaling)) return true
+  const desired = processSetSchema.safeParse(resource.body).data?.replicas ?? []
+  return (context.observed.get(resource.id)?.replicas ?? []).some(({ ordinal, addresses }) =>
+    desired
+      .filter((other) => other.ordinal !== ordinal)
+      .flatMap(({ ports }) => Object.values(ports))
+      .some((port) => Object.values(addresses).some((address) => address.endsWith(`:${port}`))),
+  )
+}

@@ -1,0 +1,61 @@
+import type { ResourceDifference } from '@windlass/target/difference'
+import { scalingOf } from '@windlass/target/object-traits'
+import type { Resource } from '@windlass/target/resource'
+import { objectName, type PlanContext } from '../plan-context.ts'
+
+/**
+ * Reviews a StatefulSet that loses replicas whose volumes Kubernetes then deletes: a rollback would bring them back empty. The
+ * change of a user manifest is refused. Others have always been applied, and get a warning, as does a rollback.
+ */
+export function reviewScaledVolumes(context: PlanContext, resource: Resource, { from, to }: ResourceDifference): void {
+  const name = /^apps\/v1\/StatefulSet\/(.+)$/.exec(resource.id)?.[1]
+  if (name === undefined) return
+  const { replicas: before = 0 } = scalingOf(from)
+  const { replicas = before, deletesVolumes } = scalingOf(to)
+  if (!deletesVolumes || replicas >= before) return
+  const why = `StatefulSet ${name} goes from ${before} to ${replicas} replicas with \`whenScaled: Delete\`: Kubernetes deletes the volumes of the others, and no rollback brings them back`
+  if (!resource.isGuest || !context.refusesRiskyChanges) context.warnings.push(`${why}.`)
+  else {
+    const hint = `Set \`whenScaled: Retain\`. To delete the volumes, first run \`kubectl scale statefulset ${name} --replicas ${replicas}\`.`
+    context.obstacles.push({ resource: resource.id, code: 'ROLLOUT_IMMUTABLE', why, hint })
+  }
+}
+
+/**
+ * Refuses files that exchange every workload of a user manifest for others. They are usually those of a second application whose stack
+ * has the same name, and would delete the first.
+ */
+export function reviewExchange(context: PlanContext, removed: readonly string[]): void {
+  if (!context.refusesRiskyChanges || context.owned === 'take') return
+  const [former, next] = [
+    userManifestWorkloads(context.previous?.resources ?? []),
+    userManifestWorkloads(context.rendered.resources),
+  ]
+  const [first] = former
+  if (first === undefined || next.length === 0 || !former.every((id) => removed.includes(id))) return
+  const names = former.map(objectName)
+  context.obstacles.push({
+    resource: first,
+    code: 'ROLLOUT_NAME_TAKEN',
+    why: `a stack of this name runs here already, and these files would delete all of its workloads: ${names.join(', ')}`,
+    hint: 'For a second application, change `name` in the stack file. To replace the workloads, pass `--force-conflicts`; renamed ones get new, empty volumes.',
+    consent: 'conflicts',
+  })
+}
+
+/** Warns of the Jobs that an adoption starts: one that has set up the data may have been deleted since. */
+export function reviewNewJobs({ rendered, observed, differences, warnings }: PlanContext): void {
+  for (const { id, isGuest } of rendered.resources) {
+    const name = /^batch\/v1\/Job\/(.+)$/.exec(id)?.[1]
+    if (!isGuest || name === undefined || observed.has(id) || differences.get(id)?.holder.kind === 'others') continue
+    warnings.push(
+      `Job ${name} is not in the cluster, so it runs now. If it must not run twice, remove it from the files.`,
+    )
+  }
+}
+
+function userManifestWorkloads(resources: readonly Resource[]): readonly string[] {
+  return resources.flatMap(({ id, isGuest }) =>
+    isGuest && /^apps\/v1\/(StatefulSet|Deployment|DaemonSet)\//.test(id) ? [id] : [],
+  )
+}

@@ -1,0 +1,43 @@
+import type { Unverified } from '@windlass/facts/gate-state'
+import { canonicalJson } from '@windlass/target/canonical-json'
+import type { Release } from '../../records/release.ts'
+import { withUnverifiedChecks } from '../../records/verdict-schema.ts'
+import { migratedVerdict, readVerdicts, writeVerdict } from '../../records/verdicts.ts'
+import type { TargetContext } from '../../store/target-context.ts'
+import { checkTable } from './check-table.ts'
+
+/* The verdict of the running release stores the open checks, so `history` and earlier versions show them too. */
+
+type Context = Pick<TargetContext, 'target' | 'signal'>
+
+export function isRemark({ kind }: Unverified): boolean {
+  return checkTable[kind].lifetime === 'remark'
+}
+
+/** Reads the checks that were open after the last command. If the verdicts cannot be read, the release has their texts. */
+export async function readStoredChecks(
+  { target, signal }: Context,
+  release: Release | undefined,
+): Promise<readonly Unverified[]> {
+  if (release === undefined) return []
+  const verdictOf = await readVerdicts({ records: target.records, signal }).catch(() => migratedVerdict)
+  return (verdictOf(release)?.unverified ?? [])
+    .filter((check) => !isRemark(check))
+    .map((check) => ({ ...check, sinceMs: check.sinceMs ?? release.finishedAtMs }))
+}
+
+/** Replaces the open checks of the running release, and keeps its own remarks. The caller holds the lock. */
+export async function storeChecks(
+  { target, signal }: Context,
+  release: Release,
+  open: readonly Unverified[],
+): Promise<void> {
+  if (release.status !== 'deployed' && release.status !== 'applied') return
+  const stored = { records: target.records, signal }
+  const verdict = (await readVerdicts(stored))(release)
+  if (verdict === undefined) return
+  const checks = [...verdict.unverified.filter(isRemark), ...open.filter((check) => !isRemark(check))]
+  if (canonicalJson(checks) === canonicalJson(verdict.unverified)) return
+  const outcome = release.status === 'deployed' ? 'verified' : verdict.outcome
+  await writeVerdict(stored, release, withUnverifiedChecks({ ...verdict, outcome, unverified: [] }, checks))
+}

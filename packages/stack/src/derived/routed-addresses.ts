@@ -1,0 +1,21 @@
+import type { Stack } from '../stack.ts'
+
+/** Lists the URLs at which the entries of a stack serve a component. A host with a wildcard has none. */
+export function routedAddresses(
+  name: string,
+  { components, target }: Pick<Stack, 'components' | 'target'>,
+): readonly string[] {
+  return Object.values(components).flatMap((entry) => {
+    if (entry.kind !== 'ingress' || entry.host.includes('*')) return []
+    const scheme = entry.tls ? 'https' : 'http'
+    const port = target === 'local' ? entry.listen?.[scheme] : undefined
+    const origin = `${scheme}://${entry.host}${port === undefined ? '' : `:${port}`}`
+    return entry.routes.filter(({ component }) => component === name).map(({ path }) => `${origin}${path}`)
+  })
+}
+
+/** Lists the routes of all entries, except for those below another one. One Caddy serves them all. */
+export function entryUrls(components: Stack['components']): readonly string[] {
+  const urls = Object.keys(components).flatMap((name) => routedAddresses(name, { components, target: 'local' }))
+  return urls.filter((url) => !urls.some((other) => other !== url && other.endsWith('/') && url.startsWith(other)))
+}

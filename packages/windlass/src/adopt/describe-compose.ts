@@ -1,0 +1,72 @@
+import { statSync } from 'node:fs'
+import { basename, join, relative } from 'node:path'
+import { composeFileNames, isComposeText } from '@windlass/stack/compose-description'
+import { recogniseNode } from '@windlass/stack/known-nodes'
+import { nameFrom } from '@windlass/stack/name'
+import { imageRepository } from '@windlass/stack/references'
+import { uncheckedContainerAdvice } from '@windlass/stack/unchecked-services'
+import { composeBackupHints } from '../backups/backup-hints.ts'
+import type { CommandContext } from '../command.ts'
+import { composeMigrationHints } from '../compose/migration-hints.ts'
+import { composeStack, namedComposeSource } from '../load/compose-flags.ts'
+import { readComposeProjects } from '../load/compose-projects.ts'
+import { stackFiles } from '../load/text-file.ts'
+import { type DescribedSource, yamlOf } from './describe-source.ts'
+
+/** Describes compose files, with the nodes in them, for a stack file in `directory`; undefined if the paths are none. */
+export async function describeCompose(
+  paths: readonly string[],
+  directory: string,
+  context: CommandContext,
+): Promise<DescribedSource | undefined> {
+  const files = paths.flatMap((path) => (statSync(path).isDirectory() ? filesIn(path) : [path]))
+  const [first] = files
+  if (first === undefined || !isComposeText(await stackFiles.readFile(first, {}))) return undefined
+  const source = await namedComposeSource({ files })
+  const named = source && (await composeStack(source, {}, context))
+  const stack = named && (await readComposeProjects(named, context)).stack
+  const read = stack?.components['compose']
+  const containers = (read?.kind === 'compose' && read.containers) || []
+  // The image of a node also runs its tools, which listen nowhere and are not restarted.
+  const serving = containers.filter(
+    ({ kind, restart, published }) => kind === 'service' && (restart !== 'no' || published.length > 0),
+  )
+  const chains = [...Map.groupBy(serving, ({ image }) => imageRepository(image))].flatMap(([image, nodes]) => {
+    const node = recogniseNode(image)
+    if (node?.role !== 'node') return []
+    const services = [...new Set(nodes.map(({ service }) => service))]
+    const port = node.ports.find((one) => nodes.some(({ published }) => published.some(({ inside }) => inside === one)))
+    const entry = {
+      facts: node.facts,
+      port: port ?? node.ports[0],
+      quorum: node.follows ? 'none' : undefined,
+      services,
+    }
+    return [[services.length === 1 ? nameFrom(services.join()) : `${nameFrom(basename(image))}-nodes`, entry] as const]
+  })
+  const component = {
+    kind: 'compose',
+    files: files.map((file) => relative(directory, file)),
+    chains: chains.length > 0 ? Object.fromEntries(chains) : undefined,
+  }
+  return {
+    text: `# yaml-language-server: $schema=windlass.schema.json\n${yamlOf({ name: named?.name, components: { compose: component } })}`,
+    remarks: [
+      `Found ${containers.length} ${containers.length === 1 ? 'container' : 'containers'}. Add \`profiles\` if you use any.`,
+      ...chains.map(
+        ([name, { services }]) =>
+          `The gates of the chain ${name} check ${services.join(', ')}. Check its \`port\`, and set its \`blockSeconds\`.`,
+      ),
+      ...uncheckedContainerAdvice(serving.filter(({ image }) => recogniseNode(imageRepository(image)) === undefined)),
+      ...composeBackupHints(containers),
+      ...(stack ? composeMigrationHints(stack) : []),
+    ],
+  }
+}
+
+/** Finds the files as compose does: the first of the default names, and the file that overrides it. */
+function filesIn(directory: string): readonly string[] {
+  const found = composeFileNames.map((name) => join(directory, name)).find(stackFiles.exists)
+  const overrides = composeFileNames.map((name) => join(directory, name.replace('.', '.override.')))
+  return found === undefined ? [] : [found, ...overrides.filter(stackFiles.exists).slice(0, 1)]
+}

@@ -1,0 +1,207 @@
+import { existsSync, statSync } from 'node:fs'
+import { basename, dirname, join, relative, resolve } from 'node:path'
+import { runProgram } from '@windlass/local/run-program'
+import { type ChartObject, chartObjectsIn } from '@windlass/render/chart-objects'
+import { podTemplateOf } from '@windlass/render/object/demand'
+import type { KubernetesObject } from '@windlass/render/object/object'
+import { namespaceOfObject, sourceObjects } from '@windlass/render/source-objects'
+import { recogniseNode } from '@windlass/stack/known-nodes'
+import { parseKubernetesYaml } from '@windlass/stack/kubernetes-yaml'
+import { valueAt } from '@windlass/stack/path'
+import { invalidStack } from '@windlass/stack/problem'
+import { Document, visit } from 'yaml'
+import { isDatabaseImage, migrationHints } from '../compose/migration-hints.ts'
+import { readManifestFiles } from '../load/manifest-files.ts'
+
+/** A description for files that exist already. */
+export interface DescribedSource {
+  readonly text: string
+  /** Says what was found, and what the user has to look at. */
+  readonly remarks: readonly string[]
+}
+
+export interface SourceChoice {
+  /** Absolute paths of manifests and kustomize trees, or that of one chart. */
+  readonly paths: readonly string[]
+  /** Folder of the stack file. */
+  readonly directory: string
+  readonly namespace?: string | undefined
+  /**
+   * For a chart, `release` is the name of the Helm release, and `values` are the absolute paths of its values files.
+   */
+  readonly release?: string | undefined
+  readonly values: readonly string[]
+  readonly signal: AbortSignal
+}
+
+/** Describes manifests, kustomize trees or a chart, with the nodes in them. Throws `STACK_INVALID` if they are unreadable. */
+export async function describeSource(choice: SourceChoice): Promise<DescribedSource> {
+  const { paths, directory, signal } = choice
+  const near = (path: string) => relative(directory, path) || '.'
+  const [first = directory] = paths
+  const folder = basename(first) === 'Chart.yaml' ? dirname(first) : first
+  const isChart = paths.length === 1 && (folder.endsWith('.tgz') || existsSync(join(folder, 'Chart.yaml')))
+  const place = await currentPlace(signal)
+  const { name, component, objects } = isChart
+    ? await chartOf(folder, { ...choice, namespace: choice.namespace ?? place.namespace }, near)
+    : await manifestsOf(choice, near)
+  const named = [
+    ...Map.groupBy(
+      objects.flatMap((object) => namespaceOfObject(object) ?? []),
+      String,
+    ),
+  ]
+    .toSorted(([, one], [, other]) => other.length - one.length)
+    .map(([namespace]) => namespace)
+  const declared = objects.find(({ kind }) => kind === 'Namespace')?.metadata.name
+  const namespace = choice.namespace ?? named[0] ?? declared ?? place.namespace
+  const { chains, remarks } = chainsIn(objects)
+  const stack = {
+    name: nameOf(isChart || namespace === 'default' ? name : namespace),
+    components: { [nameOf(name)]: Object.keys(chains).length === 0 ? component : { ...component, chains } },
+    environments: {
+      production: {
+        target: { kubernetes: { context: place.context, namespace } },
+        rules: { podSecurity: 'unchanged', defaultDeny: false, quota: false, limits: false },
+      },
+    },
+  }
+  const others = named.filter((other) => other !== namespace)
+  return {
+    text: `# yaml-language-server: $schema=windlass.schema.json\n${yamlOf(stack)}`,
+    remarks: [
+      `Found ${objects.length} objects. Check the context (${place.context}) and the namespace (${namespace}).`,
+      ...(isChart
+        ? [`Check that \`releaseName\` and \`valuesFiles\` are those of \`helm list\` and \`helm get values\`.`]
+        : []),
+      ...remarks,
+      ...migrationHints(databaseClientsIn(objects)),
+      ...(others.length === 0
+        ? []
+        : [`An environment has one namespace: leave out the files for ${others.join(', ')}.`]),
+    ],
+  }
+}
+
+type Near = (path: string) => string
+
+async function manifestsOf({ paths, signal }: SourceChoice, near: Near) {
+  const files = await readManifestFiles(paths, signal)
+  const { objects, problems } = sourceObjects(files.documents, undefined)
+  // `check` reports the problems of single objects.
+  if (files.problems.length > 0 || objects.length === 0) throw invalidStack([...files.problems, ...problems])
+  const [first = ''] = paths
+  const isFolder = statSync(first).isDirectory()
+  const name =
+    isFolder || paths.length > 1 || /^kustomization/i.test(basename(first))
+      ? 'manifests'
+      : basename(first).replace(/\.\w+$/, '')
+  const component = { kind: 'manifests', path: paths.length === 1 ? near(first) : paths.map(near) }
+  return { name, component, objects: objects.map(({ value }) => value) }
+}
+
+async function chartOf(chart: string, choice: SourceChoice & { readonly namespace: string }, near: Near) {
+  const { values, namespace, signal } = choice
+  const helm = (...args: readonly string[]) =>
+    runProgram({ program: 'helm', args, purpose: 'read the chart', input: '', signal })
+  const name = choice.release ?? String(valueAt(parseKubernetesYaml(await helm('show', 'chart', chart)), [0, 'name']))
+  const text = await helm('template', name, chart, '--namespace', namespace, ...values.flatMap((file) => ['-f', file]))
+  const path = near(resolve(chart))
+  const component = {
+    kind: 'chart',
+    chart: path.startsWith('../../') ? path : `./${path === '.' ? '' : path}`,
+    releaseName: name,
+    valuesFiles: values.map(near),
+  }
+  return { name, component, objects: chartObjectsIn(text).objects }
+}
+
+/** Returns where kubectl would apply the files, or placeholders if there is no kubectl or kubeconfig. */
+async function currentPlace(signal: AbortSignal): Promise<{ readonly context: string; readonly namespace: string }> {
+  const args = ['config', 'view', '--minify', '--output', 'jsonpath={.current-context}{"\\n"}{..namespace}']
+  const text = await runProgram({ program: 'kubectl', args, purpose: 'name its context', input: '', signal }).catch(
+    () => {
+      signal.throwIfAborted()
+      return ''
+    },
+  )
+  const [context, namespace] = text.split('\n')
+  return { context: context || 'production', namespace: namespace || 'default' }
+}
+
+/** The entries of `chains` for the StatefulSets with known images. */
+function chainsIn(objects: readonly ChartObject[]) {
+  const found = objects.flatMap((object) => {
+    const containers = podTemplateOf(object as KubernetesObject)?.spec?.containers ?? []
+    const known = containers.flatMap(({ image = '', ports = [] }) => {
+      const node = recogniseNode(image)
+      const port =
+        ports.find(({ containerPort }) => node?.ports.includes(containerPort)) ??
+        ports.find(({ name = '' }) => /^(http|json|http-json)?-?rpc$|^http(-api)?$/.test(name))
+      return node ? [{ object, name: object.metadata.name, image, node, port: port?.name ?? port?.containerPort }] : []
+    })
+    return ['StatefulSet', 'Deployment'].includes(object.kind) ? known : []
+  })
+  const sets = found.filter(({ object }) => object.kind === 'StatefulSet')
+  const nodes = sets.filter(({ node }) => node.role === 'node')
+  const beacons = sets.filter(
+    ({ node, port, name }) => node.role === 'beacon' && port && !nodes.some((one) => one.name === name),
+  )
+  const replicasOf = (object: ChartObject | undefined) => valueAt(object, ['spec', 'replicas'])
+  const chains: Record<string, object> = {}
+  const remarks: string[] = []
+  for (const { object, name, image, node, port } of found) {
+    if (node.role !== 'node') continue
+    if (object.kind !== 'StatefulSet') {
+      remarks.push(`${name} runs ${image} in a Deployment; only a StatefulSet gets the gates of a chain.`)
+      continue
+    }
+    const [only] = node.facts === 'evm' && nodes.length === 1 && beacons.length === 1 ? beacons : []
+    const isPair = only !== undefined && replicasOf(only.object) === replicasOf(object)
+    chains[name] = {
+      facts: node.facts,
+      port: port ?? node.ports[0],
+      quorum: node.follows ? 'none' : undefined,
+      beacon: isPair ? { statefulSet: only.name, port: only.port } : undefined,
+    }
+    const quorum = node.follows ? ', and `quorum` if these nodes make the blocks' : ''
+    remarks.push(`${name} runs ${image}, and gets the gates of a chain. Set its \`blockSeconds\`${quorum}.`)
+  }
+  if (found.length === 0)
+    remarks.push('No image of a known node was found. Name the StatefulSets of nodes under `chains`.')
+  return { chains, remarks }
+}
+
+/** Objects do not say what they need, so every Deployment beside a database may be its client. */
+function databaseClientsIn(objects: readonly ChartObject[]): readonly string[] {
+  const isDatabase = (object: ChartObject) =>
+    podTemplateOf(object as KubernetesObject)?.spec?.containers?.some(({ image = '' }) => isDatabaseImage(image))
+  if (!objects.some(isDatabase)) return []
+  return objects
+    .filter((object) => object.kind === 'Deployment' && !isDatabase(object))
+    .map(({ metadata }) => metadata.name)
+}
+
+/** A valid name of a stack or a component. */
+function nameOf(text: string): string {
+  const words = text.toLowerCase().replaceAll(/[^a-z0-9]+/g, '-')
+  return (
+    words
+      .replace(/^[^a-z]+/, '')
+      .slice(0, 40)
+      .replace(/-$/, '') || 'stack'
+  )
+}
+
+/** YAML in which the settings of a chain and of the environment take one line each. */
+export function yamlOf(stack: object): string {
+  const document = new Document(stack)
+  visit(document, {
+    Pair(_, { key, value }, path) {
+      const parent = path.at(-2)
+      const isOfChains = String(valueAt(parent, ['key'])) === 'chains'
+      if (isOfChains || ['target', 'rules'].includes(String(key))) Object.assign(value as object, { flow: true })
+    },
+  })
+  return document.toString({ lineWidth: 0 })
+}

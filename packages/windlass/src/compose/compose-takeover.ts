@@ -1,0 +1,26 @@
+import { CodedError } from '@windlass/errors/coded-error'
+import type { Stack } from '@windlass/stack/stack'
+import type { CommandContext } from '../command.ts'
+import { agrees } from '../operate/agrees.ts'
+import type { OpenedTarget } from '../target/opened-target.ts'
+import { composeMigrationHints } from './migration-hints.ts'
+
+/** Says which containers of compose the prepared release replaces, and asks. Throws `WINDLASS_DECLINED`, or `WINDLASS_USAGE`. */
+export async function confirmTakeover(
+  { target, stack }: { readonly target: OpenedTarget; readonly stack: Stack },
+  flags: { readonly yes?: boolean; readonly dryRun?: boolean; readonly boot?: boolean },
+  context: CommandContext,
+): Promise<void> {
+  const lines = target.takeover?.() ?? []
+  if (lines.length === 0) return
+  const reboot = flags.boot ? [] : ['After a reboot nothing starts, unless you use `windlass up --boot`.']
+  sayLines([...lines, ...reboot, ...composeMigrationHints(stack)], context)
+  if (flags.dryRun || (await agrees('Take them over?', flags.yes ?? false, context))) return
+  throw new CodedError('WINDLASS_DECLINED', 'Nothing was changed.', { hint: 'The containers stay with compose.' })
+}
+
+/** Prints to stderr, as warnings with `--json`. */
+export function sayLines(lines: readonly string[], { terminal, format }: CommandContext): void {
+  for (const message of lines)
+    terminal.stderr.write(`${format === 'json' ? JSON.stringify({ type: 'warning', message }) : message}\n`)
+}

@@ -1,0 +1,162 @@
+import { runbookCommand } from '@windlass/rollout/advice'
+import { adoptionInWords, describePlan, type PlanDescription } from '@windlass/rollout/describe-plan'
+import { shortenedChange, withoutDigests } from '@windlass/rollout/field-difference'
+import type { FieldChange } from '@windlass/rollout/plan'
+import type { DeployResult } from '@windlass/rollout/release-context'
+import { withUnverified } from '@windlass/rollout/unverified'
+import { type CommandResult, type ExitCode, exitCode } from '../command.ts'
+import { durationText } from '../reporters/duration-text.ts'
+import type { OpenedTarget } from '../target/opened-target.ts'
+import { briefReleaseLines, detailCommands, rollbackInWords } from './brief-release.ts'
+import { passedLine } from './held-pods.ts'
+import type { UpgradingResult } from './upgrade/deploy-upgrade.ts'
+
+const exitCodes: Readonly<Record<DeployResult['state'], ExitCode>> = {
+  planned: exitCode.done,
+  unchanged: exitCode.done,
+  deployed: exitCode.done,
+  applied: exitCode.done,
+  failed: exitCode.failed,
+  'rolled-back': exitCode.rolledBack,
+  'rollback-failed': exitCode.rollbackFailed,
+  interrupted: exitCode.interrupted,
+}
+
+/** Converts the result of a deploy into that of a command. `addresses` says where its services listen. */
+export function deployResult(
+  result: UpgradingResult,
+  target: Pick<OpenedTarget, 'description' | 'apiRequests'>,
+  { isBrief, addresses = [] }: { readonly isBrief?: boolean | undefined; readonly addresses?: readonly string[] } = {},
+): CommandResult {
+  const shown = {
+    exitCode:
+      result.state === 'planned' && result.plan.obstacles.length > 0 ? exitCode.failed : exitCodes[result.state],
+    data: {
+      target: target.description,
+      state: result.state,
+      plan: describePlan(result.plan),
+      heldPods: result.plan.heldPods,
+      preparedUpgrade: result.prepared,
+      ...releaseData(result),
+      apiRequests: target.apiRequests?.(),
+    },
+    lines: [...resultLines(result, target.description), ...preparedLines(result), ...addresses],
+  }
+  if (result.state === 'planned') return shown
+  const { verdict } = result
+  if (!isBrief) return { ...shown, verdict }
+  const told = briefReleaseLines(result, addresses)
+  const lines = told ? [...preparedLines(result), ...told] : shown.lines
+  return { ...shown, verdict, lines, brief: { more: detailCommands(result) } }
+}
+
+function preparedLines({ state, plan, prepared }: UpgradingResult): readonly string[] {
+  if (prepared === undefined) return []
+  const { components, height, notes } = prepared
+  const verb = state === 'planned' ? 'would be' : 'is'
+  return [
+    `the upgrade of ${components.join(', ')} ${verb} prepared: the watcher performs it at height ${height}`,
+    ...notes.filter((note) => !plan.warnings.includes(note)).map((note) => `  ${note}`),
+  ]
+}
+
+function releaseData(result: DeployResult): object {
+  if (result.state === 'planned') return {}
+  const { number, status, intent, runbook, evidence, failure, createdAtMs, finishedAtMs } = result.release
+  const { remarks, verdict } = result
+  const told = remarks?.length
+    ? [...remarks, ...verdict.stays.map(({ what }) => what)].join('\n')
+    : result.release.paragraph
+  const paragraph = withUnverified(told, verdict.unverified)
+  return { release: { number, status, intent, paragraph, runbook, evidence, failure, createdAtMs, finishedAtMs } }
+}
+
+function resultLines(result: UpgradingResult, target: string): readonly string[] {
+  switch (result.state) {
+    case 'planned':
+      return planLines(describePlan(result.plan))
+    case 'unchanged':
+      return [
+        `release ${result.release.number} runs on ${target} as described: nothing to do`,
+        ...result.plan.warnings.map((warning) => `warning: ${warning}`),
+      ]
+    case 'deployed': {
+      const { number, intent, createdAtMs, finishedAtMs = createdAtMs } = result.release
+
+      const took = durationText(finishedAtMs - (result.startedAtMs ?? createdAtMs))
+      const like = intent.kind === 'rollback' ? `, ${rollbackInWords(intent.to, result.plan)}` : ''
+      const { adoption } = describePlan(result.plan)
+      return [
+        passedLine(`release ${number} runs on ${target}${like}`, took, result.plan.heldPods),
+        ...(result.plan.leftBehind ?? []).map((warning) => `warning: ${warning}`),
+        ...(adoption === undefined ? [] : [`it ${adoptionInWords(adoption)}`]),
+        ...(result.remarks ?? []).map((remark) => `warning: ${remark}`),
+      ]
+    }
+    case 'applied':
+      return [`release ${result.release.number} was applied to ${target}, but not verified`]
+    case 'interrupted':
+      return [`release ${result.release.number} was interrupted and is incomplete`]
+    case 'failed':
+    case 'rolled-back':
+    case 'rollback-failed': {
+      const { number, runbook, evidence } = result.release
+
+      return [
+        `release ${number} failed${outcome[result.state]}`,
+        ...(result.remarks ?? []).flatMap((remark) => ['', remark]),
+        ...(evidence === undefined ? [] : ['', `evidence: windlass history ${number} --json`]),
+        ...(runbook === undefined ? [] : [`what to do: ${runbookCommand(runbook)}`]),
+      ]
+    }
+  }
+}
+
+const outcome = {
+  failed: ' and was not rolled back',
+  'rolled-back': ' and was rolled back',
+  'rollback-failed': ', and its rollback failed too',
+} as const
+
+/** A plan in words: the changes, their reasons and safety, and the gates that must pass afterwards. */
+export function planLines(plan: PlanDescription): readonly string[] {
+  const replaced = plan.replacedOutputs ?? []
+  return [
+    ...replaced.map(({ warning, canKeep }) => (canKeep ? `${warning} To keep them, pass --keep-outputs.` : warning)),
+    plan.headline,
+    // Several obstacles often have the same remedy.
+    ...plan.obstacles.map(({ why, hint }, index, all) =>
+      hint === all[index + 1]?.hint ? `refused: ${why}.` : `refused: ${why}. ${hint}`,
+    ),
+    ...plan.warnings
+      .filter((text) => !replaced.some(({ warning }) => warning === text))
+      .map((warning) => `warning: ${warning}`),
+    ...plan.components.flatMap((component) => [
+      '',
+      `${component.phase}: ${component.component}`,
+      ...component.changes.flatMap((change) => [
+        `  ${signs[change.operation]} ${change.reason}${change.safety === 'reversible' ? '' : ` [${change.safety}]`}`,
+        ...differenceLines(change.difference).map((line) => `      ${line}`),
+        ...change.takes.map(({ owner, field }) => `      takes ${field} from ${owner}`),
+      ]),
+      ...component.gates.map((gate) => `  ? ${gate}`),
+    ]),
+  ]
+}
+
+const signs = { apply: '~', 'replace-replica': '↻', remove: '-', gate: '?', 'grow-volumes': '+' } as const
+
+/** Limit per resource: a new dashboard has thousands of fields, too many to read here. */
+const maxFields = 40
+
+function differenceLines(all: readonly FieldChange[]): readonly string[] {
+  const difference = withoutDigests(all)
+  const more = difference.length - maxFields
+  return [
+    ...difference
+      .slice(0, maxFields)
+      .map(shortenedChange)
+      .map(({ path, from, to }) => `${path}: ${from ?? '(none)'} → ${to ?? '(none)'}`),
+    ...(more > 0 ? [`… and ${more} more: --json shows them all`] : []),
+  ]
+}

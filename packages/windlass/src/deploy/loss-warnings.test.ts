@@ -1,0 +1,84 @@
+import { renderKubernetes } from '@windlass/render/kubernetes/render-kubernetes'
+import { backupWarnings, forgottenAlerts } from '@windlass/stack/loss-warnings'
+import { type Stack, stackSchema } from '@windlass/stack/stack'
+import { operatorVolumes, outdatedGuards, replacedSecrets, unmarkedSecrets } from '@windlass/target/object-warnings'
+import type { Resource } from '@windlass/target/resource'
+import { expect, test } from 'vitest'
+import { restoreWarnings } from '../backups/restore-warnings.ts'
+import { failoverWarnings } from '../failover/failover-warnings.ts'
+
+const copies = { to: 's3:https://example.org/shop', password: { from: 'env', variable: 'PASSWORD' } }
+const db = { kind: 'database', image: 'db:1', ports: { sql: 5432 }, backup: { method: 'copy', copies } }
+const api = { kind: 'service', image: 'api:1' }
+const inTwoClusters = { cluster: 'us', failover: { active: 'us' } }
+
+function stackOf(components: object, settings: object = {}): Stack {
+  const target = { kubernetes: { context: 'main', namespace: 'shop' } }
+  return stackSchema.parse({ name: 'shop', environment: 'production', target, preflight: {}, components, ...settings })
+}
+
+const chartOf = (...objects: object[]) => stackOf({ app: { kind: 'chart', chart: './app', objects } })
+const resourcesOf = (stack: Stack) => renderKubernetes({ stack }).resources
+const saying = (...parts: string[]) => parts.map((part) => expect.stringContaining(part))
+const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'login' } }
+
+test('a failover warns of a second primary, and after a loss of what no guard keeps from returning', () => {
+  const replicated = { orders: { addresses: ['10.20.0.0/16'], lag: ['true'] } }
+  const stack = stackOf({ db, api, orders: db }, { cluster: 'us', failover: { active: 'us', replicated } })
+  const warningsAfter = (lost: string[]) => failoverWarnings(stack, { from: 'eu', lost })
+  expect(warningsAfter([])).toEqual(saying('orders stays a primary in eu'))
+  expect(warningsAfter(['eu'])).toEqual(saying('orders stays', 'both clusters write', 'it runs api again'))
+})
+
+test('only a guard that cannot tell a missing repository is outdated', () => {
+  const present = resourcesOf(stackOf({ db }, inTwoClusters))
+  const earlier = JSON.parse(JSON.stringify(present).replaceAll('no_repository', '')) as Resource[]
+  expect(outdatedGuards(present)).toEqual([])
+  expect(outdatedGuards(earlier)).toEqual(saying('db has the failover guard of Windlass 0.1.0'))
+})
+
+test('backups warn of a volume in use, and of data that they leave out', () => {
+  expect(backupWarnings(stackOf({ db }))).toEqual(saying('while it writes them'))
+  expect(backupWarnings(stackOf({ db: { ...db, backup: { ...db.backup, before: ['sync'] } } }))).toEqual([])
+  const local = stackOf({ db, web: { kind: 'compose' } }, { target: 'local' })
+  expect(backupWarnings(local)).toEqual(saying('compose project web'))
+  const stopping = { ...db, backup: { ...db.backup, stop: true, before: ['sync'] } }
+  expect(backupWarnings(stackOf({ stopping }, { target: 'local' }))).toEqual(saying('neither `before` nor `after`'))
+})
+
+test('a restore warns of signers that may run elsewhere, and of replicas that were scaled away', () => {
+  const stack = stackOf({ db: { ...db, replicas: 2, signs: true } })
+  const replicas = [{ ordinal: 0, name: 'shop-db-0', claim: 'data-shop-db-0' }]
+  const chosen = [{ component: 'db', resource: 'apps/v1/StatefulSet/shop-db', places: [], replicas }]
+  const earlier = [{ rendered: renderKubernetes({ stack }) }]
+  expect(restoreWarnings({ stack, release: { isApplied: false } }, chosen, [])).toEqual(saying('sign in two places'))
+  expect(restoreWarnings({ stack, release: { isApplied: true } }, chosen, earlier)).toEqual(saying('up to 2 replicas'))
+})
+
+test('a release warns before it overwrites the values of a Secret, but not of its other changes', () => {
+  const running = resourcesOf(chartOf({ ...secret, data: { key: 'MQ==' } }))
+  const warningsOf = (fields: object) => {
+    const stack = chartOf({ ...secret, ...fields })
+    return replacedSecrets(stack, resourcesOf(stack), running)
+  }
+  expect(warningsOf({ data: { key: 'MQ==' }, type: 'Opaque' })).toEqual([])
+  expect(warningsOf({ data: { key: 'Mg==' } })).toEqual(saying('The values of Secret login change'))
+  expect(warningsOf({ stringData: { key: '1' } })).toEqual(saying('set by hand'))
+})
+
+test('a removal warns of the volumes of an operator, and of passwords that do not stay with the data', () => {
+  const cluster = { apiVersion: 'postgresql.cnpg.io/v1', kind: 'Cluster', spec: { storage: { size: '1Gi' } } }
+  const claim = { apiVersion: 'v1', kind: 'PersistentVolumeClaim' }
+  const warningsWith = (annotations: object) => {
+    const stack = chartOf(...[cluster, claim, secret].map((one) => ({ ...one, metadata: { name: 'pg', annotations } })))
+    return [...operatorVolumes(resourcesOf(stack)), ...unmarkedSecrets(stack, resourcesOf(stack))]
+  }
+  expect(warningsWith({})).toEqual(saying('Removing Cluster pg', 'Secret pg'))
+  expect(warningsWith({ 'helm.sh/resource-policy': 'keep' })).toEqual([])
+})
+
+test('a restart warns of a detector that has its alerts only in its pods', () => {
+  const detector = { kind: 'detector', sources: [{ kind: 'blocks', path: 'mainnet-sample' }] }
+  const stack = stackOf({ plain: detector, stored: { ...detector, storage: { size: '1Gi' } } })
+  expect(forgottenAlerts(stack, ['plain', 'stored'])).toEqual(saying('plain loses its list of alerts'))
+})

@@ -1,0 +1,58 @@
+import { changedGenesisFiles } from '@windlass/rollout/genesis-rule'
+import { latestRelease } from '@windlass/rollout/history'
+import type { Preparation } from '@windlass/rollout/release-context'
+import { backupWarnings, forgottenAlerts } from '@windlass/stack/loss-warnings'
+import { type Stack, stackSchema } from '@windlass/stack/stack'
+import {
+  operatorVolumes,
+  outdatedGuards,
+  replacedSecrets,
+  uncheckedVotes,
+  unguardedVotes,
+} from '@windlass/target/object-warnings'
+import type { CommandContext } from '../command.ts'
+import { sayLines } from '../compose/compose-takeover.ts'
+import { keepSecretsAdvice } from './kept-secrets.ts'
+
+export function sayWarningLines(warnings: readonly string[], context: CommandContext): void {
+  sayLines(
+    warnings.map((text) => (context.format === 'json' ? text : `warning: ${text}`)),
+    context,
+  )
+}
+
+/** Warns, in a plan and before a release begins, of what it may lose for good. */
+export function lossWarnings(stack: Stack, warn: (text: string) => void): Preparation {
+  return ({ plan, releases, current, rendered, observation, isDryRun, say }) => {
+    const latest = stackSchema.safeParse(latestRelease(releases)?.description).data
+    const running = current?.rendered.resources ?? []
+    const known = latest ? backupWarnings(latest) : []
+    const removed = running.filter(({ id }) =>
+      plan.operations.some((one) => one.kind === 'remove' && !one.givesBack && one.resource === id),
+    )
+    const applied = plan.rendered.resources.filter(({ id }) =>
+      plan.operations.some((one) => one.kind === 'apply' && one.resource === id),
+    )
+    const restarted = plan.operations.filter(
+      ({ resource, difference }) =>
+        running.some(({ id }) => id === resource) && difference.some(({ path }) => path.startsWith('spec.template')),
+    )
+    const warnings = [
+      ...backupWarnings(stack).filter((text) => !known.includes(text)),
+      ...(plan.intent.kind === 'rollback'
+        ? keepSecretsAdvice(plan, current?.rendered)
+        : replacedSecrets(stack, applied, running)),
+      ...changedGenesisFiles({ rendered, observation }),
+      ...unguardedVotes(running, rendered.resources),
+      ...uncheckedVotes(running, rendered.resources),
+      ...operatorVolumes(removed),
+      ...outdatedGuards(plan.rendered.resources),
+      ...forgottenAlerts(
+        stack,
+        restarted.map(({ component }) => component),
+      ),
+    ]
+    const tell = isDryRun ? say : warn
+    for (const warning of warnings) tell(warning)
+  }
+}

@@ -1,0 +1,127 @@
+import type { ChangedSecret } from '@windlass/cluster/changed-secrets'
+import { describeError } from '@windlass/errors/describe-error'
+import { systemClock } from '@windlass/facts/clock'
+import type { SecretSource } from '@windlass/stack/secret'
+import type { Stack } from '@windlass/stack/stack'
+import type { DescribedRelease } from '@windlass/target/holders-of'
+import { followsPassword } from '@windlass/target/pod-traits'
+import type { CommandContext } from '../command.ts'
+import type { Running } from '../load/running-release.ts'
+import type { OpenedTarget } from '../target/opened-target.ts'
+import { sayWarningLines } from './loss-warnings.ts'
+
+/** A kubelet updates a mounted Secret within 90 s by default, and a cache needs a few more to accept the password. */
+const secretSpreadMs = 100_000
+const queryTimeoutMs = 15_000
+
+type Components = Stack['components']
+
+/** Lists the caches whose pods come from Windlass 0.3 or earlier, and that would gain from new ones. */
+export function outdatedCaches({ description, rendered }: DescribedRelease): readonly string[] {
+  const components = componentsOf(description)
+  return rendered.resources.flatMap((resource) => {
+    const cache = components[resource.component]
+    if (cache?.kind !== 'cache' || !resource.id.startsWith('apps/v1/StatefulSet/')) return []
+    const gains = cache.replicas > 1 || mayRotate(cache.password)
+    return gains && followsPassword(resource) === undefined ? resource.component : []
+  })
+}
+
+/** Names the pods in a cluster that have an old secret or old scripts, and the commands that replace them. */
+export async function outdatedPodNotes(
+  { target, release }: Running,
+  windlass: (command: string) => string,
+  drain: AbortSignal,
+): Promise<readonly string[]> {
+  if (target.place === undefined || release === undefined) return []
+  const signal = AbortSignal.any([drain, AbortSignal.timeout(queryTimeoutMs)])
+  const ofCaches = outdatedCaches(release).map(
+    (name) =>
+      `${name} has the pods of an earlier Windlass, which neither hand over before a stop nor follow a new password. \`${windlass('deploy --update-images')}\` replaces them.`,
+  )
+  if (!mayRotate(release.description)) return ofCaches
+  const ofSecrets = await target.place.changedSecrets(signal).then(
+    (changed) => secretNotes(changed, componentsOf(release.description), windlass),
+    (error) => [`Whether pods have old secrets is unknown: ${describeError(error).message}`],
+  )
+  return [...ofCaches, ...ofSecrets]
+}
+
+function secretNotes(
+  all: readonly ChangedSecret[],
+  components: Components,
+  windlass: (command: string) => string,
+): readonly string[] {
+  // A restart of an adopted component would reach all of its workloads, and its programs may reload their secrets.
+  const isOwn = ({ component }: ChangedSecret['pods'][number]) => 'secrets' in (components[component] ?? {})
+  const changed = all
+    .map(({ name, pods }) => ({ name, pods: pods.filter(isOwn) }))
+    .filter(({ pods }) => pods.length > 0)
+  const names = [...new Set(changed.flatMap(({ pods }) => pods.map(({ component }) => component)))]
+  if (names.length === 0) return []
+  const databases = names.filter((name) => components[name]?.kind === 'database')
+  return [
+    ...changed.map(
+      ({ name, pods }) =>
+        `The Secret ${name} has changed. These pods started with the old value: ${pods.map((pod) => pod.name).join(', ')}.`,
+    ),
+    ...laggingCopyNotes(names, components),
+    ...databases.map((name) => `If ${name} stores a changed password in its data, change it there first.`),
+    `\`${windlass(`restart ${names.join(' ')}`)}\` moves them to the new value.`,
+  ]
+}
+
+/** Each component has its own copy of an entry in a store, and the operator refreshes these at different times. */
+function laggingCopyNotes(changed: readonly string[], components: Components): readonly string[] {
+  const entriesOf = (name: string) =>
+    rotatingSources(components[name]).flatMap((source) =>
+      source.from === 'external' ? `${source.store} ${source.key}` : [],
+    )
+  const entries = new Set(changed.flatMap(entriesOf))
+  const others = Object.keys(components).filter(
+    (name) => !changed.includes(name) && entriesOf(name).some((entry) => entries.has(entry)),
+  )
+  if (others.length === 0) return []
+  return [
+    `The copies of ${others.join(', ')} from the same entries may be an hour behind. Before you restart, refresh all ExternalSecrets with the annotation force-sync, and run \`status\` again.`,
+  ]
+}
+
+/** Waits until the caches accept a password that has just changed. A client that restarted earlier would be refused. */
+export async function awaitCachePasswords(
+  { place }: OpenedTarget,
+  { components }: Stack,
+  context: CommandContext,
+): Promise<void> {
+  const isCache = (name: string) => components[name]?.kind === 'cache' && mayRotate(components[name])
+  if (place === undefined || !Object.keys(components).some(isCache)) return
+  const signal = context.interruption.drain
+  const changed = (await place.changedSecrets(signal)).filter(({ pods }) =>
+    pods.some(({ component }) => isCache(component)),
+  )
+  const leftMs = Math.max(...changed.map(({ changedAtMs }) => changedAtMs)) + secretSpreadMs - place.nowMs()
+  if (leftMs <= 0) return
+  sayWarningLines(
+    [
+      `A secret of a cache has just changed. The restart waits ${Math.ceil(leftMs / 1_000)} s for it to reach all pods.`,
+    ],
+    context,
+  )
+  await systemClock.sleep({ ms: leftMs, signal })
+}
+
+/** Lists the secrets in some settings whose values can change without a deploy. */
+function rotatingSources(settings: unknown): readonly SecretSource[] {
+  if (typeof settings !== 'object' || settings === null) return []
+  if ('from' in settings && (settings.from === 'external' || settings.from === 'existing'))
+    return [settings as SecretSource]
+  return Object.values(settings).flatMap(rotatingSources)
+}
+
+function mayRotate(settings: unknown): boolean {
+  return rotatingSources(settings).length > 0
+}
+
+function componentsOf(description: unknown): Components {
+  return Object(description).components ?? {}
+}

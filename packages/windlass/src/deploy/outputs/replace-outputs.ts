@@ -1,0 +1,50 @@
+import { isDeepStrictEqual } from 'node:util'
+import type { OutputReplacement } from '@windlass/rollout/plan'
+import type { PublicOutputs } from '@windlass/rollout/public-outputs'
+import type { Stack } from '@windlass/stack/stack'
+import { usageError } from '../../command.ts'
+import { askOrContinue } from '../../operate/agrees.ts'
+import type { DeployOptions } from '../deploy-stack.ts'
+
+/** Asks whether to replace or to keep the outputs of jobs. Without an answer they are replaced. Throws `WINDLASS_USAGE`. */
+export async function choosesToKeep(
+  replaced: readonly OutputReplacement[],
+  { flags, context }: Pick<DeployOptions, 'flags' | 'context'>,
+): Promise<boolean> {
+  if (flags.keepOutputs && replaced.length > 0)
+    throw usageError(
+      `Nothing was changed: the outputs of ${replaced.map(({ component }) => component).join(', ')} cannot be kept.`,
+      'A job must run if its data is gone, if it has not completed, or if it has a new output. Leave out --keep-outputs.',
+    )
+  const jobs = replaced.filter(({ canKeep }) => canKeep).map(({ component }) => component)
+  if (jobs.length === 0 || flags.watch) return false
+  const question = `Replace the outputs of ${jobs.join(', ')}, or keep them and deploy the rest? Without an answer, they are replaced in a minute. [replace/keep]`
+  for (;;) {
+    const answer = await askOrContinue(question, flags.yes ?? false, context)
+    if (answer === undefined || /^r(eplace)?$/.test(answer)) return false
+    if (/^k(eep)?$/.test(answer)) return true
+  }
+}
+
+/** Names the jobs that have run for changed files, but have written the same addresses. The code at an address cannot be replaced. */
+export function sameContractRemarks(
+  { components }: Stack,
+  replaced: readonly OutputReplacement[],
+  { before, after }: Record<'before' | 'after', PublicOutputs | undefined>,
+): readonly string[] {
+  return replaced.flatMap(({ component, files, canKeep }) => {
+    const job = components[component]
+    const addresses = addressesIn(after?.[component])
+    const isSame = addresses.length > 0 && isDeepStrictEqual(addresses, addressesIn(before?.[component]))
+    // On a chain that was reset, the same address may have other code.
+    if (job?.kind !== 'job' || !canKeep || files.length === 0 || !isSame) return []
+    const journal = job.shared?.length ? `its shared paths: ${job.shared.join(', ')}` : 'its directory or its data'
+    return `${files.join(', ')} changed, but ${component} has written the same address, whose code has not changed. Unless that is a proxy, the old contract still serves. Look for a journal of deployments in ${journal}. Remove it, run \`windlass restart ${component}\`, and deploy.`
+  })
+}
+
+function addressesIn(outputs: PublicOutputs[string] = {}): readonly string[] {
+  return Object.values(outputs)
+    .flatMap((value) => value.toLowerCase().match(/\b0x[0-9a-f]{40}\b/g) ?? [])
+    .toSorted()
+}

@@ -1,0 +1,68 @@
+import { backupFirst } from '@windlass/rollout/backup-first'
+import { expectedRelease, readUsableReleases } from '@windlass/rollout/history'
+import type { DeployResult, Preparation, ReleaseIntent, WantedRelease } from '@windlass/rollout/release-context'
+import { type ReleaseOptions, releaseIntent } from '@windlass/rollout/release-intent'
+import { heldPodsOf } from '@windlass/rollout/unused-changes'
+import { parseStack } from '@windlass/stack/stack'
+import type { CommandContext } from '../command.ts'
+import type { OpenedTarget } from '../target/opened-target.ts'
+import { tryCopies } from './copies-access.ts'
+import { heldPodsInWords } from './held-pods.ts'
+import { lossWarnings, sayWarningLines } from './loss-warnings.ts'
+import { cancelUpgrade } from './upgrade/cancel-upgrade.ts'
+
+interface ReleasePlace {
+  readonly target: OpenedTarget
+  readonly context: CommandContext
+  readonly flags: { readonly backup?: boolean; readonly cancelUpgrade?: boolean | undefined }
+  /** Shows what the release waits for before it begins. */
+  readonly say: (line: string) => void
+}
+
+/**
+ * Returns a function that makes the intent of a release, with the precautions that every release of a stack has. The
+ * namespace, its quota and its limits are left out if others manage them.
+ */
+export async function releaseOn(
+  place: ReleasePlace,
+  wanted: WantedRelease,
+): Promise<(options: ReleaseOptions) => ReleaseIntent> {
+  const { target, context, flags, say } = place
+  const signal = context.interruption.drain
+  const readRunning = async () =>
+    expectedRelease((await readUsableReleases({ records: target.records, signal })).releases)?.rendered
+  const permitted = await target.leaveForeignBounds?.(wanted.rendered, readRunning, signal)
+  const rendered = permitted?.rendered ?? wanted.rendered
+  const warnings = [...(wanted.warnings ?? []), ...(permitted?.warnings ?? [])]
+  const stack = wanted.description === null ? undefined : parseStack(wanted.description)
+  const cancel: Preparation = ({ isDryRun }) => (isDryRun ? undefined : cancelUpgrade(place))
+  const preparations = [
+    ...(stack ? [lossWarnings(stack, (text) => sayWarningLines([text], context))] : []),
+    ...(stack && flags.backup !== false ? [tryCopies, backupFirst] : []),
+    ...(flags.cancelUpgrade ? [cancel] : []),
+  ]
+  return (options) => releaseIntent({ ...wanted, rendered, warnings }, { ...options, preparations, say })
+}
+
+/** Adds to the result of a release what its target has to say. */
+export async function withTargetNotes(
+  result: DeployResult,
+  target: OpenedTarget,
+  context: CommandContext,
+): Promise<DeployResult> {
+  const signal = context.interruption.drain
+  // A deploy with changes starts a supervisor. If nothing changes, a killed supervisor must still be replaced.
+  if (result.state === 'unchanged') await target.supervise({ signal })
+  const givenBack = ['failed', 'rolled-back', 'rollback-failed'].includes(result.state) ? target.giveBack?.() : []
+  const notes = [
+    ...(givenBack ?? []),
+    ...(target.notes?.(context.directory, context.isBrief ? 'once' : 'per-replica') ?? []),
+  ]
+  const hasPassed = result.state === 'deployed' || result.state === 'unchanged'
+  const held = hasPassed ? await heldPodsOf(result.plan.rendered, target, signal) : []
+  const plan = held.length > 0 ? { ...result.plan, heldPods: held } : result.plan
+  if (result.state !== 'planned' && result.state !== 'unchanged')
+    return { ...result, plan, remarks: [...(result.remarks ?? []), ...notes] }
+  const remarks = [...(target.remarks?.() ?? []), ...notes, ...(held.length > 0 ? [heldPodsInWords(held)] : [])]
+  return { ...result, plan: { ...plan, warnings: [...plan.warnings, ...remarks] } }
+}

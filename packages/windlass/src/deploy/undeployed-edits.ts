@@ -1,0 +1,137 @@
+import { statSync } from 'node:fs'
+import { relative, resolve } from 'node:path'
+import { isCodedError } from '@windlass/errors/coded-error'
+import type { Release } from '@windlass/rollout/release'
+import { outputNamesOf } from '@windlass/stack/job-outputs'
+import { withRunningDefaults } from '@windlass/stack/running-defaults'
+import { parseStack, type Stack } from '@windlass/stack/stack'
+import { comparableDescription } from '@windlass/stack/without-folders'
+import { canonicalJson } from '@windlass/target/canonical-json'
+import type { CommandContext } from '../command.ts'
+import { readComposeProjects, withUnreadProjects } from '../load/compose-projects.ts'
+import { type Running, type RunningFlags, readRunning } from '../load/running-release.ts'
+import { stackFileHere } from '../load/stack-file.ts'
+import { loadWanted } from '../load/wanted-stack.ts'
+import type { OpenedTarget } from '../target/opened-target.ts'
+import { type CheckoutStanding, checkoutStanding } from './checkout-standing.ts'
+
+/**
+ * Lists the files whose edits the running release lacks: the stack file; on this machine code, compose files and mounted files;
+ * on a cluster build contexts, manifests, charts and secret files. It is much cheaper than a plan.
+ * What cannot be read is left out.
+ */
+export async function undeployedEdits(
+  flags: RunningFlags,
+  target: OpenedTarget,
+  context: CommandContext,
+): Promise<readonly string[]> {
+  const running = await readRunning(target, context.interruption.drain)
+  const standing = await checkoutStanding(flags.file ?? stackFileHere(context), running, context)
+  return editsSince({ ...running, standing }, flags, context)
+}
+
+/** Lists the same files as {@link undeployedEdits}, for a release that has already been compared with the checkout. */
+export async function editsSince(
+  { target, release, standing }: Running & { readonly standing: CheckoutStanding | undefined },
+  flags: RunningFlags,
+  context: CommandContext,
+): Promise<readonly string[]> {
+  if (!release?.description) return []
+  // The differences may be the edits of others.
+  if (standing?.relation === 'ahead' || standing?.relation === 'unknown') return []
+  const searches = [editedStackFile(release, flags, context)]
+  if (target.place === undefined) searches.push(editedComposeFiles(release, target, context), editedCode(context))
+  else searches.push(editedSources(release, { flags, target }, context))
+  const found = await foundBy(searches)
+  return [...new Set(found.map((path) => relative(context.directory, path) || 'this folder'))]
+}
+
+async function foundBy(searches: readonly Promise<readonly string[]>[]): Promise<readonly string[]> {
+  return (await Promise.allSettled(searches)).flatMap((one) => (one.status === 'fulfilled' ? one.value : []))
+}
+
+async function editedCode({ home }: CommandContext): Promise<readonly string[]> {
+  return (await import('@windlass/local/edited-files')).editedFiles(home)
+}
+
+/** A large build context or the repository of a chart must not hold the command up for longer. */
+const sourcesMs = 5_000
+
+async function editedSources(
+  release: Release,
+  { flags: { file, env }, target }: { readonly flags: RunningFlags; readonly target: OpenedTarget },
+  context: CommandContext,
+): Promise<readonly string[]> {
+  if (file === undefined || file === '-') return []
+  const { editedContexts, editedObjects, editedSecrets } = await import('./edited-sources.ts')
+  const { stack: wanted } = await loadWanted({ file, env, isSourceOptional: true }, context)
+  const compared = { wanted, running: parseStack(release.description) }
+  const drain = AbortSignal.any([context.interruption.drain, AbortSignal.timeout(sourcesMs)])
+  const render = async (stack: Stack) => (await import('../load/read-sources.ts')).readSourcesAt(stack, target, drain)
+  const renderWithSecrets = async () => {
+    const { renderStack } = await import('@windlass/render/render-stack')
+    return target.prepare(await renderStack(compared.running), { missing: 'keep', signal: drain })
+  }
+  return foundBy([
+    editedSecrets(release.rendered, (path) => mayBeNewer(path, release), renderWithSecrets),
+    editedContexts(compared, { ...context, interruption: { ...context.interruption, drain } }),
+    editedObjects(compared, (path) => mayBeNewer(path, release), render),
+  ])
+}
+
+async function editedStackFile(
+  release: Release,
+  flags: RunningFlags,
+  context: CommandContext,
+): Promise<readonly string[]> {
+  const file = flags.file ?? stackFileHere(context)
+  if (file === undefined || file === '-') return []
+  const path = resolve(context.directory, file)
+  const running = parseStack(release.description)
+  const isNewer = mayBeNewer(path, release)
+  // A deploy that ends after the release of its jobs has not added the components that use their outputs.
+  const mayBeHalfway = Object.values(running.components).some((component) => outputNamesOf(component).length > 0)
+  if (!isNewer && !mayBeHalfway) return []
+  try {
+    const { stack } = await loadWanted({ file, env: flags.env ?? running.environment, isSourceOptional: true }, context)
+    const wanted = stack.unwritten ? withRunningDefaults(stack, running, Date.now()) : stack
+    const hasEdits = isNewer
+      ? hasOtherSettings(comparableDescription(wanted), comparableDescription(running))
+      : Object.keys(wanted.components).some((name) => !(name in running.components))
+    return stack.name === running.name && hasEdits ? [path] : []
+  } catch (error) {
+    // No release was made from a file that is invalid.
+    if (isNewer && isCodedError(error, 'STACK_INVALID')) return [path]
+    throw error
+  }
+}
+
+/** A deploy adds what it reads from their files to components of these kinds. */
+const completedKinds = ['compose', 'manifests', 'chart']
+
+function hasOtherSettings(wanted: Stack, running: Stack): boolean {
+  return Object.keys({ ...wanted.components, ...running.components }).some((name) => {
+    const [next, now] = [Object(wanted.components[name]), Object(running.components[name])]
+    // A deploy gives a digest to the images that it builds or keeps.
+    const isBuilt = String(now.image).includes('@') && !String(next.image).includes('@')
+    return Object.keys(completedKinds.includes(next.kind) ? next : { ...next, ...now })
+      .filter((key) => !(isBuilt && key === 'image'))
+      .some((key) => canonicalJson(next[key] ?? null) !== canonicalJson(now[key] ?? null))
+  })
+}
+
+async function editedComposeFiles(
+  release: Release,
+  target: OpenedTarget,
+  context: CommandContext,
+): Promise<readonly string[]> {
+  const running = parseStack(release.description)
+  const { stack, paths } = await readComposeProjects(withUnreadProjects(running, undefined), context, target.hide)
+  const isSame = canonicalJson(stack.components) === canonicalJson(running.components)
+  return isSame ? [] : paths.filter((path) => mayBeNewer(path, release))
+}
+
+/** Flags and variables also make a release differ from its files, so an untouched file counts only after a rollback. */
+function mayBeNewer(path: string, { intent, createdAtMs }: Release): boolean {
+  return intent.kind === 'rollback' || statSync(path).mtimeMs > createdAtMs
+}

@@ -1,0 +1,162 @@
+import { CodedError, isCodedError } from '@windlass/errors/coded-error'
+import { systemClock as clock } from '@windlass/facts/clock'
+import { haltHeightIn } from '@windlass/rollout/chain-gate'
+import { checkNewPrograms, wouldCancel } from '@windlass/rollout/halt-rules'
+import { HaltWatch } from '@windlass/rollout/halt-watch'
+import { readUsableReleases } from '@windlass/rollout/history'
+import {
+  fitsRelease,
+  hasBegun,
+  type PreparedUpgrade,
+  readPreparedUpgrade,
+  removePreparedUpgrade,
+  withUpgrades,
+} from '@windlass/rollout/prepared-upgrade'
+import type { Release } from '@windlass/rollout/release'
+import type { DeployResult } from '@windlass/rollout/release-context'
+import { withUnverifiedChecks } from '@windlass/rollout/verdict-schema'
+import { lockedError } from '@windlass/rollout/with-lock'
+import type { Stack } from '@windlass/stack/stack'
+import { usageError } from '../../command.ts'
+import { stackFileHere } from '../../load/stack-file.ts'
+import type { DeployOptions } from '../deploy-stack.ts'
+import { interruptUpgrade, lockingWatcher } from './cancel-upgrade.ts'
+import { unchangedPrograms, uncheckedPrograms } from './custom-chains.ts'
+import { cannotPrepare, preparableHeight, prepareUpgrade, type Upgrades } from './prepare-upgrade.ts'
+
+type Deploy = (options: DeployOptions) => Promise<DeployResult>
+
+export type UpgradingResult = DeployResult & {
+  /** When the whole deploy began, with its builds and earlier releases. */
+  readonly startedAtMs?: number
+  /** The upgrade that the watcher is going to perform. */
+  readonly prepared?: {
+    readonly height: number
+    readonly components: readonly string[]
+    readonly notes: readonly string[]
+  }
+}
+
+/**
+ * Deploys a stack whose upgrade at a halt height may be left to the watcher: because of `--at-halt`, or because one is prepared
+ * already. Then `deploy` gets the stack without that upgrade, which is prepared on top of the result.
+ */
+export async function deployAroundUpgrade(options: DeployOptions, deploy: Deploy): Promise<UpgradingResult> {
+  const { stack, target, flags, context } = options
+  const hasCustomChain = Object.values(stack.components).some((one) => one.kind === 'chain' && one.facts)
+  const stored = { records: target.records, signal: context.interruption.drain }
+  if (flags.cancelUpgrade && !flags.dryRun) await interruptUpgrade(options)
+  const found = hasCustomChain && !flags.cancelUpgrade ? await readPreparedUpgrade(stored) : undefined
+  if (found === undefined && !flags.atHalt) return deploy(options)
+  const { releases } = await readUsableReleases(stored)
+  const waiting = found && !hasBegun(found, releases) ? found : undefined
+  const watcher = found && !waiting && !flags.dryRun ? await lockingWatcher(options) : undefined
+  if (watcher !== undefined) throw await lockedError(watcher, { target, signal: stored.signal })
+  const described = upgradesAhead(stack, releases)
+  if (flags.atHalt && !waiting && Object.keys(described).length === 0) refusePassedUpgrade(stack)
+  if (flags.atHalt || (waiting && !(await isDue(options, waiting, described))))
+    return deployAndPrepare(options, deploy, { described, waiting })
+  const result = await deploy(options)
+  if (result.state === 'deployed') await removePreparedUpgrade(stored)
+  return result
+}
+
+async function deployAndPrepare(
+  options: DeployOptions,
+  deploy: Deploy,
+  { described, waiting }: { readonly described: Upgrades; readonly waiting: PreparedUpgrade | undefined },
+): Promise<UpgradingResult> {
+  const { stack, flags } = options
+  const upgrades = { ...(waiting && keptUpgrades(options, waiting, described)), ...described }
+  const components = Object.keys(upgrades)
+  const height = preparableHeight(stack, upgrades)
+  checkNewPrograms(stack, options.target)
+  const now = {
+    ...options,
+    stack: withUpgrades(stack, Object.fromEntries(Object.keys(described).map((name) => [name, undefined]))),
+  }
+  if (flags.atHalt) await refuseEarlyChanges(now, deploy, components)
+  const result = await deploy(now)
+  const prepared = { height, components, notes: [] }
+  if (result.state === 'planned') return { ...result, prepared }
+  if (result.state === 'failed' && waiting && (await isDue(options, waiting, upgrades))) {
+    const why = `The nodes have reached the upgrade at height ${height}, where their old program stops. The watcher performs it now; \`windlass health\` shows the result.`
+    return { ...result, remarks: [why, ...(result.remarks ?? [])], verdict: { ...result.verdict, next: [] } }
+  }
+  if (!['deployed', 'unchanged', 'applied'].includes(result.state)) return result
+  const isUntouched = waiting && Object.keys(described).length === 0 && fitsRelease(waiting, result.release.rendered)
+  if (isUntouched) return { ...result, prepared }
+  const backup = flags.atHalt ? flags.backup !== false : waiting?.backsUp !== false
+  try {
+    const notes = await prepareUpgrade({ ...options, flags: { ...flags, backup } }, result.release, upgrades)
+    return {
+      ...result,
+      verdict: withUnverifiedChecks(result.verdict, [...(await unchangedPrograms(stack)), ...uncheckedPrograms(stack)]),
+      prepared: { ...prepared, notes },
+    }
+  } catch (cause) {
+    if (!isCodedError(cause) || result.state === 'unchanged') throw cause
+    const message = `Release ${result.release.number} runs, but without a newly prepared upgrade. ${cause.message}`
+    throw new CodedError(cause.code, message, { hint: cause.hint.replace('Nothing was changed. ', ''), cause })
+  }
+}
+
+function refusePassedUpgrade({ components }: Stack): void {
+  for (const [name, component] of Object.entries(components))
+    if (component.kind === 'chain' && component.upgrade)
+      throw cannotPrepare(
+        `${name} has reached height ${component.upgrade.height} already`,
+        'Deploy without --at-halt. Once the upgrade is done, move its program to the component, and remove `upgrade`.',
+      )
+}
+
+function upgradesAhead({ components }: Stack, releases: readonly Release[]): Upgrades {
+  const ahead = Object.entries(components).flatMap(([name, component]) => {
+    const upgrade = component.kind === 'chain' ? component.upgrade : undefined
+    const isReached = releases.some(({ rendered }) => haltHeightIn(rendered, name) === upgrade?.height)
+    return upgrade === undefined || isReached ? [] : [[name, upgrade] as const]
+  })
+  return Object.fromEntries(ahead)
+}
+
+/** Whether the chain is at the height of the stack file, so that this command performs the upgrade itself. */
+async function isDue(
+  { target, context, flags }: DeployOptions,
+  { height, rendered }: PreparedUpgrade,
+  described: Upgrades,
+): Promise<boolean> {
+  if (!Object.values(described).some((upgrade) => upgrade.height === height)) return false
+  const signal = context.interruption.drain
+  const watch = new HaltWatch({ height, workloads: rendered.workloads })
+  const { state } = await watch.look({ target, clock, signal }, await target.observe({ isQuick: true, signal }))
+  if (state === 'unknown') return flags.acceptConsensusRisk === true
+  return state === 'pass' || (watch.bestHeight ?? 0) >= height - 1
+}
+
+/** A stack file must name the prepared upgrade. The description of a release, which `set` changes, never does. */
+function keptUpgrades(
+  { intent, flags, context }: DeployOptions,
+  waiting: PreparedUpgrade,
+  described: Upgrades,
+): Upgrades {
+  const hasFile = intent.kind === 'deploy' && (flags.file ?? stackFileHere(context)) !== undefined
+  const dropped = Object.keys(waiting.settings).find(
+    (name) => hasFile && (flags.component?.includes(name) ?? true) && !Object.hasOwn(described, name),
+  )
+  if (dropped === undefined) return waiting.settings as Upgrades
+  throw wouldCancel(waiting, `the stack file gives ${dropped} no \`upgrade\``, 'Add it again')
+}
+
+/** Someone who writes `--at-halt` does not expect the nodes to change now, and the old program may not bear the change. */
+async function refuseEarlyChanges(now: DeployOptions, deploy: Deploy, components: readonly string[]): Promise<void> {
+  if (now.flags.wait === false) throw usageError('--at-halt needs a verified release.', 'Omit --wait false.')
+  const { plan } = await deploy({ ...now, flags: { ...now.flags, dryRun: true } })
+  const early = plan.operations.find(
+    ({ kind, component }) => kind === 'replace-replica' && components.includes(component),
+  )
+  if (early === undefined) return
+  throw cannotPrepare(
+    `${early.component} would restart now, because ${early.reason}`,
+    'Nothing was changed. Deploy its other changes first, without `upgrade`. What only the new program needs belongs in `upgrade.args`.',
+  )
+}

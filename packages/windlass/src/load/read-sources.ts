@@ -1,0 +1,113 @@
+import type { Capabilities } from '@windlass/cluster/capabilities'
+import type { ClusterTarget } from '@windlass/cluster/cluster-target'
+import { continuedChart, withFormerChartNames } from '@windlass/render/chart-identity'
+import type { ChartObject } from '@windlass/render/chart-objects'
+import { namespaceOf } from '@windlass/render/object/context'
+import { isSecret, sourceObjects } from '@windlass/render/source-objects'
+import { latestRelease, readRecentReleases } from '@windlass/rollout/history'
+import type { Component, ComponentOf } from '@windlass/stack/component'
+import { withFormerRules } from '@windlass/stack/namespace-rules'
+import { recordAt } from '@windlass/stack/path'
+import { invalidStack } from '@windlass/stack/problem'
+import { parseStack, type Stack, stackSchema } from '@windlass/stack/stack'
+import { storedValuesAnnotation } from '@windlass/target/resource'
+import type { OpenedTarget } from '../target/opened-target.ts'
+import { readManifestFiles } from './manifest-files.ts'
+import { renderChart } from './render-charts.ts'
+
+interface SourceOptions {
+  /** Description of the former release. */
+  readonly former?: unknown
+  /** Asks the cluster for which charts are rendered, if there is one. */
+  readonly capabilities?: ((signal: AbortSignal) => Promise<Capabilities>) | undefined
+  /** The namespace in which the objects will run. Without it, the values of Secrets are left out for good. */
+  readonly cluster?: { readonly [Part in 'existing' | 'storedValues']?: ClusterTarget[Part] } | undefined
+  /** Gets the warnings about the generated values of charts. */
+  readonly warn?: (warnings: readonly string[]) => void
+  readonly signal: AbortSignal
+}
+
+/** Whether the objects of a component have yet to be read from its files. */
+function isUnread(component: Component): component is ComponentOf<'manifests' | 'chart'> {
+  return (component.kind === 'chart' || component.kind === 'manifests') && component.objects === undefined
+}
+
+/**
+ * The stack with the objects of its manifests and charts. A component that already has objects keeps them, so that `set`
+ * and a rollback need no files. Throws `STACK_INVALID` with the problems of the files, and what {@link renderChart} throws.
+ */
+export async function readSources(described: Stack, options: SourceOptions): Promise<Stack> {
+  const { signal } = options
+  const stored = stackSchema.safeParse(options.former).data
+  const stack = withFormerChartNames(withFormerRules(described, stored), stored)
+  const unread = Object.values(stack.components).filter(isUnread)
+  if (unread.length === 0) return stack
+  const former = options.former ? parseStack(options.former) : undefined
+  const capabilities = unread.some(({ kind }) => kind === 'chart') ? await options.capabilities?.(signal) : undefined
+  const entries = Object.entries(stack.components).map(async ([name, component]): Promise<[string, Component]> => {
+    if (!isUnread(component)) return [name, component]
+    if (component.kind === 'manifests') {
+      const objects = await manifestObjects(component, namespaceOf(stack), signal)
+      return [name, { ...component, objects: await withValuesApart(objects, options) }]
+    }
+    const before = await formerChart(former?.components[continuedChart(stack, name, former) ?? name], options)
+    const existing = options.cluster?.existing
+    const chart = await renderChart({
+      stack,
+      name,
+      component,
+      before,
+      capabilities,
+      existing,
+      warn: options.warn,
+      signal,
+    })
+    // The releases of other charts have always contained their Secrets.
+    const isApart = chart.isGuest || chart.chains !== undefined || chart.valuesFiles !== undefined
+    return [name, isApart ? { ...chart, objects: await withValuesApart(chart.objects, options) } : chart]
+  })
+  return { ...stack, components: Object.fromEntries(await Promise.all(entries)) }
+}
+
+/** {@link readSources} for a command that changes nothing, and that works without the right to read Secrets and records. */
+export async function readSourcesAt(stack: Stack, target: OpenedTarget, signal: AbortSignal): Promise<Stack> {
+  const { capabilities, records } = target
+  const releases = await readRecentReleases({ records, signal }).catch(() => signal.throwIfAborted())
+  const former = releases && latestRelease(releases)?.description
+  return readSources(stack, { former, capabilities, cluster: releases ? target : undefined, signal })
+}
+
+async function manifestObjects({ path = [] }: ComponentOf<'manifests'>, namespace: string, signal: AbortSignal) {
+  const files = await readManifestFiles([path].flat(), signal)
+  const { objects, problems } = sourceObjects(files.documents, namespace)
+  const all = [...files.problems, ...problems]
+  if (all.length > 0) throw invalidStack(all)
+  return objects.map(({ value }) => value)
+}
+
+/** The objects, where each Secret names the place of its values instead of containing them. */
+function withValuesApart(objects: readonly ChartObject[], { cluster, signal }: SourceOptions): Promise<ChartObject[]> {
+  const separated = objects.map(async (object) => {
+    if (!isSecret(object) || object['data'] === undefined) return object
+    const { data, metadata, ...secret } = object
+    const store = await cluster?.storedValues?.nameOf(metadata.name, data as Record<string, string>, signal)
+    // An object that was copied from a cluster has its values here too.
+    const { 'kubectl.kubernetes.io/last-applied-configuration': _, ...written } = recordAt(metadata, ['annotations'])
+    const annotations = { ...written, [storedValuesAnnotation]: store ?? 'none' }
+    return { ...secret, metadata: { ...metadata, annotations } }
+  })
+  return Promise.all(separated)
+}
+
+/** A chart of the former release as it was rendered, with the values of its Secrets. */
+async function formerChart(component: Component | undefined, { cluster, signal }: SourceOptions) {
+  if (component?.kind !== 'chart' || component.objects === undefined) return undefined
+  const objects = component.objects.map(async (object): Promise<ChartObject> => {
+    const { [storedValuesAnnotation]: store, ...annotations } = recordAt(object, ['metadata', 'annotations'])
+    if (store === undefined) return object as ChartObject
+    const { annotations: _, ...metadata } = object.metadata
+    const filled = (await cluster?.storedValues?.filled(object, signal)) ?? object
+    return { ...filled, metadata: Object.keys(annotations).length === 0 ? metadata : { ...metadata, annotations } }
+  })
+  return { ...component, objects: await Promise.all(objects) }
+}

@@ -1,0 +1,57 @@
+import { hostname, userInfo } from 'node:os'
+import { systemClock } from '@windlass/facts/clock'
+import { type CommandContext, usageError } from '../command.ts'
+import type { RolloutReporter } from '../reporters/rollout/rollout-reporter.ts'
+import type { OpenedTarget } from '../target/opened-target.ts'
+
+/** A command without `--timeout` waits this long for routine work of the watcher. */
+const defaultWatcherWaitSeconds = 600
+
+/**
+ * Returns the context in which a command deploys, removes or verifies. The holder of the lock is named in words that colleagues
+ * recognise: `windlass deploy by sam on build-3 (process 4711)`.
+ */
+export function procedureOf(
+  command: string,
+  target: OpenedTarget,
+  context: CommandContext,
+  { emit }: Pick<RolloutReporter, 'emit'>,
+) {
+  const holder = `windlass ${command} by ${currentUser()} (process ${process.pid})`
+  const { observeSeconds, isStrict, cutShort } = context.verification ?? {}
+  const observe = {
+    defaultMs: defaultObserveSeconds(context) * 1_000,
+    chosenMs: observeSeconds === undefined ? undefined : observeSeconds * 1_000,
+    isRequired: isStrict || observeSeconds !== undefined,
+    // Nothing serves between the steps of a failover.
+    urgent: command === 'failover' ? 'a failover' : undefined,
+    cutShort,
+  }
+  const signal = context.interruption.drain
+  const watcherWaitMs = (context.timeoutSeconds ?? defaultWatcherWaitSeconds) * 1_000
+  return { target, clock: systemClock, signal, emit, holder, watcherWaitMs, deadlines: target.deadlines, observe }
+}
+
+/** Returns a reporter for a step that runs no plan, and so can only be delayed by the lock. */
+export function delayReporter({ terminal, format }: CommandContext): Pick<RolloutReporter, 'emit'> {
+  return {
+    emit(event) {
+      if (event.type === 'plan-delayed')
+        terminal.stderr.write(`${format === 'json' ? JSON.stringify(event) : event.reason}\n`)
+    },
+  }
+}
+
+function defaultObserveSeconds({ environment }: CommandContext): number {
+  const text = environment.WINDLASS_OBSERVE_SECONDS || '20'
+  if (/^\d+$/.test(text)) return Number(text)
+  throw usageError(
+    `WINDLASS_OBSERVE_SECONDS is \`${text}\`, which is not a whole number.`,
+    'Set it to a number of seconds, or unset it.',
+  )
+}
+
+/** `sam on build-3` */
+export function currentUser(): string {
+  return `${userInfo().username} on ${hostname()}`
+}

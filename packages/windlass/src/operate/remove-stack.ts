@@ -1,0 +1,73 @@
+import { type RemoveResult, removeRelease } from '@windlass/rollout/remove-release'
+import { type CommandContext, type CommandResult, type ExitCode, exitCode } from '../command.ts'
+import { chooseReporter } from '../reporters/rollout/choose-reporter.ts'
+import type { OpenedTarget } from '../target/opened-target.ts'
+import { procedureOf } from './procedure.ts'
+
+const exitCodes: Readonly<Record<RemoveResult['state'], ExitCode>> = {
+  unchanged: exitCode.done,
+  removed: exitCode.done,
+  failed: exitCode.failed,
+  interrupted: exitCode.interrupted,
+}
+
+/** Drains and stops the release on a target, showing the progress. Leaves a namespace that others manage as it is. */
+export async function removeStack(options: {
+  readonly target: OpenedTarget
+  readonly command: string
+  readonly environment: string
+  readonly volumes: 'keep' | 'delete'
+  readonly signal: AbortSignal
+  readonly context: CommandContext
+}): Promise<CommandResult> {
+  const { target, command, environment, volumes, signal, context } = options
+  using reporter = await chooseReporter(context)
+  const remains = target.remains?.()
+  const result = await removeRelease({
+    ...procedureOf(command, target, context, reporter),
+    volumes,
+    environment,
+    signal,
+    findForeign: target.foreignBounds,
+  })
+  const left = exitCodes[result.state] === exitCode.done ? (remains?.(volumes) ?? []) : []
+  return {
+    exitCode: exitCodes[result.state],
+    data: {
+      target: target.description,
+      state: result.state,
+      verdict: result.verdict,
+      volumes,
+      left: left.length > 0 ? left : undefined,
+      warning: result.state === 'removed' ? result.release.paragraph : undefined,
+    },
+    lines: left.length > 0 ? partialLines(left, volumes) : resultLines(result, volumes),
+  }
+}
+
+function partialLines(left: readonly string[], volumes: 'keep' | 'delete'): readonly string[] {
+  const [data, flag] = volumes === 'delete' ? ['deleted', ' --volumes'] : ['kept', '']
+  return [
+    `the services of the release are stopped, and their data is ${data}, but compose still has ${left.join(', ')}`,
+    `to remove these too, run \`docker compose --profile "*" down --remove-orphans${flag}\``,
+  ]
+}
+
+function resultLines(result: RemoveResult, volumes: 'keep' | 'delete'): readonly string[] {
+  const deleted = volumes === 'delete'
+  switch (result.state) {
+    case 'unchanged':
+      return [deleted ? 'nothing was running; any data that Windlass had kept here was deleted' : 'nothing was running']
+    case 'removed': {
+      const { paragraph } = result.release
+      return [
+        deleted ? 'everything was stopped, and the data was deleted' : 'everything is stopped; the data is kept',
+        ...(paragraph === undefined ? [] : [`warning: ${paragraph}`]),
+      ]
+    }
+    case 'failed':
+      return [result.release.paragraph ?? result.failure.detail]
+    case 'interrupted':
+      return ['interrupted; run the command again to stop the rest']
+  }
+}

@@ -1,0 +1,66 @@
+import { systemClock } from '@windlass/facts/clock'
+import type { ReleaseHealth } from '@windlass/rollout/health'
+import { overviewOf } from '@windlass/rollout/overview'
+import { statusOf } from '@windlass/rollout/status'
+import type { CommandContext } from '../command.ts'
+import { commandWords } from '../load/command-words.ts'
+import { type RunningFlags, stackOfRunning } from '../load/running-release.ts'
+import { briefStatusLines } from '../reporters/brief-status.ts'
+import { liveScreen } from '../reporters/rollout/live-screen.ts'
+import { healthLines, statusLines } from '../reporters/status-lines.ts'
+import { fitLines } from '../reporters/text-layout.ts'
+import type { OpenedTarget } from '../target/opened-target.ts'
+import type { Output } from '../terminal.ts'
+
+/** The target does not report new heights, so the status is polled. */
+const refreshIntervalMs = 1_000
+
+/**
+ * Shows the status until `signal` aborts: a live table on a terminal, otherwise each change of health. With `supervising`
+ * it also ends when another command has stopped the release.
+ */
+export async function showUntil(options: {
+  readonly target: OpenedTarget
+  readonly context: CommandContext
+  /** Suggested commands repeat these flags. */
+  readonly flags?: RunningFlags
+  readonly signal: AbortSignal
+  readonly output: Output
+  /** Text that says how to end the view and what else that does. */
+  readonly ending: string
+  /** Whether this command replaces a killed supervisor of the release. */
+  readonly supervising?: boolean
+}): Promise<void> {
+  const { target, context, signal, output, ending, flags = {}, supervising = false } = options
+  const screen = output.isTerminal && context.format === 'text' ? liveScreen(output) : undefined
+  let shown = ''
+  try {
+    const words =
+      screen && context.isBrief ? commandWords(flags, await stackOfRunning(flags, target, context), context) : undefined
+    while (!signal.aborted) {
+      if (supervising) await target.supervise({ signal })
+      const asking = { target, clock: systemClock, signal, sparesRoutes: true }
+      const overview = words && (await overviewOf(asking))
+      const report = overview ?? (await statusOf(asking))
+      const lines = words && overview ? briefStatusLines(overview, words) : statusLines(report)
+      if (screen !== undefined) screen.draw(['', ...fitLines(lines, output.stream.columns), '', ending])
+      else {
+        const news = healthNews(report.health, context.format)
+        if (news !== shown) output.write(`${news}\n`)
+        shown = news
+      }
+      if (supervising && report.health.release === undefined && report.replicas.length === 0) return
+      await systemClock.sleep({ ms: refreshIntervalMs, signal })
+    }
+  } catch (error) {
+    if (!signal.aborted) throw error
+  } finally {
+    screen?.keep()
+  }
+}
+
+function healthNews(health: ReleaseHealth, format: CommandContext['format']): string {
+  const { state, release, reasons } = health
+  if (format === 'json') return JSON.stringify({ type: 'health', state, release, reasons })
+  return healthLines(health).join('\n')
+}

@@ -1,0 +1,66 @@
+import type { RolloutEvent } from '@windlass/rollout/rollout-event'
+import { failed, verified, withUnverifiedChecks } from '@windlass/rollout/verdict-schema'
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { ofNode } from '../../../testing/of-node.ts'
+import { recordedTerminal } from '../../../testing/recorded-terminal.ts'
+import { failureLines, successLines } from '../brief-result.ts'
+import { briefReporter } from './brief-reporter.ts'
+import { plainReporter } from './plain-reporter.ts'
+
+beforeEach(() => void vi.useFakeTimers())
+afterEach(() => void vi.useRealTimers())
+
+const started: RolloutEvent = { type: 'operation-started', ...ofNode, reason: 'node must be ready' }
+
+test('a pipe gets a sign of life while something is awaited', () => {
+  const { terminal, stderr } = recordedTerminal()
+  using reporter = briefReporter(terminal)
+  reporter.emit(started)
+  vi.advanceTimersByTime(40_000)
+  reporter.emit({ type: 'operation-finished', ...ofNode, tookMs: 0 })
+  vi.advanceTimersByTime(60_000)
+  expect(stderr()).toBe(
+    '  waiting for node (10 s): node must be ready\n  waiting for node (35 s): node must be ready\n',
+  )
+})
+
+test('a terminal gets one line, which makes room for a warning', () => {
+  const { terminal, stderr } = recordedTerminal()
+  using reporter = briefReporter({ ...terminal, stderr: { ...terminal.stderr, isTerminal: true } })
+  reporter.emit(started)
+  vi.advanceTimersByTime(2_000)
+  expect(stderr()).toMatch(/^[^\n]*waiting for node \(2 s\)[^\n]*$/)
+  reporter.emit({ type: 'plan-started', stage: 'rollback', operations: 1, warnings: ['A key stays.'], atMs: 0 })
+  expect(stderr().split('\r\u001b[2K').at(-1)).toBe('warning: A key stays.\n')
+})
+
+test('trouble that does not fail the release is not called a failure with --verbose either', () => {
+  const { terminal, stderr } = recordedTerminal()
+  using reporter = plainReporter(terminal)
+  const failure = { cause: 'gate-failed' as const, detail: 'it hangs', ordinals: [], atMs: 0 }
+  reporter.emit({ type: 'operation-failed', ...ofNode, tookMs: 0, failure, isExcused: true })
+  expect(stderr()).toBe('core           node: in trouble, which does not fail this release: it hangs\n')
+})
+
+test('the log gives way to notes, but keeps its decisive line', () => {
+  const logLines = ['one', 'two', 'Error: no key', '  at main']
+  const parts = { summary: 'api-0 crashes.', quote: 'Error: no key' }
+  const verdict = { ...failed, cause: { kind: 'crash', what: 'api-0 crashes: Error: no key.', parts }, logLines }
+  const notes = Array.from({ length: 12 }, (_, index) => `Volume ${index} is kept.`)
+  expect(failureLines('Release 2', verdict, { notes })).toEqual([
+    'Release 2 failed: api-0 crashes.',
+    '  Error: no key',
+    'It is unknown what serves now.',
+    ...notes,
+  ])
+})
+
+test.each([
+  ['unknown', 'is complete, but not verified'],
+  ['route', 'is complete, but not verified'],
+  ['first-start', 'has passed its gates'],
+  ['kept-documents', 'is otherwise verified'],
+] as const)('with a doubt of the kind %s, a release %s', (kind, words) => {
+  const verdict = withUnverifiedChecks(verified, [{ what: 'something was not seen', command: 'windlass verify', kind }])
+  expect(successLines('Release 2', verdict, { tookMs: 1_000 }).at(-1)).toBe(`Release 2 ${words} (1 s).`)
+})
