@@ -3,7 +3,7 @@
  * chain.
  */
 import { nodeMetrics } from '../packages/chain/src/schemas/node-metrics.ts'
-import { freePort, freePortRange } from '../packages/contract/testing/free-ports.ts'
+import { freePort, freePortRange } from '../packages/interfaces/testing/free-ports.ts'
 import { cpuSecondsBetween, MeasuredProgram, type Metrics, memoryMiB } from './measure/measured-program.ts'
 import { startNode } from './measure/node.ts'
 import type { Benchmark } from './measure/version.ts'

@@ -2,8 +2,8 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
-import { freePort } from '../packages/contract/testing/free-ports.ts'
 import { mainnetBlocks } from '../packages/detect/src/evaluate/evaluate.ts'
+import { freePort } from '../packages/interfaces/testing/free-ports.ts'
 import { MeasuredProgram } from './measure/measured-program.ts'
 import type { Benchmark } from './measure/version.ts'
 

@@ -1,8 +1,8 @@
 /** CPU time of a detector for transactions in a file and for predictions, and its memory. */
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { freePort } from '../packages/contract/testing/free-ports.ts'
 import { transactionMessages } from '../packages/detect/testing/transaction-messages.ts'
+import { freePort } from '../packages/interfaces/testing/free-ports.ts'
 import { cpuSecondsBetween, MeasuredProgram, type Metrics, memoryMiB } from './measure/measured-program.ts'
 import type { Benchmark } from './measure/version.ts'
 

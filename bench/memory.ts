@@ -5,7 +5,7 @@
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { nodeMetrics } from '../packages/chain/src/schemas/node-metrics.ts'
-import { freePort, freePortRange } from '../packages/contract/testing/free-ports.ts'
+import { freePort, freePortRange } from '../packages/interfaces/testing/free-ports.ts'
 import { MeasuredProgram } from './measure/measured-program.ts'
 import { startNode } from './measure/node.ts'
 import type { Benchmark } from './measure/version.ts'

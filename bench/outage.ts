@@ -5,7 +5,7 @@
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { freePort } from '../packages/contract/testing/free-ports.ts'
+import { freePort } from '../packages/interfaces/testing/free-ports.ts'
 import { runProgram } from './measure/run-program.ts'
 import { type Benchmark, programOf } from './measure/version.ts'
 

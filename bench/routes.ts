@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { freePortRange } from '../packages/contract/testing/free-ports.ts'
+import { freePortRange } from '../packages/interfaces/testing/free-ports.ts'
 import { type Benchmark, programOf } from './measure/version.ts'
 
 const routeCount = 30

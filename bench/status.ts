@@ -1,7 +1,7 @@
 /** CPU time of `status`, `health` and a `deploy` with nothing to do, for a chain, a job and a service on this machine. */
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { freePortRange } from '../packages/contract/testing/free-ports.ts'
+import { freePortRange } from '../packages/interfaces/testing/free-ports.ts'
 import { runProgram } from './measure/run-program.ts'
 import { type Benchmark, programOf } from './measure/version.ts'
 

@@ -24,9 +24,9 @@ import {
   readExposition,
   type Sample,
   writeExposition,
-} from '../packages/contract/testing/exposition.ts'
+} from '../packages/interfaces/testing/exposition.ts'
 
-const recordings = join(import.meta.dirname, '../packages/contract/src/fixtures/recordings')
+const recordings = join(import.meta.dirname, '../packages/interfaces/src/fixtures/recordings')
 const objectsFile = join(import.meta.dirname, 'record-exporters.yaml')
 const namespace = 'recorded'
 

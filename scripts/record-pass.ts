@@ -1,7 +1,7 @@
 /** record-pass.ts SUITE: records in scripts/ci/passes.json that a suite has just passed. */
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
-import { testSeed } from '../packages/contract/testing/generated-inputs.ts'
+import { testSeed } from '../packages/interfaces/testing/generated-inputs.ts'
 import { changedFiles } from './ci/checkout.ts'
 import { recordPass } from './ci/passes.ts'
 

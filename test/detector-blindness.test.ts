@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { withConsumers } from '../packages/detect/src/publish/whole-stream.ts'
 import {
   blindText,
   cannotMatchText,
@@ -6,8 +7,7 @@ import {
   type SourceStatus,
   type StreamStatus,
   streamStatusPath,
-} from '../packages/contract/src/stream-status.ts'
-import { withConsumers } from '../packages/detect/src/publish/whole-stream.ts'
+} from '../packages/interfaces/src/stream-status.ts'
 import { unseenHealth } from '../packages/rollout/src/findings/health.ts'
 import { chainRelease } from '../packages/rollout/testing/simulated-release.ts'
 import { simulate } from '../packages/rollout/testing/simulation.ts'

@@ -5,7 +5,6 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { json } from 'node:stream/consumers'
 import { expect, test } from 'vitest'
-import { testSeed } from '../packages/contract/testing/generated-inputs.ts'
 import { seededRandom } from '../packages/detect/src/models/random.ts'
 import { type ScanAlert, scan } from '../packages/detect/src/scan/scan.ts'
 import { hashOf, rpcBlock } from '../packages/detect/testing/rpc-blocks.ts'
@@ -13,6 +12,7 @@ import { runDetector, type Settings } from '../packages/detect/testing/running-d
 import { shop } from '../packages/detect/testing/small-chain.ts'
 import { temporaryDirectory } from '../packages/detect/testing/temporary-directory.ts'
 import { VaultChain, withdrawn } from '../packages/detect/testing/vault-chain.ts'
+import { testSeed } from '../packages/interfaces/testing/generated-inputs.ts'
 import { type Fault, FaultyProvider } from './harness/faulty-provider.ts'
 
 const seed = testSeed()

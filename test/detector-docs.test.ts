@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs'
 import { expect, test, vi } from 'vitest'
-import { alertKinds } from '../packages/contract/src/alerts/alert-choice.ts'
-import { forecastSeriesSchema } from '../packages/contract/src/stream-status.ts'
 import { detectors } from '../packages/detect/src/analyse/detectors/detectors.ts'
 import { Pipeline } from '../packages/detect/src/analyse/pipeline.ts'
 import { State } from '../packages/detect/src/store/state.ts'
+import { alertKinds } from '../packages/interfaces/src/alerts/alert-choice.ts'
+import { forecastSeriesSchema } from '../packages/interfaces/src/stream-status.ts'
 
 test('each kind of alert has one row in the runbook of the detector', () => {
   const page = readFileSync(new URL('../docs/detector/alerts.md', import.meta.url), 'utf8')

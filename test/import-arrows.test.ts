@@ -13,7 +13,7 @@ const root = join(import.meta.dirname, '..')
 const readsEnvironment = 'export const home = process.env.HOME\n'
 
 const rejectedImports = [
-  ['packages/errors/src/new.ts', '@windlass/contract/health'],
+  ['packages/errors/src/new.ts', '@windlass/interfaces/health'],
   ['packages/stack/src/new.ts', '@windlass/render/processes/render-processes'],
   ['packages/rollout/src/new.ts', '@windlass/local/local-target'],
   ['packages/rollout/src/new.ts', '@windlass/render/render-stack'],

@@ -28,7 +28,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     'schemas',
   ],
   cluster: ['.', 'backups', 'access', 'observe', 'change', 'checks', 'rights', 'readiness', 'state', 'pods', 'api'],
-  contract: ['alerts', 'chains', '.'],
+  interfaces: ['alerts', 'chains', '.'],
   data: ['data-tool', '.'],
   dashboard: ['read', 'decode', 'page', '.'],
   detect: ['.', 'evaluate', 'scan', 'publish', 'analyse', 'models', 'store', 'read', 'schemas'],

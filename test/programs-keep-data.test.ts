@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import fc from 'fast-check'
 import { expect, test, vi } from 'vitest'
-import { generatedInputs, testSeed } from '../packages/contract/testing/generated-inputs.ts'
+import { generatedInputs, testSeed } from '../packages/interfaces/testing/generated-inputs.ts'
 import { processesIn, supervisorProcess } from './harness/home-processes.ts'
 import { Place } from './harness/place.ts'
 

@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises'
-import { Program, type ProgramOptions } from '../../packages/contract/testing/program.ts'
+import { Program, type ProgramOptions } from '../../packages/interfaces/testing/program.ts'
 import { runProgram } from './run-program.ts'
 import { programOf, type Version } from './version.ts'
 

@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { freePortRange } from '../../packages/contract/testing/free-ports.ts'
+import { freePortRange } from '../../packages/interfaces/testing/free-ports.ts'
 import { MeasuredProgram } from './measured-program.ts'
 import type { Version } from './version.ts'
 

@@ -1,4 +1,4 @@
-import { streamStatusPath, streamStatusSchema } from '@windlass/contract/stream-status'
+import { streamStatusPath, streamStatusSchema } from '@windlass/interfaces/stream-status'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { askEntry, askEntryUntilThere, entryAddress } from './harness/ask-entry.ts'
 import { CommandPlace } from './harness/command-place.ts'

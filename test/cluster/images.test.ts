@@ -1,4 +1,4 @@
-import { streamStatusPath, streamStatusSchema } from '@windlass/contract/stream-status'
+import { streamStatusPath, streamStatusSchema } from '@windlass/interfaces/stream-status'
 import { expect, test } from 'vitest'
 import { handWrittenChain } from './fixtures/hand-written-chain.ts'
 import { handWrittenPod } from './fixtures/hand-written-program.ts'

@@ -1,4 +1,4 @@
-import { nodeStatusPath, nodeStatusSchema } from '@windlass/contract/node-status'
+import { nodeStatusPath, nodeStatusSchema } from '@windlass/interfaces/node-status'
 import { expect, test } from 'vitest'
 import { askEntryUntilThere } from './harness/ask-entry.ts'
 import { deployStack } from './harness/deployed-stack.ts'

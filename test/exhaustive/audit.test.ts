@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process'
 import { expect, inject, test } from 'vitest'
-import { testSeed } from '../../packages/contract/testing/generated-inputs.ts'
+import { testSeed } from '../../packages/interfaces/testing/generated-inputs.ts'
 import { image } from './audit/machine.ts'
 import { play } from './audit/play.ts'
 

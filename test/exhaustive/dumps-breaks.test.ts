@@ -2,7 +2,7 @@ import { mkdirSync, rmSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { freePort } from '../../packages/contract/testing/free-ports.ts'
+import { freePort } from '../../packages/interfaces/testing/free-ports.ts'
 import { backupIn, outputOf, requirePrograms, writeWatchedStack } from '../harness/backed-up-place.ts'
 import { Place } from '../harness/place.ts'
 

@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished } from 'vitest'
-import { freePortRange } from '../../packages/contract/testing/free-ports.ts'
+import { freePortRange } from '../../packages/interfaces/testing/free-ports.ts'
 import { chainId, createHomes, keyring, type NodeName, runMinid } from './cosmos-homes.ts'
 import type { Place } from './place.ts'
 

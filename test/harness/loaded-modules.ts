@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { Place } from './place.ts'
 
 /** Packages that commands need to read a stack. */
-export const describing = ['chain/src/schemas', 'detect/src/schemas', 'contract', 'errors', 'stack', 'windlass']
+export const describing = ['chain/src/schemas', 'detect/src/schemas', 'interfaces', 'errors', 'stack', 'windlass']
 /** Packages that commands need to access a target. */
 export const reaching = [...describing, 'local', 'data', 'facts', 'rollout', 'target']
 

@@ -1,6 +1,6 @@
 import { expect, inject, test } from 'vitest'
 import { createRandom } from '../../packages/chain/src/traffic/seeded-random.ts'
-import { testSeed } from '../../packages/contract/testing/generated-inputs.ts'
+import { testSeed } from '../../packages/interfaces/testing/generated-inputs.ts'
 import { clique, proofOfWork } from './harness/chains.ts'
 import { everyFault } from './harness/faults.ts'
 import { followReports, readChain } from './harness/final-blocks.ts'

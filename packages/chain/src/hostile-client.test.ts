@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process'
 import { readFile, writeFile } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
-import { freePortRange } from '@windlass/contract/testing/free-ports'
+import { freePortRange } from '@windlass/interfaces/testing/free-ports'
 import { attacks } from '@windlass/service/testing/hostile-client'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { fastRules, temporaryDirectory } from '../testing/start-test-node.ts'

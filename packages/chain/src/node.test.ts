@@ -1,4 +1,4 @@
-import { healthPaths } from '@windlass/contract/health'
+import { healthPaths } from '@windlass/interfaces/health'
 import { parseGwei } from 'viem'
 import { privateKeyToAccount } from 'viem/accounts'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'

@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { freePortRange } from '@windlass/contract/testing/free-ports'
+import { freePortRange } from '@windlass/interfaces/testing/free-ports'
 import { expect, test } from 'vitest'
 import { cliqueGenesis, cliqueSigners } from '../testing/clique-chain.ts'
 import { temporaryDirectory } from '../testing/start-test-node.ts'

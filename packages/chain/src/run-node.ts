@@ -1,11 +1,11 @@
 import { readFile } from 'node:fs/promises'
-import type { NodeStatus } from '@windlass/contract/node-status'
+import type { NodeStatus } from '@windlass/interfaces/node-status'
 import { readConfiguration } from '@windlass/service/configuration'
 import { createLogger } from '@windlass/service/logger'
 import { programSettingsSchema } from './node/program-settings.ts'
 import { startNode } from './node.ts'
 
-export type { NodeStatus } from '@windlass/contract/node-status'
+export type { NodeStatus } from '@windlass/interfaces/node-status'
 
 /** A node that runs in this process until it is disposed of. */
 export interface EmbeddedNode extends AsyncDisposable {

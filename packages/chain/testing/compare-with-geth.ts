@@ -8,7 +8,7 @@ import {
   hexToBytes,
   type PrefixedHexString,
 } from '@ethereumjs/util'
-import { testSeed } from '@windlass/contract/testing/generated-inputs'
+import { testSeed } from '@windlass/interfaces/testing/generated-inputs'
 import { expect, test } from 'vitest'
 import { developmentAccount } from '../src/development-account.ts'
 import { decodeBlock } from '../src/ledger/encoding/block-encoding.ts'

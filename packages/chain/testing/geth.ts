@@ -2,7 +2,7 @@ import { type ChildProcess, execFile, spawn, spawnSync } from 'node:child_proces
 import { once } from 'node:events'
 import { setTimeout as delay } from 'node:timers/promises'
 import { promisify } from 'node:util'
-import { freePort } from '@windlass/contract/testing/free-ports'
+import { freePort } from '@windlass/interfaces/testing/free-ports'
 
 /** Tests compare with go-ethereum if `geth` is on the PATH; otherwise `needsGeth` adds the reason to their names. */
 export const hasGeth = spawnSync('geth', ['--version']).status === 0

@@ -1,6 +1,6 @@
 import type { Block } from '@ethereumjs/block'
 import { bytesToHex } from '@ethereumjs/util'
-import type { ConsensusRules } from '@windlass/contract/consensus-rules'
+import type { ConsensusRules } from '@windlass/interfaces/consensus-rules'
 import type { ChainDefinition } from '../src/consensus/chain-definition.ts'
 import type { BrokenRule, ChainWeight, ConsensusEngine } from '../src/consensus/engine.ts'
 import { singleFork } from '../src/consensus/fork-schedule.ts'

@@ -1,4 +1,4 @@
-import type { WatchReport } from '@windlass/contract/watcher-report'
+import type { WatchReport } from '@windlass/interfaces/watcher-report'
 import { z } from 'zod'
 import type { BlockDetail, TransactionDetail, TransactionRow } from './chain-records.ts'
 import type { DashboardState, Rollout, SectionName } from './dashboard-state.ts'

@@ -1,4 +1,4 @@
-import type { SourceStatus, StreamStatus } from '@windlass/contract/stream-status'
+import type { SourceStatus, StreamStatus } from '@windlass/interfaces/stream-status'
 import type { BuildAttempt } from '@windlass/target/builds'
 import type { BlockSummary } from './chain-records.ts'
 

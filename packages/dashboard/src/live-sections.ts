@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises'
-import { createWakeup } from '@windlass/contract/wakeup'
 import { describeError } from '@windlass/errors/describe-error'
+import { createWakeup } from '@windlass/interfaces/wakeup'
 import type { DashboardSource } from './answers.ts'
 import type { DashboardState, SectionName } from './dashboard-state.ts'
 

@@ -1,4 +1,4 @@
-import type { WatchReport } from '@windlass/contract/watcher-report'
+import type { WatchReport } from '@windlass/interfaces/watcher-report'
 import type { DashboardSource } from '../src/answers.ts'
 import type { BlockDetail, BlockSummary, TransactionRow } from '../src/chain-records.ts'
 import type { Component, DashboardState, ShownAlert } from '../src/dashboard-state.ts'

@@ -1,4 +1,4 @@
-import { freePort } from '@windlass/contract/testing/free-ports'
+import { freePort } from '@windlass/interfaces/testing/free-ports'
 import { expect, test, vi } from 'vitest'
 import { runDetector, type Settings } from '../testing/running-detector.ts'
 import { temporaryDirectory } from '../testing/temporary-directory.ts'

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
-import { version } from '@windlass/contract/version'
 import { CodedError } from '@windlass/errors/coded-error'
+import { version } from '@windlass/interfaces/version'
 import { z } from 'zod'
 
 const requestTimeoutMs = 5_000

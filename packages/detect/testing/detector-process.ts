@@ -1,6 +1,6 @@
 import { fileURLToPath } from 'node:url'
-import { freePort } from '@windlass/contract/testing/free-ports'
-import { Program, type ProgramOptions } from '@windlass/contract/testing/program'
+import { freePort } from '@windlass/interfaces/testing/free-ports'
+import { Program, type ProgramOptions } from '@windlass/interfaces/testing/program'
 
 const entry = fileURLToPath(new URL('../src/main.ts', import.meta.url))
 

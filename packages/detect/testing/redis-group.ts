@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { freePort } from '@windlass/contract/testing/free-ports'
+import { freePort } from '@windlass/interfaces/testing/free-ports'
 import { startServer } from './started-server.ts'
 import { temporaryDirectory } from './temporary-directory.ts'
 

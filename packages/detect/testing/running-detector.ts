@@ -1,4 +1,4 @@
-import { type StreamStatus, streamStatusPath, streamStatusSchema } from '@windlass/contract/stream-status'
+import { type StreamStatus, streamStatusPath, streamStatusSchema } from '@windlass/interfaces/stream-status'
 import { createLogger } from '@windlass/service/logger'
 import type { z } from 'zod'
 import { anomaliesSchema } from '../src/publish/anomaly-routes.ts'

@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process'
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { freePort } from '@windlass/contract/testing/free-ports'
+import { freePort } from '@windlass/interfaces/testing/free-ports'
 import type { Certificate } from './certificate.ts'
 import { startServer } from './started-server.ts'
 

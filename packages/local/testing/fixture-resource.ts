@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { join } from 'node:path'
-import { freePort } from '@windlass/contract/testing/free-ports'
+import { freePort } from '@windlass/interfaces/testing/free-ports'
 import type { SuiteResource } from '@windlass/target/conformance-context'
 import { type ProcessSet, processSetSchema } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'

@@ -1,5 +1,5 @@
-import { leastQuorum } from '@windlass/contract/chain-requests'
-import type { ChainGateSpec, CustomChain } from '@windlass/contract/gate-spec'
+import { leastQuorum } from '@windlass/interfaces/chain-requests'
+import type { ChainGateSpec, CustomChain } from '@windlass/interfaces/gate-spec'
 import type { AdoptedChain } from '@windlass/stack/adopted-chain'
 import { presetOf, requestsOf, slowBlockSeconds } from '@windlass/stack/custom-chain'
 import type { Workload } from '@windlass/target/resource'

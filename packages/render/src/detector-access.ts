@@ -1,11 +1,11 @@
-import { omitEmpty } from '@windlass/contract/omit-empty'
-import { streamStatusPath } from '@windlass/contract/stream-status'
 import {
   type DetectorConfig,
   type DetectorSource,
   detectorSourceSchema,
   type KafkaSource,
 } from '@windlass/detect/schemas/detector-config'
+import { omitEmpty } from '@windlass/interfaces/omit-empty'
+import { streamStatusPath } from '@windlass/interfaces/stream-status'
 import type { ComponentOf } from '@windlass/stack/component'
 import { secretFileVariable } from './variable-names.ts'
 

@@ -1,5 +1,5 @@
 import { createECDH, createHash } from 'node:crypto'
-import { omitEmpty } from '@windlass/contract/omit-empty'
+import { omitEmpty } from '@windlass/interfaces/omit-empty'
 import { publicNetworks } from '@windlass/stack/chain'
 import type { ComponentOf } from '@windlass/stack/component'
 import { bytes } from '@windlass/stack/quantity'

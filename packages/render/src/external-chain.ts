@@ -1,4 +1,4 @@
-import type { ChainGateSpec } from '@windlass/contract/gate-spec'
+import type { ChainGateSpec } from '@windlass/interfaces/gate-spec'
 import { addressesOf, type ExternalChain } from '@windlass/stack/external-chain'
 import type { Stack } from '@windlass/stack/stack'
 import type { Rendered, Workload } from '@windlass/target/resource'

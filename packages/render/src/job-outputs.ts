@@ -1,5 +1,5 @@
-import type { GateSpec } from '@windlass/contract/gate-spec'
-import { outputsFileVariable } from '@windlass/contract/job-outputs'
+import type { GateSpec } from '@windlass/interfaces/gate-spec'
+import { outputsFileVariable } from '@windlass/interfaces/job-outputs'
 import type { Component } from '@windlass/stack/component'
 import { outputNamesOf } from '@windlass/stack/job-outputs'
 

@@ -1,5 +1,5 @@
-import type { SigningFields } from '@windlass/contract/signing'
 import { CodedError } from '@windlass/errors/coded-error'
+import type { SigningFields } from '@windlass/interfaces/signing'
 
 /** Throws `RENDER_SIGNER_UNKNOWN` if `signs` names something that the files lack: after a rename, it would protect nothing. */
 export function refuseUnknownSigners(component: string, { signs }: SigningFields, names: readonly string[]): void {

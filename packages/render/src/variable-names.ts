@@ -1,4 +1,4 @@
-import { variableOfKey } from '@windlass/contract/process-environment'
+import { variableOfKey } from '@windlass/interfaces/process-environment'
 
 /** Variable that names the file holding the value of a secret: `api-key` is in the file named by `API_KEY_FILE`. */
 export function secretFileVariable(secret: string): string {

@@ -1,4 +1,4 @@
-import type { FollowerSpec, Follows } from '@windlass/contract/follower-spec'
+import type { FollowerSpec, Follows } from '@windlass/interfaces/follower-spec'
 import { nameFrom } from '@windlass/stack/name'
 import type { Stack } from '@windlass/stack/stack'
 import type { Rendered } from '@windlass/target/resource'

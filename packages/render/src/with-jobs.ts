@@ -1,4 +1,4 @@
-import { runsForVariable } from '@windlass/contract/process-environment'
+import { runsForVariable } from '@windlass/interfaces/process-environment'
 import type { Component } from '@windlass/stack/component'
 import { originalNameOf } from '@windlass/stack/former-name'
 import type { Stack } from '@windlass/stack/stack'

@@ -1,5 +1,5 @@
-import type { AnyNodeStatus } from '@windlass/contract/node-status'
 import { type ChainFacts, comparedDepthBlocks, type NodeFacts } from '@windlass/facts/chain-facts'
+import type { AnyNodeStatus } from '@windlass/interfaces/node-status'
 
 /** The canonical hash at a height of one of several chains. */
 export function hashOf(height: number, chain = 'a'): string {

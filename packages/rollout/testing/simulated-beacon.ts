@@ -1,6 +1,6 @@
-import type { CallReply, CallRequest } from '@windlass/contract/caller'
-import type { DutiesGateSpec } from '@windlass/contract/gate-spec'
 import type { Clock } from '@windlass/facts/clock'
+import type { CallReply, CallRequest } from '@windlass/interfaces/caller'
+import type { DutiesGateSpec } from '@windlass/interfaces/gate-spec'
 
 const slotsPerEpoch = 32
 const slotMs = 12_000

@@ -1,6 +1,6 @@
-import type { CallReply, CallRequest } from '@windlass/contract/caller'
-import type { ChainGateSpec } from '@windlass/contract/gate-spec'
 import { isCodedError } from '@windlass/errors/coded-error'
+import type { CallReply, CallRequest } from '@windlass/interfaces/caller'
+import type { ChainGateSpec } from '@windlass/interfaces/gate-spec'
 import type { Claim } from '@windlass/target/claim'
 import type { VoterFile } from '@windlass/target/voter-file'
 import { change } from '../src/change/change.ts'

@@ -1,4 +1,4 @@
-import type { ChainGateSpec } from '@windlass/contract/gate-spec'
+import type { ChainGateSpec } from '@windlass/interfaces/gate-spec'
 import type { Rendered, Resource, Workload } from '@windlass/target/resource'
 import type { ChangeOptions } from '../src/change/change.ts'
 import type { ChangeContext } from '../src/change/change-context.ts'

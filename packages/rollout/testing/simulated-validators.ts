@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto'
-import type { CallReply } from '@windlass/contract/caller'
-import type { ChainGateSpec } from '@windlass/contract/gate-spec'
+import type { CallReply } from '@windlass/interfaces/caller'
+import type { ChainGateSpec } from '@windlass/interfaces/gate-spec'
 import { type ObservedReplica, withCondition } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
 import { goodBody, type SimulatedBody, type SimulatedReplica, simulatedResource } from './simulated-body.ts'

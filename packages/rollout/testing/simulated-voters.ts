@@ -1,4 +1,4 @@
-import type { ChainGateSpec } from '@windlass/contract/gate-spec'
+import type { ChainGateSpec } from '@windlass/interfaces/gate-spec'
 import { chainGate } from './simulated-release.ts'
 import type { SimulatedWorld } from './simulated-world.ts'
 

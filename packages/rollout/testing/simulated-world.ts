@@ -1,5 +1,5 @@
 import { EventEmitter } from 'node:events'
-import type { CallOptions, CallReply } from '@windlass/contract/caller'
+import type { CallOptions, CallReply } from '@windlass/interfaces/caller'
 import type { RunningPod } from '@windlass/target/claim'
 import type { Signer } from '@windlass/target/ethereum-operations'
 import {

@@ -1,4 +1,4 @@
-import type { WatchEvent } from '@windlass/contract/watcher-report'
+import type { WatchEvent } from '@windlass/interfaces/watcher-report'
 import type { Survey } from '@windlass/target/survey'
 import { takeSnapshot } from '../src/findings/snapshot.ts'
 import { readActions } from '../src/records/action-history.ts'

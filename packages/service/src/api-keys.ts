@@ -1,6 +1,6 @@
 import { createHash, timingSafeEqual } from 'node:crypto'
-import { apiRoleSchema } from '@windlass/contract/service-settings'
 import { CodedError } from '@windlass/errors/coded-error'
+import { apiRoleSchema } from '@windlass/interfaces/service-settings'
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 
 /** The roles in ascending order. */

@@ -1,5 +1,5 @@
-import { variableOfKey } from '@windlass/contract/process-environment'
 import { CodedError } from '@windlass/errors/coded-error'
+import { variableOfKey } from '@windlass/interfaces/process-environment'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { z } from 'zod'

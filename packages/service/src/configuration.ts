@@ -1,8 +1,8 @@
-import { isRecord, jsonIn } from '@windlass/contract/json-text'
-import { configFileVariable, variableOfKey } from '@windlass/contract/process-environment'
-import { looksSecret } from '@windlass/contract/secret-names'
 import { CodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
+import { isRecord, jsonIn } from '@windlass/interfaces/json-text'
+import { configFileVariable, variableOfKey } from '@windlass/interfaces/process-environment'
+import { looksSecret } from '@windlass/interfaces/secret-names'
 import { z } from 'zod'
 
 type JsonSchema = z.core.JSONSchema.JSONSchema

@@ -1,4 +1,4 @@
-import { type HealthCheck, healthPaths, healthReportSchema } from '@windlass/contract/health'
+import { type HealthCheck, healthPaths, healthReportSchema } from '@windlass/interfaces/health'
 import fc from 'fast-check'
 import { afterEach, expect, test } from 'vitest'
 import { addHealthRoutes, addMetricsRoute, healthReport } from './health-routes.ts'

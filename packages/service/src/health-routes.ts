@@ -1,5 +1,5 @@
-import { type HealthCheck, type HealthReport, healthPaths } from '@windlass/contract/health'
 import { describeError } from '@windlass/errors/describe-error'
+import { type HealthCheck, type HealthReport, healthPaths } from '@windlass/interfaces/health'
 import type { FastifyInstance } from 'fastify'
 import type { Metrics } from './metrics.ts'
 

@@ -1,5 +1,5 @@
-import type { logLevelSchema } from '@windlass/contract/service-settings'
 import { describeError, systemCode } from '@windlass/errors/describe-error'
+import type { logLevelSchema } from '@windlass/interfaces/service-settings'
 import { type DestinationStream, destination, type Logger, pino, stdTimeFunctions } from 'pino'
 import type { z } from 'zod'
 

@@ -1,4 +1,4 @@
-import type { MetricCatalogue } from '@windlass/contract/metric'
+import type { MetricCatalogue } from '@windlass/interfaces/metric'
 import { expect, test } from 'vitest'
 import { createMetrics } from './metrics.ts'
 

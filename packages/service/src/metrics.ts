@@ -1,4 +1,4 @@
-import type { Metric, MetricCatalogue } from '@windlass/contract/metric'
+import type { Metric, MetricCatalogue } from '@windlass/interfaces/metric'
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client'
 
 /** If the catalogue defines labels, they come first and all of them are required. */

@@ -1,5 +1,5 @@
-import { healthPaths } from '@windlass/contract/health'
-import { trafficConfigSchema } from '@windlass/contract/traffic-config'
+import { healthPaths } from '@windlass/interfaces/health'
+import { trafficConfigSchema } from '@windlass/interfaces/traffic-config'
 
 const metricsProbe = (path: string) => ({ port: 'metrics', path })
 

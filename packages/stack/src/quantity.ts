@@ -1,4 +1,4 @@
-import { quantityOf } from '@windlass/contract/quantities'
+import { quantityOf } from '@windlass/interfaces/quantities'
 
 /** Parses an amount of CPU, `500m` or `2`, into thousandths of a CPU. */
 export function milliCpus(text: string): number {

@@ -1,4 +1,4 @@
-import type { CallReply, CallRequest } from '@windlass/contract/caller'
+import type { CallReply, CallRequest } from '@windlass/interfaces/caller'
 
 /** A route of an entry as the target runs it now. */
 export interface EntryRoute {

@@ -1,5 +1,5 @@
-import { commandProbeSchema, composeContainerSchema, mountSchema } from '@windlass/contract/container-settings'
-import { stopSignalSchema } from '@windlass/contract/stop-signal'
+import { commandProbeSchema, composeContainerSchema, mountSchema } from '@windlass/interfaces/container-settings'
+import { stopSignalSchema } from '@windlass/interfaces/stop-signal'
 import { z } from 'zod'
 import { localBackupSchema } from './local-backup.ts'
 import { secretValueSourceSchema } from './secret-source.ts'

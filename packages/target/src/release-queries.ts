@@ -1,5 +1,5 @@
-import type { CommandSecret } from '@windlass/contract/gate-spec'
-import type { SafetyAnswer } from '@windlass/contract/safety-answer'
+import type { CommandSecret } from '@windlass/interfaces/gate-spec'
+import type { SafetyAnswer } from '@windlass/interfaces/safety-answer'
 import type { Resource } from './resource.ts'
 
 /** The queries of the safety rules before a release. A target omits those that do not apply to it. */

@@ -1,5 +1,5 @@
-import type { FollowerSpec } from '@windlass/contract/follower-spec'
-import type { GateSpec } from '@windlass/contract/gate-spec'
+import type { FollowerSpec } from '@windlass/interfaces/follower-spec'
+import type { GateSpec } from '@windlass/interfaces/gate-spec'
 
 /** Stages of a release, in the order they run; each must be healthy before the next starts. */
 export const phases = ['infrastructure', 'core', 'application', 'support', 'edge'] as const

@@ -1,4 +1,4 @@
-import type { Caller } from '@windlass/contract/caller'
+import type { Caller } from '@windlass/interfaces/caller'
 import type { Builds } from './builds.ts'
 import type { Claim, DataState, RunningPod } from './claims/claim.ts'
 import type { FieldOwner } from './difference.ts'

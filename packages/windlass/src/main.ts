@@ -2,7 +2,7 @@
 import { enableCompileCache } from 'node:module'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
-import { version } from '@windlass/contract/version'
+import { version } from '@windlass/interfaces/version'
 
 let isOutputLost = false
 // Output that cannot be written must not end the work. A reader may go (EPIPE, EIO), but a full disk is a failure.

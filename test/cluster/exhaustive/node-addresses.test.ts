@@ -1,4 +1,4 @@
-import { nodeStatusPath, nodeStatusSchema } from '@windlass/contract/node-status'
+import { nodeStatusPath, nodeStatusSchema } from '@windlass/interfaces/node-status'
 import { expect, test } from 'vitest'
 import { handWrittenChain } from '../fixtures/hand-written-chain.ts'
 import { apiServer } from '../harness/api-server.ts'

@@ -1,4 +1,4 @@
-import { freePortRange } from '../../../packages/contract/testing/free-ports.ts'
+import { freePortRange } from '../../../packages/interfaces/testing/free-ports.ts'
 import { playMove } from './expectations.ts'
 import { Machine } from './machine.ts'
 import { type MoveName, moves } from './moves.ts'

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import type { Program } from '../../../packages/contract/testing/program.ts'
+import type { Program } from '../../../packages/interfaces/testing/program.ts'
 
 /** Enough to overwrite small records, which a full disk allows too. */
 const fullDiskBytes = 64

@@ -1,4 +1,4 @@
-import type { ConsensusRules } from '@windlass/contract/consensus-rules'
+import type { ConsensusRules } from '@windlass/interfaces/consensus-rules'
 import { cliqueSettingsOf, type GenesisConfig, type GenesisFile } from '../schemas/genesis.ts'
 import { createChainCommon } from './chain-common.ts'
 import { createCliqueEngine } from './clique/engine.ts'

@@ -1,7 +1,7 @@
 import type { Block, BlockHeader, HeaderData } from '@ethereumjs/block'
 import type { TypedTransaction } from '@ethereumjs/tx'
 import type { Address } from '@ethereumjs/util'
-import type { ConsensusRules } from '@windlass/contract/consensus-rules'
+import type { ConsensusRules } from '@windlass/interfaces/consensus-rules'
 import type { Logger } from '@windlass/service/logger'
 import type { ForkPoint } from './fork-schedule.ts'
 

@@ -1,4 +1,4 @@
-import { type ConsensusRules, consensusRulesSchema, type Upgrade } from '@windlass/contract/consensus-rules'
+import { type ConsensusRules, consensusRulesSchema, type Upgrade } from '@windlass/interfaces/consensus-rules'
 import { describe, expect, test } from 'vitest'
 import { canonicalGenesisRules, firstUpgradeDifference, genesisDifferences } from './rules-difference.ts'
 

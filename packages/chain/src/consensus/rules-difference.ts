@@ -1,4 +1,4 @@
-import { type ActiveRules, type ConsensusRules, rulesAt } from '@windlass/contract/consensus-rules'
+import { type ActiveRules, type ConsensusRules, rulesAt } from '@windlass/interfaces/consensus-rules'
 
 /** The lowest height at which two sets of rules differ, with the differences. */
 export interface RulesDifference {

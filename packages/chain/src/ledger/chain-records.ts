@@ -1,7 +1,7 @@
 import type { Block } from '@ethereumjs/block'
 import { bigIntToUnpaddedBytes } from '@ethereumjs/util'
 import type { TxReceipt } from '@ethereumjs/vm'
-import type { ConsensusRules } from '@windlass/contract/consensus-rules'
+import type { ConsensusRules } from '@windlass/interfaces/consensus-rules'
 import { encodeRlp } from '../trie/rlp.ts'
 import type { RecordWrite } from './database.ts'
 import { encodeReceipts } from './encoding/receipt-encoding.ts'

@@ -1,6 +1,6 @@
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { type ConsensusRules, rulesAt } from '@windlass/contract/consensus-rules'
+import { type ConsensusRules, rulesAt } from '@windlass/interfaces/consensus-rules'
 import { ClassicLevel } from 'classic-level'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import {

@@ -1,6 +1,6 @@
 import type { Block, BlockHeader } from '@ethereumjs/block'
-import { type ConsensusRules, consensusRulesSchema } from '@windlass/contract/consensus-rules'
 import { CodedError } from '@windlass/errors/coded-error'
+import { type ConsensusRules, consensusRulesSchema } from '@windlass/interfaces/consensus-rules'
 import { type ChainDefinition, defineChain } from '../consensus/chain-definition.ts'
 import { type GenesisAccount, genesisBlock } from '../consensus/genesis.ts'
 import { parseGenesisFile } from '../consensus/genesis-file.ts'

@@ -1,7 +1,7 @@
 import { RLP } from '@ethereumjs/rlp'
 import { createFeeMarket1559Tx, createTxFromRLP, type FeeMarket1559Tx } from '@ethereumjs/tx'
 import { concatBytes, createAddressFromString, SECP256K1_ORDER_DIV_2 } from '@ethereumjs/util'
-import { generatedInputs } from '@windlass/contract/testing/generated-inputs'
+import { generatedInputs } from '@windlass/interfaces/testing/generated-inputs'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { createChainCommon } from '../consensus/chain-common.ts'

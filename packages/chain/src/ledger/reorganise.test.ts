@@ -1,6 +1,6 @@
 import type { Block } from '@ethereumjs/block'
 import { bytesToHex, createAddressFromString } from '@ethereumjs/util'
-import { generatedInputs } from '@windlass/contract/testing/generated-inputs'
+import { generatedInputs } from '@windlass/interfaces/testing/generated-inputs'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { balanceAt, blockOn, extend, extendBy, openTestLedger, transfer } from '../../testing/test-ledger.ts'

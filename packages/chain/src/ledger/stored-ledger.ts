@@ -1,7 +1,7 @@
 import type { Block } from '@ethereumjs/block'
 import { Address, bigIntMax, equalsBytes } from '@ethereumjs/util'
-import type { ConsensusRules } from '@windlass/contract/consensus-rules'
 import { CodedError } from '@windlass/errors/coded-error'
+import type { ConsensusRules } from '@windlass/interfaces/consensus-rules'
 import type { ChainDefinition } from '../consensus/chain-definition.ts'
 import { type AssemblyOptions, type BlockReader, type BrokenRule, weightOf } from '../consensus/engine.ts'
 import { emptyBlock, executedBlock } from './block-template.ts'

@@ -1,7 +1,7 @@
 import type { Block, BlockHeader } from '@ethereumjs/block'
 import { equalsBytes } from '@ethereumjs/util'
-import type { Wakeup } from '@windlass/contract/wakeup'
 import { isCodedError } from '@windlass/errors/coded-error'
+import type { Wakeup } from '@windlass/interfaces/wakeup'
 import { type ChainWeight, type ConsensusEngine, weightOf } from '../consensus/engine.ts'
 import { checkBody } from '../ledger/execution-rules.ts'
 import type { Ledger, Refusal } from '../ledger/ledger.ts'

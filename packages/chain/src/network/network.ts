@@ -1,6 +1,6 @@
 import { setMaxListeners } from 'node:events'
-import { createWakeup, type Wakeup } from '@windlass/contract/wakeup'
 import { describeError } from '@windlass/errors/describe-error'
+import { createWakeup, type Wakeup } from '@windlass/interfaces/wakeup'
 import type { Logger } from '@windlass/service/logger'
 import { weightOf } from '../consensus/engine.ts'
 import { type Agreement, agreementWith } from './agreement.ts'

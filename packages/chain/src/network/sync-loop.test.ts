@@ -1,5 +1,5 @@
 import type { Block } from '@ethereumjs/block'
-import { createWakeup } from '@windlass/contract/wakeup'
+import { createWakeup } from '@windlass/interfaces/wakeup'
 import { createLogger } from '@windlass/service/logger'
 import { afterEach, describe, expect, test } from 'vitest'
 import { blocksOn, firstBlock } from '../../testing/block-chain.ts'

@@ -1,8 +1,8 @@
 import { mkdir, open, readdir, rename } from 'node:fs/promises'
 import { join } from 'node:path'
-import { nodeSnapshotPath } from '@windlass/contract/node-status'
 import { deleteOwn } from '@windlass/data/own-files'
 import { CodedError } from '@windlass/errors/coded-error'
+import { nodeSnapshotPath } from '@windlass/interfaces/node-status'
 import { firstBlockHash, type RestoredHead, restoreSnapshot } from './restore-snapshot.ts'
 
 export interface Backup extends RestoredHead {

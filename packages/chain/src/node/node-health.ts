@@ -1,5 +1,5 @@
-import type { HealthCheck } from '@windlass/contract/health'
 import { describeError } from '@windlass/errors/describe-error'
+import type { HealthCheck } from '@windlass/interfaces/health'
 import type { Ledger, Refusal } from '../ledger/ledger.ts'
 import type { Agreement } from '../network/agreement.ts'
 import { clockProblem } from '../network/clock-watch.ts'

@@ -1,4 +1,4 @@
-import { consensusRulesSchema } from '@windlass/contract/consensus-rules'
+import { consensusRulesSchema } from '@windlass/interfaces/consensus-rules'
 import type { z } from 'zod'
 import { nodeConfigSchema } from '../schemas/node-config.ts'
 

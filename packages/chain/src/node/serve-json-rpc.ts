@@ -1,4 +1,4 @@
-import type { HealthCheck } from '@windlass/contract/health'
+import type { HealthCheck } from '@windlass/interfaces/health'
 import { isLoopback, localOrigins } from '@windlass/service/allowed-callers'
 import { healthReport } from '@windlass/service/health-routes'
 import { createHttpServer, type HttpAddress, type HttpServer } from '@windlass/service/http-server'

@@ -1,4 +1,4 @@
-import { nodeSnapshotPath } from '@windlass/contract/node-status'
+import { nodeSnapshotPath } from '@windlass/interfaces/node-status'
 import { createHttpServer } from '@windlass/service/http-server'
 import { createLogger } from '@windlass/service/logger'
 import { expect, test } from 'vitest'

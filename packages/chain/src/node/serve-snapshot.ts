@@ -1,4 +1,4 @@
-import { nodeSnapshotPath } from '@windlass/contract/node-status'
+import { nodeSnapshotPath } from '@windlass/interfaces/node-status'
 import type { HttpServer } from '@windlass/service/http-server'
 
 /** Maximum number of snapshots sent at a time. While one is sent, the node does not prune states. */

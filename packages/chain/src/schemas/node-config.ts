@@ -1,6 +1,6 @@
-import { consensusRulesSchema } from '@windlass/contract/consensus-rules'
-import { addressSchema, tcpPortSchema } from '@windlass/contract/quantities'
-import { logLevelSchema } from '@windlass/contract/service-settings'
+import { consensusRulesSchema } from '@windlass/interfaces/consensus-rules'
+import { addressSchema, tcpPortSchema } from '@windlass/interfaces/quantities'
+import { logLevelSchema } from '@windlass/interfaces/service-settings'
 import { z } from 'zod'
 import { genesisSchema } from './genesis.ts'
 

@@ -1,4 +1,4 @@
-import { counter, gauge, histogram } from '@windlass/contract/metric'
+import { counter, gauge, histogram } from '@windlass/interfaces/metric'
 
 const latencyBucketsSeconds = [0.001, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5] as const
 

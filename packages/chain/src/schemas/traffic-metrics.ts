@@ -1,4 +1,4 @@
-import { counter, gauge } from '@windlass/contract/metric'
+import { counter, gauge } from '@windlass/interfaces/metric'
 
 /** Metrics that a traffic generator exports at `/metrics` of its metrics port, besides `process_*` and `nodejs_*`. */
 export const trafficMetrics = {

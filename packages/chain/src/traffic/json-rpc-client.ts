@@ -1,6 +1,6 @@
-import { jsonIn } from '@windlass/contract/json-text'
 import { CodedError } from '@windlass/errors/coded-error'
 import { describeError, type ErrorDescription } from '@windlass/errors/describe-error'
+import { jsonIn } from '@windlass/interfaces/json-text'
 import { z } from 'zod'
 
 export interface RpcCall {

@@ -1,4 +1,4 @@
-import { trafficConfigSchema } from '@windlass/contract/traffic-config'
+import { trafficConfigSchema } from '@windlass/interfaces/traffic-config'
 import { runProcess } from '@windlass/service/run-process'
 
 await runProcess({

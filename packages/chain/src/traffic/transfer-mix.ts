@@ -1,4 +1,4 @@
-import { simulatedLookAlike } from '@windlass/contract/traffic-config'
+import { simulatedLookAlike } from '@windlass/interfaces/traffic-config'
 import { nextNormal, type Random } from './seeded-random.ts'
 
 /** A transfer without a nonce. */

@@ -1,5 +1,5 @@
-import type { CallReply, CallRequest } from '@windlass/contract/caller'
-import type { SafetyAnswer } from '@windlass/contract/safety-answer'
+import type { CallReply, CallRequest } from '@windlass/interfaces/caller'
+import type { SafetyAnswer } from '@windlass/interfaces/safety-answer'
 import { type EntryRoute, type IssuerError, type RouteAnswer, servedName } from '@windlass/target/entry-route'
 import type { Observation } from '@windlass/target/observation'
 import type { IEndpointSlice } from 'kubernetes-models/discovery.k8s.io/v1'

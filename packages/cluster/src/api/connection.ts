@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http'
 import { isDeepStrictEqual } from 'node:util'
-import { omitEmpty } from '@windlass/contract/omit-empty'
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
+import { omitEmpty } from '@windlass/interfaces/omit-empty'
 import { agentsFor } from './connection/agents.ts'
 import { type Credentials, credentialSource } from './connection/credentials.ts'
 import {

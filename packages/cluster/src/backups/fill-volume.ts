@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises'
-import { quantityOf } from '@windlass/contract/quantities'
 import { CodedError } from '@windlass/errors/coded-error'
+import { quantityOf } from '@windlass/interfaces/quantities'
 import type { FilledVolume, FoundBackup, VolumeRequest } from '@windlass/target/volumes'
 import { createObject, listObjects, readObject, requestDeletion } from '../api/live/collection.ts'
 import type { NamespaceScope } from '../api/ownership.ts'

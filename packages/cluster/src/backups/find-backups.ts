@@ -1,5 +1,5 @@
-import { jsonIn } from '@windlass/contract/json-text'
 import { CodedError } from '@windlass/errors/coded-error'
+import { jsonIn } from '@windlass/interfaces/json-text'
 import {
   type DataBreak,
   type FoundBackup,

@@ -1,7 +1,7 @@
-import { jsonIn } from '@windlass/contract/json-text'
 import type { DataResult, DataTask } from '@windlass/data/data-task'
 import { dataToolSources } from '@windlass/data/data-tool-sources'
 import { CodedError } from '@windlass/errors/coded-error'
+import { jsonIn } from '@windlass/interfaces/json-text'
 import type { VolumeRequest } from '@windlass/target/volumes'
 import type { IStatefulSet } from 'kubernetes-models/apps/v1'
 import type { INodeSelector, IPodTemplateSpec } from 'kubernetes-models/v1'

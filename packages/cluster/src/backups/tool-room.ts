@@ -1,4 +1,4 @@
-import { quantityOf } from '@windlass/contract/quantities'
+import { quantityOf } from '@windlass/interfaces/quantities'
 import type { Rendered } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
 import type { VolumeRequest } from '@windlass/target/volumes'

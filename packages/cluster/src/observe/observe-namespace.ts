@@ -1,4 +1,4 @@
-import { quantityOf } from '@windlass/contract/quantities'
+import { quantityOf } from '@windlass/interfaces/quantities'
 import type { Observation } from '@windlass/target/observation'
 import type { AppliedResource } from '@windlass/target/resource'
 import type { ObserveOptions } from '@windlass/target/target'

@@ -1,5 +1,5 @@
-import { lacksPanic, panicAbove, readDumpLines } from '@windlass/contract/log-text'
 import { CodedError } from '@windlass/errors/coded-error'
+import { lacksPanic, panicAbove, readDumpLines } from '@windlass/interfaces/log-text'
 import type { NamedWorkload } from '@windlass/target/workload-names'
 import type { IDeployment } from 'kubernetes-models/apps/v1'
 import type { ICronJob } from 'kubernetes-models/batch/v1'

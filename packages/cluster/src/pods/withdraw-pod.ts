@@ -1,4 +1,4 @@
-import { clientLabel } from '@windlass/contract/watcher-config'
+import { clientLabel } from '@windlass/interfaces/watcher-config'
 import type { IPod } from 'kubernetes-models/v1'
 import { patchObject } from '../api/live/collection.ts'
 import type { NamespaceScope } from '../api/ownership.ts'

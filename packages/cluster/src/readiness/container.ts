@@ -1,4 +1,4 @@
-import { logText } from '@windlass/contract/log-text'
+import { logText } from '@windlass/interfaces/log-text'
 import { blocked } from '@windlass/target/condition'
 import type { Readiness } from '@windlass/target/observation'
 import type { IContainerStatus } from 'kubernetes-models/v1'

@@ -1,4 +1,4 @@
-import type { CallReply } from '@windlass/contract/caller'
+import type { CallReply } from '@windlass/interfaces/caller'
 import type { IPod } from 'kubernetes-models/v1'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { MemoryApi } from '../../testing/memory-api.ts'

@@ -1,5 +1,5 @@
-import type { CallRequest } from '@windlass/contract/caller'
 import { CodedError } from '@windlass/errors/coded-error'
+import type { CallRequest } from '@windlass/interfaces/caller'
 import type { Release } from '@windlass/rollout/release'
 import { expect, test } from 'vitest'
 import { DetectorReader } from './detector-reader.ts'

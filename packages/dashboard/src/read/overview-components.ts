@@ -1,4 +1,4 @@
-import { keepsData } from '@windlass/contract/keeps-data'
+import { keepsData } from '@windlass/interfaces/keeps-data'
 import { worstState } from '@windlass/rollout/finding'
 import type { ReleaseHealth } from '@windlass/rollout/health'
 import type { Release } from '@windlass/rollout/release'

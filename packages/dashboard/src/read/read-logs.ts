@@ -1,4 +1,4 @@
-import { timedLogText } from '@windlass/contract/log-text'
+import { timedLogText } from '@windlass/interfaces/log-text'
 import type { Target } from '@windlass/target/target'
 import type { Answers } from '../answers.ts'
 

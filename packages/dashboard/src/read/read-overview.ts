@@ -1,5 +1,5 @@
-import { firstLine } from '@windlass/contract/log-text'
 import { systemClock } from '@windlass/facts/clock'
+import { firstLine } from '@windlass/interfaces/log-text'
 import { outputsInUse } from '@windlass/rollout/deploy-progress'
 import { expectedRelease } from '@windlass/rollout/history'
 import { readPublicOutputs } from '@windlass/rollout/public-outputs'

@@ -1,5 +1,5 @@
-import type { Forecast } from '@windlass/contract/stream-status'
 import { isCodedError } from '@windlass/errors/coded-error'
+import type { Forecast } from '@windlass/interfaces/stream-status'
 import type { Logger } from '@windlass/service/logger'
 import type { Model } from '../models/model.ts'
 import type { Source, SourcedBatch, SourcePosition } from '../read/sources/source.ts'

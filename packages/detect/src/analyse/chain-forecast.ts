@@ -1,4 +1,4 @@
-import type { Forecast } from '@windlass/contract/stream-status'
+import type { Forecast } from '@windlass/interfaces/stream-status'
 import type { Region, State } from '../store/state.ts'
 import type { Evidence } from './detectors/detector.ts'
 import type { ChainEvent } from './history/chain-event.ts'

@@ -1,5 +1,5 @@
-import type { Forecast } from '@windlass/contract/stream-status'
 import { describeError } from '@windlass/errors/describe-error'
+import type { Forecast } from '@windlass/interfaces/stream-status'
 import type { Logger } from '@windlass/service/logger'
 import type { ActiveModel } from '../models/active-model.ts'
 import type { Trainer } from '../models/trainer.ts'

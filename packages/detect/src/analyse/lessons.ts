@@ -1,4 +1,4 @@
-import { forecastSeriesSchema } from '@windlass/contract/stream-status'
+import { forecastSeriesSchema } from '@windlass/interfaces/stream-status'
 import type { Label } from '../store/label.ts'
 import { type Evidence, harmOfUsd, isSentByService, lossLevels } from './detectors/detector.ts'
 import { isService } from './history/account.ts'

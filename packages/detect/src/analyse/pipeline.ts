@@ -1,4 +1,4 @@
-import type { Forecast } from '@windlass/contract/stream-status'
+import type { Forecast } from '@windlass/interfaces/stream-status'
 import { type Model, scoreTransactions } from '../models/model.ts'
 import type { BlockSubject, FeatureSubject } from '../read/features/feature-subject.ts'
 import { typedShare } from '../read/features/typed-payment.ts'

@@ -1,5 +1,5 @@
-import { isAtLeast } from '@windlass/contract/alert-choice'
-import { monitorMatchSchema } from '@windlass/contract/monitor-match'
+import { isAtLeast } from '@windlass/interfaces/alert-choice'
+import { monitorMatchSchema } from '@windlass/interfaces/monitor-match'
 import { z } from 'zod'
 import { type ModelPrediction, modelPredictionSchema } from '../models/predict.ts'
 import { subjectOf } from '../read/features/feature-subject.ts'

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
-import { isAtLeast } from '@windlass/contract/alert-choice'
-import { namedMatches } from '@windlass/contract/alert-text'
+import { isAtLeast } from '@windlass/interfaces/alert-choice'
+import { namedMatches } from '@windlass/interfaces/alert-text'
 import { z } from 'zod'
 import type { SourcedBatch } from '../read/sources/source.ts'
 import { type Anomaly, anomalyOf, jsonOf, scoredTransactionSchema } from '../store/scored-transaction.ts'

@@ -1,4 +1,4 @@
-import type { Forecast } from '@windlass/contract/stream-status'
+import type { Forecast } from '@windlass/interfaces/stream-status'
 import type { Region } from '../store/state.ts'
 
 /** Forecast errors of one day, with a value every five minutes. */

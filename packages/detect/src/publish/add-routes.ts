@@ -1,4 +1,4 @@
-import { type StreamStatus, streamStatusPath } from '@windlass/contract/stream-status'
+import { type StreamStatus, streamStatusPath } from '@windlass/interfaces/stream-status'
 import { type ApiKey, requireApiKeys } from '@windlass/service/api-keys'
 import { addHealthRoutes, addMetricsRoute, healthReport } from '@windlass/service/health-routes'
 import { addOpenApiRoute } from '@windlass/service/openapi'

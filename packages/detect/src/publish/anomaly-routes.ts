@@ -1,5 +1,5 @@
-import { maxAskedBlocks, undoneBlocksPath, undoneBlocksSchema } from '@windlass/contract/alert-text'
 import { CodedError } from '@windlass/errors/coded-error'
+import { maxAskedBlocks, undoneBlocksPath, undoneBlocksSchema } from '@windlass/interfaces/alert-text'
 import { z } from 'zod'
 import type { BatchScorer } from '../analyse/batch-scorer.ts'
 import { addressSchema, hashSchema } from '../read/transactions/hex.ts'

@@ -1,5 +1,5 @@
-import type { HealthCheck } from '@windlass/contract/health'
 import { describeError } from '@windlass/errors/describe-error'
+import type { HealthCheck } from '@windlass/interfaces/health'
 import type { Detector } from '../analyse/detector.ts'
 import type { ActiveModel } from '../models/active-model.ts'
 import type { Source } from '../read/sources/source.ts'

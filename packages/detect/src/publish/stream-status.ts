@@ -1,11 +1,11 @@
+import { describeError } from '@windlass/errors/describe-error'
 import {
   blindText,
   cannotMatchText,
   type DetectorCondition,
   type SourceStatus,
   type StreamStatus,
-} from '@windlass/contract/stream-status'
-import { describeError } from '@windlass/errors/describe-error'
+} from '@windlass/interfaces/stream-status'
 import type { Detector } from '../analyse/detector.ts'
 import { type Source, workOf } from '../read/sources/source.ts'
 import { sizeOf } from '../store/anomaly-store.ts'

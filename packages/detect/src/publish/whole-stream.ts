@@ -4,7 +4,7 @@ import {
   type MonitorStatus,
   type SourceStatus,
   type StreamStatus,
-} from '@windlass/contract/stream-status'
+} from '@windlass/interfaces/stream-status'
 import { pause } from '../read/waiting/wait.ts'
 import type { ConsumerReport, ConsumerReports } from '../store/redis/consumer-reports.ts'
 

@@ -1,4 +1,4 @@
-import type { BlockRange } from '@windlass/contract/stream-status'
+import type { BlockRange } from '@windlass/interfaces/stream-status'
 import type { Watch } from '../analyse/monitors/watches.ts'
 import type { ReadBlock } from '../read/sources/block-reader.ts'
 import type { JsonRpcClient } from '../read/sources/json-rpc-client.ts'

@@ -1,5 +1,5 @@
-import type { BlockRange } from '@windlass/contract/stream-status'
 import { CodedError } from '@windlass/errors/coded-error'
+import type { BlockRange } from '@windlass/interfaces/stream-status'
 import { heightSchema } from '../read/sources/block-answers.ts'
 import type { OpenNode } from '../read/sources/node-access.ts'
 import { usualMeanings } from '../read/tables/column-mapping.ts'

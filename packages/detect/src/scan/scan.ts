@@ -1,5 +1,5 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { cannotMatchText } from '@windlass/contract/stream-status'
+import { cannotMatchText } from '@windlass/interfaces/stream-status'
 import type { z } from 'zod'
 import { ChainAnalysis } from '../analyse/chain-analysis.ts'
 import { assetsByChain } from '../analyse/history/assets.ts'

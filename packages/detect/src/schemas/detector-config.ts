@@ -1,7 +1,7 @@
-import { alertChoiceSchema } from '@windlass/contract/alert-choice'
-import { addressSchema, tcpPortSchema } from '@windlass/contract/quantities'
-import { apiRoleSchema, logLevelSchema } from '@windlass/contract/service-settings'
-import { severitySchema } from '@windlass/contract/severity'
+import { alertChoiceSchema } from '@windlass/interfaces/alert-choice'
+import { addressSchema, tcpPortSchema } from '@windlass/interfaces/quantities'
+import { apiRoleSchema, logLevelSchema } from '@windlass/interfaces/service-settings'
+import { severitySchema } from '@windlass/interfaces/severity'
 import { z } from 'zod'
 import { keyNeedingNode, monitorSchema } from './monitor-config.ts'
 

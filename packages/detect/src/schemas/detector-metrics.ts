@@ -1,4 +1,4 @@
-import { counter, gauge, histogram } from '@windlass/contract/metric'
+import { counter, gauge, histogram } from '@windlass/interfaces/metric'
 
 /** Metrics that a detector exports at `/api/metrics`, besides `process_*` and `nodejs_*`. */
 export const detectorMetrics = {

@@ -1,5 +1,5 @@
-import { addressSchema } from '@windlass/contract/quantities'
-import { severitySchema } from '@windlass/contract/severity'
+import { addressSchema } from '@windlass/interfaces/quantities'
+import { severitySchema } from '@windlass/interfaces/severity'
 import { z } from 'zod'
 
 const valueSchema = z.union([z.string().max(1_000), z.int(), z.boolean()], {

@@ -1,5 +1,5 @@
-import { alertSummarySchema, recoverySchema } from '@windlass/contract/alert-text'
-import { monitorMatchSchema } from '@windlass/contract/monitor-match'
+import { alertSummarySchema, recoverySchema } from '@windlass/interfaces/alert-text'
+import { monitorMatchSchema } from '@windlass/interfaces/monitor-match'
 import { z } from 'zod'
 import { digitsSchema } from '../read/transactions/quantity.ts'
 import type { Transaction } from '../read/transactions/transaction.ts'

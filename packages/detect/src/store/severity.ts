@@ -1,4 +1,4 @@
-import { severitySchema } from '@windlass/contract/severity'
+import { severitySchema } from '@windlass/interfaces/severity'
 
 /**
  * Minimum score of each severity. `low` starts at the anomaly threshold (0.6 by default).

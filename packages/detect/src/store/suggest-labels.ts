@@ -1,4 +1,4 @@
-import { forecastSeriesSchema } from '@windlass/contract/stream-status'
+import { forecastSeriesSchema } from '@windlass/interfaces/stream-status'
 import type { Label } from './label.ts'
 import type { Anomaly } from './scored-transaction.ts'
 

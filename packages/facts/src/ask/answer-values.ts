@@ -1,4 +1,4 @@
-import type { AnswerValue } from '@windlass/contract/chain-requests'
+import type { AnswerValue } from '@windlass/interfaces/chain-requests'
 
 /**
  * The values at a path into a JSON answer. Its steps are separated by dots: a key, an index, `*` for all items of a list,

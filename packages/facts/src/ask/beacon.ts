@@ -1,4 +1,4 @@
-import type { DutiesGateSpec, GateSpec } from '@windlass/contract/gate-spec'
+import type { DutiesGateSpec, GateSpec } from '@windlass/interfaces/gate-spec'
 import { z } from 'zod'
 import { callReplica, jsonBody, type NodeContext } from './replica-call.ts'
 

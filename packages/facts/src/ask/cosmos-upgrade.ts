@@ -1,4 +1,4 @@
-import type { ChainGateSpec } from '@windlass/contract/gate-spec'
+import type { ChainGateSpec } from '@windlass/interfaces/gate-spec'
 import { secondsOf } from './answer-values.ts'
 import { askApplication, protobufFields } from './cosmos-query.ts'
 import { askerOf } from './described-request.ts'

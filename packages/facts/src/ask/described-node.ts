@@ -1,4 +1,4 @@
-import type { AnswerValue, ChainRequest, ChainRequests } from '@windlass/contract/chain-requests'
+import type { AnswerValue, ChainRequest, ChainRequests } from '@windlass/interfaces/chain-requests'
 import { comparableHash, countOf, secondsOf, textOf } from './answer-values.ts'
 import { type Ask, askerOf } from './described-request.ts'
 import type { AskedNode, Head, NodeReport, NodeSource, Silence } from './node-report.ts'

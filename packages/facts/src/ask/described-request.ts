@@ -1,6 +1,6 @@
-import type { CallRequest } from '@windlass/contract/caller'
-import type { AnswerValue, ChainRequest } from '@windlass/contract/chain-requests'
 import { describeError } from '@windlass/errors/describe-error'
+import type { CallRequest } from '@windlass/interfaces/caller'
+import type { AnswerValue, ChainRequest } from '@windlass/interfaces/chain-requests'
 import { valuesAt } from './answer-values.ts'
 import type { AskedNode, Silence } from './node-report.ts'
 import { callReplica, jsonBody } from './replica-call.ts'

@@ -1,4 +1,4 @@
-import type { FollowerSpec } from '@windlass/contract/follower-spec'
+import type { FollowerSpec } from '@windlass/interfaces/follower-spec'
 import { countOf, valuesAt } from './answer-values.ts'
 import { callOf } from './described-request.ts'
 import type { AskedNode, Head, Silence } from './node-report.ts'

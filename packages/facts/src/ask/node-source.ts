@@ -1,4 +1,4 @@
-import type { ChainGateSpec } from '@windlass/contract/gate-spec'
+import type { ChainGateSpec } from '@windlass/interfaces/gate-spec'
 import { describedNode } from './described-node.ts'
 import { askEthereumNode } from './ethereum-node.ts'
 import { evmBlocks } from './evm-blocks.ts'

@@ -1,6 +1,6 @@
-import type { Caller, CallReply, CallRequest } from '@windlass/contract/caller'
-import type { GateSpec, ReferenceAddress } from '@windlass/contract/gate-spec'
 import { isCodedError } from '@windlass/errors/coded-error'
+import type { Caller, CallReply, CallRequest } from '@windlass/interfaces/caller'
+import type { GateSpec, ReferenceAddress } from '@windlass/interfaces/gate-spec'
 import { z } from 'zod'
 import { type Clock, withDeadline } from '../clock.ts'
 

@@ -1,5 +1,5 @@
-import { healthPaths, healthReportSchema } from '@windlass/contract/health'
-import { anyNodeStatusSchema, nodeStatusPath } from '@windlass/contract/node-status'
+import { healthPaths, healthReportSchema } from '@windlass/interfaces/health'
+import { anyNodeStatusSchema, nodeStatusPath } from '@windlass/interfaces/node-status'
 import type { AskNode } from './node-report.ts'
 import { callReplica, jsonBody } from './replica-call.ts'
 

@@ -1,4 +1,4 @@
-import type { ChainGateSpec } from '@windlass/contract/gate-spec'
+import type { ChainGateSpec } from '@windlass/interfaces/gate-spec'
 import type { ChainProgress } from '../judge/chain-facts.ts'
 import { whyNotServing } from '../judge/chain-problems.ts'
 import type { GateState } from '../judge/gate-state.ts'

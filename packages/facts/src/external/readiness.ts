@@ -1,4 +1,4 @@
-import type { ChainGateSpec } from '@windlass/contract/gate-spec'
+import type { ChainGateSpec } from '@windlass/interfaces/gate-spec'
 import { answeringNodes, type ChainFacts, type ChainProgress, type NodeFacts } from '../judge/chain-facts.ts'
 import { whyNotServing } from '../judge/chain-problems.ts'
 import { chainSpanMs } from '../judge/chain-times.ts'

@@ -1,4 +1,4 @@
-import type { ChainGateSpec } from '@windlass/contract/gate-spec'
+import type { ChainGateSpec } from '@windlass/interfaces/gate-spec'
 import type { NamedNode } from '../ask/chain-spec.ts'
 import { unknownFork } from '../ask/next-fork.ts'
 import type { NodeContext } from '../ask/replica-call.ts'

@@ -1,4 +1,4 @@
-import type { DutiesGateSpec, GateSpec } from '@windlass/contract/gate-spec'
+import type { DutiesGateSpec, GateSpec } from '@windlass/interfaces/gate-spec'
 import { dutiesGateOf, findSyncedBeacon } from '../ask/beacon.ts'
 import { isCometBft } from '../ask/cosmos-upgrade.ts'
 import { askVoters, signedBlocks } from '../ask/described-node.ts'

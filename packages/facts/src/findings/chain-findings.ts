@@ -1,4 +1,4 @@
-import type { ChainGateSpec } from '@windlass/contract/gate-spec'
+import type { ChainGateSpec } from '@windlass/interfaces/gate-spec'
 import { sourceOf } from '../ask/node-source.ts'
 import { type AnsweringNode, answeringNodes, type NodeFacts } from '../judge/chain-facts.ts'
 import {

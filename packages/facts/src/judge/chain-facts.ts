@@ -1,5 +1,5 @@
-import type { ChainGateSpec } from '@windlass/contract/gate-spec'
-import type { AnyNodeStatus } from '@windlass/contract/node-status'
+import type { ChainGateSpec } from '@windlass/interfaces/gate-spec'
+import type { AnyNodeStatus } from '@windlass/interfaces/node-status'
 import { askVoters, type Voter } from '../ask/described-node.ts'
 import type { NodeReport } from '../ask/node-report.ts'
 import { sourceOf } from '../ask/node-source.ts'

@@ -1,5 +1,5 @@
-import type { ChainGateSpec } from '@windlass/contract/gate-spec'
-import type { AnyNodeStatus } from '@windlass/contract/node-status'
+import type { ChainGateSpec } from '@windlass/interfaces/gate-spec'
+import type { AnyNodeStatus } from '@windlass/interfaces/node-status'
 import { sourceOf } from '../ask/node-source.ts'
 import {
   type AnsweringNode,

@@ -1,4 +1,4 @@
-import type { ChainGateSpec } from '@windlass/contract/gate-spec'
+import type { ChainGateSpec } from '@windlass/interfaces/gate-spec'
 import { answeringNodes, type ChainProgress } from './chain-facts.ts'
 import type { GateState } from './gate-state.ts'
 

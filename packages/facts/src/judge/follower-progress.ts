@@ -1,4 +1,4 @@
-import type { FollowerSpec } from '@windlass/contract/follower-spec'
+import type { FollowerSpec } from '@windlass/interfaces/follower-spec'
 import { spanText } from './node-phase.ts'
 
 /** The heights of a follower and of its chain at one time. */

@@ -1,4 +1,4 @@
-import type { ChainGateSpec } from '@windlass/contract/gate-spec'
+import type { ChainGateSpec } from '@windlass/interfaces/gate-spec'
 import {
   type AnsweringNode,
   answeringNodes,

@@ -1,4 +1,4 @@
-import type { ChainGateSpec } from '@windlass/contract/gate-spec'
+import type { ChainGateSpec } from '@windlass/interfaces/gate-spec'
 import { z } from 'zod'
 import type { AnsweringNode } from './chain-facts.ts'
 import { type NodeView, phaseOf } from './node-phase.ts'

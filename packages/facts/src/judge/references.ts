@@ -1,4 +1,4 @@
-import type { AnyNodeStatus } from '@windlass/contract/node-status'
+import type { AnyNodeStatus } from '@windlass/interfaces/node-status'
 import type { AskedNode } from '../ask/node-report.ts'
 import { sourceOf } from '../ask/node-source.ts'
 

@@ -1,5 +1,5 @@
-import { leastQuorum } from '@windlass/contract/chain-requests'
-import type { ChainGateSpec } from '@windlass/contract/gate-spec'
+import { leastQuorum } from '@windlass/interfaces/chain-requests'
+import type { ChainGateSpec } from '@windlass/interfaces/gate-spec'
 import { sourceOf } from '../ask/node-source.ts'
 import { answeringNodes, type ChainFacts } from './chain-facts.ts'
 

@@ -1,5 +1,5 @@
-import { leastQuorum } from '@windlass/contract/chain-requests'
-import type { ChainGateSpec } from '@windlass/contract/gate-spec'
+import { leastQuorum } from '@windlass/interfaces/chain-requests'
+import type { ChainGateSpec } from '@windlass/interfaces/gate-spec'
 import { countsPower } from '../ask/chain-spec.ts'
 import { signedBlocks, type Voter } from '../ask/described-node.ts'
 import { type AnsweringNode, answeringNodes, type ChainFacts, type NodeFacts } from './chain-facts.ts'

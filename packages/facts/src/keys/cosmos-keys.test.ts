@@ -1,4 +1,4 @@
-import type { CallRequest } from '@windlass/contract/caller'
+import type { CallRequest } from '@windlass/interfaces/caller'
 import { expect, test } from 'vitest'
 import type { AskedNode } from '../ask/node-report.ts'
 import { systemClock as clock } from '../clock.ts'

@@ -1,4 +1,4 @@
-import type { SignsElsewhere } from '@windlass/contract/safety-answer'
+import type { SignsElsewhere } from '@windlass/interfaces/safety-answer'
 import { z } from 'zod'
 import type { Beacon } from '../ask/beacon.ts'
 import { askAttestations, type Registered } from './beacon-keys.ts'

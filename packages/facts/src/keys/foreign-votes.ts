@@ -1,5 +1,5 @@
-import type { ChainGateSpec } from '@windlass/contract/gate-spec'
-import type { SignsElsewhere } from '@windlass/contract/safety-answer'
+import type { ChainGateSpec } from '@windlass/interfaces/gate-spec'
+import type { SignsElsewhere } from '@windlass/interfaces/safety-answer'
 import { askerOf } from '../ask/described-request.ts'
 import type { AskedNode, Head } from '../ask/node-report.ts'
 import { sourceOf } from '../ask/node-source.ts'

@@ -2,9 +2,9 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { extname } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { LineBuffer } from '@windlass/contract/line-buffer'
 import type { DataResult, DataTask } from '@windlass/data/data-task'
 import { CodedError } from '@windlass/errors/coded-error'
+import { LineBuffer } from '@windlass/interfaces/line-buffer'
 
 const entry = fileURLToPath(new URL(`./data-tool-main${extname(import.meta.filename)}`, import.meta.url))
 

@@ -1,6 +1,6 @@
 import { lstatSync, realpathSync } from 'node:fs'
 import { join } from 'node:path'
-import { isRecord } from '@windlass/contract/json-text'
+import { isRecord } from '@windlass/interfaces/json-text'
 import { digestOf } from '@windlass/target/canonical-json'
 import { entriesOf, fileAt, ifReadable, isDirectory, upFrom } from '../files/file-facts.ts'
 import { packageIn } from './named-files.ts'

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { parseEnv } from 'node:util'
-import { looksSecret, maskValues } from '@windlass/contract/secret-names'
+import { looksSecret, maskValues } from '@windlass/interfaces/secret-names'
 import { listFiles, readFileIfPresent } from '../files/atomic-file.ts'
 import { ifReadable } from '../files/file-facts.ts'
 import type { Home } from '../files/home.ts'

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { basename, dirname, extname, isAbsolute, join, resolve } from 'node:path'
-import { isRecord, jsonIn } from '@windlass/contract/json-text'
+import { isRecord, jsonIn } from '@windlass/interfaces/json-text'
 import { fileAt, ifReadable, inRealDirectory, isExecutable, isInside } from '../files/file-facts.ts'
 import { isSource } from './file-kinds.ts'
 

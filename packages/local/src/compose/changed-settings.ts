@@ -1,5 +1,5 @@
-import type { ComposeContainer } from '@windlass/contract/container-settings'
-import { jsonIn } from '@windlass/contract/json-text'
+import type { ComposeContainer } from '@windlass/interfaces/container-settings'
+import { jsonIn } from '@windlass/interfaces/json-text'
 import { z } from 'zod'
 import { askRuntime, type ContainerRuntime } from '../processes/container-runtime.ts'
 import type { HiddenValues } from '../state/hidden-values.ts'

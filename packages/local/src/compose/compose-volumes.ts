@@ -1,6 +1,6 @@
 import { join, posix } from 'node:path'
-import type { ComposeContainer } from '@windlass/contract/container-settings'
-import { jsonIn } from '@windlass/contract/json-text'
+import type { ComposeContainer } from '@windlass/interfaces/container-settings'
+import { jsonIn } from '@windlass/interfaces/json-text'
 import { digestOf } from '@windlass/target/canonical-json'
 import { z } from 'zod'
 import { writeFileAtomic } from '../files/atomic-file.ts'

@@ -1,5 +1,5 @@
-import { jsonIn } from '@windlass/contract/json-text'
 import { CodedError } from '@windlass/errors/coded-error'
+import { jsonIn } from '@windlass/interfaces/json-text'
 import { z } from 'zod'
 import { answerMs, askRuntime, type ContainerRuntime } from '../processes/container-runtime.ts'
 

@@ -1,5 +1,5 @@
-import type { ComposeContainer } from '@windlass/contract/container-settings'
 import { CodedError } from '@windlass/errors/coded-error'
+import type { ComposeContainer } from '@windlass/interfaces/container-settings'
 import type { Home } from '../files/home.ts'
 import { askRuntime, type ContainerRuntime } from '../processes/container-runtime.ts'
 import { ownContainers } from '../processes/containers.ts'

@@ -1,7 +1,7 @@
 import { chmodSync, copyFileSync, existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, relative } from 'node:path'
-import type { ComposeContainer, Mount } from '@windlass/contract/container-settings'
 import { CodedError } from '@windlass/errors/coded-error'
+import type { ComposeContainer, Mount } from '@windlass/interfaces/container-settings'
 import { z } from 'zod'
 import { programChanged, storedFile } from '../code/code-store.ts'
 import { isDataByName, isSkippedDirectory, isSkippedName, isSource } from '../code/file-kinds.ts'

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
-import type { ComposeContainer } from '@windlass/contract/container-settings'
 import { CodedError } from '@windlass/errors/coded-error'
+import type { ComposeContainer } from '@windlass/interfaces/container-settings'
 import { z } from 'zod'
 import { writeFileAtomic } from '../files/atomic-file.ts'
 import type { Home } from '../files/home.ts'

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
-import type { ComposeContainer } from '@windlass/contract/container-settings'
 import { CodedError } from '@windlass/errors/coded-error'
+import type { ComposeContainer } from '@windlass/interfaces/container-settings'
 import type { Home } from '../files/home.ts'
 import { readVolumeRecord } from './compose-volumes.ts'
 

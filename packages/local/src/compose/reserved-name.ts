@@ -1,5 +1,5 @@
 import { setTimeout } from 'node:timers/promises'
-import type { ComposeContainer } from '@windlass/contract/container-settings'
+import type { ComposeContainer } from '@windlass/interfaces/container-settings'
 import type { Home } from '../files/home.ts'
 import { askRuntimeLater } from '../processes/container-runtime.ts'
 import { type Container, ownerLabel } from '../processes/containers.ts'

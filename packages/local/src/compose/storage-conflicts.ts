@@ -1,5 +1,5 @@
 import { posix } from 'node:path'
-import type { ComposeContainer, Mount } from '@windlass/contract/container-settings'
+import type { ComposeContainer, Mount } from '@windlass/interfaces/container-settings'
 import { findKeys } from '../code/find-keys.ts'
 import { realDirectory } from '../files/file-facts.ts'
 import { anonymousName } from './compose-volumes.ts'

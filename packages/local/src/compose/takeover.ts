@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { join, posix } from 'node:path'
-import type { ComposeContainer } from '@windlass/contract/container-settings'
 import { CodedError } from '@windlass/errors/coded-error'
+import type { ComposeContainer } from '@windlass/interfaces/container-settings'
 import { fileAt, realDirectory } from '../files/file-facts.ts'
 import { type Home, homeAt } from '../files/home.ts'
 import { askRuntime, type ContainerRuntime } from '../processes/container-runtime.ts'

@@ -1,6 +1,6 @@
 import { mkdirSync } from 'node:fs'
-import type { ComposeContainer } from '@windlass/contract/container-settings'
 import { CodedError } from '@windlass/errors/coded-error'
+import type { ComposeContainer } from '@windlass/interfaces/container-settings'
 import type { Resource } from '@windlass/target/resource'
 import { type CodeChange, codeChanges, manifestPath, readManifestAt } from '../code/manifest.ts'
 import { ensureHome, type Home } from '../files/home.ts'

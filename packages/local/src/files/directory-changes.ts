@@ -1,5 +1,5 @@
 import { type FSWatcher, watch } from 'node:fs'
-import { createWakeup } from '@windlass/contract/wakeup'
+import { createWakeup } from '@windlass/interfaces/wakeup'
 
 /**
  * Yields once at the start and then after every change in one of the directories, many changes as one; ends when

@@ -1,8 +1,8 @@
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { basename, join, resolve } from 'node:path'
-import { variableOfKey } from '@windlass/contract/process-environment'
 import { restrictToOwner } from '@windlass/data/own-files'
+import { variableOfKey } from '@windlass/interfaces/process-environment'
 
 const directories = [
   'desired',

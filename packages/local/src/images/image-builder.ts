@@ -2,10 +2,10 @@ import { spawn, spawnSync } from 'node:child_process'
 import { mkdtemp, readFile, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { LineBuffer } from '@windlass/contract/line-buffer'
 import { deleteOwn } from '@windlass/data/own-files'
 import { CodedError } from '@windlass/errors/coded-error'
 import { systemCode } from '@windlass/errors/describe-error'
+import { LineBuffer } from '@windlass/interfaces/line-buffer'
 import { type BuildContext, copyContext } from './build-context.ts'
 
 type Variables = Readonly<Record<string, string | undefined>>

@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { jsonIn } from '@windlass/contract/json-text'
+import { jsonIn } from '@windlass/interfaces/json-text'
 import { type ProcessSet, processSetSchema } from '@windlass/target/process-set'
 import { listDocuments, readFileIfPresent } from '../files/atomic-file.ts'
 import { ifReadable } from '../files/file-facts.ts'

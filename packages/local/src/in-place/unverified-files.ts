@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve } from 'node:path'
-import type { ComposeContainer } from '@windlass/contract/container-settings'
+import type { ComposeContainer } from '@windlass/interfaces/container-settings'
 import type { Target } from '@windlass/target/target'
 import { changesToUndo } from '../code/changes-to-undo.ts'
 import { describesProject, isScript } from '../code/file-kinds.ts'

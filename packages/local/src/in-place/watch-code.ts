@@ -1,6 +1,6 @@
 import { basename, dirname, resolve } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { createWakeup } from '@windlass/contract/wakeup'
+import { createWakeup } from '@windlass/interfaces/wakeup'
 import { watch } from 'chokidar'
 import { isSkippedName } from '../code/file-kinds.ts'
 import { mayBeCode } from '../code/list-code.ts'

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
-import { type ComposeContainer, isInMount, type Mount } from '@windlass/contract/container-settings'
 import { CodedError } from '@windlass/errors/coded-error'
+import { type ComposeContainer, isInMount, type Mount } from '@windlass/interfaces/container-settings'
 import { anonymousVolumes } from '../compose/compose-volumes.ts'
 import { composeLabels } from '../compose/engine-containers.ts'
 import { overlaysOf } from '../compose/mounted-files.ts'

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { chmodSync, existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Mount, PublishedPort } from '@windlass/contract/container-settings'
+import type { Mount, PublishedPort } from '@windlass/interfaces/container-settings'
 
 export function publishOptions(published: readonly PublishedPort[]): string[] {
   return published.flatMap(({ address, port = '', inside, protocol }) => {

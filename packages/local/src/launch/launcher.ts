@@ -1,4 +1,4 @@
-import type { JoinedNetwork, Mount, PublishedPort } from '@windlass/contract/container-settings'
+import type { JoinedNetwork, Mount, PublishedPort } from '@windlass/interfaces/container-settings'
 import type { Home } from '../files/home.ts'
 import { type ContainerNetwork, networkOf } from '../processes/container-network.ts'
 import { askRuntimeLater, type ContainerRuntime, commandRuntime } from '../processes/container-runtime.ts'

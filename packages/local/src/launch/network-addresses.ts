@@ -1,5 +1,5 @@
 import { isIPv4 } from 'node:net'
-import { jsonIn } from '@windlass/contract/json-text'
+import { jsonIn } from '@windlass/interfaces/json-text'
 import { z } from 'zod'
 import { composeLabels } from '../compose/engine-containers.ts'
 import { askRuntimeLater } from '../processes/container-runtime.ts'

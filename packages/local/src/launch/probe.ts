@@ -1,6 +1,6 @@
 import { connect } from 'node:net'
-import { failureReasons } from '@windlass/contract/health'
 import { describeError, systemCode } from '@windlass/errors/describe-error'
+import { failureReasons } from '@windlass/interfaces/health'
 import { type LoopbackReply, loopbackRequest, onLoopback } from '../processes/loopback-request.ts'
 import type { ProcessProbe } from '../state/desired-set.ts'
 

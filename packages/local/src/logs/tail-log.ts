@@ -1,4 +1,4 @@
-import { lacksPanic, panicAbove, readDumpLines } from '@windlass/contract/log-text'
+import { lacksPanic, panicAbove, readDumpLines } from '@windlass/interfaces/log-text'
 import type { Home } from '../files/home.ts'
 import { readRange, sizeOf } from './file-ranges.ts'
 import { logPartsOf, logPathOf } from './log-files.ts'

@@ -1,4 +1,4 @@
-import { logTimeMs } from '@windlass/contract/log-text'
+import { logTimeMs } from '@windlass/interfaces/log-text'
 import { marksOfRange, presentMark, type TimeMark } from './log-times.ts'
 
 export interface TimedLine {

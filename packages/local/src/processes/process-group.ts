@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises'
-import type { StopSignal } from '@windlass/contract/stop-signal'
+import type { StopSignal } from '@windlass/interfaces/stop-signal'
 import {
   groupOf,
   identifyProcess,

@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { crashLines } from '@windlass/contract/log-text'
+import { crashLines } from '@windlass/interfaces/log-text'
 import type { BuildAttempt } from '@windlass/target/builds'
 import { z } from 'zod'
 import { writeFileAtomic } from '../files/atomic-file.ts'

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
-import { looksSecret, maskValues } from '@windlass/contract/secret-names'
+import { looksSecret, maskValues } from '@windlass/interfaces/secret-names'
 import { isDotenv } from '../code/file-kinds.ts'
 import { secretMask, secretsInDotenv, shortestMasked } from '../code/mask-secrets.ts'
 import { ifReadable } from '../files/file-facts.ts'

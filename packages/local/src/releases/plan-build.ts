@@ -1,6 +1,6 @@
 import { isAbsolute, join, relative } from 'node:path'
-import { outputsFileVariable } from '@windlass/contract/job-outputs'
-import { runsForVariable } from '@windlass/contract/process-environment'
+import { outputsFileVariable } from '@windlass/interfaces/job-outputs'
+import { runsForVariable } from '@windlass/interfaces/process-environment'
 import { digestOf } from '@windlass/target/canonical-json'
 import type { ProcessSet } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'

@@ -1,4 +1,4 @@
-import { omitEmpty } from '@windlass/contract/omit-empty'
+import { omitEmpty } from '@windlass/interfaces/omit-empty'
 
 /** Variables that processes inherit from the command that applied them: only what a program needs to run at all. */
 const inheritedVariables = [

@@ -1,6 +1,6 @@
 import { join, matchesGlob, relative, resolve } from 'node:path'
 import { parseEnv } from 'node:util'
-import { runsForVariable } from '@windlass/contract/process-environment'
+import { runsForVariable } from '@windlass/interfaces/process-environment'
 import { canonicalJson } from '@windlass/target/canonical-json'
 import type { ProcessSet } from '@windlass/target/process-set'
 import type { JobVersions, RerunCauses } from '@windlass/target/release-queries'

@@ -1,5 +1,5 @@
-import { ambiguousValueWarning, type EnvFile } from '@windlass/contract/env-file'
 import { CodedError } from '@windlass/errors/coded-error'
+import { ambiguousValueWarning, type EnvFile } from '@windlass/interfaces/env-file'
 import type { ProcessSecret } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'
 import { ifReadable } from '../files/file-facts.ts'

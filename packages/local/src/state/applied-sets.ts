@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import { configFileVariable } from '@windlass/contract/process-environment'
+import { configFileVariable } from '@windlass/interfaces/process-environment'
 import { processSetSchema } from '@windlass/target/process-set'
 import type { AppliedResource } from '@windlass/target/resource'
 import { z } from 'zod'

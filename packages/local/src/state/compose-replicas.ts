@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { type ComposeContainer, commandProbeSchema } from '@windlass/contract/container-settings'
+import { type ComposeContainer, commandProbeSchema } from '@windlass/interfaces/container-settings'
 import type { ProcessReplica, ProcessSet } from '@windlass/target/process-set'
 import type { Home } from '../files/home.ts'
 import type { ContainerRuntime } from '../processes/container-runtime.ts'

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { existsSync, mkdirSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
-import { jsonIn } from '@windlass/contract/json-text'
+import { jsonIn } from '@windlass/interfaces/json-text'
 import { z } from 'zod'
 import { listFiles, readFileIfPresent, writeFileAtomic } from '../files/atomic-file.ts'
 import type { Home } from '../files/home.ts'

@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { composeContainerSchema } from '@windlass/contract/container-settings'
+import { composeContainerSchema } from '@windlass/interfaces/container-settings'
 import { digestOf } from '@windlass/target/canonical-json'
 import { type processProbeSchema, processSetSchema } from '@windlass/target/process-set'
 import { phases } from '@windlass/target/resource'

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
-import { hiddenValue, hiddenValues } from '@windlass/contract/container-settings'
 import { CodedError } from '@windlass/errors/coded-error'
+import { hiddenValue, hiddenValues } from '@windlass/interfaces/container-settings'
 import { z } from 'zod'
 import { listFiles, readFileIfPresent, writeFileAtomic } from '../files/atomic-file.ts'
 import { ensureHome, type Home } from '../files/home.ts'

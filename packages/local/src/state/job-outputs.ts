@@ -1,7 +1,7 @@
 import { chmodSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { outputsFileVariable, secretOutputsVariable, writtenOutputs } from '@windlass/contract/job-outputs'
 import { deleteOwnEntry } from '@windlass/data/own-files'
+import { outputsFileVariable, secretOutputsVariable, writtenOutputs } from '@windlass/interfaces/job-outputs'
 import { listFiles, readFileIfPresent, writeFileAtomic } from '../files/atomic-file.ts'
 import { dataDirectoryOf, type Home } from '../files/home.ts'
 import { type DesiredSet, type Launch, readDesiredSets } from './desired-set.ts'

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
-import { configFileVariable } from '@windlass/contract/process-environment'
 import { CodedError } from '@windlass/errors/coded-error'
+import { configFileVariable } from '@windlass/interfaces/process-environment'
 import { type ProcessReplica, type ProcessSet, processSetSchema, reloadsConfig } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'
 import { dataDirectoryOf, dataDirectoryVariable, type Home, setNameOf } from '../files/home.ts'

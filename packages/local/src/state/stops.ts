@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { jsonIn } from '@windlass/contract/json-text'
 import { deleteOwn } from '@windlass/data/own-files'
+import { jsonIn } from '@windlass/interfaces/json-text'
 import type { KeptStop } from '@windlass/target/target'
 import { readFileIfPresent, writeFileAtomic } from '../files/atomic-file.ts'
 import type { Home } from '../files/home.ts'

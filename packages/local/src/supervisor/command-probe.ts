@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process'
 import { setTimeout as delay } from 'node:timers/promises'
-import type { CommandProbe } from '@windlass/contract/container-settings'
+import type { CommandProbe } from '@windlass/interfaces/container-settings'
 import type { Container } from '../processes/containers.ts'
 import { failedCheckDetail } from '../state/set-status.ts'
 import type { HealthFinding } from './watch-health.ts'

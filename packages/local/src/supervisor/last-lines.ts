@@ -1,4 +1,4 @@
-import { crashLines, logText, quotedLine, readCrashLines } from '@windlass/contract/log-text'
+import { crashLines, logText, quotedLine, readCrashLines } from '@windlass/interfaces/log-text'
 import { maskSecrets } from '../code/mask-secrets.ts'
 import type { Home } from '../files/home.ts'
 import { filesOfRun, lastLinesWithPanic } from '../logs/tail-log.ts'

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
-import { createWakeup } from '@windlass/contract/wakeup'
 import { describeError } from '@windlass/errors/describe-error'
+import { createWakeup } from '@windlass/interfaces/wakeup'
 import { maskSecrets } from '../code/mask-secrets.ts'
 import { reserveName } from '../compose/reserved-name.ts'
 import { connectContainer } from '../launch/launcher.ts'

@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import { createServer, type ServerResponse } from 'node:http'
-import { freePort } from '@windlass/contract/testing/free-ports'
+import { freePort } from '@windlass/interfaces/testing/free-ports'
 import { expect, test } from 'vitest'
 import { type HealthFinding, watchHealth } from './watch-health.ts'
 

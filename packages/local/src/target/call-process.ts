@@ -1,6 +1,6 @@
-import type { CallOptions, CallReply } from '@windlass/contract/caller'
 import { CodedError } from '@windlass/errors/coded-error'
 import { systemCode } from '@windlass/errors/describe-error'
+import type { CallOptions, CallReply } from '@windlass/interfaces/caller'
 import { type Home, setPrefix } from '../files/home.ts'
 import { loopbackRequest } from '../processes/loopback-request.ts'
 import { readDesiredSet, readDesiredSets } from '../state/desired-set.ts'

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import type { Mount } from '@windlass/contract/container-settings'
+import type { Mount } from '@windlass/interfaces/container-settings'
 import type { LostSetup, RepeatedSetup } from '@windlass/target/release-queries'
 import type { Resource } from '@windlass/target/resource'
 import type { Home } from '../files/home.ts'

@@ -1,5 +1,5 @@
-import { redisExporterMetrics as redis } from '@windlass/contract/foreign-metrics'
 import { detectorMetrics } from '@windlass/detect/schemas/detector-metrics'
+import { redisExporterMetrics as redis } from '@windlass/interfaces/foreign-metrics'
 import { type Matcher, select } from '../promql/select.ts'
 import { type Panel, query, type Row, stat, timeseries } from './panel.ts'
 import { type PanelBounds, panelBounds } from './panel-bounds.ts'

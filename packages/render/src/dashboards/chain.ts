@@ -1,5 +1,5 @@
 import { nodeMetrics } from '@windlass/chain/schemas/node-metrics'
-import { kubeStateMetrics, prometheusMetrics } from '@windlass/contract/foreign-metrics'
+import { kubeStateMetrics, prometheusMetrics } from '@windlass/interfaces/foreign-metrics'
 import { beaconPeers, executionMetrics } from '../ethereum-clients.ts'
 import { select } from '../promql/select.ts'
 import { blocksRow, peersRow, refusalsRow, rpcRow, transactionsRow } from './chain-rows.ts'

@@ -1,6 +1,6 @@
 import { nodeMetrics } from '@windlass/chain/schemas/node-metrics'
-import { kubeStateMetrics } from '@windlass/contract/foreign-metrics'
 import { detectorMetrics } from '@windlass/detect/schemas/detector-metrics'
+import { kubeStateMetrics } from '@windlass/interfaces/foreign-metrics'
 import { select } from '../promql/select.ts'
 import { apiRoutes } from '../promql/series-labels.ts'
 import { noneSoFar, type Panel, query, type Row, stat, timeseries } from './panel.ts'

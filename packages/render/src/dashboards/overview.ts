@@ -1,6 +1,6 @@
 import { nodeMetrics } from '@windlass/chain/schemas/node-metrics'
-import { kubeStateMetrics, prometheusMetrics } from '@windlass/contract/foreign-metrics'
 import { detectorMetrics } from '@windlass/detect/schemas/detector-metrics'
+import { kubeStateMetrics, prometheusMetrics } from '@windlass/interfaces/foreign-metrics'
 import { recordedMetrics } from '../promql/recorded-metrics.ts'
 import { select } from '../promql/select.ts'
 import { apiRoutes, podsOfStack } from '../promql/series-labels.ts'

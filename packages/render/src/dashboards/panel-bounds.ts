@@ -1,5 +1,5 @@
-import { alertBounds } from '@windlass/contract/alert-bounds'
 import { detectorSettingsSchema } from '@windlass/detect/schemas/detector-config'
+import { alertBounds } from '@windlass/interfaces/alert-bounds'
 import { stalledSeconds } from '../chain-workload.ts'
 import { above, below } from './panel.ts'
 import type { Subjects } from './subject.ts'

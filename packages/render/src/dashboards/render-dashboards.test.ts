@@ -1,15 +1,15 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { nodeMetrics } from '@windlass/chain/schemas/node-metrics'
+import { detectorMetrics } from '@windlass/detect/schemas/detector-metrics'
 import {
   kubeletMetrics,
   kubeStateMetrics,
   prometheusMetrics,
   redisExporterMetrics,
-} from '@windlass/contract/foreign-metrics'
-import type { Metric } from '@windlass/contract/metric'
-import { processMetrics } from '@windlass/contract/process-metrics'
-import { detectorMetrics } from '@windlass/detect/schemas/detector-metrics'
+} from '@windlass/interfaces/foreign-metrics'
+import type { Metric } from '@windlass/interfaces/metric'
+import { processMetrics } from '@windlass/interfaces/process-metrics'
 import type { Stack } from '@windlass/stack/stack'
 import { Ajv } from 'ajv'
 import { describe, expect, test } from 'vitest'

@@ -1,5 +1,5 @@
-import { kubeletMetrics, kubeStateMetrics } from '@windlass/contract/foreign-metrics'
-import { processMetrics } from '@windlass/contract/process-metrics'
+import { kubeletMetrics, kubeStateMetrics } from '@windlass/interfaces/foreign-metrics'
+import { processMetrics } from '@windlass/interfaces/process-metrics'
 import { recordedMetrics } from '../promql/recorded-metrics.ts'
 import { type Matcher, select } from '../promql/select.ts'
 import { type Panel, timeseries } from './panel.ts'

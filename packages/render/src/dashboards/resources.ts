@@ -1,4 +1,4 @@
-import { kubeletMetrics, kubeStateMetrics } from '@windlass/contract/foreign-metrics'
+import { kubeletMetrics, kubeStateMetrics } from '@windlass/interfaces/foreign-metrics'
 import { scalingTargets } from '../promql/custom-metrics.ts'
 import { type Named, select } from '../promql/select.ts'
 import { claimsOf } from '../promql/series-labels.ts'

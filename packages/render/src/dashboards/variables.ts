@@ -1,4 +1,4 @@
-import { kubeStateMetrics } from '@windlass/contract/foreign-metrics'
+import { kubeStateMetrics } from '@windlass/interfaces/foreign-metrics'
 import { select } from '../promql/select.ts'
 
 /** The Prometheus data source that the viewer selects. */

@@ -1,5 +1,5 @@
-import { omitEmpty } from '@windlass/contract/omit-empty'
 import { CodedError } from '@windlass/errors/coded-error'
+import { omitEmpty } from '@windlass/interfaces/omit-empty'
 import { valueAt } from '@windlass/stack/path'
 import type { ObjectSettings, Patch } from '@windlass/stack/placement'
 import { bytes } from '@windlass/stack/quantity'

@@ -1,5 +1,5 @@
-import { omitEmpty } from '@windlass/contract/omit-empty'
 import { CodedError } from '@windlass/errors/coded-error'
+import { omitEmpty } from '@windlass/interfaces/omit-empty'
 import { backupsIn, type DescribedBackup } from '@windlass/stack/backups'
 import { podSchema } from '@windlass/stack/pod'
 import type { Stack } from '@windlass/stack/stack'

@@ -1,5 +1,5 @@
-import type { GateSpec } from '@windlass/contract/gate-spec'
 import { CodedError } from '@windlass/errors/coded-error'
+import type { GateSpec } from '@windlass/interfaces/gate-spec'
 import type { StatefulSetChain } from '@windlass/stack/adopted-chain'
 import { isStandby, moves } from '@windlass/stack/failover'
 import type { Stack } from '@windlass/stack/stack'

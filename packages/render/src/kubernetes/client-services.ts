@@ -1,4 +1,4 @@
-import { clientLabel } from '@windlass/contract/watcher-config'
+import { clientLabel } from '@windlass/interfaces/watcher-config'
 import type { Stack } from '@windlass/stack/stack'
 import type { IService } from 'kubernetes-models/v1'
 import type { KubernetesObject } from '../object/object.ts'

@@ -1,4 +1,4 @@
-import { generatedInputs } from '@windlass/contract/testing/generated-inputs'
+import { generatedInputs } from '@windlass/interfaces/testing/generated-inputs'
 import type { Stack } from '@windlass/stack/stack'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'

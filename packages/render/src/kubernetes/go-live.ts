@@ -1,5 +1,5 @@
 import type { IExternalSecret } from '@kubernetes-models/external-secrets/external-secrets.io/v1'
-import { keepsData } from '@windlass/contract/keeps-data'
+import { keepsData } from '@windlass/interfaces/keeps-data'
 import type { Backup } from '@windlass/stack/backup'
 import { backupsIn } from '@windlass/stack/backups'
 import type { Component } from '@windlass/stack/component'

@@ -1,4 +1,4 @@
-import { omitEmpty } from '@windlass/contract/omit-empty'
+import { omitEmpty } from '@windlass/interfaces/omit-empty'
 import { namespaceComponent, rulesOf } from '@windlass/stack/namespace-rules'
 import type { Stack } from '@windlass/stack/stack'
 import type { ILimitRange, INamespace, IResourceQuota } from 'kubernetes-models/v1'

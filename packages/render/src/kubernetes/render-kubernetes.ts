@@ -1,5 +1,5 @@
-import { omitEmpty } from '@windlass/contract/omit-empty'
 import { CodedError } from '@windlass/errors/coded-error'
+import { omitEmpty } from '@windlass/interfaces/omit-empty'
 import type { Component, ComponentKind } from '@windlass/stack/component'
 import { nameLimit } from '@windlass/stack/name-limit'
 import { namespaceComponent } from '@windlass/stack/namespace-rules'

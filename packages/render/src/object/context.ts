@@ -1,5 +1,5 @@
-import { omitEmpty } from '@windlass/contract/omit-empty'
 import { CodedError } from '@windlass/errors/coded-error'
+import { omitEmpty } from '@windlass/interfaces/omit-empty'
 import type { ComponentKind, ComponentOf } from '@windlass/stack/component'
 import { originalNameOf } from '@windlass/stack/former-name'
 import type { Stack } from '@windlass/stack/stack'

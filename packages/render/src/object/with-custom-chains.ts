@@ -1,4 +1,4 @@
-import { variableOfKey } from '@windlass/contract/process-environment'
+import { variableOfKey } from '@windlass/interfaces/process-environment'
 import { type Component, type ComponentOf, componentSchemas } from '@windlass/stack/component'
 import { customPorts } from '@windlass/stack/custom-chain'
 import { originalNameOf } from '@windlass/stack/former-name'

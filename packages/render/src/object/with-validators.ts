@@ -1,5 +1,5 @@
-import { omitEmpty } from '@windlass/contract/omit-empty'
-import { variableOfKey } from '@windlass/contract/process-environment'
+import { omitEmpty } from '@windlass/interfaces/omit-empty'
+import { variableOfKey } from '@windlass/interfaces/process-environment'
 import type { Component, ComponentOf } from '@windlass/stack/component'
 import { originalNameOf } from '@windlass/stack/former-name'
 import { localPort } from '@windlass/stack/replicas'

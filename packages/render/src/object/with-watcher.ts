@@ -1,5 +1,5 @@
-import { healthPaths } from '@windlass/contract/health'
-import { loginSource, type ReceiverConfig, type WatcherConfig } from '@windlass/contract/watcher-config'
+import { healthPaths } from '@windlass/interfaces/health'
+import { loginSource, type ReceiverConfig, type WatcherConfig } from '@windlass/interfaces/watcher-config'
 import { backupsOf, dumpSettingsIn } from '@windlass/stack/backups'
 import { checkSecretsOf } from '@windlass/stack/checked-workloads'
 import type { Component, ComponentOf } from '@windlass/stack/component'

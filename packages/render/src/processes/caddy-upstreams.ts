@@ -1,5 +1,5 @@
-import { mixedMark, unreadyMark } from '@windlass/contract/unready-mark'
-import { withdrawalFile } from '@windlass/contract/watcher-config'
+import { mixedMark, unreadyMark } from '@windlass/interfaces/unready-mark'
+import { withdrawalFile } from '@windlass/interfaces/watcher-config'
 import type { ComponentOf } from '@windlass/stack/component'
 import { originalNameOf } from '@windlass/stack/former-name'
 import { localPort } from '@windlass/stack/replicas'

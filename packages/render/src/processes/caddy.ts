@@ -1,4 +1,4 @@
-import { configFileVariable, variableOfKey } from '@windlass/contract/process-environment'
+import { configFileVariable, variableOfKey } from '@windlass/interfaces/process-environment'
 import type { Component, ComponentOf } from '@windlass/stack/component'
 import { originalNameOf } from '@windlass/stack/former-name'
 import type { Stack } from '@windlass/stack/stack'

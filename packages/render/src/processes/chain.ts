@@ -1,5 +1,5 @@
 import { type NodeConfig, nodeSettingsSchema } from '@windlass/chain/schemas/node-config'
-import { variableOfKey } from '@windlass/contract/process-environment'
+import { variableOfKey } from '@windlass/interfaces/process-environment'
 import type { ComponentOf } from '@windlass/stack/component'
 import { localPort, nodeKeyName } from '@windlass/stack/replicas'
 import type { ProcessSet } from '@windlass/target/process-set'

@@ -1,4 +1,4 @@
-import type { ComposeContainer } from '@windlass/contract/container-settings'
+import type { ComposeContainer } from '@windlass/interfaces/container-settings'
 import type { ComponentOf } from '@windlass/stack/component'
 import { nameFrom } from '@windlass/stack/name'
 import { digestOf } from '@windlass/target/canonical-json'

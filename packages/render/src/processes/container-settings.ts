@@ -1,4 +1,4 @@
-import type { CommandProbe, Mount } from '@windlass/contract/container-settings'
+import type { CommandProbe, Mount } from '@windlass/interfaces/container-settings'
 import type { Component, ComponentOf } from '@windlass/stack/component'
 import { buildContextOf, publicationOf, publishedPorts } from '@windlass/stack/container'
 import { isBuiltinProgram, isProgramFile } from '@windlass/stack/program'

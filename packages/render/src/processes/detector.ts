@@ -1,9 +1,9 @@
-import { omitEmpty } from '@windlass/contract/omit-empty'
 import {
   type DetectorConfig,
   type DetectorSource,
   detectorSettingsSchema,
 } from '@windlass/detect/schemas/detector-config'
+import { omitEmpty } from '@windlass/interfaces/omit-empty'
 import type { ComponentOf } from '@windlass/stack/component'
 import type { Stack } from '@windlass/stack/stack'
 import type { ProcessSet } from '@windlass/target/process-set'

@@ -1,4 +1,4 @@
-import { variableOfKey } from '@windlass/contract/process-environment'
+import { variableOfKey } from '@windlass/interfaces/process-environment'
 import { localPort } from '@windlass/stack/replicas'
 import type { ProcessSet } from '@windlass/target/process-set'
 import {

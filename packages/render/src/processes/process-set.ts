@@ -1,4 +1,4 @@
-import { variableOfKey } from '@windlass/contract/process-environment'
+import { variableOfKey } from '@windlass/interfaces/process-environment'
 import { localPort } from '@windlass/stack/replicas'
 import type { SecretSource } from '@windlass/stack/secret'
 import type { ProcessReplica, ProcessSecret, ProcessSet } from '@windlass/target/process-set'

@@ -1,4 +1,4 @@
-import { generatedInputs } from '@windlass/contract/testing/generated-inputs'
+import { generatedInputs } from '@windlass/interfaces/testing/generated-inputs'
 import { loadStack } from '@windlass/stack/load-stack'
 import { phases as stackPhases } from '@windlass/stack/placement'
 import { invalidStack } from '@windlass/stack/problem'

@@ -1,4 +1,4 @@
-import { runsForVariable } from '@windlass/contract/process-environment'
+import { runsForVariable } from '@windlass/interfaces/process-environment'
 import { withOutputs } from '@windlass/stack/job-outputs'
 import { type Stack, stackSchema } from '@windlass/stack/stack'
 import { digestOf } from '@windlass/target/canonical-json'

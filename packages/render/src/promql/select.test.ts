@@ -1,16 +1,16 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { nodeMetrics } from '@windlass/chain/schemas/node-metrics'
-import type { Metric } from '@windlass/contract/metric'
-import { processMetrics } from '@windlass/contract/process-metrics'
 import { detectorMetrics } from '@windlass/detect/schemas/detector-metrics'
+import type { Metric } from '@windlass/interfaces/metric'
+import { processMetrics } from '@windlass/interfaces/process-metrics'
 import { expect, test } from 'vitest'
-import { readExposition } from '../../../contract/testing/exposition.ts'
+import { readExposition } from '../../../interfaces/testing/exposition.ts'
 import { testStacks } from '../kubernetes/monitoring/testing/test-stacks.ts'
 import { renderObjects } from '../kubernetes/render-kubernetes.ts'
 import { select } from './select.ts'
 
-const recordings = join(import.meta.dirname, '../../../contract/src/fixtures/recordings')
+const recordings = join(import.meta.dirname, '../../../interfaces/src/fixtures/recordings')
 
 /** Labels that a scrape adds to every series; `le` is that of buckets. */
 const common = ['namespace', 'pod', 'service', 'container', 'job', 'instance', 'endpoint', 'node', 'le']

@@ -1,4 +1,4 @@
-import { omitEmpty } from '@windlass/contract/omit-empty'
+import { omitEmpty } from '@windlass/interfaces/omit-empty'
 import type { Rendered } from '@windlass/target/resource'
 import type { Amounts, ContainerUse, Survey } from '@windlass/target/survey'
 import type { Target } from '@windlass/target/target'

@@ -1,5 +1,5 @@
-import { generatedInputs } from '@windlass/contract/testing/generated-inputs'
 import { isCodedError } from '@windlass/errors/coded-error'
+import { generatedInputs } from '@windlass/interfaces/testing/generated-inputs'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { type ShopFile, SimulatedShop } from '../../testing/simulated-shop.ts'

@@ -1,4 +1,4 @@
-import { maySign } from '@windlass/contract/signing'
+import { maySign } from '@windlass/interfaces/signing'
 import { claimsExcept, type Holder, secretIdsOf } from '@windlass/target/claim'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
 import type { Clearance, ClearedOperation } from '../plan/clearance.ts'

@@ -1,5 +1,5 @@
-import { maySign } from '@windlass/contract/signing'
 import { CodedError } from '@windlass/errors/coded-error'
+import { maySign } from '@windlass/interfaces/signing'
 import type { Holder } from '@windlass/target/claim'
 
 /** The keys that take part in a failover. No plan shows their risk, because a plan knows only its own cluster. */

@@ -1,7 +1,7 @@
-import { maySign } from '@windlass/contract/signing'
 import { collectChainFacts } from '@windlass/facts/chain-facts'
 import { countsPower } from '@windlass/facts/chain-spec'
 import { sourceOf } from '@windlass/facts/node-source'
+import { maySign } from '@windlass/interfaces/signing'
 import { type Claim, claimId, claimsExcept, type Holder, sharedClaims } from '@windlass/target/claim'
 import { type DescribedRelease, holdersOf } from '@windlass/target/holders-of'
 import type { Observation, ObservedResource } from '@windlass/target/observation'

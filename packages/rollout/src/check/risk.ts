@@ -1,4 +1,4 @@
-import { maySign } from '@windlass/contract/signing'
+import { maySign } from '@windlass/interfaces/signing'
 import { type Claim, claimsExcept, claimsInWords, type Holder } from '@windlass/target/claim'
 import type { Obstacle } from '../plan/plan.ts'
 import { flagOf } from '../store/consent.ts'

@@ -1,4 +1,4 @@
-import { maySign } from '@windlass/contract/signing'
+import { maySign } from '@windlass/interfaces/signing'
 import { type Claim, claimsExcept, type Holder, sharedClaims } from '@windlass/target/claim'
 import { removedStops } from './kept-stops.ts'
 import {

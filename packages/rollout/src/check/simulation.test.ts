@@ -1,4 +1,4 @@
-import { testSeed } from '@windlass/contract/testing/generated-inputs'
+import { testSeed } from '@windlass/interfaces/testing/generated-inputs'
 import { afterEach, describe, expect, test, vi } from 'vitest'
 import { mistakes, type RiskKind } from '../../testing/simulated-mistakes.ts'
 import { SimulatedOperator } from '../../testing/simulated-operator.ts'

@@ -1,5 +1,5 @@
-import { maySign } from '@windlass/contract/signing'
 import type { AskedChain } from '@windlass/facts/voting-power'
+import { maySign } from '@windlass/interfaces/signing'
 import {
   type Claim,
   claimId,

@@ -1,5 +1,5 @@
-import { maySign } from '@windlass/contract/signing'
 import { sharedKeyRisk } from '@windlass/facts/shared-keys'
+import { maySign } from '@windlass/interfaces/signing'
 import type { Holder } from '@windlass/target/claim'
 import { missedHeightOf } from '../records/missed-halts.ts'
 import type { TargetContext } from '../store/target-context.ts'

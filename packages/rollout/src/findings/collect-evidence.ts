@@ -1,7 +1,7 @@
-import { errorLines } from '@windlass/contract/log-text'
 import { describeError } from '@windlass/errors/describe-error'
 import type { ObservedChain } from '@windlass/facts/ask-chains'
 import { withDeadline } from '@windlass/facts/clock'
+import { errorLines } from '@windlass/interfaces/log-text'
 import { type Observation, type ObservedReplica, withoutCondition } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
 import type { RunnablePlan } from '../plan/action-operation.ts'

@@ -1,4 +1,4 @@
-import type { SourceStatus, StreamStatus } from '@windlass/contract/stream-status'
+import type { SourceStatus, StreamStatus } from '@windlass/interfaces/stream-status'
 import { expect, test } from 'vitest'
 import { lagFindings, topicLines } from './consumer-lag.ts'
 import { metricsIn } from './subjects/detector-findings.ts'

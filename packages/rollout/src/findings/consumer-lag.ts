@@ -1,4 +1,4 @@
-import type { StreamStatus } from '@windlass/contract/stream-status'
+import type { StreamStatus } from '@windlass/interfaces/stream-status'
 import { type Finding, findingFor } from './finding.ts'
 
 /** The lag that is worth reporting, far below that of the alert. */

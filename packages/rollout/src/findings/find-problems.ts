@@ -1,7 +1,7 @@
-import { firstLine } from '@windlass/contract/log-text'
 import type { ObservedChain } from '@windlass/facts/ask-chains'
 import { nodeFindings, stallFindings } from '@windlass/facts/chain-findings'
 import { sharedKeyFindings, stoppedKeyFindings } from '@windlass/facts/shared-key-findings'
+import { firstLine } from '@windlass/interfaces/log-text'
 import { stoppedNames } from '../gates/reported-keys.ts'
 import { serves, stoppedNeed, stoppedNotes } from '../plan/replica-state.ts'
 import { outsideStops } from '../plan/resource/outside-stops.ts'

@@ -1,4 +1,3 @@
-import type { FollowerSpec } from '@windlass/contract/follower-spec'
 import type { NamedChain } from '@windlass/facts/ask-chains'
 import { queryFollowerHeight } from '@windlass/facts/follower-height'
 import {
@@ -11,6 +10,7 @@ import {
 } from '@windlass/facts/follower-progress'
 import { sourceOf } from '@windlass/facts/node-source'
 import type { NodeContext } from '@windlass/facts/replica-call'
+import type { FollowerSpec } from '@windlass/interfaces/follower-spec'
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
 import { type Finding, findingFor } from './finding.ts'

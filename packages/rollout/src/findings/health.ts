@@ -1,7 +1,7 @@
-import { omitEmpty } from '@windlass/contract/omit-empty'
 import type { ObservedChain } from '@windlass/facts/ask-chains'
 import { sharedKeyRisk } from '@windlass/facts/shared-keys'
 import type { ValidatorKey } from '@windlass/facts/validator-key'
+import { omitEmpty } from '@windlass/interfaces/omit-empty'
 import { isJobWorkload } from '@windlass/target/resource'
 import type { Survey } from '@windlass/target/survey'
 import { stoppedNames } from '../gates/reported-keys.ts'

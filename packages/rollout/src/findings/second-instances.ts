@@ -1,5 +1,5 @@
-import { maySign } from '@windlass/contract/signing'
 import type { Unverified } from '@windlass/facts/gate-state'
+import { maySign } from '@windlass/interfaces/signing'
 import { type DescribedRelease, holdersOf } from '@windlass/target/holders-of'
 import type { Observation } from '@windlass/target/observation'
 import { processSetSchema } from '@windlass/target/process-set'

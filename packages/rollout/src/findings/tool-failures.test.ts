@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import { crashLines } from '@windlass/contract/log-text'
+import { crashLines } from '@windlass/interfaces/log-text'
 import { expect, test } from 'vitest'
 import { partsOfFinding } from './paragraph.ts'
 

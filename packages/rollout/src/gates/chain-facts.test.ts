@@ -1,5 +1,5 @@
-import type { CallReply } from '@windlass/contract/caller'
 import { collectChainFacts } from '@windlass/facts/chain-facts'
+import type { CallReply } from '@windlass/interfaces/caller'
 import { describe, expect, it } from 'vitest'
 import { answering, hashOf } from '../../testing/recorded-facts.ts'
 import { SimulatedClock } from '../../testing/simulated-clock.ts'

@@ -1,7 +1,7 @@
-import type { GateSpec } from '@windlass/contract/gate-spec'
-import { streamStatusPath, streamStatusSchema } from '@windlass/contract/stream-status'
 import type { GateReport } from '@windlass/facts/gate-state'
 import { jsonBody, type ReplicaReply } from '@windlass/facts/replica-call'
+import type { GateSpec } from '@windlass/interfaces/gate-spec'
+import { streamStatusPath, streamStatusSchema } from '@windlass/interfaces/stream-status'
 import { type Gate, requestFromEach } from './gate.ts'
 
 type Spec = Extract<GateSpec, { kind: 'detector-scores' }>

@@ -1,8 +1,8 @@
-import type { ChainGateSpec } from '@windlass/contract/gate-spec'
 import { type AnsweringNode, comparedDepthBlocks } from '@windlass/facts/chain-facts'
 import { baselineOf, type EarlierNode, type EarlierNodes, type NodeBaseline } from '@windlass/facts/node-baseline'
 import { sourceOf } from '@windlass/facts/node-source'
 import type { NodeContext } from '@windlass/facts/replica-call'
+import type { ChainGateSpec } from '@windlass/interfaces/gate-spec'
 import type { TargetContext } from '../store/target-context.ts'
 
 /** The condition of a gate that failed for the keys or the history of a node. */

@@ -1,6 +1,6 @@
-import type { GateSpec } from '@windlass/contract/gate-spec'
 import { type GateReport, worstVerdict } from '@windlass/facts/gate-state'
 import type { ReplicaReply } from '@windlass/facts/replica-call'
+import type { GateSpec } from '@windlass/interfaces/gate-spec'
 import { type Gate, type GateContext, requestFromEach, scopedOrdinals } from './gate.ts'
 import { judgeReplicas } from './replicas-ready.ts'
 

@@ -1,6 +1,6 @@
-import type { ChainGateSpec } from '@windlass/contract/gate-spec'
 import type { NodeFacts } from '@windlass/facts/chain-facts'
 import { type ChainReadiness, judgeReadiness, withdrawnNodes } from '@windlass/facts/readiness'
+import type { ChainGateSpec } from '@windlass/interfaces/gate-spec'
 import { expect, test } from 'vitest'
 
 const spec = {

@@ -1,4 +1,3 @@
-import type { ChainGateSpec } from '@windlass/contract/gate-spec'
 import type { ChainFacts } from '@windlass/facts/chain-facts'
 import type { GateState } from '@windlass/facts/gate-state'
 import {
@@ -9,6 +8,7 @@ import {
   twinsOf,
   whySharingKey,
 } from '@windlass/facts/shared-keys'
+import type { ChainGateSpec } from '@windlass/interfaces/gate-spec'
 import { workloadsOf } from '../plan/workloads.ts'
 import type { Baseline } from './baseline-record.ts'
 import { harmCondition, whyOtherHistory, whyOtherKey } from './earlier-nodes.ts'

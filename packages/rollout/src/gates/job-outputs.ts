@@ -1,5 +1,5 @@
-import type { GateSpec } from '@windlass/contract/gate-spec'
-import { parseOutputs } from '@windlass/contract/job-outputs'
+import type { GateSpec } from '@windlass/interfaces/gate-spec'
+import { parseOutputs } from '@windlass/interfaces/job-outputs'
 import type { Gate } from './gate.ts'
 import { replicasReady } from './replicas-ready.ts'
 

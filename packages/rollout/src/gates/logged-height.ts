@@ -1,5 +1,5 @@
-import { quotedLine } from '@windlass/contract/log-text'
 import type { AskedNode } from '@windlass/facts/node-report'
+import { quotedLine } from '@windlass/interfaces/log-text'
 import type { TargetContext } from '../store/target-context.ts'
 
 /**

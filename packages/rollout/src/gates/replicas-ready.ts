@@ -1,6 +1,6 @@
-import type { GateSpec } from '@windlass/contract/gate-spec'
-import { firstLine } from '@windlass/contract/log-text'
 import { type GateReport, type GateState, type ReplicaFact, worstVerdict } from '@windlass/facts/gate-state'
+import type { GateSpec } from '@windlass/interfaces/gate-spec'
+import { firstLine } from '@windlass/interfaces/log-text'
 import { crashOf, hasDoppelganger, isBlockedBy } from '@windlass/target/condition'
 import type { Observation, ObservedReplica, ObservedResource } from '@windlass/target/observation'
 import type { Resource, Workload } from '@windlass/target/resource'

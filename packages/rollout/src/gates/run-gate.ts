@@ -1,5 +1,5 @@
-import type { GateSpec } from '@windlass/contract/gate-spec'
 import type { GateReport } from '@windlass/facts/gate-state'
+import type { GateSpec } from '@windlass/interfaces/gate-spec'
 import { chain } from './chain.ts'
 import { detectorScores } from './detector-scores.ts'
 import { endpointAnswers } from './endpoint-answers.ts'

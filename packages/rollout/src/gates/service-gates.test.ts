@@ -1,5 +1,5 @@
-import type { StreamStatus } from '@windlass/contract/stream-status'
 import type { ReplicaReply } from '@windlass/facts/replica-call'
+import type { StreamStatus } from '@windlass/interfaces/stream-status'
 import { describe, expect, it } from 'vitest'
 import { judgeDetector } from './detector-scores.ts'
 import { judgeEndpoint } from './endpoint-answers.ts'

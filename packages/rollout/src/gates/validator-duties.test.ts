@@ -1,4 +1,4 @@
-import type { CallOptions } from '@windlass/contract/caller'
+import type { CallOptions } from '@windlass/interfaces/caller'
 import { expect, it } from 'vitest'
 import { simulate } from '../../testing/simulation.ts'
 import { operationOn } from '../plan/plan-context.ts'

@@ -1,7 +1,7 @@
-import type { DutiesGateSpec } from '@windlass/contract/gate-spec'
 import { findBeacon } from '@windlass/facts/beacon'
 import { askAttestations, askRegistered, settledEpochs } from '@windlass/facts/beacon-keys'
 import type { GateReport } from '@windlass/facts/gate-state'
+import type { DutiesGateSpec } from '@windlass/interfaces/gate-spec'
 import { hasDoppelganger } from '@windlass/target/condition'
 import type { Gate } from './gate.ts'
 

@@ -1,5 +1,5 @@
-import { errorLines } from '@windlass/contract/log-text'
 import { withDeadline } from '@windlass/facts/clock'
+import { errorLines } from '@windlass/interfaces/log-text'
 import { checkedAdvice, repetition } from '../change/checked-advice.ts'
 import { type Advice, adviceOn, type CommandWords, nextSteps } from '../findings/advice.ts'
 import type { Step } from '../findings/cause-row.ts'

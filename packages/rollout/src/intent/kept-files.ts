@@ -1,5 +1,5 @@
-import { maySign } from '@windlass/contract/signing'
 import type { NodeFiles } from '@windlass/data/data-task'
+import { maySign } from '@windlass/interfaces/signing'
 import type { DescribedRelease } from '@windlass/target/holders-of'
 import type { BackedUpComponent } from '@windlass/target/volumes'
 import type { ChangeContext } from '../change/change-context.ts'

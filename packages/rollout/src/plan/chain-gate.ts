@@ -1,4 +1,4 @@
-import type { ChainGateSpec } from '@windlass/contract/gate-spec'
+import type { ChainGateSpec } from '@windlass/interfaces/gate-spec'
 import { canonicalJson } from '@windlass/target/canonical-json'
 import type { Rendered, Workload } from '@windlass/target/resource'
 

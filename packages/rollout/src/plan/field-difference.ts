@@ -1,5 +1,5 @@
-import { isRecord } from '@windlass/contract/json-text'
-import { looksSecret, namesSecret } from '@windlass/contract/secret-names'
+import { isRecord } from '@windlass/interfaces/json-text'
+import { looksSecret, namesSecret } from '@windlass/interfaces/secret-names'
 import { holdsSecrets } from '@windlass/target/object-traits'
 import type { FieldChange } from './plan.ts'
 import { jsonDocument, masked, maskedLines, maskedValue } from './secrets.ts'

@@ -1,5 +1,5 @@
-import type { FollowerSpec } from '@windlass/contract/follower-spec'
-import type { CustomChain, ExternalNode, GateSpec, ReferenceAddress } from '@windlass/contract/gate-spec'
+import type { FollowerSpec } from '@windlass/interfaces/follower-spec'
+import type { CustomChain, ExternalNode, GateSpec, ReferenceAddress } from '@windlass/interfaces/gate-spec'
 import { type Canary, phases, type Rendered } from '@windlass/target/resource'
 import { z } from 'zod'
 

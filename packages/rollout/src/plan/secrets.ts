@@ -1,5 +1,5 @@
-import { isRecord, jsonIn } from '@windlass/contract/json-text'
-import { looksSecret, passwordOfAddress } from '@windlass/contract/secret-names'
+import { isRecord, jsonIn } from '@windlass/interfaces/json-text'
+import { looksSecret, passwordOfAddress } from '@windlass/interfaces/secret-names'
 import { holdsSecrets } from '@windlass/target/object-traits'
 
 /** Parses a text that is a JSON object or array; returns `undefined` for any other text. */

@@ -1,6 +1,6 @@
-import { writtenOutputs } from '@windlass/contract/job-outputs'
-import { variableOfKey } from '@windlass/contract/process-environment'
 import type { Unverified } from '@windlass/facts/gate-state'
+import { writtenOutputs } from '@windlass/interfaces/job-outputs'
+import { variableOfKey } from '@windlass/interfaces/process-environment'
 import { outputNamesOf, usedOutputs } from '@windlass/stack/job-outputs'
 import { type Stack, stackSchema } from '@windlass/stack/stack'
 import type { DescribedRelease } from '@windlass/target/holders-of'

@@ -1,4 +1,4 @@
-import { writtenOutputs } from '@windlass/contract/job-outputs'
+import { writtenOutputs } from '@windlass/interfaces/job-outputs'
 import { stackSchema } from '@windlass/stack/stack'
 import type { Target } from '@windlass/target/target'
 import { readJobRuns } from './job-runs.ts'

@@ -1,4 +1,4 @@
-import { jsonIn } from '@windlass/contract/json-text'
+import { jsonIn } from '@windlass/interfaces/json-text'
 import { comparableDescription } from '@windlass/stack/without-folders'
 import type { ProcessSet } from '@windlass/target/process-set'
 import { changedRevisionParts, fieldDifference } from '../plan/field-difference.ts'

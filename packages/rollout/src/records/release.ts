@@ -1,4 +1,4 @@
-import { isRecord } from '@windlass/contract/json-text'
+import { isRecord } from '@windlass/interfaces/json-text'
 import { z } from 'zod'
 import { intentSchema, operationSchema } from '../plan/plan.ts'
 import { renderedSchema } from '../plan/rendered-schema.ts'

@@ -1,4 +1,4 @@
-import { looksSecret, passwordOfAddress } from '@windlass/contract/secret-names'
+import { looksSecret, passwordOfAddress } from '@windlass/interfaces/secret-names'
 import type { SecretSource } from '@windlass/stack/secret'
 import { type DescribedRelease, secretVersionOf } from '@windlass/target/holders-of'
 import { secretEntriesOf } from '@windlass/target/object-claims'

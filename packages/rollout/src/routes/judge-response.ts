@@ -1,6 +1,6 @@
-import type { CallReply } from '@windlass/contract/caller'
 import { valuesAt } from '@windlass/facts/answer-values'
 import { jsonBody } from '@windlass/facts/replica-call'
+import type { CallReply } from '@windlass/interfaces/caller'
 import type { RequestCheck } from '@windlass/stack/request-check'
 import type { RouteAnswer } from '@windlass/target/entry-route'
 import type { TestSubject } from './test-request.ts'

@@ -1,6 +1,6 @@
-import type { CallReply } from '@windlass/contract/caller'
 import { withDeadline } from '@windlass/facts/clock'
 import { callReplica } from '@windlass/facts/replica-call'
+import type { CallReply } from '@windlass/interfaces/caller'
 import type { EntryRoute, RouteAnswer, RouteReply, RouteRequest } from '@windlass/target/entry-route'
 import type { Observation } from '@windlass/target/observation'
 import { serves } from '../plan/replica-state.ts'

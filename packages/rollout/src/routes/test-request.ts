@@ -1,5 +1,5 @@
-import type { CallRequest } from '@windlass/contract/caller'
 import { callOf } from '@windlass/facts/described-request'
+import type { CallRequest } from '@windlass/interfaces/caller'
 import { type CheckedWorkload, checkedWorkloads, type ResolvedCheck } from '@windlass/stack/checked-workloads'
 import type { RequestCheck } from '@windlass/stack/request-check'
 import { digestOf } from '@windlass/target/canonical-json'

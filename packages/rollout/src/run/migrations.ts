@@ -1,6 +1,6 @@
-import { quotedLine } from '@windlass/contract/log-text'
 import { collectChainFacts } from '@windlass/facts/chain-facts'
 import { phaseOf } from '@windlass/facts/node-phase'
+import { quotedLine } from '@windlass/interfaces/log-text'
 import type { DescribedRelease } from '@windlass/target/holders-of'
 import type { Observation, ObservedReplica } from '@windlass/target/observation'
 import type { Resource } from '@windlass/target/resource'

@@ -1,5 +1,5 @@
-import { firstLine } from '@windlass/contract/log-text'
 import type { GateState } from '@windlass/facts/gate-state'
+import { firstLine } from '@windlass/interfaces/log-text'
 import type { Observation, ObservedReplica, ObservedResource } from '@windlass/target/observation'
 import type { AnyOperation, VolumeOperation } from '../plan/action-operation.ts'
 import type { Operation } from '../plan/plan.ts'

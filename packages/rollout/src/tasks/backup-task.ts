@@ -1,6 +1,6 @@
-import { firstLine } from '@windlass/contract/log-text'
 import { isCodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
+import { firstLine } from '@windlass/interfaces/log-text'
 import { nextRunMs } from '@windlass/stack/schedule'
 import { backUp } from '../intent/back-up.ts'
 import { expectedRelease, readRecentReleases } from '../records/history.ts'

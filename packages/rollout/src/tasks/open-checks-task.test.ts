@@ -1,4 +1,4 @@
-import type { WatchEvent } from '@windlass/contract/watcher-report'
+import type { WatchEvent } from '@windlass/interfaces/watcher-report'
 import { expect, test } from 'vitest'
 import { deployContract } from '../../testing/check-scenarios.ts'
 import { CheckedStack } from '../../testing/checked-stack.ts'

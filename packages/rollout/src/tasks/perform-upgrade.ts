@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
-import { firstLine } from '@windlass/contract/log-text'
 import { describeError } from '@windlass/errors/describe-error'
+import { firstLine } from '@windlass/interfaces/log-text'
 import { parseStack } from '@windlass/stack/stack'
 import { change } from '../change/change.ts'
 import { observeChains } from '../findings/observe-chains.ts'

@@ -1,6 +1,6 @@
-import { firstLine } from '@windlass/contract/log-text'
 import { isCodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
+import { firstLine } from '@windlass/interfaces/log-text'
 import { change } from '../change/change.ts'
 import type { ChangeContext } from '../change/change-context.ts'
 import { type ActionFacts, actionIntent } from '../intent/action-intent.ts'

@@ -1,6 +1,6 @@
-import { firstLine } from '@windlass/contract/log-text'
 import { isCodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
+import { firstLine } from '@windlass/interfaces/log-text'
 import { outlookOf } from '../findings/subjects/upgrade-findings.ts'
 import { HaltWatch } from '../intent/release/halt-watch.ts'
 import { baseRelease, fitsRelease, hasBegun, type PreparedUpgrade } from '../records/prepared-upgrade.ts'

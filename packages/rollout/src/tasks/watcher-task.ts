@@ -1,6 +1,6 @@
-import type { WatcherConfig } from '@windlass/contract/watcher-config'
 import { describeError } from '@windlass/errors/describe-error'
 import type { Clock } from '@windlass/facts/clock'
+import type { WatcherConfig } from '@windlass/interfaces/watcher-config'
 import type { Deadlines } from '@windlass/target/deadlines'
 import type { ObservedReplica } from '@windlass/target/observation'
 import type { Resource } from '@windlass/target/resource'

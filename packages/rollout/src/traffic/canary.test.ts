@@ -1,4 +1,4 @@
-import type { CallOptions } from '@windlass/contract/caller'
+import type { CallOptions } from '@windlass/interfaces/caller'
 import type { Canary, Rendered, Resource } from '@windlass/target/resource'
 import { describe, expect, it } from 'vitest'
 import { goodBody, simulatedResource } from '../../testing/simulated-body.ts'

@@ -1,4 +1,4 @@
-import { testSeed } from '@windlass/contract/testing/generated-inputs'
+import { testSeed } from '@windlass/interfaces/testing/generated-inputs'
 import { describe, expect, it } from 'vitest'
 import { chanceOf } from './compare-versions.ts'
 import { judgeTraffic } from './judge-traffic.ts'

@@ -1,6 +1,6 @@
-import { isRecord } from '@windlass/contract/json-text'
 import type { GateReport } from '@windlass/facts/gate-state'
 import { callRpc } from '@windlass/facts/replica-call'
+import { isRecord } from '@windlass/interfaces/json-text'
 import { canonicalJson } from '@windlass/target/canonical-json'
 import { z } from 'zod'
 import type { CanaryGate } from '../plan/plan.ts'

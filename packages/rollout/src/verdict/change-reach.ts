@@ -1,4 +1,4 @@
-import { maySign } from '@windlass/contract/signing'
+import { maySign } from '@windlass/interfaces/signing'
 import type { Component } from '@windlass/stack/component'
 import { holdersOf } from '@windlass/target/holders-of'
 import { choosesProgram } from '@windlass/target/object-fields'

@@ -1,4 +1,4 @@
-import { crashLines } from '@windlass/contract/log-text'
+import { crashLines } from '@windlass/interfaces/log-text'
 import { crashOf, hasCondition } from '@windlass/target/condition'
 import type { Observation } from '@windlass/target/observation'
 import { logIn, readMaskedLogs } from '../run/replica-log.ts'

@@ -1,4 +1,4 @@
-import type { FollowerSpec } from '@windlass/contract/follower-spec'
+import type { FollowerSpec } from '@windlass/interfaces/follower-spec'
 import type { Rendered } from '@windlass/target/resource'
 import { expect, test } from 'vitest'
 import { chainRelease, stackOf } from '../../testing/simulated-release.ts'

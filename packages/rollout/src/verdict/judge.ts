@@ -1,5 +1,5 @@
-import { crashLines } from '@windlass/contract/log-text'
 import type { Unverified } from '@windlass/facts/gate-state'
+import { crashLines } from '@windlass/interfaces/log-text'
 import { hasCondition } from '@windlass/target/condition'
 import type { Observation } from '@windlass/target/observation'
 import type { Evidence } from '../findings/collect-evidence.ts'

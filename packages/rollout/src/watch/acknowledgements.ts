@@ -1,4 +1,4 @@
-import type { Alarm, WatchEvent } from '@windlass/contract/watcher-report'
+import type { Alarm, WatchEvent } from '@windlass/interfaces/watcher-report'
 import type { IncidentChange, IncidentLook } from './incidents.ts'
 import type { WatchState } from './watch-state.ts'
 

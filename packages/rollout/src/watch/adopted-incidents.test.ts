@@ -1,4 +1,4 @@
-import type { WatchEvent } from '@windlass/contract/watcher-report'
+import type { WatchEvent } from '@windlass/interfaces/watcher-report'
 import { type ObservedResource, withCondition } from '@windlass/target/observation'
 import { expect, it } from 'vitest'
 import type { Release } from '../records/release.ts'

@@ -1,5 +1,5 @@
-import { type FigureKind, keptHours, type WatchReport } from '@windlass/contract/watcher-report'
 import { answeringNodes } from '@windlass/facts/chain-facts'
+import { type FigureKind, keptHours, type WatchReport } from '@windlass/interfaces/watcher-report'
 import { positionOf } from '../findings/followers.ts'
 import type { ReleaseSnapshot } from '../findings/snapshot.ts'
 import { fullShare } from '../findings/subjects/usage-findings.ts'

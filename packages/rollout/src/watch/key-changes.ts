@@ -1,5 +1,5 @@
-import type { WatchEvent } from '@windlass/contract/watcher-report'
 import { alikeKeys, groupInWords, isPunished, type ValidatorKey } from '@windlass/facts/validator-key'
+import type { WatchEvent } from '@windlass/interfaces/watcher-report'
 import type { CommandWords } from '../findings/advice.ts'
 import { chainCauses } from '../findings/chain-causes.ts'
 

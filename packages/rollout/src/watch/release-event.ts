@@ -1,5 +1,5 @@
-import { firstLine } from '@windlass/contract/log-text'
-import type { WatchEvent } from '@windlass/contract/watcher-report'
+import { firstLine } from '@windlass/interfaces/log-text'
+import type { WatchEvent } from '@windlass/interfaces/watcher-report'
 import type { CommandWords } from '../findings/advice.ts'
 import { isRisk } from '../plan/unverified.ts'
 import { intentText } from '../records/history.ts'

@@ -1,4 +1,4 @@
-import { firstLine } from '@windlass/contract/log-text'
+import { firstLine } from '@windlass/interfaces/log-text'
 import type { RecordStore } from '@windlass/target/target'
 import { unverifiedIn, withUnverified } from '../plan/unverified.ts'
 import type { Action } from '../records/action-history.ts'

@@ -1,6 +1,6 @@
-import type { WatcherConfig } from '@windlass/contract/watcher-config'
 import { answeringNodes } from '@windlass/facts/chain-facts'
 import { phaseOf } from '@windlass/facts/node-phase'
+import type { WatcherConfig } from '@windlass/interfaces/watcher-config'
 import { hasCondition } from '@windlass/target/condition'
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered, Resource } from '@windlass/target/resource'

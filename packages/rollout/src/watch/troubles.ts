@@ -1,4 +1,4 @@
-import { firstLine } from '@windlass/contract/log-text'
+import { firstLine } from '@windlass/interfaces/log-text'
 import { hasCondition, isBlockedBy } from '@windlass/target/condition'
 import type { ObservedReplica } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'

@@ -1,4 +1,4 @@
-import { watchEventSchema } from '@windlass/contract/watcher-report'
+import { watchEventSchema } from '@windlass/interfaces/watcher-report'
 import { z } from 'zod'
 import { baselineSchema } from '../gates/baseline-record.ts'
 import { incidentsSchema } from './incidents.ts'

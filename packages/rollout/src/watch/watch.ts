@@ -1,11 +1,11 @@
-import { firstLine } from '@windlass/contract/log-text'
+import { firstLine } from '@windlass/interfaces/log-text'
 import {
   type Acknowledgement,
   type Alarm,
   keptHours,
   type WatchEvent,
   type WatchReport,
-} from '@windlass/contract/watcher-report'
+} from '@windlass/interfaces/watcher-report'
 import type { CommandWords } from '../findings/advice.ts'
 import { findProblems, unseenParts } from '../findings/find-problems.ts'
 import type { ReleaseSnapshot } from '../findings/snapshot.ts'

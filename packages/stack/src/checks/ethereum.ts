@@ -1,4 +1,4 @@
-import { tooOldFor } from '@windlass/contract/client-versions'
+import { tooOldFor } from '@windlass/interfaces/client-versions'
 import type { Draft } from '../draft.ts'
 import { imageRepository } from '../references.ts'
 import { eachComponent, type Findings } from './system.ts'

@@ -1,5 +1,5 @@
-import { alertKinds, type Choice, isAtLeast } from '@windlass/contract/alert-choice'
 import { isAddressMonitor, type Monitor } from '@windlass/detect/schemas/monitor-config'
+import { alertKinds, type Choice, isAtLeast } from '@windlass/interfaces/alert-choice'
 import type { Draft } from '../draft.ts'
 import { alternatives } from '../finding.ts'
 import { type Path, valueAt } from '../path.ts'

@@ -1,4 +1,4 @@
-import { looksSecret, passwordOfAddress } from '@windlass/contract/secret-names'
+import { looksSecret, passwordOfAddress } from '@windlass/interfaces/secret-names'
 import type { Draft } from '../draft.ts'
 import { alternatives } from '../finding.ts'
 import { isRecord, type Path } from '../path.ts'

@@ -1,5 +1,5 @@
-import { leastQuorum } from '@windlass/contract/chain-requests'
-import { maySign, signingOf } from '@windlass/contract/signing'
+import { leastQuorum } from '@windlass/interfaces/chain-requests'
+import { maySign, signingOf } from '@windlass/interfaces/signing'
 import { backupsIn, copiesIn, type DescribedBackup, dumpSettingsIn } from '../backups.ts'
 import type { Backup } from '../components/settings/backup.ts'
 import { hasPassword } from '../copies-address.ts'

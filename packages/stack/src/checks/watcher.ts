@@ -1,4 +1,4 @@
-import { maySign, signingOf } from '@windlass/contract/signing'
+import { maySign, signingOf } from '@windlass/interfaces/signing'
 import type { Draft } from '../draft.ts'
 import { alternatives } from '../finding.ts'
 import type { Path } from '../path.ts'

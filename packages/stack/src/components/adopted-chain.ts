@@ -1,4 +1,4 @@
-import { tcpPortSchema } from '@windlass/contract/quantities'
+import { tcpPortSchema } from '@windlass/interfaces/quantities'
 import { z } from 'zod'
 import { presetsInWords } from './chain-presets.ts'
 import { chainFactsSchema, checkFacts, customChainFields } from './custom-chain.ts'

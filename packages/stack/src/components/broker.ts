@@ -1,5 +1,5 @@
-import { tcpPortSchema } from '@windlass/contract/quantities'
 import { saslMechanismSchema } from '@windlass/detect/schemas/detector-config'
+import { tcpPortSchema } from '@windlass/interfaces/quantities'
 import { z } from 'zod'
 import { backupSchema } from './settings/backup.ts'
 import { placementFields } from './settings/placement.ts'

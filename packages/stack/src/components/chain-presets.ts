@@ -1,4 +1,4 @@
-import type { ChainRequests, QuorumRule } from '@windlass/contract/chain-requests'
+import type { ChainRequests, QuorumRule } from '@windlass/interfaces/chain-requests'
 
 export interface ChainPreset {
   readonly requests: ChainRequests

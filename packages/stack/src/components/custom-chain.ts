@@ -1,4 +1,4 @@
-import { type ChainRequests, chainRequestsSchema, quorumRuleSchema } from '@windlass/contract/chain-requests'
+import { type ChainRequests, chainRequestsSchema, quorumRuleSchema } from '@windlass/interfaces/chain-requests'
 import { z } from 'zod'
 import { type ChainPreset, chainPresets, presetNames, presetsInWords } from './chain-presets.ts'
 import { containerPathSchema } from './name.ts'

@@ -1,7 +1,3 @@
-import { alertChoiceSchema } from '@windlass/contract/alert-choice'
-import { healthPaths } from '@windlass/contract/health'
-import { tcpPortSchema } from '@windlass/contract/quantities'
-import { apiRoleSchema } from '@windlass/contract/service-settings'
 import {
   detectorSettingsSchema,
   expectedChainSchema,
@@ -10,6 +6,10 @@ import {
   webhookUrlSchema,
   withdrawalsSchema,
 } from '@windlass/detect/schemas/detector-config'
+import { alertChoiceSchema } from '@windlass/interfaces/alert-choice'
+import { healthPaths } from '@windlass/interfaces/health'
+import { tcpPortSchema } from '@windlass/interfaces/quantities'
+import { apiRoleSchema } from '@windlass/interfaces/service-settings'
 import { z } from 'zod'
 import { describedSettings } from './described-settings.ts'
 import { secretNameSchema } from './name.ts'

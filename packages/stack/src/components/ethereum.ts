@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
-import { consensusRulesSchema } from '@windlass/contract/consensus-rules'
-import { addressSchema, tcpPortSchema } from '@windlass/contract/quantities'
+import { consensusRulesSchema } from '@windlass/interfaces/consensus-rules'
+import { addressSchema, tcpPortSchema } from '@windlass/interfaces/quantities'
 import { z } from 'zod'
 import { checkCustomChain, refuseCustomFields } from './custom-chain.ts'
 import { objectNameSchema, variablesSchema } from './name.ts'

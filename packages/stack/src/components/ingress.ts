@@ -1,4 +1,4 @@
-import { tcpPortSchema } from '@windlass/contract/quantities'
+import { tcpPortSchema } from '@windlass/interfaces/quantities'
 import { z } from 'zod'
 import { dnsLabelSchema, labelsSchema, objectNameSchema, urlPathSchema } from './name.ts'
 import { cidrSchema } from './settings/egress.ts'

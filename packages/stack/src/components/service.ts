@@ -1,5 +1,5 @@
-import { followsSchema } from '@windlass/contract/follower-spec'
-import { tcpPortSchema } from '@windlass/contract/quantities'
+import { followsSchema } from '@windlass/interfaces/follower-spec'
+import { tcpPortSchema } from '@windlass/interfaces/quantities'
 import { z } from 'zod'
 import { portNameSchema } from './name.ts'
 import { autoscalingSchema } from './settings/autoscaling.ts'

@@ -1,4 +1,4 @@
-import { addressSchema, tcpPortSchema } from '@windlass/contract/quantities'
+import { addressSchema, tcpPortSchema } from '@windlass/interfaces/quantities'
 import { z } from 'zod'
 import { ethereumFields } from './ethereum.ts'
 import { placementFields } from './settings/placement.ts'

@@ -1,4 +1,4 @@
-import { hiddenValue } from '@windlass/contract/container-settings'
+import { hiddenValue } from '@windlass/interfaces/container-settings'
 import { expect, test } from 'vitest'
 import { nameFrom } from '../components/name.ts'
 import { composeContainers } from './compose-containers.ts'

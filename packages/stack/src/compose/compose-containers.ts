@@ -1,6 +1,6 @@
-import type { ComposeContainer } from '@windlass/contract/container-settings'
-import { looksSecret } from '@windlass/contract/secret-names'
 import { CodedError } from '@windlass/errors/coded-error'
+import type { ComposeContainer } from '@windlass/interfaces/container-settings'
+import { looksSecret } from '@windlass/interfaces/secret-names'
 import { ComposeFields, type ComposeProject, containerNameOf } from './compose-fields.ts'
 import { hidingOf } from './hide-values.ts'
 import { runOptionsOf, sharedServicesOf } from './run-options.ts'

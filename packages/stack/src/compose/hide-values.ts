@@ -1,5 +1,5 @@
-import { hiddenValues } from '@windlass/contract/container-settings'
-import { passwordOfAddress } from '@windlass/contract/secret-names'
+import { hiddenValues } from '@windlass/interfaces/container-settings'
+import { passwordOfAddress } from '@windlass/interfaces/secret-names'
 import type { ComposeProject } from './compose-fields.ts'
 
 /** Shorter values are not masked in a program's output, since they would match ordinary words. */

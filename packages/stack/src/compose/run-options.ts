@@ -1,5 +1,5 @@
 import { resolve } from 'node:path'
-import { looksSecret } from '@windlass/contract/secret-names'
+import { looksSecret } from '@windlass/interfaces/secret-names'
 import { type ComposeFields, type ComposeProject, containerNameOf, entryOptions, optionsOf } from './compose-fields.ts'
 
 /** Keys of a service whose values are those of an option of `run`. */

@@ -1,6 +1,6 @@
 import { isAbsolute, resolve } from 'node:path'
-import type { ComposeContainer, ImageBuild } from '@windlass/contract/container-settings'
-import { looksSecret } from '@windlass/contract/secret-names'
+import type { ComposeContainer, ImageBuild } from '@windlass/interfaces/container-settings'
+import { looksSecret } from '@windlass/interfaces/secret-names'
 import { type ComposeFields, type ComposeProject, entryOptions, optionsOf } from './compose-fields.ts'
 import { hostsOf, limitsOf } from './run-options.ts'
 

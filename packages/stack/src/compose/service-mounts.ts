@@ -1,5 +1,5 @@
 import { posix } from 'node:path'
-import type { Mount } from '@windlass/contract/container-settings'
+import type { Mount } from '@windlass/interfaces/container-settings'
 import { type ComposeFields, type ComposeProject, entryOptions, optionsOf } from './compose-fields.ts'
 
 /** The volumes, secrets and configs of a service. Mounts in memory are options of `run`. */

@@ -1,4 +1,4 @@
-import type { JoinedNetwork, PublishedPort } from '@windlass/contract/container-settings'
+import type { JoinedNetwork, PublishedPort } from '@windlass/interfaces/container-settings'
 import { type ComposeFields, type ComposeProject, entryOptions, optionsOf } from './compose-fields.ts'
 
 /** The networks of a service, that of the highest priority first, each with the names that it has there. */

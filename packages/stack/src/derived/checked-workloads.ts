@@ -1,4 +1,4 @@
-import { streamStatusPath } from '@windlass/contract/stream-status'
+import { streamStatusPath } from '@windlass/interfaces/stream-status'
 import type { Component, ComponentOf } from '../component.ts'
 import { nameFrom } from '../components/name.ts'
 import type { RequestCheck } from '../components/settings/request-check.ts'

@@ -1,4 +1,4 @@
-import type { Upgrade } from '@windlass/contract/consensus-rules'
+import type { Upgrade } from '@windlass/interfaces/consensus-rules'
 import { describe, expect, it } from 'vitest'
 import { type Stack, stackSchema } from '../stack.ts'
 import { consensusDifference } from './consensus-difference.ts'

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import { type ConsensusRules, rulesAt } from '@windlass/contract/consensus-rules'
+import { type ConsensusRules, rulesAt } from '@windlass/interfaces/consensus-rules'
 import { nameIn } from '../former-name.ts'
 import type { Stack } from '../stack.ts'
 

@@ -31,7 +31,7 @@ export function lostRecipients(
 /** Finds the fee recipients with a wrong checksum anywhere in a description. Most have no recipient, and need not load the hash. */
 export async function mistypedRecipients(description: unknown): Promise<readonly string[]> {
   const addresses = JSON.stringify(description)?.match(/(?<="feeRecipient":")0x[0-9a-fA-F]{40}(?=")/g)
-  return addresses ? addresses.filter((await import('@windlass/contract/address-checksum')).hasWrongChecksum) : []
+  return addresses ? addresses.filter((await import('@windlass/interfaces/address-checksum')).hasWrongChecksum) : []
 }
 
 /** Describes a recipient whose fees would be lost as a warning of the stack file. */

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import { isRecord, jsonIn } from '@windlass/contract/json-text'
+import { isRecord, jsonIn } from '@windlass/interfaces/json-text'
 import type { ComponentOf } from '../component.ts'
 import { valueAt } from '../path.ts'
 

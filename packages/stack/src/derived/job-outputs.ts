@@ -1,4 +1,4 @@
-import { outputReferences } from '@windlass/contract/job-outputs'
+import { outputReferences } from '@windlass/interfaces/job-outputs'
 import { isRecord, type Path } from '../path.ts'
 import type { Stack } from '../stack.ts'
 

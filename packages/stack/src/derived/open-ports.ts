@@ -1,4 +1,4 @@
-import { isOnLoopback, type PublishedPort } from '@windlass/contract/container-settings'
+import { isOnLoopback, type PublishedPort } from '@windlass/interfaces/container-settings'
 import type { Component } from '../component.ts'
 import { publicationOf } from '../components/settings/container.ts'
 import type { Stack } from '../stack.ts'

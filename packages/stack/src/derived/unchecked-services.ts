@@ -1,4 +1,4 @@
-import type { ComposeContainer } from '@windlass/contract/container-settings'
+import type { ComposeContainer } from '@windlass/interfaces/container-settings'
 import type { Component } from '../component.ts'
 import type { Stack } from '../stack.ts'
 

@@ -1,5 +1,5 @@
-import { keepsData } from '@windlass/contract/keeps-data'
-import { maySign, signingOf } from '@windlass/contract/signing'
+import { keepsData } from '@windlass/interfaces/keeps-data'
+import { maySign, signingOf } from '@windlass/interfaces/signing'
 import type { Component } from '../component.ts'
 import { chainSchema } from '../components/chain.ts'
 import { copiesOf, moves } from '../derived/failover.ts'

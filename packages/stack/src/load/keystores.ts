@@ -1,5 +1,5 @@
 import { dirname, resolve } from 'node:path'
-import { jsonIn } from '@windlass/contract/json-text'
+import { jsonIn } from '@windlass/interfaces/json-text'
 import type { StackFinding } from '../finding.ts'
 import { recordAt } from '../path.ts'
 

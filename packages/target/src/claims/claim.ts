@@ -1,4 +1,4 @@
-import { signings } from '@windlass/contract/signing'
+import { signings } from '@windlass/interfaces/signing'
 import { z } from 'zod'
 
 /** How messages name each kind of claim. */

@@ -1,5 +1,5 @@
-import { type ComposeContainer, hiddenValues, type Mount } from '@windlass/contract/container-settings'
-import { looksSecret } from '@windlass/contract/secret-names'
+import { type ComposeContainer, hiddenValues, type Mount } from '@windlass/interfaces/container-settings'
+import { looksSecret } from '@windlass/interfaces/secret-names'
 import type { ProcessReplica, ProcessSet } from '../process-set.ts'
 import type { Resource } from '../resource.ts'
 import { type BodyClaims, type Claim, pathClaims } from './claim.ts'

@@ -1,4 +1,4 @@
-import type { ComposeContainer } from '@windlass/contract/container-settings'
+import type { ComposeContainer } from '@windlass/interfaces/container-settings'
 import { imageRepository } from '@windlass/stack/references'
 
 const databases = [

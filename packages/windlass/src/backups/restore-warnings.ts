@@ -1,4 +1,4 @@
-import { maySign, signingOf } from '@windlass/contract/signing'
+import { maySign, signingOf } from '@windlass/interfaces/signing'
 import type { Release } from '@windlass/rollout/release'
 import type { Stack } from '@windlass/stack/stack'
 import type { BackedUpComponent } from '@windlass/target/volumes'

@@ -1,4 +1,4 @@
-import { longestAcknowledgementDays } from '@windlass/contract/watcher-report'
+import { longestAcknowledgementDays } from '@windlass/interfaces/watcher-report'
 import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
 import { openRunningTarget, type RunningFlags } from '../load/running-release.ts'
 import { acknowledgeAlarm, openAlarms } from '../operate/call-watcher.ts'

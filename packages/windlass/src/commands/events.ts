@@ -1,4 +1,4 @@
-import { keptHours } from '@windlass/contract/watcher-report'
+import { keptHours } from '@windlass/interfaces/watcher-report'
 import { type CommandContext, type CommandResult, done, exitCode } from '../command.ts'
 import { openRunningTarget, type RunningFlags } from '../load/running-release.ts'
 import { testReceivers, watchReport } from '../operate/call-watcher.ts'

@@ -1,5 +1,5 @@
-import { timedLogText } from '@windlass/contract/log-text'
 import { CodedError } from '@windlass/errors/coded-error'
+import { timedLogText } from '@windlass/interfaces/log-text'
 import type { ObservedReplica, ObservedResource } from '@windlass/target/observation'
 import type { LogLine } from '@windlass/target/target'
 import { commandNameOf, findWorkload } from '@windlass/target/workload-names'

@@ -1,6 +1,6 @@
 import type { CheckResult } from '@windlass/cluster/check-result'
 import type { PreflightOptions } from '@windlass/cluster/preflight'
-import { keepsData } from '@windlass/contract/keeps-data'
+import { keepsData } from '@windlass/interfaces/keeps-data'
 import { renderStack } from '@windlass/render/render-stack'
 import { expectedRelease, readRecentReleases } from '@windlass/rollout/history'
 import { workloadsOf } from '@windlass/rollout/workloads'

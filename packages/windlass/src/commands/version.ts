@@ -1,4 +1,4 @@
-import { builtCommit, version } from '@windlass/contract/version'
+import { builtCommit, version } from '@windlass/interfaces/version'
 import { type CommandContext, type CommandResult, done } from '../command.ts'
 import { commitAround } from '../load/git-commit.ts'
 

@@ -1,5 +1,5 @@
-import { gauge } from '@windlass/contract/metric'
 import type { ValidatorKey } from '@windlass/facts/validator-key'
+import { gauge } from '@windlass/interfaces/metric'
 import type { Metrics } from '@windlass/service/metrics'
 
 export const keyCatalogue = {

@@ -1,6 +1,6 @@
-import type { ChainGateSpec } from '@windlass/contract/gate-spec'
 import type { ChainFacts } from '@windlass/facts/chain-facts'
 import { networkHeightOf } from '@windlass/facts/node-phase'
+import type { ChainGateSpec } from '@windlass/interfaces/gate-spec'
 
 /** The facts about a node that the table, `--json` and `/metrics` show. */
 export interface NodeRow {

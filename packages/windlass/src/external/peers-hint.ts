@@ -1,5 +1,5 @@
-import type { ChainGateSpec } from '@windlass/contract/gate-spec'
 import { answeringNodes, type ChainFacts } from '@windlass/facts/chain-facts'
+import type { ChainGateSpec } from '@windlass/interfaces/gate-spec'
 
 /** Names the option for a chain without peers, if no node has any or one does not count them. */
 export function peersHint(facts: ChainFacts, { minPeers }: ChainGateSpec): string | undefined {

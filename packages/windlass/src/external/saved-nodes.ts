@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises'
-import { jsonIn } from '@windlass/contract/json-text'
 import { systemCode } from '@windlass/errors/describe-error'
 import { type NodeBaseline, nodeBaselineSchema } from '@windlass/facts/node-baseline'
+import { jsonIn } from '@windlass/interfaces/json-text'
 import { writeAtomically } from '@windlass/service/write-atomically'
 import { z } from 'zod'
 import { usageError } from '../command.ts'

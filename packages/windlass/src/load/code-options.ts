@@ -1,5 +1,5 @@
 import { dirname, isAbsolute, join } from 'node:path'
-import { maySign, signingOf } from '@windlass/contract/signing'
+import { maySign, signingOf } from '@windlass/interfaces/signing'
 import type { CodeOptions } from '@windlass/local/prepare-code'
 import { backupSecretsOf, backupsOf, copiesIn } from '@windlass/stack/backups'
 import { checkSecretsOf } from '@windlass/stack/checked-workloads'

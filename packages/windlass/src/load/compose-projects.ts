@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { basename, delimiter, join, resolve } from 'node:path'
 import { parseEnv } from 'node:util'
-import { hiddenValue } from '@windlass/contract/container-settings'
+import { hiddenValue } from '@windlass/interfaces/container-settings'
 import type { ComponentOf } from '@windlass/stack/component'
 import type { StartedNeeds } from '@windlass/stack/compose-containers'
 import { composeFileNames } from '@windlass/stack/compose-description'

@@ -1,6 +1,9 @@
 import { join } from 'node:path'
-import type { CallRequest } from '@windlass/contract/caller'
-import { jsonIn } from '@windlass/contract/json-text'
+import { CodedError } from '@windlass/errors/coded-error'
+import { systemClock as clock } from '@windlass/facts/clock'
+import { callReplica } from '@windlass/facts/replica-call'
+import type { CallRequest } from '@windlass/interfaces/caller'
+import { jsonIn } from '@windlass/interfaces/json-text'
 import {
   type Acknowledgement,
   type Alarm,
@@ -10,10 +13,7 @@ import {
   type WatchReport,
   watcherPaths,
   watchReportSchema,
-} from '@windlass/contract/watcher-report'
-import { CodedError } from '@windlass/errors/coded-error'
-import { systemClock as clock } from '@windlass/facts/clock'
-import { callReplica } from '@windlass/facts/replica-call'
+} from '@windlass/interfaces/watcher-report'
 import { latestRelease, readUsableReleases } from '@windlass/rollout/history'
 import { watcherIn } from '@windlass/rollout/release'
 import { reportOf } from '@windlass/rollout/watch'

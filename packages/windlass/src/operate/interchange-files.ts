@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { jsonIn } from '@windlass/contract/json-text'
+import { jsonIn } from '@windlass/interfaces/json-text'
 import type { ComponentOf } from '@windlass/stack/component'
 import { z } from 'zod'
 

@@ -1,5 +1,5 @@
-import { maySign } from '@windlass/contract/signing'
 import { CodedError } from '@windlass/errors/coded-error'
+import { maySign } from '@windlass/interfaces/signing'
 import type { AttachedCommand } from '@windlass/local/run-program'
 import { brokenOffRelease, expectedRelease, readRecentReleases } from '@windlass/rollout/history'
 import { withLock } from '@windlass/rollout/with-lock'

@@ -1,5 +1,5 @@
-import { type MonitorStatus, notAskedYet } from '@windlass/contract/stream-status'
 import { systemClock as clock } from '@windlass/facts/clock'
+import { type MonitorStatus, notAskedYet } from '@windlass/interfaces/stream-status'
 import { statusOf } from '@windlass/rollout/status'
 import type { Stack } from '@windlass/stack/stack'
 import type { Target } from '@windlass/target/target'

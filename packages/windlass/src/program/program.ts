@@ -1,6 +1,6 @@
-import { version } from '@windlass/contract/version'
 import { CodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
+import { version } from '@windlass/interfaces/version'
 import { Command, CommanderError } from 'commander'
 import { type CommandContext, type CommandResult, type ExitCode, exitCode, FailedAction } from '../command.ts'
 import { errorLines, exitCodeOf, inEnvironment } from '../error-report.ts'

@@ -1,4 +1,4 @@
-import type { Alarm } from '@windlass/contract/watcher-report'
+import type { Alarm } from '@windlass/interfaces/watcher-report'
 import { timeText } from '@windlass/rollout/watch'
 
 /** Shows an alarm with the id that `acknowledge` takes. */

@@ -1,4 +1,4 @@
-import { crashLines, quotedLine } from '@windlass/contract/log-text'
+import { crashLines, quotedLine } from '@windlass/interfaces/log-text'
 import type { BuildAttempt } from '@windlass/target/builds'
 import { roughDurationText } from './duration-text.ts'
 

@@ -1,4 +1,4 @@
-import type { MonitorStatus } from '@windlass/contract/stream-status'
+import type { MonitorStatus } from '@windlass/interfaces/stream-status'
 
 /** Says what each monitor sees. Replicas that see the same are shown once. */
 export function monitorLines(monitors: readonly MonitorStatus[]): readonly string[] {

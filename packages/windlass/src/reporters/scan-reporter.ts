@@ -1,5 +1,5 @@
-import { evidenceLines, matchLine } from '@windlass/contract/alert-text'
-import { decodedLines } from '@windlass/contract/monitor-match'
+import { evidenceLines, matchLine } from '@windlass/interfaces/alert-text'
+import { decodedLines } from '@windlass/interfaces/monitor-match'
 import type { CommandContext } from '../command.ts'
 import type { Alert, Progress } from '../library/detect.ts'
 

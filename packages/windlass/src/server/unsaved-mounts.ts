@@ -1,5 +1,5 @@
 import { statSync } from 'node:fs'
-import type { Mount } from '@windlass/contract/container-settings'
+import type { Mount } from '@windlass/interfaces/container-settings'
 import { pathClaims } from '@windlass/target/claim'
 import { processSetSchema } from '@windlass/target/process-set'
 import type { Rendered } from '@windlass/target/resource'

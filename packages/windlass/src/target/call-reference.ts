@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises'
-import type { ReferenceAddress } from '@windlass/contract/gate-spec'
 import { CodedError } from '@windlass/errors/coded-error'
 import { systemCode } from '@windlass/errors/describe-error'
+import type { ReferenceAddress } from '@windlass/interfaces/gate-spec'
 import type { Target } from '@windlass/target/target'
 
 /** Calls reference nodes and external nodes from this host. Their addresses may contain keys, so errors have no cause, and quote none. */

@@ -1,7 +1,7 @@
 import { readFileSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
-import { ambiguousValueWarning, type EnvFile, parseEnvFile } from '@windlass/contract/env-file'
 import { systemCode } from '@windlass/errors/describe-error'
+import { ambiguousValueWarning, type EnvFile, parseEnvFile } from '@windlass/interfaces/env-file'
 import { type CommandContext, usageError } from '../command.ts'
 import { findStackFile } from './home.ts'
 

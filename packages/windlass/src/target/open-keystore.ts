@@ -1,9 +1,9 @@
 import { createHash, pbkdf2, type ScryptOptions, scrypt } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { promisify } from 'node:util'
-import type { CommandSecret } from '@windlass/contract/gate-spec'
-import { jsonIn } from '@windlass/contract/json-text'
-import type { SafetyAnswer } from '@windlass/contract/safety-answer'
+import type { CommandSecret } from '@windlass/interfaces/gate-spec'
+import { jsonIn } from '@windlass/interfaces/json-text'
+import type { SafetyAnswer } from '@windlass/interfaces/safety-answer'
 import type { Target } from '@windlass/target/target'
 import { z } from 'zod'
 

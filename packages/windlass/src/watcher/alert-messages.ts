@@ -5,9 +5,9 @@ import {
   namedMatches,
   recoverySchema,
   shownAlertSchema,
-} from '@windlass/contract/alert-text'
-import { decodedLines } from '@windlass/contract/monitor-match'
-import type { WatchEvent } from '@windlass/contract/watcher-report'
+} from '@windlass/interfaces/alert-text'
+import { decodedLines } from '@windlass/interfaces/monitor-match'
+import type { WatchEvent } from '@windlass/interfaces/watcher-report'
 import { cut, longestTitle, type NewEvent } from '@windlass/rollout/watch'
 import { z } from 'zod'
 

@@ -1,5 +1,5 @@
-import { isRecord, jsonIn } from '@windlass/contract/json-text'
 import { systemCode } from '@windlass/errors/describe-error'
+import { isRecord, jsonIn } from '@windlass/interfaces/json-text'
 import { withoutLogin } from '../target/call-reference.ts'
 
 /** Says why a request was not accepted. It quotes neither the address nor the answer: both may contain a secret. */

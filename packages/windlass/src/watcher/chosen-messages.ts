@@ -1,6 +1,6 @@
-import { type Choice, isAtLeast, isChosen } from '@windlass/contract/alert-choice'
-import type { WatcherConfig } from '@windlass/contract/watcher-config'
-import type { WatchEvent } from '@windlass/contract/watcher-report'
+import { type Choice, isAtLeast, isChosen } from '@windlass/interfaces/alert-choice'
+import type { WatcherConfig } from '@windlass/interfaces/watcher-config'
+import type { WatchEvent } from '@windlass/interfaces/watcher-report'
 
 /** The severities of the watcher, on the scale of alerts. */
 const severities = { info: 'low', warning: 'high', critical: 'critical' } as const

@@ -1,4 +1,4 @@
-import type { WatchEvent } from '@windlass/contract/watcher-report'
+import type { WatchEvent } from '@windlass/interfaces/watcher-report'
 import type { WatchState } from '@windlass/rollout/watch-state'
 import type { Receiver } from './receivers.ts'
 

@@ -1,5 +1,5 @@
-import { evidenceLines } from '@windlass/contract/alert-text'
-import type { WatchEvent } from '@windlass/contract/watcher-report'
+import { evidenceLines } from '@windlass/interfaces/alert-text'
+import type { WatchEvent } from '@windlass/interfaces/watcher-report'
 import type { Watch } from '@windlass/rollout/watch'
 import type { FollowedAlert } from '@windlass/rollout/watch-state'
 import type { ListedAlert } from './alert-messages.ts'

@@ -1,4 +1,4 @@
-import { watcherConfigSchema } from '@windlass/contract/watcher-config'
+import { watcherConfigSchema } from '@windlass/interfaces/watcher-config'
 import { runProcess } from '@windlass/service/run-process'
 
 await runProcess({

@@ -1,6 +1,6 @@
-import { namedMatches } from '@windlass/contract/alert-text'
-import { type TestOutcomes, toleratedRefusalMs, type WatchEvent } from '@windlass/contract/watcher-report'
 import type { Clock } from '@windlass/facts/clock'
+import { namedMatches } from '@windlass/interfaces/alert-text'
+import { type TestOutcomes, toleratedRefusalMs, type WatchEvent } from '@windlass/interfaces/watcher-report'
 import type { WatchState } from '@windlass/rollout/watch-state'
 import type { WatcherTask } from '@windlass/rollout/watcher-task'
 import { groupOf, withEarlierMatches } from './alert-messages.ts'

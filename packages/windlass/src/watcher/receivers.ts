@@ -1,5 +1,5 @@
-import type { ReceiverConfig } from '@windlass/contract/watcher-config'
-import type { WatchEvent } from '@windlass/contract/watcher-report'
+import type { ReceiverConfig } from '@windlass/interfaces/watcher-config'
+import type { WatchEvent } from '@windlass/interfaces/watcher-report'
 import { cut } from '@windlass/rollout/watch'
 import { digestOf } from '@windlass/target/canonical-json'
 

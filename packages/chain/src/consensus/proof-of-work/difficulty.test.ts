@@ -1,4 +1,4 @@
-import { type ConsensusRules, consensusRulesSchema } from '@windlass/contract/consensus-rules'
+import { type ConsensusRules, consensusRulesSchema } from '@windlass/interfaces/consensus-rules'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type DifficultyParent, difficultyOfHexDigits, nextDifficulty } from './engine.ts'

@@ -7,7 +7,7 @@ import {
   equalsBytes,
   KECCAK256_RLP_ARRAY,
 } from '@ethereumjs/util'
-import { type ConsensusRules, rulesAt } from '@windlass/contract/consensus-rules'
+import { type ConsensusRules, rulesAt } from '@windlass/interfaces/consensus-rules'
 import { bytesToHex } from '../../crypto/bytes-to-hex.ts'
 import { keccak256 } from '../../crypto/keccak256.ts'
 import { developmentAccount } from '../../development-account.ts'

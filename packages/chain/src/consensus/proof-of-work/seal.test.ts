@@ -1,6 +1,6 @@
 import { createBlockHeader } from '@ethereumjs/block'
 import { bytesToHex, hexToBytes } from '@ethereumjs/util'
-import { generatedInputs } from '@windlass/contract/testing/generated-inputs'
+import { generatedInputs } from '@windlass/interfaces/testing/generated-inputs'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { keccak256 } from '../../crypto/keccak256.ts'

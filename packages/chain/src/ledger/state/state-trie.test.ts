@@ -1,5 +1,5 @@
 import { MerklePatriciaTrie } from '@ethereumjs/mpt'
-import { generatedInputs } from '@windlass/contract/testing/generated-inputs'
+import { generatedInputs } from '@windlass/interfaces/testing/generated-inputs'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { StateDatabase } from './state-database.ts'

@@ -1,6 +1,6 @@
 import { MerkleStateManager } from '@ethereumjs/statemanager'
 import { Account, Address, setLengthLeft, unpadBytes } from '@ethereumjs/util'
-import { generatedInputs } from '@windlass/contract/testing/generated-inputs'
+import { generatedInputs } from '@windlass/interfaces/testing/generated-inputs'
 import fc from 'fast-check'
 import { expect, test, vi } from 'vitest'
 import { createChainCommon } from '../../consensus/chain-common.ts'

@@ -1,4 +1,4 @@
-import { version } from '@windlass/contract/version'
+import { version } from '@windlass/interfaces/version'
 import { z } from 'zod'
 import type { MethodContext, RpcContext } from '../find-block.ts'
 import { plainRpcMethod, type RpcMethod } from '../server/rpc-method.ts'

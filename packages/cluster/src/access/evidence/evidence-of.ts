@@ -1,6 +1,6 @@
-import { omitEmpty } from '@windlass/contract/omit-empty'
-import { looksSecret, maskValues, passwordOfAddress } from '@windlass/contract/secret-names'
 import { describeError } from '@windlass/errors/describe-error'
+import { omitEmpty } from '@windlass/interfaces/omit-empty'
+import { looksSecret, maskValues, passwordOfAddress } from '@windlass/interfaces/secret-names'
 import type { INode } from 'kubernetes-models/v1'
 import { stringify } from 'yaml'
 import { listObjects, readObject } from '../../api/live/collection.ts'

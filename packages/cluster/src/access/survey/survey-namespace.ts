@@ -1,6 +1,6 @@
-import { omitEmpty } from '@windlass/contract/omit-empty'
-import { quantityOf } from '@windlass/contract/quantities'
 import { describeError } from '@windlass/errors/describe-error'
+import { omitEmpty } from '@windlass/interfaces/omit-empty'
+import { quantityOf } from '@windlass/interfaces/quantities'
 import type { Amounts, ContainerUse, Machine, Survey, SurveyGap, SurveyPart, VolumeUse } from '@windlass/target/survey'
 import type { IStorageClass } from 'kubernetes-models/storage.k8s.io/v1'
 import type { IContainer, INode, IPod } from 'kubernetes-models/v1'

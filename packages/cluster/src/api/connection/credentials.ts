@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises'
 import type { RequestOptions } from 'node:https'
 import { type ConnectionOptions, getCACertificates } from 'node:tls'
-import { omitEmpty } from '@windlass/contract/omit-empty'
 import { CodedError } from '@windlass/errors/coded-error'
+import { omitEmpty } from '@windlass/interfaces/omit-empty'
 import type { KubeCluster, KubeContext, KubeUser } from './kubeconfig.ts'
 import { type PluginRun, runLoginPlugin } from './login-plugin.ts'
 

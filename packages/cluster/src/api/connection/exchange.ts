@@ -2,7 +2,7 @@ import { addAbortListener } from 'node:events'
 import type { Agent as HttpAgent, IncomingMessage } from 'node:http'
 import { request as httpsRequest } from 'node:https'
 import { text } from 'node:stream/consumers'
-import { LineBuffer } from '@windlass/contract/line-buffer'
+import { LineBuffer } from '@windlass/interfaces/line-buffer'
 import type { Credentials } from './credentials.ts'
 
 /** Node's HTTP client. An `import` would also evaluate all of `fetch`: a tenth of a second of CPU time per command. */

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises'
-import { quantityOf } from '@windlass/contract/quantities'
 import { isCodedError } from '@windlass/errors/coded-error'
+import { quantityOf } from '@windlass/interfaces/quantities'
 import type { Resource } from '@windlass/target/resource'
 import type { IStatefulSet } from 'kubernetes-models/apps/v1'
 import type { IPersistentVolumeClaim } from 'kubernetes-models/v1'

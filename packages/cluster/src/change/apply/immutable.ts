@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
-import { isRecord } from '@windlass/contract/json-text'
-import { quantityOf } from '@windlass/contract/quantities'
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
+import { isRecord } from '@windlass/interfaces/json-text'
+import { quantityOf } from '@windlass/interfaces/quantities'
 import type { LiveObject } from '../../api/live/live-object.ts'
 import type { WantedObject } from './wanted-object.ts'
 

@@ -1,4 +1,4 @@
-import { quantityOf } from '@windlass/contract/quantities'
+import { quantityOf } from '@windlass/interfaces/quantities'
 import type { Rendered } from '@windlass/target/resource'
 import type { IContainer, IPodSpec, IResourceQuotaSpec, IService, IServiceSpec } from 'kubernetes-models/v1'
 import { meets } from '../../api/label-selector.ts'

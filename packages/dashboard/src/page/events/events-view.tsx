@@ -1,4 +1,4 @@
-import type { FigureKind, WatchEvent, WatchReport } from '@windlass/contract/watcher-report'
+import type { FigureKind, WatchEvent, WatchReport } from '@windlass/interfaces/watcher-report'
 import { useMemo, useState } from 'preact/hooks'
 import type { ReleaseRow } from '../../dashboard-state.ts'
 import { useAnswer } from '../ask.ts'

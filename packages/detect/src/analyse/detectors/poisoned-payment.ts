@@ -1,4 +1,4 @@
-import { isSimulatedLookAlike } from '@windlass/contract/traffic-config'
+import { isSimulatedLookAlike } from '@windlass/interfaces/traffic-config'
 import { isSameAddress, shortAddress } from '../history/address.ts'
 import { type Detector, harmOf, harmOfUsd, lossLevels } from './detector.ts'
 import { findResemblance } from './resemblance.ts'

@@ -1,4 +1,4 @@
-import { quoted } from '@windlass/contract/monitor-match'
+import { quoted } from '@windlass/interfaces/monitor-match'
 import * as AbiItem from 'ox/AbiItem'
 import * as Hash from 'ox/Hash'
 import * as Hex from 'ox/Hex'

@@ -1,4 +1,4 @@
-import { quoted } from '@windlass/contract/monitor-match'
+import { quoted } from '@windlass/interfaces/monitor-match'
 import type { Fields } from '../../schemas/abi-data.ts'
 import type { Watched } from '../../schemas/monitor-abi.ts'
 import type { Monitor } from '../../schemas/monitor-config.ts'

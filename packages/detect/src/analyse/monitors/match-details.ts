@@ -1,4 +1,4 @@
-import type { MonitorMatch } from '@windlass/contract/monitor-match'
+import type { MonitorMatch } from '@windlass/interfaces/monitor-match'
 import type { MatchDetail, Measured } from '../../read/features/feature-subject.ts'
 import type { Fields } from '../../schemas/abi-data.ts'
 import type { Severity } from '../../store/severity.ts'

@@ -1,5 +1,5 @@
-import { type MonitorStatus, notAskedYet } from '@windlass/contract/stream-status'
 import { describeError } from '@windlass/errors/describe-error'
+import { type MonitorStatus, notAskedYet } from '@windlass/interfaces/stream-status'
 import type { FeatureSubject } from '../../read/features/feature-subject.ts'
 import { hexHeight } from '../../read/sources/block-answers.ts'
 import { type NodeAccess, type OpenNode, openNode } from '../../read/sources/node-access.ts'

@@ -1,4 +1,4 @@
-import { namedMatches } from '@windlass/contract/alert-text'
+import { namedMatches } from '@windlass/interfaces/alert-text'
 import { z } from 'zod'
 import { type Anomaly, anomalyOf, jsonOf, scoredTransactionSchema } from '../../store/scored-transaction.ts'
 

@@ -1,4 +1,4 @@
-import type { MonitorMatch } from '@windlass/contract/monitor-match'
+import type { MonitorMatch } from '@windlass/interfaces/monitor-match'
 import type { Block, CallFailure, ChainBlock, Transaction } from '../transactions/transaction.ts'
 import { type TransactionJson, transactionOf } from '../transactions/transaction-json.ts'
 

@@ -1,13 +1,13 @@
 import { scryptSync } from 'node:crypto'
 import { mkdir, readFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { jsonIn } from '@windlass/contract/json-text'
+import { jsonIn } from '@windlass/interfaces/json-text'
 import {
   type BlockRange,
   blockRangeSchema,
   type UnreadBlocks,
   unreadBlocksSchema,
-} from '@windlass/contract/stream-status'
+} from '@windlass/interfaces/stream-status'
 import { writeAtomically } from '@windlass/service/write-atomically'
 import { z } from 'zod'
 import { oneByOne } from '../waiting/wait.ts'

@@ -1,4 +1,4 @@
-import type { BlockRange } from '@windlass/contract/stream-status'
+import type { BlockRange } from '@windlass/interfaces/stream-status'
 import { pause, type Wait } from '../waiting/wait.ts'
 import type { StateReader } from './block-reader.ts'
 import type { Coverage } from './coverage.ts'

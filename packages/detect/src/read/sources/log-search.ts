@@ -1,4 +1,4 @@
-import type { BlockRange } from '@windlass/contract/stream-status'
+import type { BlockRange } from '@windlass/interfaces/stream-status'
 import { z } from 'zod'
 import { transferTopics } from '../transactions/transfer-topics.ts'
 import { heightSchema, hexHeight } from './block-answers.ts'

@@ -1,5 +1,5 @@
-import { maskValues } from '@windlass/contract/secret-names'
 import { CodedError } from '@windlass/errors/coded-error'
+import { maskValues } from '@windlass/interfaces/secret-names'
 import { z } from 'zod'
 import { dataSchema } from '../transactions/hex.ts'
 import type { CallFailure } from '../transactions/transaction.ts'

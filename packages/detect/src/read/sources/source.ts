@@ -1,4 +1,4 @@
-import type { SourceStatus } from '@windlass/contract/stream-status'
+import type { SourceStatus } from '@windlass/interfaces/stream-status'
 import { type BlockSubject, type FeatureSubject, subjectsOf } from '../features/feature-subject.ts'
 import type { Block } from '../transactions/transaction.ts'
 import type { OnFailure } from '../waiting/wait.ts'

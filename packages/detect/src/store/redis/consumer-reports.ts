@@ -1,4 +1,4 @@
-import { streamStatusSchema } from '@windlass/contract/stream-status'
+import { streamStatusSchema } from '@windlass/interfaces/stream-status'
 import { z } from 'zod'
 import type { RedisConnection } from './redis-connection.ts'
 

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { freePort } from '@windlass/contract/testing/free-ports'
+import { freePort } from '@windlass/interfaces/testing/free-ports'
 import { Redis } from 'ioredis'
 import { beforeEach, expect, test, vi } from 'vitest'
 import { anomaly } from '../../../testing/anomaly.ts'

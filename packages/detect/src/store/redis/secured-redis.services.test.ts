@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { freePort } from '@windlass/contract/testing/free-ports'
+import { freePort } from '@windlass/interfaces/testing/free-ports'
 import { expect, test, vi } from 'vitest'
 import { anomaly } from '../../../testing/anomaly.ts'
 import { createCertificate } from '../../../testing/certificate.ts'

@@ -1,5 +1,5 @@
 import { hostname } from 'node:os'
-import { jsonIn } from '@windlass/contract/json-text'
+import { jsonIn } from '@windlass/interfaces/json-text'
 import type { LocalBackup } from '@windlass/target/local-backup'
 import { type DataBreak, dataBreakSchema } from '@windlass/target/volumes'
 import { z } from 'zod'

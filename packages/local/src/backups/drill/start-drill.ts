@@ -1,7 +1,7 @@
 import { globSync } from 'node:fs'
 import { join } from 'node:path'
-import type { CallOptions, CallReply } from '@windlass/contract/caller'
 import { deleteOwn } from '@windlass/data/own-files'
+import type { CallOptions, CallReply } from '@windlass/interfaces/caller'
 import type { Target } from '@windlass/target/target'
 import type { DrillRequest } from '@windlass/target/volumes'
 import { readDesiredSet, readDesiredSets } from '../../state/desired-set.ts'

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { jsonIn } from '@windlass/contract/json-text'
 import { deleteOwn } from '@windlass/data/own-files'
+import { jsonIn } from '@windlass/interfaces/json-text'
 import { digestOf } from '@windlass/target/canonical-json'
 import { z } from 'zod'
 import { manifestsOf } from '../../code/manifest.ts'

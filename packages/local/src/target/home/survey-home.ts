@@ -1,5 +1,5 @@
 import { availableParallelism, hostname, totalmem } from 'node:os'
-import { omitEmpty } from '@windlass/contract/omit-empty'
+import { omitEmpty } from '@windlass/interfaces/omit-empty'
 import type { Amounts, Survey } from '@windlass/target/survey'
 import type { Target } from '@windlass/target/target'
 import type { Home } from '../../files/home.ts'

@@ -1,5 +1,5 @@
 import type { NodeConfig, NodeConfigInput } from '@windlass/chain/schemas/node-config'
-import { variableOfKey } from '@windlass/contract/process-environment'
+import { variableOfKey } from '@windlass/interfaces/process-environment'
 import { originalNameOf } from '@windlass/stack/former-name'
 import { nodeKeyNames } from '@windlass/stack/replicas'
 import { keyedSource, type SecretSource } from '@windlass/stack/secret'

@@ -1,4 +1,4 @@
-import { omitEmpty } from '@windlass/contract/omit-empty'
+import { omitEmpty } from '@windlass/interfaces/omit-empty'
 import type { Backup, Copies } from '@windlass/stack/backup'
 import type { Pod } from '@windlass/stack/pod'
 import type { Storage } from '@windlass/stack/workload'

@@ -1,5 +1,5 @@
-import { omitEmpty } from '@windlass/contract/omit-empty'
 import type { DetectorConfig, DetectorConfigInput, DetectorSource } from '@windlass/detect/schemas/detector-config'
+import { omitEmpty } from '@windlass/interfaces/omit-empty'
 import type { ComponentOf } from '@windlass/stack/component'
 import { apiAnswers, detectorAccess, outsideSource } from '../../detector-access.ts'
 import type { ComponentContext, ComponentObjects } from '../../object/context.ts'

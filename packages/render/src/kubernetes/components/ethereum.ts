@@ -1,4 +1,4 @@
-import { variableOfKey } from '@windlass/contract/process-environment'
+import { variableOfKey } from '@windlass/interfaces/process-environment'
 import { originalNameOf } from '@windlass/stack/former-name'
 import { syncsAnnotation } from '@windlass/target/ethereum-operations'
 import type { INetworkPolicy } from 'kubernetes-models/networking.k8s.io/v1'

@@ -1,4 +1,4 @@
-import { omitEmpty } from '@windlass/contract/omit-empty'
+import { omitEmpty } from '@windlass/interfaces/omit-empty'
 import { clusterKinds } from '@windlass/stack/cluster-kinds'
 import type { Component } from '@windlass/stack/component'
 import { rulesOf } from '@windlass/stack/namespace-rules'

@@ -1,4 +1,4 @@
-import type { GateSpec } from '@windlass/contract/gate-spec'
+import type { GateSpec } from '@windlass/interfaces/gate-spec'
 import type { ComponentOf } from '@windlass/stack/component'
 import type { ComponentObjects, ObjectContext } from '../../object/context.ts'
 import type { KubernetesObject } from '../../object/object.ts'

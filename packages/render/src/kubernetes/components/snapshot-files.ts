@@ -1,4 +1,4 @@
-import { omitEmpty } from '@windlass/contract/omit-empty'
+import { omitEmpty } from '@windlass/interfaces/omit-empty'
 import type { Backup } from '@windlass/stack/backup'
 import { originalNameOf } from '@windlass/stack/former-name'
 import type { Pod } from '@windlass/stack/pod'

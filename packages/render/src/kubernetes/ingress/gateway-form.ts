@@ -6,7 +6,7 @@ import type {
   IHTTPRouteRule,
 } from '@kubernetes-models/gateway-api/gateway.networking.k8s.io/v1'
 import type { ITraefikService } from '@kubernetes-models/traefik/traefik.io/v1alpha1'
-import { omitEmpty } from '@windlass/contract/omit-empty'
+import { omitEmpty } from '@windlass/interfaces/omit-empty'
 import type { ComponentOf } from '@windlass/stack/component'
 import type { ComponentContext } from '../../object/context.ts'
 import type { KubernetesObject, Manifest } from '../../object/object.ts'

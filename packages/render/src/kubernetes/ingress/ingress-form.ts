@@ -1,5 +1,5 @@
 import type { IIngressRoute } from '@kubernetes-models/traefik/traefik.io/v1alpha1'
-import { omitEmpty } from '@windlass/contract/omit-empty'
+import { omitEmpty } from '@windlass/interfaces/omit-empty'
 import type { ComponentOf } from '@windlass/stack/component'
 import type { IIngress } from 'kubernetes-models/networking.k8s.io/v1'
 import type { ComponentContext } from '../../object/context.ts'

@@ -1,4 +1,4 @@
-import { generatedInputs } from '@windlass/contract/testing/generated-inputs'
+import { generatedInputs } from '@windlass/interfaces/testing/generated-inputs'
 import fc from 'fast-check'
 import { applyPatch, type Operation } from 'rfc6902'
 import { expect, it } from 'vitest'

@@ -1,4 +1,4 @@
-import { generatedInputs } from '@windlass/contract/testing/generated-inputs'
+import { generatedInputs } from '@windlass/interfaces/testing/generated-inputs'
 import { canonicalJson } from '@windlass/target/canonical-json'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'

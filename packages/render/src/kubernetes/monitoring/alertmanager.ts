@@ -1,5 +1,5 @@
 import type { IAlertmanagerConfig } from '@kubernetes-models/prometheus-operator/monitoring.coreos.com/v1alpha1/AlertmanagerConfig'
-import { omitEmpty } from '@windlass/contract/omit-empty'
+import { omitEmpty } from '@windlass/interfaces/omit-empty'
 import type { ComponentOf } from '@windlass/stack/component'
 import type { ComponentContext } from '../../object/context.ts'
 import type { Manifest } from '../../object/object.ts'

@@ -1,4 +1,4 @@
-import { generatedInputs } from '@windlass/contract/testing/generated-inputs'
+import { generatedInputs } from '@windlass/interfaces/testing/generated-inputs'
 import fc from 'fast-check'
 import { type INetworkPolicy, NetworkPolicy } from 'kubernetes-models/networking.k8s.io/v1'
 import { describe, expect, it } from 'vitest'

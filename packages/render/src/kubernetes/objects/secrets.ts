@@ -1,5 +1,5 @@
 import type { IExternalSecret } from '@kubernetes-models/external-secrets/external-secrets.io/v1'
-import { omitEmpty } from '@windlass/contract/omit-empty'
+import { omitEmpty } from '@windlass/interfaces/omit-empty'
 import type { SecretSource } from '@windlass/stack/secret'
 import { secretSourcesAnnotation } from '@windlass/target/resource'
 import type { IEnvVar, ISecret, IVolumeProjection } from 'kubernetes-models/v1'

@@ -1,4 +1,4 @@
-import { omitEmpty } from '@windlass/contract/omit-empty'
+import { omitEmpty } from '@windlass/interfaces/omit-empty'
 import type { Component } from '@windlass/stack/component'
 import type { IService } from 'kubernetes-models/v1'
 import { metadataOf, type ObjectContext, ownPrefix } from '../../object/context.ts'

@@ -1,4 +1,4 @@
-import { omitEmpty } from '@windlass/contract/omit-empty'
+import { omitEmpty } from '@windlass/interfaces/omit-empty'
 import type { Storage } from '@windlass/stack/workload'
 import type { IStatefulSetSpec } from 'kubernetes-models/apps/v1'
 import type { IStorageClass } from 'kubernetes-models/storage.k8s.io/v1'

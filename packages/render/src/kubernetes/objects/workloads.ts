@@ -1,5 +1,5 @@
-import type { GateSpec } from '@windlass/contract/gate-spec'
-import { omitEmpty } from '@windlass/contract/omit-empty'
+import type { GateSpec } from '@windlass/interfaces/gate-spec'
+import { omitEmpty } from '@windlass/interfaces/omit-empty'
 import { digestOf } from '@windlass/target/canonical-json'
 import type { IDeployment, IStatefulSet } from 'kubernetes-models/apps/v1'
 import type { ICronJob, IJob } from 'kubernetes-models/batch/v1'

@@ -1,5 +1,5 @@
-import { omitEmpty } from '@windlass/contract/omit-empty'
-import { configFileVariable, variableOfKey } from '@windlass/contract/process-environment'
+import { omitEmpty } from '@windlass/interfaces/omit-empty'
+import { configFileVariable, variableOfKey } from '@windlass/interfaces/process-environment'
 import type { Pod } from '@windlass/stack/pod'
 import type { Resources } from '@windlass/stack/workload'
 import type { IContainer, IEnvVar, IPodSecurityContext, ISecurityContext } from 'kubernetes-models/v1'

@@ -1,4 +1,4 @@
-import { omitEmpty } from '@windlass/contract/omit-empty'
+import { omitEmpty } from '@windlass/interfaces/omit-empty'
 import type { Probes } from '@windlass/stack/workload'
 import type { IContainer, IProbe } from 'kubernetes-models/v1'
 

@@ -1,4 +1,4 @@
-import type { CallRequest } from '@windlass/contract/caller'
+import type { CallRequest } from '@windlass/interfaces/caller'
 import { expect, test } from 'vitest'
 import { epochMs, SimulatedBeacon } from '../../../testing/simulated-beacon.ts'
 import { simulate } from '../../../testing/simulation.ts'

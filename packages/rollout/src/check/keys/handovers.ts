@@ -1,4 +1,4 @@
-import { maySign } from '@windlass/contract/signing'
+import { maySign } from '@windlass/interfaces/signing'
 import { type Claim, claimsExcept, claimsInWords, type Holder, sharedClaims } from '@windlass/target/claim'
 import type { Collision } from '../../plan/plan-context.ts'
 import { dataOf, haveOtherKeys, publicKeys, type Situation, sharedKeys } from '../situation.ts'

@@ -1,4 +1,4 @@
-import type { SignsElsewhere } from '@windlass/contract/safety-answer'
+import type { SignsElsewhere } from '@windlass/interfaces/safety-answer'
 import type { Holder } from '@windlass/target/claim'
 import { hasCondition } from '@windlass/target/condition'
 import type { ObservedReplica } from '@windlass/target/observation'

@@ -1,4 +1,4 @@
-import { maySign } from '@windlass/contract/signing'
+import { maySign } from '@windlass/interfaces/signing'
 import { type Claim, claimsExcept, type Holder, sharedClaims } from '@windlass/target/claim'
 import type { PastSigner } from '../../store/signer-record.ts'
 import { stopState } from '../../store/stop-record.ts'

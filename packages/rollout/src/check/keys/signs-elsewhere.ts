@@ -1,7 +1,7 @@
-import { maySign } from '@windlass/contract/signing'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { Unverified } from '@windlass/facts/gate-state'
 import { keysInWords } from '@windlass/facts/validator-key'
+import { maySign } from '@windlass/interfaces/signing'
 import type { Holder } from '@windlass/target/claim'
 import { flagOf } from '../../store/consent.ts'
 import type { ChangeFacts, Rule, RuleReport } from '../apply-rules.ts'

@@ -1,6 +1,6 @@
-import type { ChainGateSpec } from '@windlass/contract/gate-spec'
 import { CodedError } from '@windlass/errors/coded-error'
 import { answeringNodes } from '@windlass/facts/chain-facts'
+import type { ChainGateSpec } from '@windlass/interfaces/gate-spec'
 import type { Rendered, Workload } from '@windlass/target/resource'
 import { chainGateOf } from '../../plan/chain-gate.ts'
 import type { ReleaseRule } from './release-facts.ts'

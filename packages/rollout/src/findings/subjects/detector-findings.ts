@@ -1,5 +1,7 @@
-import { alertBounds } from '@windlass/contract/alert-bounds'
-import type { CallReply } from '@windlass/contract/caller'
+import { detectorMetrics } from '@windlass/detect/schemas/detector-metrics'
+import { callReplica, jsonBody } from '@windlass/facts/replica-call'
+import { alertBounds } from '@windlass/interfaces/alert-bounds'
+import type { CallReply } from '@windlass/interfaces/caller'
 import {
   conditionsOf,
   type DetectorCondition,
@@ -7,9 +9,7 @@ import {
   type StreamStatus,
   streamStatusPath,
   streamStatusSchema,
-} from '@windlass/contract/stream-status'
-import { detectorMetrics } from '@windlass/detect/schemas/detector-metrics'
-import { callReplica, jsonBody } from '@windlass/facts/replica-call'
+} from '@windlass/interfaces/stream-status'
 import type { Observation } from '@windlass/target/observation'
 import { serves } from '../../plan/replica-state.ts'
 import type { TargetContext } from '../../store/target-context.ts'

@@ -1,5 +1,5 @@
-import { watcherPaths } from '@windlass/contract/watcher-report'
 import { callReplica, jsonBody } from '@windlass/facts/replica-call'
+import { watcherPaths } from '@windlass/interfaces/watcher-report'
 import { z } from 'zod'
 import { serves } from '../../plan/replica-state.ts'
 import { type Finding, findingFor } from '../finding.ts'

@@ -1,6 +1,6 @@
-import type { ChainGateSpec } from '@windlass/contract/gate-spec'
 import type { ObservedChain } from '@windlass/facts/ask-chains'
 import { systemClock as clock } from '@windlass/facts/clock'
+import type { ChainGateSpec } from '@windlass/interfaces/gate-spec'
 import type { Target } from '@windlass/target/target'
 import { expect, it } from 'vitest'
 import { chainGate } from '../../../testing/simulated-release.ts'

@@ -1,5 +1,5 @@
-import { alertBounds } from '@windlass/contract/alert-bounds'
 import { spanText } from '@windlass/facts/node-phase'
+import { alertBounds } from '@windlass/interfaces/alert-bounds'
 import type { ContainerUse, Survey, VolumeUse } from '@windlass/target/survey'
 import { bytesText } from '../../capacity/container-advice.ts'
 import type { Baseline } from '../../gates/baseline-record.ts'

@@ -1,4 +1,4 @@
-import { testSeed } from '@windlass/contract/testing/generated-inputs'
+import { testSeed } from '@windlass/interfaces/testing/generated-inputs'
 import { expect, test } from 'vitest'
 import { flaws, SimulatedValidators, type Version } from '../../../testing/simulated-validators.ts'
 import { unverifiedIn } from '../../plan/unverified.ts'

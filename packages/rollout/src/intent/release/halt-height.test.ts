@@ -1,4 +1,4 @@
-import type { ChainRequests } from '@windlass/contract/chain-requests'
+import type { ChainRequests } from '@windlass/interfaces/chain-requests'
 import type { Rendered } from '@windlass/target/resource'
 import { expect, it } from 'vitest'
 import { goodBody, simulatedResource } from '../../../testing/simulated-body.ts'

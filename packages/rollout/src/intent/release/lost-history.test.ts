@@ -1,4 +1,4 @@
-import { generatedInputs } from '@windlass/contract/testing/generated-inputs'
+import { generatedInputs } from '@windlass/interfaces/testing/generated-inputs'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { randomRelease, renderRandom } from '../../../testing/random-release.ts'

@@ -1,5 +1,5 @@
-import { parseOutputs } from '@windlass/contract/job-outputs'
 import { listed } from '@windlass/facts/node-finding'
+import { parseOutputs } from '@windlass/interfaces/job-outputs'
 import type { Observation } from '@windlass/target/observation'
 import type { RerunCauses } from '@windlass/target/release-queries'
 import type { Rendered, Resource } from '@windlass/target/resource'

@@ -1,4 +1,4 @@
-import { builtCommit, version } from '@windlass/contract/version'
+import { builtCommit, version } from '@windlass/interfaces/version'
 import { latestRelease, readRelease, writeRelease } from '../../records/history.ts'
 import type { Release } from '../../records/release.ts'
 import { releaseChanges } from '../../records/release-changes.ts'

@@ -1,4 +1,4 @@
-import { hiddenValues } from '@windlass/contract/container-settings'
+import { hiddenValues } from '@windlass/interfaces/container-settings'
 import { comparableDescription } from '@windlass/stack/without-folders'
 import type { RecordStore } from '@windlass/target/target'
 import { fieldDifference } from '../../plan/field-difference.ts'

@@ -1,4 +1,4 @@
-import { maySign } from '@windlass/contract/signing'
+import { maySign } from '@windlass/interfaces/signing'
 import { type DescribedRelease, holdersOf } from '@windlass/target/holders-of'
 import { isJobObject } from '@windlass/target/object-traits'
 import { processSetSchema } from '@windlass/target/process-set'

@@ -1,4 +1,4 @@
-import { type DataFields, keepsData } from '@windlass/contract/keeps-data'
+import { type DataFields, keepsData } from '@windlass/interfaces/keeps-data'
 import type { Holder } from '@windlass/target/claim'
 import { type DescribedRelease, holdersOf } from '@windlass/target/holders-of'
 import { choosesProgram } from '@windlass/target/object-fields'

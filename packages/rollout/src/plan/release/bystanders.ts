@@ -1,5 +1,5 @@
-import { firstLine } from '@windlass/contract/log-text'
 import type { Unverified } from '@windlass/facts/gate-state'
+import { firstLine } from '@windlass/interfaces/log-text'
 import { canonicalJson } from '@windlass/target/canonical-json'
 import { isJobWorkload, type Resource } from '@windlass/target/resource'
 import { chainGateOf } from '../chain-gate.ts'

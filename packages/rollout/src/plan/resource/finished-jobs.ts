@@ -1,4 +1,4 @@
-import { runsForVariable } from '@windlass/contract/process-environment'
+import { runsForVariable } from '@windlass/interfaces/process-environment'
 import { hookEventsOf, isJobObject, jobVariableOf } from '@windlass/target/object-traits'
 import { isRenamed, type ResourceStep } from '../plan-context.ts'
 import { withoutContentHash } from '../secrets.ts'

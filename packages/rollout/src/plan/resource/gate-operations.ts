@@ -1,5 +1,5 @@
-import type { GateSpec } from '@windlass/contract/gate-spec'
 import type { GateScope } from '@windlass/facts/gate-scope'
+import type { GateSpec } from '@windlass/interfaces/gate-spec'
 import { isJobWorkload } from '@windlass/target/resource'
 import type { Operation } from '../plan.ts'
 import {

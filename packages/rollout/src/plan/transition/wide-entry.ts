@@ -1,4 +1,4 @@
-import { readyMark } from '@windlass/contract/unready-mark'
+import { readyMark } from '@windlass/interfaces/unready-mark'
 import { markDirectory, substitutedUpstreams, upstreamPort } from '@windlass/target/caddy-upstreams'
 import { canonicalJson, digestOf } from '@windlass/target/canonical-json'
 import { processSetSchema, reloadsConfig } from '@windlass/target/process-set'

@@ -1,5 +1,5 @@
-import type { GateSpec } from '@windlass/contract/gate-spec'
 import type { Unverified } from '@windlass/facts/gate-state'
+import type { GateSpec } from '@windlass/interfaces/gate-spec'
 import type { ObservedResource } from '@windlass/target/observation'
 import { isAllStopped } from '../../plan/replica-state.ts'
 import { isResolvedByRestart } from '../../plan/unverified.ts'

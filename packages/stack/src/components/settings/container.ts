@@ -1,5 +1,5 @@
-import { outputReferences } from '@windlass/contract/job-outputs'
-import { tcpPortSchema } from '@windlass/contract/quantities'
+import { outputReferences } from '@windlass/interfaces/job-outputs'
+import { tcpPortSchema } from '@windlass/interfaces/quantities'
 import { z } from 'zod'
 import { containerPathSchema, nameSchema, portNameSchema, secretNameSchema, variablesSchema } from '../name.ts'
 

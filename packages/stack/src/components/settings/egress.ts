@@ -1,4 +1,4 @@
-import { tcpPortSchema } from '@windlass/contract/quantities'
+import { tcpPortSchema } from '@windlass/interfaces/quantities'
 import { z } from 'zod'
 
 /** Whether an IPv4 block is written with its first address: the API server warns about any other. */

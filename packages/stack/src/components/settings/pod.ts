@@ -1,4 +1,4 @@
-import { tcpPortSchema } from '@windlass/contract/quantities'
+import { tcpPortSchema } from '@windlass/interfaces/quantities'
 import { z } from 'zod'
 import {
   annotationsSchema,

@@ -1,5 +1,5 @@
-import { hasOneMethod, requestFields, valueSchema } from '@windlass/contract/chain-requests'
-import { tcpPortSchema } from '@windlass/contract/quantities'
+import { hasOneMethod, requestFields, valueSchema } from '@windlass/interfaces/chain-requests'
+import { tcpPortSchema } from '@windlass/interfaces/quantities'
 import { z } from 'zod'
 import { portNameSchema } from '../name.ts'
 import { secretSourceSchema } from './secret.ts'

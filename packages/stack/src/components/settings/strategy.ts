@@ -1,4 +1,4 @@
-import { addressSchema } from '@windlass/contract/quantities'
+import { addressSchema } from '@windlass/interfaces/quantities'
 import { z } from 'zod'
 
 /** Steps of a canary that names none, in percent. */

@@ -1,4 +1,4 @@
-import { stopSignalSchema } from '@windlass/contract/stop-signal'
+import { stopSignalSchema } from '@windlass/interfaces/stop-signal'
 import { z } from 'zod'
 import {
   containerPathSchema,

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
-import { parseOutputs, writtenOutputs } from '@windlass/contract/job-outputs'
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
+import { parseOutputs, writtenOutputs } from '@windlass/interfaces/job-outputs'
 import { commandText } from '@windlass/rollout/command'
 import { expectedRelease, latestRelease, readRecentReleases } from '@windlass/rollout/history'
 import { holdLocks } from '@windlass/rollout/hold-locks'

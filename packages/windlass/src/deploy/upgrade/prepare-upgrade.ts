@@ -1,7 +1,7 @@
-import { watcherPaths } from '@windlass/contract/watcher-report'
 import { CodedError } from '@windlass/errors/coded-error'
 import { systemClock as clock } from '@windlass/facts/clock'
 import { callReplica } from '@windlass/facts/replica-call'
+import { watcherPaths } from '@windlass/interfaces/watcher-report'
 import { resticRemedy } from '@windlass/local/server-facts'
 import { HaltWatch } from '@windlass/rollout/halt-watch'
 import { refuseObstacles } from '@windlass/rollout/plan'

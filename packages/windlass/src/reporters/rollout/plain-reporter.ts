@@ -1,4 +1,4 @@
-import { firstLine } from '@windlass/contract/log-text'
+import { firstLine } from '@windlass/interfaces/log-text'
 import type { RolloutEvent } from '@windlass/rollout/rollout-event'
 import { type Condition, decodeReason } from '@windlass/target/condition'
 import type { Terminal } from '../../terminal.ts'

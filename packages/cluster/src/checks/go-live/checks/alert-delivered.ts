@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { CallRequest } from '@windlass/contract/caller'
+import type { CallRequest } from '@windlass/interfaces/caller'
 import type { IPod } from 'kubernetes-models/v1'
 import type { Live } from '../../../api/live/live-object.ts'
 import { PodCaller } from '../../../pods/call/pod-caller.ts'

@@ -1,4 +1,4 @@
-import { quantityOf } from '@windlass/contract/quantities'
+import { quantityOf } from '@windlass/interfaces/quantities'
 import type { Rendered } from '@windlass/target/resource'
 import type { IStorageClass } from 'kubernetes-models/storage.k8s.io/v1'
 import type { ILimitRange, INode, IPersistentVolumeClaim, IPod, IResourceQuota, IService } from 'kubernetes-models/v1'

@@ -1,5 +1,5 @@
-import { omitEmpty } from '@windlass/contract/omit-empty'
 import type { KafkaSource } from '@windlass/detect/schemas/detector-config'
+import { omitEmpty } from '@windlass/interfaces/omit-empty'
 import type { ComponentOf } from '@windlass/stack/component'
 import type { Stack } from '@windlass/stack/stack'
 import { brokerLogin } from '../../../detector-access.ts'

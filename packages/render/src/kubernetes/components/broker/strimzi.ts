@@ -1,4 +1,4 @@
-import { omitEmpty } from '@windlass/contract/omit-empty'
+import { omitEmpty } from '@windlass/interfaces/omit-empty'
 import { digestOf } from '@windlass/target/canonical-json'
 import type { ComponentContext, ComponentObjects } from '../../../object/context.ts'
 import { copyProperties, replicationFactor } from './kafka-files.ts'

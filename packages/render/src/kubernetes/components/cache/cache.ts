@@ -1,4 +1,4 @@
-import { omitEmpty } from '@windlass/contract/omit-empty'
+import { omitEmpty } from '@windlass/interfaces/omit-empty'
 import { followsPasswordAnnotation } from '@windlass/target/pod-traits'
 import type { IContainer, IPodTemplateSpec } from 'kubernetes-models/v1'
 import type { ComponentContext, ComponentObjects } from '../../../object/context.ts'

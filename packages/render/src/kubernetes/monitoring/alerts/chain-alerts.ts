@@ -1,6 +1,6 @@
 import { nodeMetrics } from '@windlass/chain/schemas/node-metrics'
-import { alertBounds } from '@windlass/contract/alert-bounds'
-import { kubeStateMetrics, prometheusMetrics } from '@windlass/contract/foreign-metrics'
+import { alertBounds } from '@windlass/interfaces/alert-bounds'
+import { kubeStateMetrics, prometheusMetrics } from '@windlass/interfaces/foreign-metrics'
 import { publicNetworks } from '@windlass/stack/chain'
 import type { ComponentOf } from '@windlass/stack/component'
 import { slotSeconds, stalledSeconds } from '../../../chain-workload.ts'

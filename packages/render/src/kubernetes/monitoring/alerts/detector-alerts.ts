@@ -1,6 +1,6 @@
-import { alertBounds } from '@windlass/contract/alert-bounds'
 import { detectorSettingsSchema } from '@windlass/detect/schemas/detector-config'
 import { detectorMetrics } from '@windlass/detect/schemas/detector-metrics'
+import { alertBounds } from '@windlass/interfaces/alert-bounds'
 import type { ComponentOf } from '@windlass/stack/component'
 import { bucketsOf, select } from '../../../promql/select.ts'
 import { apiRoutes, type Pods } from '../../../promql/series-labels.ts'

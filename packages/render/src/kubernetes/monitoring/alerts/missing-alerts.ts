@@ -1,4 +1,4 @@
-import { kubeStateMetrics } from '@windlass/contract/foreign-metrics'
+import { kubeStateMetrics } from '@windlass/interfaces/foreign-metrics'
 import type { Component } from '@windlass/stack/component'
 import { select } from '../../../promql/select.ts'
 import type { Alert } from './alert.ts'

@@ -1,4 +1,4 @@
-import { prometheusMetrics } from '@windlass/contract/foreign-metrics'
+import { prometheusMetrics } from '@windlass/interfaces/foreign-metrics'
 import type { ComponentOf } from '@windlass/stack/component'
 import { select } from '../../../promql/select.ts'
 import type { Pods } from '../../../promql/series-labels.ts'

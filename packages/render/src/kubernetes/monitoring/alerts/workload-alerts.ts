@@ -1,10 +1,10 @@
-import { alertBounds } from '@windlass/contract/alert-bounds'
+import { alertBounds } from '@windlass/interfaces/alert-bounds'
 import {
   kubeletMetrics,
   kubeStateMetrics,
   prometheusMetrics,
   redisExporterMetrics,
-} from '@windlass/contract/foreign-metrics'
+} from '@windlass/interfaces/foreign-metrics'
 import type { Backup } from '@windlass/stack/backup'
 import type { ComponentOf } from '@windlass/stack/component'
 import { recordedMetrics } from '../../../promql/recorded-metrics.ts'

@@ -1,5 +1,5 @@
 import { nodeMetrics } from '@windlass/chain/schemas/node-metrics'
-import { kubeStateMetrics, prometheusMetrics } from '@windlass/contract/foreign-metrics'
+import { kubeStateMetrics, prometheusMetrics } from '@windlass/interfaces/foreign-metrics'
 import { recordedMetrics } from '../../../promql/recorded-metrics.ts'
 import { select } from '../../../promql/select.ts'
 import { type AlertCase, namespace, type RecordingCase } from './alert-case.ts'

@@ -1,5 +1,5 @@
-import { prometheusMetrics, redisExporterMetrics } from '@windlass/contract/foreign-metrics'
 import { detectorMetrics } from '@windlass/detect/schemas/detector-metrics'
+import { prometheusMetrics, redisExporterMetrics } from '@windlass/interfaces/foreign-metrics'
 import { bucketsOf, select } from '../../../promql/select.ts'
 import { type AlertCase, namespace } from './alert-case.ts'
 

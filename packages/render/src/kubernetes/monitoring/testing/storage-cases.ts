@@ -1,4 +1,4 @@
-import { kubeletMetrics, kubeStateMetrics } from '@windlass/contract/foreign-metrics'
+import { kubeletMetrics, kubeStateMetrics } from '@windlass/interfaces/foreign-metrics'
 import { recordedMetrics } from '../../../promql/recorded-metrics.ts'
 import { select } from '../../../promql/select.ts'
 import { type AlertCase, namespace, type RecordingCase } from './alert-case.ts'

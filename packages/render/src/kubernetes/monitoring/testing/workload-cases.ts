@@ -1,4 +1,4 @@
-import { kubeletMetrics, kubeStateMetrics, prometheusMetrics } from '@windlass/contract/foreign-metrics'
+import { kubeletMetrics, kubeStateMetrics, prometheusMetrics } from '@windlass/interfaces/foreign-metrics'
 import { recordedMetrics } from '../../../promql/recorded-metrics.ts'
 import { select } from '../../../promql/select.ts'
 import { type AlertCase, namespace, type RecordingCase, type TestSeries } from './alert-case.ts'
