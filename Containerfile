@@ -18,7 +18,7 @@ COPY --from=manifests /manifests ./
 RUN npm ci --ignore-scripts
 COPY . .
 ARG WINDLASS_COMMIT
-RUN for image in chain detect stand-in; do node scripts/bundle-image.ts $image || exit; done && node scripts/build.ts
+RUN for image in chain detect stand-in; do node scripts/build/bundle-image.ts $image || exit; done && node scripts/build/build.ts
 
 # Node with the libraries it is linked to, under their own paths, which differ between architectures.
 FROM docker.io/library/node:24-bookworm-slim AS node-files

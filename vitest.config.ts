@@ -1,31 +1,19 @@
 import { rmSync } from 'node:fs'
 import { availableParallelism, tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { configDefaults, defineConfig } from 'vitest/config'
-import { simulationTests, slowTests } from './scripts/ci/slow-tests.ts'
-import { expensiveFiles } from './test/harness/expensive-files.ts'
-import { RolloutsFirst } from './test/harness/rollouts-first.ts'
-import { suppressedErrors } from './test/harness/suppressed-errors.ts'
+import { configDefaults, defineConfig, type TestProjectInlineConfiguration } from 'vitest/config'
+import { type Project, selfContainedFolders, testPatterns } from './scripts/ci/suite.ts'
+import { suites } from './scripts/ci/suites.ts'
+import { expensiveFiles } from './test/support/vitest/expensive-files.ts'
+import { RolloutsFirst } from './test/support/vitest/rollouts-first.ts'
+import { suppressedErrors } from './test/support/vitest/suppressed-errors.ts'
 
 // The closing totals of a whole run are added up over suites from this report.
 const report = process.env.VITEST_REPORT
 const reporters = [suppressedErrors, expensiveFiles, 'default']
-const servicesTests = 'packages/*/src/**/*.services.test.ts'
-/** Long tests of rare cases. */
-const exhaustiveTests = 'packages/*/src/**/*.exhaustive.test.ts'
-/** Conformance tests need cases that are not part of the repository. */
-const conformanceTests = 'packages/*/src/**/*.conformance.test.ts'
-const testFiles = (patterns: readonly string[]) => patterns.map((pattern) => `${pattern}.test.ts`)
-const nodeTests = ['packages/chain/src/**/*.test.ts']
-const detectorTests = ['packages/detect/src/**/*.test.ts']
-const renderTests = ['packages/render/src/**/*.test.ts']
-const browserTests = ['packages/dashboard/src/page.test.ts', 'test/dashboard.test.ts']
-const changeTests = ['test/command-changes.test.ts', 'packages/local/src/program-code.test.ts']
-/** Every run of CI has these as suites. */
-const outsideNpmTest = [...testFiles([...simulationTests, ...slowTests]), ...browserTests, ...changeTests]
 /** Tests of the whole product run it as installed, which takes half the time. */
-const bundled = 'test/harness/bundled-product.ts'
-const fixedSeed = 'test/harness/fixed-seed.ts'
+const bundled = 'test/support/vitest/bundled-product.ts'
+const fixedSeed = 'test/support/vitest/fixed-seed.ts'
 const onCluster = {
   globalSetup: [bundled, 'test/cluster/harness/api-proxy.ts'],
   // What the tests share they ask from the cluster, and no file changes a module for the next.
@@ -44,9 +32,9 @@ const watchful = {
   ...patient,
   setupFiles: [
     fixedSeed,
-    'test/harness/measure-file.ts',
-    'test/harness/patient-polls.ts',
-    'test/harness/stop-simulations.ts',
+    'test/support/vitest/measure-file.ts',
+    'test/support/vitest/patient-polls.ts',
+    'test/support/vitest/stop-simulations.ts',
   ],
 }
 /**
@@ -54,14 +42,8 @@ const watchful = {
  * the other.
  */
 const inParallel = { maxWorkers: 2 * availableParallelism() }
-const ofPackages = (include: string[], ofOtherProjects: readonly string[] = outsideNpmTest) => ({
-  include,
-  exclude: [...configDefaults.exclude, servicesTests, conformanceTests, exhaustiveTests, ...ofOtherProjects],
-  // Most files are done sooner than a process for each of them would have loaded what they test.
-  isolate: false,
-  ...inParallel,
-  ...watchful,
-})
+/** Most files are done sooner than a process for each of them would have loaded what they test. */
+const ofPackages = { isolate: false, ...inParallel, ...watchful }
 /** Simulations make much short-lived garbage, and the other workers leave no core free for collecting it. */
 const simulating = { execArgv: ['--min-semi-space-size=64', '--single-threaded-gc'] }
 const withCommand = {
@@ -73,17 +55,52 @@ const withCommand = {
   ...watchful,
 }
 /** The same test for every change and for a long run: it takes a little longer than the load. */
-const underLoad = (name: string, loadSeconds: number) => ({
-  test: {
-    name,
-    include: ['test/load/*.test.ts'],
-    globalSetup: [bundled],
-    provide: { loadSeconds },
-    testTimeout: (loadSeconds + 600) * 1_000,
-  },
+const underLoad = (loadSeconds: number) => ({
+  globalSetup: [bundled],
+  provide: { loadSeconds },
+  testTimeout: (loadSeconds + 600) * 1_000,
 })
 /** The tests start programs on the cluster: on a machine of two cores, more at once only delay each other. */
 const onTwoCores = { maxWorkers: 3, maxConcurrency: 2 }
+
+type Settings = NonNullable<TestProjectInlineConfiguration['test']>
+
+/** The table in scripts/ci/suites.ts gives these projects their files. */
+const suiteProjects: Record<Project, Settings> = {
+  simulations: { ...ofPackages, ...simulating },
+  slow: withCommand,
+  browser: withCommand,
+  changes: withCommand,
+  exhaustive: { globalSetup: [bundled], sequence: { groupOrder: 1 }, ...watchful },
+  chains: { globalSetup: [bundled], ...patient },
+  released: { globalSetup: [bundled], ...patient, ...onTwoCores },
+  guides: {
+    globalSetup: ['test/guides/runner/installed-command.ts'],
+    // Guides use fixed ports, and wait as long as users do.
+    fileParallelism: false,
+    sequence: { groupOrder: 3 },
+    ...patient,
+    testTimeout: 1_800_000,
+  },
+  load: underLoad(60),
+  conformance: { testTimeout: 60_000, hookTimeout: 120_000 },
+  // They crash the servers that they share.
+  services: { setupFiles: [fixedSeed], fileParallelism: false, ...patient },
+  cluster: { ...onCluster, ...onTwoCores },
+  // They take nodes and the API server from all who use the cluster.
+  'cluster-faults': { fileParallelism: false, sequence: { groupOrder: 2 }, ...onCluster },
+}
+
+const filesOf = (project: string) =>
+  testPatterns({ tests: suites.filter((suite) => suite.project === project).flatMap(({ tests = [] }) => tests) })
+
+/** A project of `npm test` has the files in its folders that no suite names. */
+const ofNpmTest = (name: string, folders: string, settings: Settings): Settings => ({
+  name,
+  include: [`${folders}/**/*.test.ts`],
+  exclude: [...configDefaults.exclude, ...Object.keys(suiteProjects).flatMap(filesOf)],
+  ...settings,
+})
 
 // Tests, and the many processes that they start, compile each source only once.
 process.env.NODE_COMPILE_CACHE ??= join(import.meta.dirname, 'node_modules/.cache/compile')
@@ -104,98 +121,13 @@ export default defineConfig({
     sequence: { sequencer: RolloutsFirst },
     tags: [{ name: 'rare', description: 'Takes long for its value: only `test:cluster:all` runs it.' }],
     projects: [
-      {
-        test: {
-          name: 'packages',
-          ...ofPackages(
-            ['packages/*/src/**/*.test.ts'],
-            [...nodeTests, ...detectorTests, ...renderTests, ...outsideNpmTest],
-          ),
-          ...simulating,
-        },
-      },
-      { test: { name: 'node', ...ofPackages(nodeTests) } },
-      { test: { name: 'detector', ...ofPackages(detectorTests) } },
-      { test: { name: 'render', ...ofPackages(renderTests) } },
-      { test: { name: 'whole', include: ['test/*.test.ts'], exclude: outsideNpmTest, ...withCommand } },
-      { test: { name: 'simulations', ...ofPackages(testFiles(simulationTests), []), ...simulating } },
-      { test: { name: 'slow', include: testFiles(slowTests), ...withCommand } },
-      { test: { name: 'browser', include: browserTests, ...withCommand } },
-      { test: { name: 'changes', include: changeTests, ...withCommand } },
-      {
-        test: {
-          name: 'exhaustive',
-          include: ['test/exhaustive/*.test.ts', exhaustiveTests],
-          globalSetup: [bundled],
-          sequence: { groupOrder: 1 },
-          ...watchful,
-        },
-      },
-      { test: { name: 'chains', include: ['test/chains/*.test.ts'], globalSetup: [bundled], ...patient } },
-      {
-        test: {
-          name: 'released',
-          include: ['test/released/*.test.ts'],
-          globalSetup: [bundled],
-          ...patient,
-          ...onTwoCores,
-        },
-      },
-      {
-        test: {
-          name: 'guides',
-          include: ['test/guides/*.test.ts'],
-          globalSetup: ['test/guides/runner/installed-command.ts'],
-          // Guides use fixed ports, and wait as long as users do.
-          fileParallelism: false,
-          sequence: { groupOrder: 3 },
-          ...patient,
-          testTimeout: 1_800_000,
-        },
-      },
-      underLoad('load', 60),
-      underLoad('soak', 600),
-      { test: { name: 'conformance', include: [conformanceTests], testTimeout: 60_000, hookTimeout: 120_000 } },
-      {
-        test: {
-          name: 'services',
-          include: [servicesTests],
-          setupFiles: [fixedSeed],
-          // They crash the servers that they share.
-          fileParallelism: false,
-          ...patient,
-        },
-      },
-      {
-        test: {
-          name: 'cluster',
-          include: ['test/cluster/*.test.ts'],
-          ...onCluster,
-          ...onTwoCores,
-        },
-      },
-      {
-        test: {
-          // Every kill and every refusal: too long for each change.
-          name: 'cluster-exhaustive',
-          include: ['test/cluster/exhaustive/*.test.ts'],
-          ...onCluster,
-          ...onTwoCores,
-          // Most of the time they wait for pods.
-          maxWorkers: 4,
-          sequence: { groupOrder: 1 },
-        },
-      },
-      {
-        test: {
-          name: 'cluster-faults',
-          include: ['test/cluster/faults/*.test.ts'],
-          // They take nodes and the API server from all who use the cluster.
-          fileParallelism: false,
-          sequence: { groupOrder: 2 },
-          ...onCluster,
-        },
-      },
-    ],
+      ofNpmTest('packages', 'packages/!(chain|detect|render)/src', { ...ofPackages, ...simulating }),
+      ofNpmTest('node', 'packages/chain/src', ofPackages),
+      ofNpmTest('detector', 'packages/detect/src', ofPackages),
+      ofNpmTest('render', 'packages/render/src', ofPackages),
+      ofNpmTest('whole', selfContainedFolders, withCommand),
+      ...Object.entries(suiteProjects).map(([name, settings]) => ({ name, include: filesOf(name), ...settings })),
+      { name: 'soak', include: filesOf('load'), ...underLoad(600) },
+    ].map((test) => ({ test })),
   },
 })

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { callNode, GethNetwork } from '../test/harness/geth-network.ts'
+import { callNode, GethNetwork } from '../test/support/chains/geth-network.ts'
 import { runProgram } from './measure/run-program.ts'
 import { type Benchmark, programOf } from './measure/version.ts'
 

@@ -7,7 +7,7 @@ import { readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { freePortRange } from '../packages/interfaces/testing/free-ports.ts'
-import { postgresProgram } from '../test/harness/postgres-program.ts'
+import { postgresProgram } from '../test/support/harness/postgres-program.ts'
 import { type Benchmark, programOf } from './measure/version.ts'
 
 const sizesMiB = [256, 1024]

@@ -11,7 +11,7 @@ import { freePortRange } from '../packages/interfaces/testing/free-ports.ts'
 import { chainGate } from '../packages/rollout/testing/simulated-release.ts'
 import { chainPresets } from '../packages/stack/src/components/chain-presets.ts'
 import { referenceCaller } from '../packages/windlass/src/target/call-reference.ts'
-import { createHomes, type NodeName } from '../test/harness/cosmos-homes.ts'
+import { createHomes, type NodeName } from '../test/support/chains/cosmos-homes.ts'
 import type { Benchmark } from './measure/version.ts'
 
 const pollMs = 100

@@ -22,7 +22,7 @@ jobs:
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with: { node-version: 24 }
       - id: list
-        run: echo "suites=$(node scripts/workflow-suites.ts)" >>"$GITHUB_OUTPUT"
+        run: echo "suites=$(node scripts/ci/workflow-suites.ts)" >>"$GITHUB_OUTPUT"
 
   test:
     needs: list

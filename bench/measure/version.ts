@@ -47,7 +47,7 @@ export async function versionAt(commit: string, directory: string): Promise<Vers
 }
 
 async function build(version: Version): Promise<Version> {
-  await runProgram({ command: process.execPath, args: [join(version.root, 'scripts/build.ts')] })
+  await runProgram({ command: 'npm', args: ['run', 'build', '--prefix', version.root] })
   if (!existsSync(programOf(version, 'windlass')))
     throw new Error(`${version.name} cannot be built: use a later commit`)
   return version

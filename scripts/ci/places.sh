@@ -8,4 +8,4 @@ on_offline() { on_loopback env npm_config_offline=true PIP_NO_INDEX=1 PIP_FIND_L
 on_newest_caddy() { env PATH="$work/newest-caddy/bin:$PATH" "$@"; }
 on_cluster() { if [ -d "$shared" ]; then cluster exec env npm_config_offline=true "$@"; else "$@"; fi; }
 on_podman() { env CONTAINERS_CONF="$containers" STORAGE_DRIVER=overlay "$@"; }
-on_docker() { on_podman scripts/with-docker docker.io/library/{node:24-bookworm-slim,postgres:15} -- "$@"; }
+on_docker() { on_podman scripts/ci/with-docker docker.io/library/{node:24-bookworm-slim,postgres:15} -- "$@"; }

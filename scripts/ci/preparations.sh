@@ -59,7 +59,7 @@ prepare_databases() {
 }
 
 prepare_cases() { ls -d "$RPC_CONFORMANCE" "$STATE_TESTS"; }
-prepare_previous() { export PREVIOUS_RELEASE=$work/previous && script scripts/build-previous.ts "$PREVIOUS_RELEASE"; }
+prepare_previous() { export PREVIOUS_RELEASE=$work/previous && script scripts/ci/build-previous.ts "$PREVIOUS_RELEASE"; }
 prepare_released() { ls -d "$RELEASED_DATA"; }
 
 # sshd is only unpacked, because its package would start a server.

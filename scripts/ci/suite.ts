@@ -25,6 +25,25 @@ export const preparationMinutes = {
 
 type Preparation = keyof typeof preparationMinutes
 
+/** The tests in these folders belong to `npm test`, unless a suite names them. */
+export const selfContainedFolders = 'test/{audit,cli,detector,engine,local,repository}'
+
+/** vitest.config.ts has the timeouts, workers and setup of each project. */
+export type Project =
+  | 'simulations'
+  | 'slow'
+  | 'browser'
+  | 'changes'
+  | 'exhaustive'
+  | 'chains'
+  | 'released'
+  | 'guides'
+  | 'load'
+  | 'conformance'
+  | 'services'
+  | 'cluster'
+  | 'cluster-faults'
+
 /** A suite is a group of checks outside of `npm test`, which CI runs or leaves out as a whole. */
 export interface Suite {
   readonly name: string
@@ -34,8 +53,12 @@ export interface Suite {
   readonly required?: true
   /** Glob patterns of the folders and files that are the subject of the suite. */
   readonly sources?: readonly string[]
-  /** Glob patterns of its test files, without `.test.ts`. */
-  readonly tests: readonly string[]
+  /** Glob patterns of its own test files, without `.test.ts`. `npm test` leaves these out. */
+  readonly tests?: readonly string[]
+  /** The Vitest project that gets those files. */
+  readonly project?: Project
+  /** Glob patterns of tests that belong to `npm test` or to another suite, and that this one runs in its own surroundings. */
+  readonly repeats?: readonly string[]
   /** The preparations are made in this order, and each only once in a run. */
   readonly needs?: readonly Preparation[]
   /** places.sh has a function `on_PLACE` for each place. The default is `machine`. */
@@ -45,6 +68,6 @@ export interface Suite {
 }
 
 /** Returns the glob patterns of the test files of a suite. */
-export function testPatterns(suite: Suite): string[] {
-  return suite.tests.map((pattern) => `${pattern}.test.ts`)
+export function testPatterns({ tests = [], repeats = [] }: Pick<Suite, 'tests' | 'repeats'>): string[] {
+  return [...tests, ...repeats].map((pattern) => `${pattern}.test.ts`)
 }

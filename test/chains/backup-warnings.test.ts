@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { outcomeOf } from '../harness/other-chains.ts'
-import { Place } from '../harness/place.ts'
+import { outcomeOf } from '../support/chains/other-chains.ts'
+import { Place } from '../support/harness/place.ts'
 
 /** A node whose height follows the clock. With the variable MIGRATES, it never answers. With VERSION, it converts its data. */
 const program = `if (process.env.VERSION) fs.writeFileSync(process.env.WINDLASS_DATA_DIR + '/rows', 'converted')

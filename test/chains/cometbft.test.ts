@@ -2,9 +2,9 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { expect, test } from 'vitest'
 import { parse, stringify } from 'yaml'
-import { needsProgram } from '../harness/needs-program.ts'
-import { healthText, outcomeOf } from '../harness/other-chains.ts'
-import { Place } from '../harness/place.ts'
+import { healthText, outcomeOf } from '../support/chains/other-chains.ts'
+import { needsProgram } from '../support/harness/needs-program.ts'
+import { Place } from '../support/harness/place.ts'
 
 /** Writes the stack of `init --from cometbft` with free ports, and returns a function that changes its nodes. */
 async function template(place: Place, validators = 4) {
@@ -92,7 +92,7 @@ test('an upgrade waits for its halt height, replaces all nodes together, and is 
   needsProgram(context, 'cometbft')
   await using place = await Place.make()
   const { change, run } = await template(place)
-  const application = resolve(import.meta.dirname, '../fixtures/halting-app.ts')
+  const application = resolve(import.meta.dirname, '../support/fixtures/halting-app.ts')
   const program = (haltHeight: string) => [
     'sh',
     '-ec',

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest'
 import { openLocal } from '../../packages/windlass/src/target/open-local.ts'
-import { CosmosNetwork, minidWith, versions } from '../harness/cosmos-network.ts'
-import { processesIn, replicaProcesses, supervisorProcess } from '../harness/home-processes.ts'
-import { messageReceiver } from '../harness/message-receiver.ts'
-import { needsProgram } from '../harness/needs-program.ts'
-import { healthText, outcomeOf } from '../harness/other-chains.ts'
-import { Place } from '../harness/place.ts'
+import { CosmosNetwork, minidWith, versions } from '../support/chains/cosmos-network.ts'
+import { healthText, outcomeOf } from '../support/chains/other-chains.ts'
+import { processesIn, replicaProcesses, supervisorProcess } from '../support/harness/home-processes.ts'
+import { messageReceiver } from '../support/harness/message-receiver.ts'
+import { needsProgram } from '../support/harness/needs-program.ts'
+import { Place } from '../support/harness/place.ts'
 
 const patiently = { timeout: 240_000, interval: 1_000 }
 const environments = { local: { target: 'local', timeouts: { observeSeconds: 1 } } }

@@ -1,10 +1,10 @@
 import { spawn } from 'node:child_process'
 import { expect, test } from 'vitest'
-import { callNode, GethNetwork } from '../harness/geth-network.ts'
-import { messageReceiver } from '../harness/message-receiver.ts'
-import { needsProgram } from '../harness/needs-program.ts'
-import { healthText, outcomeOf } from '../harness/other-chains.ts'
-import { Place } from '../harness/place.ts'
+import { callNode, GethNetwork } from '../support/chains/geth-network.ts'
+import { healthText, outcomeOf } from '../support/chains/other-chains.ts'
+import { messageReceiver } from '../support/harness/message-receiver.ts'
+import { needsProgram } from '../support/harness/needs-program.ts'
+import { Place } from '../support/harness/place.ts'
 
 const patiently = { timeout: 90_000, interval: 500 }
 

@@ -2,9 +2,9 @@ import { execFileSync } from 'node:child_process'
 import { globSync, readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { serveArchive } from '../../packages/data/testing/archive-server.ts'
-import { needsProgram } from '../harness/needs-program.ts'
-import { healthText, outcomeOf } from '../harness/other-chains.ts'
-import { Place } from '../harness/place.ts'
+import { healthText, outcomeOf } from '../support/chains/other-chains.ts'
+import { needsProgram } from '../support/harness/needs-program.ts'
+import { Place } from '../support/harness/place.ts'
 
 const start = `
 for peer in $(echo "$WINDLASS_PEERS" | tr , ' '); do

@@ -9,11 +9,11 @@ import { findStrays } from '../../packages/local/src/processes/stray-processes.t
 import { readSetStatus } from '../../packages/local/src/state/set-status.ts'
 import { isHeldByVoteGuard } from '../../packages/local/src/state/stops.ts'
 import { presentSupervisor } from '../../packages/local/src/state/supervisor-claim.ts'
-import { CosmosNetwork } from '../harness/cosmos-network.ts'
-import { messageReceiver } from '../harness/message-receiver.ts'
-import { needsProgram } from '../harness/needs-program.ts'
-import { outcomeOf } from '../harness/other-chains.ts'
-import { Place } from '../harness/place.ts'
+import { CosmosNetwork } from '../support/chains/cosmos-network.ts'
+import { outcomeOf } from '../support/chains/other-chains.ts'
+import { messageReceiver } from '../support/harness/message-receiver.ts'
+import { needsProgram } from '../support/harness/needs-program.ts'
+import { Place } from '../support/harness/place.ts'
 
 const refusal = [1, expect.stringContaining('has just signed with')]
 

@@ -2,8 +2,8 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { stringify } from 'yaml'
-import { outcomeOf } from '../harness/other-chains.ts'
-import { Place } from '../harness/place.ts'
+import { outcomeOf } from '../support/chains/other-chains.ts'
+import { Place } from '../support/harness/place.ts'
 
 /** A node that begins at block 1 whenever it starts. Its hashes contain the variable CHAIN. */
 const program = `require('node:http').createServer(({ url }, response) => {

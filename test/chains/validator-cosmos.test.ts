@@ -3,11 +3,11 @@ import { once } from 'node:events'
 import { cpSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { CosmosNetwork, minidWith, versions } from '../harness/cosmos-network.ts'
-import { messageReceiver } from '../harness/message-receiver.ts'
-import { needsProgram } from '../harness/needs-program.ts'
-import { healthText, outcomeOf } from '../harness/other-chains.ts'
-import { Place } from '../harness/place.ts'
+import { CosmosNetwork, minidWith, versions } from '../support/chains/cosmos-network.ts'
+import { healthText, outcomeOf } from '../support/chains/other-chains.ts'
+import { messageReceiver } from '../support/harness/message-receiver.ts'
+import { needsProgram } from '../support/harness/needs-program.ts'
+import { Place } from '../support/harness/place.ts'
 
 /** Nothing changes while the chain counts its blocks. */
 const overBlocks = { timeout: 400_000, interval: 500 }

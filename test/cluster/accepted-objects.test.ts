@@ -3,8 +3,8 @@ import { apiServer, complaints } from './harness/api-server.ts'
 import { inParallel } from './harness/in-parallel.ts'
 import type { KubernetesObject } from './harness/kubernetes-object.ts'
 import { podOfTemplate } from './harness/pod-of-template.ts'
-import { renderedStacks } from './harness/rendered-stacks.ts'
 import { enforceAdmission, stackNamespace } from './harness/stack-namespace.ts'
+import { renderedStacks } from './harness/stacks/rendered-stacks.ts'
 
 /** Errors and warnings of the server for these objects, from a dry run. */
 async function complaintsAbout(

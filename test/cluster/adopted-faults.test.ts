@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { CommandPlace } from './harness/command-place.ts'
 import { registryImage } from './harness/registry-image.ts'
-import { smallResources } from './harness/stand-in-components.ts'
+import { smallResources } from './harness/stacks/stand-in-components.ts'
 
 describe('adopted objects', { tags: 'rare' }, () => {
   const file = join(tmpdir(), `windlass-tree-${randomUUID()}.yaml`)

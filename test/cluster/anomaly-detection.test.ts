@@ -1,12 +1,12 @@
 import { streamStatusPath, streamStatusSchema } from '@windlass/interfaces/stream-status'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { askEntry, askEntryUntilThere, entryAddress } from './harness/ask-entry.ts'
+import { askEntry, askEntryUntilThere, entryAddress } from './harness/clients/ask-entry.ts'
+import { askPod } from './harness/clients/forwarded-port.ts'
+import { stranger } from './harness/clients/stranger.ts'
 import { CommandPlace } from './harness/command-place.ts'
-import { askPod } from './harness/forwarded-port.ts'
 import { kafkaTool, kubectl } from './harness/kubectl.ts'
 import { podsOf } from './harness/pods.ts'
 import { registryImage } from './harness/registry-image.ts'
-import { stranger } from './harness/stranger.ts'
 
 const host = 'anomalies.tested.example.com'
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { CommandPlace } from './harness/command-place.ts'
 import { kubectl } from './harness/kubectl.ts'
-import { standInImages, standInService } from './harness/stand-in-components.ts'
+import { standInImages, standInService } from './harness/stacks/stand-in-components.ts'
 
 // The requests are so large that load never adds a replica.
 const web = {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { CommandPlace } from './harness/command-place.ts'
 import { kubectl } from './harness/kubectl.ts'
-import { onceRecovered, psql, resources } from './harness/postgres.ts'
+import { onceRecovered, psql, resources } from './harness/stacks/postgres.ts'
 
 const claim = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } }
 const labels = { app: 'orders' }

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { expectWholeIndex, indexerScript } from '../harness/indexer-script.ts'
+import { expectWholeIndex, indexerScript } from '../support/harness/indexer-script.ts'
 import { CommandPlace } from './harness/command-place.ts'
 import { kubectl } from './harness/kubectl.ts'
-import { onceRecovered, postgres, psql, resources } from './harness/postgres.ts'
+import { onceRecovered, postgres, psql, resources } from './harness/stacks/postgres.ts'
 
 const existing = (name: string) => ({ from: 'existing', name, key: 'value' })
 const db = {

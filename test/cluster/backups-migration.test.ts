@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { CommandPlace } from './harness/command-place.ts'
 import { kubectl } from './harness/kubectl.ts'
-import { onceRecovered, postgres, resources } from './harness/postgres.ts'
+import { onceRecovered, postgres, resources } from './harness/stacks/postgres.ts'
 
 const db = { ...postgres, backup: { method: 'snapshot', image: 'backup-tools:1' } }
 

@@ -2,8 +2,8 @@ import { randomUUID } from 'node:crypto'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { apiServer } from './harness/api-server.ts'
 import { CommandPlace } from './harness/command-place.ts'
-import { copiesServer, backupTools as image } from './harness/copies-server.ts'
 import { kubectl } from './harness/kubectl.ts'
+import { copiesServer, backupTools as image } from './harness/stacks/copies-server.ts'
 
 const server = copiesServer(`windlass-test-${randomUUID().slice(0, 8)}-copies`)
 const resources = { requests: { cpu: '10m', memory: '16Mi' }, limits: { cpu: '1', memory: '512Mi' } }

@@ -4,8 +4,8 @@ import { apiServer } from './harness/api-server.ts'
 import { CommandPlace } from './harness/command-place.ts'
 import { kubectl } from './harness/kubectl.ts'
 import { lookingOnly } from './harness/looking-only.ts'
-import { onceRecovered, postgres } from './harness/postgres.ts'
-import { mirror } from './harness/two-regions.ts'
+import { onceRecovered, postgres } from './harness/stacks/postgres.ts'
+import { mirror } from './harness/stacks/two-regions.ts'
 
 const psql = ['psql', '-h', '/tmp', '-U', 'postgres']
 

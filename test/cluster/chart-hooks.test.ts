@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { CommandPlace } from './harness/command-place.ts'
 import { kubectl } from './harness/kubectl.ts'
 import { registryImage } from './harness/registry-image.ts'
-import { smallResources } from './harness/stand-in-components.ts'
+import { smallResources } from './harness/stacks/stand-in-components.ts'
 
 /** Fields of a pod that the namespace admits. */
 const podSpec = (command?: readonly string[]) =>

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { apiServer, complaints } from './harness/api-server.ts'
 import { CommandPlace } from './harness/command-place.ts'
-import { writeAs } from './harness/write-as.ts'
+import { writeAs } from './harness/faults/write-as.ts'
 
 const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } }
 

@@ -1,16 +1,16 @@
 import { existsSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { browserPath, openBrowser } from '../../packages/dashboard/testing/open-browser.ts'
-import { askHeight } from './harness/ask-height.ts'
-import { chainRelease, leastHeight, quorum } from './harness/chain-release.ts'
+import { askHeight } from './harness/clients/ask-height.ts'
+import { loadBalancerAddress } from './harness/clients/load-balancer.ts'
+import { SteadyClient } from './harness/clients/steady-client.ts'
+import { watchReady } from './harness/clients/watch-ready.ts'
 import type { CommandPlace } from './harness/command-place.ts'
 import { kubectl } from './harness/kubectl.ts'
-import { loadBalancerAddress } from './harness/load-balancer.ts'
 import { NodeKeys } from './harness/node-keys.ts'
 import { podsOf } from './harness/pods.ts'
 import { registryImage } from './harness/registry-image.ts'
-import { SteadyClient } from './harness/steady-client.ts'
-import { watchReady } from './harness/watch-ready.ts'
+import { chainRelease, leastHeight, quorum } from './harness/stacks/chain-release.ts'
 
 /** Few, since nodes also mine blocks and validate those of others. */
 const callsPerSecond = 50

@@ -1,8 +1,8 @@
 import { hostname, userInfo } from 'node:os'
 import { test } from 'vitest'
-import { asUser, expectGoldenScreen } from '../harness/golden-screen.ts'
+import { asUser, expectGoldenScreen } from '../support/harness/golden-screen.ts'
 import { CommandPlace } from './harness/command-place.ts'
-import { standInImages, standInService } from './harness/stand-in-components.ts'
+import { standInImages, standInService } from './harness/stacks/stand-in-components.ts'
 
 test('common situations in a cluster are reported as in their golden files, in few lines', {
   tags: 'rare',

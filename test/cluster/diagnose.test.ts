@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { CommandPlace } from './harness/command-place.ts'
 import { registryImage } from './harness/registry-image.ts'
-import { missingImage, smallResources, standInService } from './harness/stand-in-components.ts'
+import { missingImage, smallResources, standInService } from './harness/stacks/stand-in-components.ts'
 
 const components = {
   api: { ...standInService, phase: 'core', replicas: 2 },

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { CommandPlace } from './harness/command-place.ts'
-import { gatewayTo, versionedApi } from './harness/versioned-api.ts'
+import { gatewayTo, versionedApi } from './harness/stacks/versioned-api.ts'
 
 test('health asks both forms of an entry, and a class that the cluster lacks is refused', async () => {
   // This is the answer of a server in Go, and of Traefik itself.

@@ -1,8 +1,8 @@
 import { afterAll, expect, test } from 'vitest'
 import { kubectl } from './harness/kubectl.ts'
 import { lookingOnly } from './harness/looking-only.ts'
-import { postgres } from './harness/postgres.ts'
-import { mirror, twoRegions } from './harness/two-regions.ts'
+import { postgres } from './harness/stacks/postgres.ts'
+import { mirror, twoRegions } from './harness/stacks/two-regions.ts'
 
 const { eu, us, startWith, ends, sql, write, serveCopies, remove } = twoRegions()
 

@@ -3,7 +3,7 @@ import { apiServer } from './harness/api-server.ts'
 import { CommandPlace } from './harness/command-place.ts'
 import { goLiveChecks } from './harness/go-live-checks.ts'
 import { registryImage } from './harness/registry-image.ts'
-import { standInService, standInStore } from './harness/stand-in-components.ts'
+import { standInService, standInStore } from './harness/stacks/stand-in-components.ts'
 
 const components = {
   store: standInStore,

@@ -2,7 +2,7 @@ import { streamStatusPath, streamStatusSchema } from '@windlass/interfaces/strea
 import { expect, test } from 'vitest'
 import { handWrittenChain } from './fixtures/hand-written-chain.ts'
 import { handWrittenPod } from './fixtures/hand-written-program.ts'
-import { askPod } from './harness/forwarded-port.ts'
+import { askPod } from './harness/clients/forwarded-port.ts'
 import { applyAll, expectReady } from './harness/pods.ts'
 import { registryImage } from './harness/registry-image.ts'
 import { temporaryNamespace } from './harness/temporary-namespace.ts'

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { CommandPlace } from './harness/command-place.ts'
-import { smallResources, standInImages, standInService } from './harness/stand-in-components.ts'
+import { smallResources, standInImages, standInService } from './harness/stacks/stand-in-components.ts'
 
 /** Settings of a job that prints a text and exits with this code. */
 function says(text: string, exitCode = 0): Readonly<Record<string, unknown>> {

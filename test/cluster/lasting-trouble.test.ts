@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { CommandPlace } from './harness/command-place.ts'
 import { kubectl } from './harness/kubectl.ts'
 import { podsOf } from './harness/pods.ts'
-import { standInImages, standInService, standInStore } from './harness/stand-in-components.ts'
+import { standInImages, standInService, standInStore } from './harness/stacks/stand-in-components.ts'
 
 /** Serves only with one colour, as a program that checks its configuration. */
 const script = `

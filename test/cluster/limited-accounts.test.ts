@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { CommandPlace } from './harness/command-place.ts'
 import { kubectl } from './harness/kubectl.ts'
-import { standInImages, standInService } from './harness/stand-in-components.ts'
+import { standInImages, standInService } from './harness/stacks/stand-in-components.ts'
 
 /** Rights give the service a Role, as the watcher has one. The priority adds a PriorityClass. */
 const withRights = (...verbs: string[]) => ({ rights: [{ resources: ['configmaps'], verbs }], priority: 'critical' })

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { apiServer } from './harness/api-server.ts'
-import { FaultyPlace, standInProgram } from './harness/faulty-place.ts'
+import { FaultyPlace, standInProgram } from './harness/faults/faulty-place.ts'
 import { kubectl } from './harness/kubectl.ts'
 
 const settings = {

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { CommandPlace } from './harness/command-place.ts'
+import { deleteByHand, writeAs } from './harness/faults/write-as.ts'
 import { kubectl } from './harness/kubectl.ts'
-import { standInImages, standInService } from './harness/stand-in-components.ts'
-import { deleteByHand, writeAs } from './harness/write-as.ts'
+import { standInImages, standInService } from './harness/stacks/stand-in-components.ts'
 
 const env = { LEVEL: 'info', API_TOKEN: 'first-hidden-value' }
 const config = {

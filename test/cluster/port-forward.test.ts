@@ -3,7 +3,7 @@ import { get, type IncomingMessage } from 'node:http'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { apiServer } from './harness/api-server.ts'
 import { CommandPlace } from './harness/command-place.ts'
-import { smallResources, standInImages } from './harness/stand-in-components.ts'
+import { smallResources, standInImages } from './harness/stacks/stand-in-components.ts'
 
 const program = { kind: 'service', image: 'stand-in:1', replicas: 2, healthPath: '/health', resources: smallResources }
 const components = { api: { ...program, ports: { http: 8080, admin: 8081 } } }

@@ -10,7 +10,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { parse, stringify } from 'yaml'
 import { CommandPlace } from './harness/command-place.ts'
 import { makeReleasePlace, type ReleasePlace, testedStack } from './harness/release-place.ts'
-import { asResource, standIn } from './harness/stand-in.ts'
+import { asResource, standIn } from './harness/stacks/stand-in.ts'
 
 const soon = () => AbortSignal.timeout(120_000)
 const registry = process.env['REGISTRY']

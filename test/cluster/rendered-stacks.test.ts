@@ -1,10 +1,10 @@
 import { nodeStatusPath, nodeStatusSchema } from '@windlass/interfaces/node-status'
 import { expect, test } from 'vitest'
-import { askEntryUntilThere } from './harness/ask-entry.ts'
-import { deployStack } from './harness/deployed-stack.ts'
-import { askPod } from './harness/forwarded-port.ts'
+import { askEntryUntilThere } from './harness/clients/ask-entry.ts'
+import { askPod } from './harness/clients/forwarded-port.ts'
+import { stranger } from './harness/clients/stranger.ts'
 import { expectReady, podsOf } from './harness/pods.ts'
-import { stranger } from './harness/stranger.ts'
+import { deployStack } from './harness/stacks/deployed-stack.ts'
 
 test('a chain that is applied all at once starts, produces blocks, and is only reachable for its peers and through its ingress', async () => {
   await using stack = await deployStack('test/cluster/fixtures/small-chain.yaml')

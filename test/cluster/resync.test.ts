@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process'
 import { expect, test } from 'vitest'
 import { CommandPlace } from './harness/command-place.ts'
 import { kubectl } from './harness/kubectl.ts'
-import { resources } from './harness/postgres.ts'
+import { resources } from './harness/stacks/postgres.ts'
 
 /** A node that adds a block each second. At its first start, it writes its name into its files and votes. */
 const program = `process.chdir('/data'); process.on('SIGTERM', () => process.exit())

@@ -3,10 +3,10 @@ import { rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { goPanic, lateFaults, lateServer } from '../harness/late-faults.ts'
+import { goPanic, lateFaults, lateServer } from '../support/harness/late-faults.ts'
 import { CommandPlace } from './harness/command-place.ts'
 import { registryImage } from './harness/registry-image.ts'
-import { smallResources, standInImages, standInService } from './harness/stand-in-components.ts'
+import { smallResources, standInImages, standInService } from './harness/stacks/stand-in-components.ts'
 
 const commandOf = (program: string) => ['/usr/local/bin/node', '-e', program]
 const faults = Object.entries(lateFaults)

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { expect, test } from 'vitest'
-import { messageReceiver } from '../harness/message-receiver.ts'
+import { messageReceiver } from '../support/harness/message-receiver.ts'
 import { CommandPlace } from './harness/command-place.ts'
 import { kubectl } from './harness/kubectl.ts'
 

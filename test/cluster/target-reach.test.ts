@@ -1,7 +1,7 @@
 import type { LogLine } from '@windlass/target/target'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { makeReleasePlace, type ReleasePlace } from './harness/release-place.ts'
-import { asResource, standIn } from './harness/stand-in.ts'
+import { asResource, standIn } from './harness/stacks/stand-in.ts'
 
 const soon = () => AbortSignal.timeout(120_000)
 const denyAll = asResource({

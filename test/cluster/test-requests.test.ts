@@ -2,11 +2,11 @@ import { hash } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { ordersCheck, shopClient, shopProgram } from '../fixtures/shop-site.ts'
+import { ordersCheck, shopClient, shopProgram } from '../support/fixtures/shop-site.ts'
 import { writeCertificate } from './harness/certificate.ts'
 import { CommandPlace } from './harness/command-place.ts'
 import { kubectl } from './harness/kubectl.ts'
-import { askVersion, gatewayTo, traefikAddress, versionedApi } from './harness/versioned-api.ts'
+import { askVersion, gatewayTo, traefikAddress, versionedApi } from './harness/stacks/versioned-api.ts'
 
 const api = { ...versionedApi, replicas: 1, args: ['node', '--eval', shopProgram], healthPath: '/ready' }
 

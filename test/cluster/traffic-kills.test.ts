@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { describe, type ExpectStatic, test } from 'vitest'
 import { WebSocket } from 'ws'
 import { CommandPlace } from './harness/command-place.ts'
-import { askVersion, gatewayTo, traefikAddress, version, versionedApi } from './harness/versioned-api.ts'
+import { askVersion, gatewayTo, traefikAddress, version, versionedApi } from './harness/stacks/versioned-api.ts'
 
 const requests = 20_000
 /** Each sends its next request once the last is answered, so that a busy machine is not overrun. */

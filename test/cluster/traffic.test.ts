@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
+import { SteadyClient } from './harness/clients/steady-client.ts'
 import { CommandPlace } from './harness/command-place.ts'
-import { SteadyClient } from './harness/steady-client.ts'
-import { askVersion, gatewayTo, traefikAddress, version, versionedApi } from './harness/versioned-api.ts'
+import { askVersion, gatewayTo, traefikAddress, version, versionedApi } from './harness/stacks/versioned-api.ts'
 
 const host = 'api.windlass.test'
 const perSecond = Number(process.env['REQUESTS_PER_SECOND'] ?? 50)

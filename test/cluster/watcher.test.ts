@@ -1,11 +1,11 @@
 import { randomUUID } from 'node:crypto'
 import { describe, type ExpectStatic, test } from 'vitest'
-import { messageReceiver } from '../harness/message-receiver.ts'
+import { messageReceiver } from '../support/harness/message-receiver.ts'
 import { CommandPlace } from './harness/command-place.ts'
 import { kubectl } from './harness/kubectl.ts'
 import { registryImage } from './harness/registry-image.ts'
-import { standInImages, standInService, standInStore } from './harness/stand-in-components.ts'
-import { askVersion, gatewayTo, traefikAddress, version, versionedApi } from './harness/versioned-api.ts'
+import { standInImages, standInService, standInStore } from './harness/stacks/stand-in-components.ts'
+import { askVersion, gatewayTo, traefikAddress, version, versionedApi } from './harness/stacks/versioned-api.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 

@@ -1,10 +1,10 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { setInToml } from '../harness/cosmos-homes.ts'
-import { CosmosNetwork, versions } from '../harness/cosmos-network.ts'
-import { messageReceiver } from '../harness/message-receiver.ts'
-import { needsProgram } from '../harness/needs-program.ts'
+import { setInToml } from '../support/chains/cosmos-homes.ts'
+import { CosmosNetwork, versions } from '../support/chains/cosmos-network.ts'
+import { messageReceiver } from '../support/harness/message-receiver.ts'
+import { needsProgram } from '../support/harness/needs-program.ts'
 import { Reader, readGuide } from './runner/reader.ts'
 
 const overBlocks = { timeout: 400_000, interval: 500 }

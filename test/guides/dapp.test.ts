@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path'
 import { createPublicClient, getAddress, http, parseAbi } from 'viem'
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
-import { statusesDuring } from '../harness/steady-client.ts'
+import { statusesDuring } from '../support/harness/steady-client.ts'
 import { Reader, readGuide } from './runner/reader.ts'
 
 const page = 'docs/setup/programs.md'

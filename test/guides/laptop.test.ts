@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { expect, inject, test } from 'vitest'
-import { processesIn } from '../harness/home-processes.ts'
+import { processesIn } from '../support/harness/home-processes.ts'
 import { Reader, readGuide } from './runner/reader.ts'
 import { laptopSection } from './runner/system-guide.ts'
 

@@ -2,8 +2,8 @@ import { execFileSync } from 'node:child_process'
 import { mkdirSync, readdirSync, realpathSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { expect, test } from 'vitest'
-import { requirePrograms } from '../harness/backed-up-place.ts'
-import { expectWholeIndex } from '../harness/indexer-script.ts'
+import { requirePrograms } from '../support/harness/backed-up-place.ts'
+import { expectWholeIndex } from '../support/harness/indexer-script.ts'
 import { Reader, readGuide } from './runner/reader.ts'
 
 /** Links the programs of PostgreSQL into `bin`. Its server refuses root, so there it gets another user id, in a user namespace. */

@@ -3,7 +3,7 @@ import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { createPublicClient, http } from 'viem'
 import { expect, onTestFinished, test } from 'vitest'
 import { parse } from 'yaml'
-import { messageReceiver } from '../harness/message-receiver.ts'
+import { messageReceiver } from '../support/harness/message-receiver.ts'
 import { ReleasedProject } from './released-project.ts'
 import { storedFile, storedReleases } from './stored-releases.ts'
 

@@ -2,8 +2,8 @@ import { mkdtempSync, realpathSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'vitest'
-import { processesIn } from '../harness/home-processes.ts'
-import { type CommandEnd, RunningCommand } from '../harness/running-command.ts'
+import { processesIn } from '../support/harness/home-processes.ts'
+import { type CommandEnd, RunningCommand } from '../support/harness/running-command.ts'
 
 interface History {
   readonly releases: readonly { readonly number: number; readonly status: string; readonly unverified?: unknown }[]

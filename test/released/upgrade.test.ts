@@ -5,7 +5,7 @@ import { expect, test } from 'vitest'
 import { parseDocument } from 'yaml'
 import { runProgram } from '../../bench/measure/run-program.ts'
 import { programOf } from '../../bench/measure/version.ts'
-import { replicaProcesses } from '../harness/home-processes.ts'
+import { replicaProcesses } from '../support/harness/home-processes.ts'
 import { ReleasedProject } from './released-project.ts'
 
 const root = process.env['PREVIOUS_RELEASE'] ?? ''
@@ -40,7 +40,7 @@ function completeTemplate(project: ReleasedProject, version: string, copies: str
 test.for(['local', 'programs', 'cometbft'])(
   'the template %s of the previous release keeps running through a deploy, a rollback and a restore',
   async (template, { skip }) => {
-    skip(root === '', 'PREVIOUS_RELEASE names no directory of scripts/build-previous.ts')
+    skip(root === '', 'PREVIOUS_RELEASE names no directory of scripts/ci/build-previous.ts')
     // Inside the project, a backup would change the files that the web server of `programs` is built from.
     using copies = mkdtempDisposableSync(join(tmpdir(), 'windlass-copies-'))
     await using project = new ReleasedProject()

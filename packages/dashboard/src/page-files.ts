@@ -17,7 +17,7 @@ let files: Promise<PageFiles> | undefined
 
 /**
  * Bundles the page from its sources, once per process. In the published package this module is replaced by its result:
- * see `scripts/bundle-programs.ts`.
+ * see `scripts/build/bundle-programs.ts`.
  */
 export function readPageFiles(): Promise<PageFiles> {
   files ??= bundlePage()

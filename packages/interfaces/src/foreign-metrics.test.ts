@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { readExposition } from '../testing/exposition.ts'
 import { kubeletMetrics, kubeStateMetrics, redisExporterMetrics } from './foreign-metrics.ts'
 
-/** Names of the metrics in the exporter output that `scripts/record-exporters.ts` recorded. */
+/** Names of the metrics in the exporter output that `scripts/generate/record-exporters.ts` recorded. */
 function recorded(...recordings: readonly string[]): readonly string[] {
   return recordings.flatMap((name) =>
     readExposition(readFileSync(join(import.meta.dirname, 'fixtures/recordings', `${name}.txt`), 'utf8')).map(

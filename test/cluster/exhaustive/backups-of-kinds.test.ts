@@ -3,7 +3,7 @@ import { CommandPlace } from '../harness/command-place.ts'
 import { goLiveChecks } from '../harness/go-live-checks.ts'
 import { kubectl } from '../harness/kubectl.ts'
 import { registryImage } from '../harness/registry-image.ts'
-import { mirror } from '../harness/two-regions.ts'
+import { mirror } from '../harness/stacks/two-regions.ts'
 
 const resources = { requests: { cpu: '10m', memory: '128Mi' }, limits: { cpu: '1', memory: '1Gi' } }
 const small = { resources, storage: { size: '1Gi', reclaim: 'Delete' } }

@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { CommandPlace } from '../harness/command-place.ts'
-import { backupTools, copiesServer } from '../harness/copies-server.ts'
 import { kubectl } from '../harness/kubectl.ts'
+import { backupTools, copiesServer } from '../harness/stacks/copies-server.ts'
 
 const server = copiesServer(`windlass-test-${randomUUID().slice(0, 8)}-copies`)
 const [repository, password] = ['shop/tested-db-backup', 'for-tests']

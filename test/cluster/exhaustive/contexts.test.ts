@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { parse } from 'yaml'
 import { apiServer } from '../harness/api-server.ts'
 import { CommandPlace } from '../harness/command-place.ts'
-import { standInImages, standInService } from '../harness/stand-in-components.ts'
+import { standInImages, standInService } from '../harness/stacks/stand-in-components.ts'
 
 const api = standInService
 

@@ -2,7 +2,7 @@ import { createClusterTarget } from '@windlass/cluster/cluster-target'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { CommandPlace } from '../harness/command-place.ts'
 import { openCluster } from '../harness/open-cluster.ts'
-import { standInImages, standInService } from '../harness/stand-in-components.ts'
+import { standInImages, standInService } from '../harness/stacks/stand-in-components.ts'
 
 const password = 'correct-horse-battery'
 const signal = AbortSignal.timeout(600_000)

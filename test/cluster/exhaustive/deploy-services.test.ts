@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { CommandPlace } from '../harness/command-place.ts'
-import { missingImage } from '../harness/stand-in-components.ts'
-import { threeServices } from '../harness/three-services.ts'
+import { missingImage } from '../harness/stacks/stand-in-components.ts'
+import { threeServices } from '../harness/stacks/three-services.ts'
 
 describe('services on a cluster', () => {
   let place: CommandPlace

@@ -1,6 +1,6 @@
 import { test } from 'vitest'
-import { clusterProject } from '../../edits/cluster-project.ts'
-import { playEdits } from '../../edits/play.ts'
+import { clusterProject } from '../../support/edits/cluster-project.ts'
+import { playEdits } from '../../support/edits/play.ts'
 
 /** Most of the time goes into waiting for pods, so two namespaces share the table. A third would starve Traefik on two cores. */
 const parts = [0, 1]

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { chainRelease, leastHeight } from '../harness/chain-release.ts'
-import { keptRelease } from '../harness/kept-release.ts'
 import { podsOf } from '../harness/pods.ts'
+import { chainRelease, leastHeight } from '../harness/stacks/chain-release.ts'
+import { keptRelease } from '../harness/stacks/kept-release.ts'
 
 test('an emergency rollback also recreates workloads given as raw manifests, on the same volumes', async () => {
   await using place = await keptRelease()

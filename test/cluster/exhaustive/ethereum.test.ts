@@ -2,11 +2,11 @@ import { mkdtempDisposableSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { askPod } from '../harness/clients/forwarded-port.ts'
 import { CommandPlace } from '../harness/command-place.ts'
-import { lodestarImage, makeNetwork, writeStandInState } from '../harness/ethereum-network.ts'
-import { askPod } from '../harness/forwarded-port.ts'
 import { kubectl } from '../harness/kubectl.ts'
 import { applyAll, podsOf } from '../harness/pods.ts'
+import { lodestarImage, makeNetwork, writeStandInState } from '../harness/stacks/ethereum-network.ts'
 
 /**
  * The variable says that the cluster can pull `ethereum/client-go:v1.17.10` and Lodestar 1.5.1, installed from npm in

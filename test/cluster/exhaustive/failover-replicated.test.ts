@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { kubectl } from '../harness/kubectl.ts'
-import { postgres, psql, resources } from '../harness/postgres.ts'
 import { registryImage } from '../harness/registry-image.ts'
-import { mirror, twoRegions } from '../harness/two-regions.ts'
+import { postgres, psql, resources } from '../harness/stacks/postgres.ts'
+import { mirror, twoRegions } from '../harness/stacks/two-regions.ts'
 
 const lag = `select extract(epoch from now() - coalesce((select last_msg_send_time from pg_stat_wal_receiver
   where status = 'streaming'), pg_last_xact_replay_timestamp())) where pg_is_in_recovery()`

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { kubectl } from '../harness/kubectl.ts'
-import { postgres, resources } from '../harness/postgres.ts'
 import { registryImage } from '../harness/registry-image.ts'
-import { mirror, twoRegions } from '../harness/two-regions.ts'
+import { postgres, resources } from '../harness/stacks/postgres.ts'
+import { mirror, twoRegions } from '../harness/stacks/two-regions.ts'
 
 /** Each test continues the one before. */
 describe('a release with a standby', () => {

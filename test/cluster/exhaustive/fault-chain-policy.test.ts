@@ -1,11 +1,11 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { chainRelease, nodesOf, quorum } from '../harness/chain-release.ts'
+import { expectBlocks, watchHeights } from '../harness/clients/watch-heights.ts'
+import { watchReady } from '../harness/clients/watch-ready.ts'
 import type { CommandPlace } from '../harness/command-place.ts'
-import { expectOneRelease } from '../harness/one-release.ts'
-import { signalled } from '../harness/signalled.ts'
-import { expectBlocks, watchHeights } from '../harness/watch-heights.ts'
-import { watchReady } from '../harness/watch-ready.ts'
-import { writeAs } from '../harness/write-as.ts'
+import { signalled } from '../harness/faults/signalled.ts'
+import { writeAs } from '../harness/faults/write-as.ts'
+import { chainRelease, nodesOf, quorum } from '../harness/stacks/chain-release.ts'
+import { expectOneRelease } from '../harness/stacks/one-release.ts'
 
 const [first, ...others] = ['xai-blockchain-node-0', 'xai-blockchain-node-1', 'xai-blockchain-node-2']
 

@@ -1,10 +1,10 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { apiServer } from '../harness/api-server.ts'
 import { CommandPlace } from '../harness/command-place.ts'
-import { standInProgram } from '../harness/faulty-place.ts'
+import { standInProgram } from '../harness/faults/faulty-place.ts'
 import type { KubernetesObject } from '../harness/kubernetes-object.ts'
 import { applyAll } from '../harness/pods.ts'
-import { standInImages } from '../harness/stand-in-components.ts'
+import { standInImages } from '../harness/stacks/stand-in-components.ts'
 
 test('a terminating namespace is refused with the reason, and its replacement is accepted', async () => {
   const page = { kind: 'service', ...standInProgram }

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { apiServer } from '../harness/api-server.ts'
-import { FaultyPlace, standInProgram } from '../harness/faulty-place.ts'
+import { FaultyPlace, standInProgram } from '../harness/faults/faulty-place.ts'
 import { applyAll } from '../harness/pods.ts'
 
 const storage = { size: '16Mi' }

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { apiServer } from '../harness/api-server.ts'
-import { FaultyPlace, standInProgram } from '../harness/faulty-place.ts'
+import { FaultyPlace, standInProgram } from '../harness/faults/faulty-place.ts'
+import { refuseByPolicy } from '../harness/faults/refuse-by-policy.ts'
 import type { KubernetesObject } from '../harness/kubernetes-object.ts'
 import { applyAll } from '../harness/pods.ts'
-import { refuseByPolicy } from '../harness/refuse-by-policy.ts'
 
 const components = {
   store: { kind: 'database', ...standInProgram, dataPath: '/data', storage: { size: '16Mi' } },

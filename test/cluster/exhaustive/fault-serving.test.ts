@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { FaultyPlace, standInProgram } from '../harness/faulty-place.ts'
-import { missingImage } from '../harness/stand-in-components.ts'
+import { FaultyPlace, standInProgram } from '../harness/faults/faulty-place.ts'
+import { missingImage } from '../harness/stacks/stand-in-components.ts'
 
 const components = {
   store: { kind: 'database', ...standInProgram, replicas: 2, storage: { size: '16Mi' } },

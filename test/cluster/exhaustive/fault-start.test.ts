@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { FaultyPlace, standInProgram } from '../harness/faulty-place.ts'
+import { FaultyPlace, standInProgram } from '../harness/faults/faulty-place.ts'
 
 const components = {
   api: { kind: 'service', ...standInProgram, phase: 'core', replicas: 2 },

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import { closableWay } from '../harness/closable-way.ts'
-import { expectOneRelease } from '../harness/one-release.ts'
-import { slowVersionOf, smallRelease } from '../harness/small-release.ts'
-import { watchReady } from '../harness/watch-ready.ts'
+import { watchReady } from '../harness/clients/watch-ready.ts'
+import { closableWay } from '../harness/faults/closable-way.ts'
+import { expectOneRelease } from '../harness/stacks/one-release.ts'
+import { slowVersionOf, smallRelease } from '../harness/stacks/small-release.ts'
 
 test('a deploy that loses the API server ends with an error, and the next one continues', async () => {
   await using way = await closableWay()

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { CommandPlace } from '../harness/command-place.ts'
-import { standInImages, standInService } from '../harness/stand-in-components.ts'
-import { writeAs } from '../harness/write-as.ts'
+import { writeAs } from '../harness/faults/write-as.ts'
+import { standInImages, standInService } from '../harness/stacks/stand-in-components.ts'
 
 const api = standInService
 

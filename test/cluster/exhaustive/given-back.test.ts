@@ -1,13 +1,13 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { apiServer } from '../harness/api-server.ts'
 import { CommandPlace } from '../harness/command-place.ts'
-import { freeLock } from '../harness/cut-off.ts'
+import { freeLock } from '../harness/faults/cut-off.ts'
+import { signalled } from '../harness/faults/signalled.ts'
+import { writeAs } from '../harness/faults/write-as.ts'
 import type { KubernetesObject } from '../harness/kubernetes-object.ts'
 import { applyAll } from '../harness/pods.ts'
-import { signalled } from '../harness/signalled.ts'
-import { standIn } from '../harness/stand-in.ts'
-import { missingImage, standInImages, standInService } from '../harness/stand-in-components.ts'
-import { writeAs } from '../harness/write-as.ts'
+import { standIn } from '../harness/stacks/stand-in.ts'
+import { missingImage, standInImages, standInService } from '../harness/stacks/stand-in-components.ts'
 
 interface SeenObject {
   readonly metadata: {

@@ -1,10 +1,10 @@
 import type { Resource } from '@windlass/target/resource'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { refuseByPolicy } from '../harness/faults/refuse-by-policy.ts'
 import type { KubernetesObject } from '../harness/kubernetes-object.ts'
-import { refuseByPolicy } from '../harness/refuse-by-policy.ts'
 import { deployRelease, expectDeploy, healthIn, planOf, rendered } from '../harness/release-deploy.ts'
 import { makeReleasePlace, type ReleasePlace } from '../harness/release-place.ts'
-import { asResource, type StandIn, standIn } from '../harness/stand-in.ts'
+import { asResource, type StandIn, standIn } from '../harness/stacks/stand-in.ts'
 
 type Spec = Readonly<Record<string, unknown>>
 

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest'
-import { chainRelease, nodesOf, quorum } from '../harness/chain-release.ts'
+import { expectBlocks, watchHeights } from '../harness/clients/watch-heights.ts'
+import { watchReady } from '../harness/clients/watch-ready.ts'
 import type { CommandPlace } from '../harness/command-place.ts'
-import { expectCutOff, freeLock } from '../harness/cut-off.ts'
-import { expectOneRelease } from '../harness/one-release.ts'
-import { signalled } from '../harness/signalled.ts'
-import { expectBlocks, watchHeights } from '../harness/watch-heights.ts'
-import { watchReady } from '../harness/watch-ready.ts'
+import { expectCutOff, freeLock } from '../harness/faults/cut-off.ts'
+import { signalled } from '../harness/faults/signalled.ts'
+import { chainRelease, nodesOf, quorum } from '../harness/stacks/chain-release.ts'
+import { expectOneRelease } from '../harness/stacks/one-release.ts'
 
 /**
  * Replacing a node takes five writes, the same for each but the last node: record the start in the journal, keep the

@@ -1,8 +1,8 @@
 import { describe, test } from 'vitest'
-import { freeLock } from '../harness/cut-off.ts'
-import { expectOneRelease } from '../harness/one-release.ts'
-import { signalled } from '../harness/signalled.ts'
-import { smallRelease, versionOf } from '../harness/small-release.ts'
+import { freeLock } from '../harness/faults/cut-off.ts'
+import { signalled } from '../harness/faults/signalled.ts'
+import { expectOneRelease } from '../harness/stacks/one-release.ts'
+import { smallRelease, versionOf } from '../harness/stacks/small-release.ts'
 
 describe.concurrent('a command', () => {
   test('that slept while another took over its lock writes nothing more', async ({ expect }) => {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { chainRelease, nodesOf } from '../harness/chain-release.ts'
 import { kubectl } from '../harness/kubectl.ts'
+import { chainRelease, nodesOf } from '../harness/stacks/chain-release.ts'
 
 test('a node that is deleted after its update, and returns at the old revision, is updated again', async () => {
   await using place = await chainRelease()

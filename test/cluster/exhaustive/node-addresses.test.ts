@@ -2,7 +2,7 @@ import { nodeStatusPath, nodeStatusSchema } from '@windlass/interfaces/node-stat
 import { expect, test } from 'vitest'
 import { handWrittenChain } from '../fixtures/hand-written-chain.ts'
 import { apiServer } from '../harness/api-server.ts'
-import { askPod } from '../harness/forwarded-port.ts'
+import { askPod } from '../harness/clients/forwarded-port.ts'
 import { applyAll, expectReady, podsOf } from '../harness/pods.ts'
 import { registryImage } from '../harness/registry-image.ts'
 import { temporaryNamespace } from '../harness/temporary-namespace.ts'

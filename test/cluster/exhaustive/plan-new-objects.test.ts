@@ -1,11 +1,11 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { apiServer } from '../harness/api-server.ts'
 import { CommandPlace } from '../harness/command-place.ts'
+import { refuseByPolicy } from '../harness/faults/refuse-by-policy.ts'
+import { deleteByHand, writeAs } from '../harness/faults/write-as.ts'
 import type { KubernetesObject } from '../harness/kubernetes-object.ts'
 import { applyAll } from '../harness/pods.ts'
-import { refuseByPolicy } from '../harness/refuse-by-policy.ts'
-import { standInImages, standInService } from '../harness/stand-in-components.ts'
-import { deleteByHand, writeAs } from '../harness/write-as.ts'
+import { standInImages, standInService } from '../harness/stacks/stand-in-components.ts'
 
 const page = { page: standInService }
 

@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
-import { RunningCommand } from '../../harness/running-command.ts'
+import { RunningCommand } from '../../support/harness/running-command.ts'
 import { apiServer } from '../harness/api-server.ts'
 import { registryImage } from '../harness/registry-image.ts'
-import { standInService } from '../harness/stand-in-components.ts'
+import { standInService } from '../harness/stacks/stand-in-components.ts'
 
 interface Status {
   readonly clusters: Readonly<Record<string, { readonly rows: readonly Row[] }>>

@@ -3,7 +3,7 @@ import type { Resource } from '@windlass/target/resource'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { KubernetesObject } from '../harness/kubernetes-object.ts'
 import { makeReleasePlace, type ReleasePlace } from '../harness/release-place.ts'
-import { asResource, type StandIn, standIn } from '../harness/stand-in.ts'
+import { asResource, type StandIn, standIn } from '../harness/stacks/stand-in.ts'
 
 const soon = () => AbortSignal.timeout(120_000)
 const object = (apiVersion: string, kind: string, name: string, rest: Readonly<Record<string, unknown>> = {}) =>

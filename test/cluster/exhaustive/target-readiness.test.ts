@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { KubernetesObject } from '../harness/kubernetes-object.ts'
 import { recordReadiness } from '../harness/record-readiness.ts'
 import { makeReleasePlace, type ReleasePlace } from '../harness/release-place.ts'
-import { asResource, standIn } from '../harness/stand-in.ts'
+import { asResource, standIn } from '../harness/stacks/stand-in.ts'
 
 type Finding = readonly [state: ObservedResource['readiness']['state'], reason: string, detail: RegExp]
 

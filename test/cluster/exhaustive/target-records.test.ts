@@ -7,8 +7,8 @@ import { createClusterTarget } from '@windlass/cluster/cluster-target'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { openCluster } from '../harness/open-cluster.ts'
 import { makeReleasePlace, type ReleasePlace, testedStack } from '../harness/release-place.ts'
-import { renderedStacks } from '../harness/rendered-stacks.ts'
-import { asResource } from '../harness/stand-in.ts'
+import { renderedStacks } from '../harness/stacks/rendered-stacks.ts'
+import { asResource } from '../harness/stacks/stand-in.ts'
 
 const soon = () => AbortSignal.timeout(120_000)
 const writer = resolve(import.meta.dirname, '../fixtures/writer.ts')

@@ -3,7 +3,7 @@ import type { Rendered, Resource } from '@windlass/target/resource'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { openCluster } from '../harness/open-cluster.ts'
 import { makeReleasePlace, type ReleasePlace, testedStack } from '../harness/release-place.ts'
-import { asResource, standIn } from '../harness/stand-in.ts'
+import { asResource, standIn } from '../harness/stacks/stand-in.ts'
 
 const soon = () => AbortSignal.timeout(120_000)
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { CommandPlace } from '../harness/command-place.ts'
 import { registryImage } from '../harness/registry-image.ts'
-import { standInService } from '../harness/stand-in-components.ts'
+import { standInService } from '../harness/stacks/stand-in-components.ts'
 
 /** Makes Node.js start a thread that uses the CPU without pause. */
 const restless = `--import=data:text/javascript,import{Worker}from'node:worker_threads';new%20Worker('for(;;);',{eval:true})`

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { CommandPlace } from '../harness/command-place.ts'
 import { kubectl } from '../harness/kubectl.ts'
-import { smallResources, standInImages, standInService } from '../harness/stand-in-components.ts'
+import { smallResources, standInImages, standInService } from '../harness/stacks/stand-in-components.ts'
 
 test('a release goes through although its pods fit into its quota only after the old ones have stopped', async () => {
   const large = { ...smallResources, limits: { cpu: '500m', memory: '2Gi' } }

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { CommandPlace } from '../harness/command-place.ts'
+import { rigidStorageClass } from '../harness/faults/rigid-storage-class.ts'
 import { openCluster } from '../harness/open-cluster.ts'
-import { rigidStorageClass } from '../harness/rigid-storage-class.ts'
-import { missingImage, standInImages, standInStore } from '../harness/stand-in-components.ts'
+import { missingImage, standInImages, standInStore } from '../harness/stacks/stand-in-components.ts'
 
 const store = standInStore
 

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { outside, outsideClient } from '../harness/clients/outside-client.ts'
 import { CommandPlace } from '../harness/command-place.ts'
-import { outside, outsideClient } from '../harness/outside-client.ts'
-import { missingImage, standInImages, standInService } from '../harness/stand-in-components.ts'
+import { missingImage, standInImages, standInService } from '../harness/stacks/stand-in-components.ts'
 
 /** Enough for the requests, even if other tests use the rest of the host. */
 const small = { requests: { cpu: '100m', memory: '32Mi' }, limits: { cpu: '500m', memory: '128Mi' } }

@@ -2,13 +2,13 @@ import { randomUUID } from 'node:crypto'
 import { loadavg } from 'node:os'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { apiServer } from '../harness/api-server.ts'
-import { listsAt, writesAt } from '../harness/cache-clients.ts'
-import { clusterFault, inflict } from '../harness/cluster-fault.ts'
+import { listsAt, writesAt } from '../harness/clients/cache-clients.ts'
 import { CommandPlace } from '../harness/command-place.ts'
+import { clusterFault, inflict } from '../harness/faults/cluster-fault.ts'
 import { kubectl } from '../harness/kubectl.ts'
 import type { KubernetesObject } from '../harness/kubernetes-object.ts'
 import { registryImage } from '../harness/registry-image.ts'
-import { applySecretStore } from '../harness/secret-store.ts'
+import { applySecretStore } from '../harness/stacks/secret-store.ts'
 
 const storeName = `windlass-test-${randomUUID().slice(0, 8)}`
 const components = {

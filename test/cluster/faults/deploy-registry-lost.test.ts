@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
-import { clusterFault } from '../harness/cluster-fault.ts'
-import { expectOneRelease } from '../harness/one-release.ts'
-import { registryAway } from '../harness/registry-away.ts'
+import { watchReady } from '../harness/clients/watch-ready.ts'
+import { clusterFault } from '../harness/faults/cluster-fault.ts'
+import { registryAway } from '../harness/faults/registry-away.ts'
 import { unpulledStandIn } from '../harness/registry-image.ts'
-import { smallRelease } from '../harness/small-release.ts'
-import { watchReady } from '../harness/watch-ready.ts'
+import { expectOneRelease } from '../harness/stacks/one-release.ts'
+import { smallRelease } from '../harness/stacks/small-release.ts'
 
 test.runIf(clusterFault)(
   'with CLUSTER_FAULT, a deploy waits for a registry that does not answer, and later denies access',

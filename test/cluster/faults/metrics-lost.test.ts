@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import { clusterFault } from '../harness/cluster-fault.ts'
 import { CommandPlace } from '../harness/command-place.ts'
+import { clusterFault } from '../harness/faults/cluster-fault.ts'
 import { kubectl } from '../harness/kubectl.ts'
-import { standInImages, standInService } from '../harness/stand-in-components.ts'
+import { standInImages, standInService } from '../harness/stacks/stand-in-components.ts'
 
 test.runIf(clusterFault)('with CLUSTER_FAULT, a release without a metrics server is healthy, with a note', async () => {
   const components = { api: standInService }

@@ -1,4 +1,4 @@
-import { limitStalledPolls } from '../../harness/poll-while-progressing.ts'
+import { limitStalledPolls } from '../../support/vitest/poll-while-progressing.ts'
 import { apiServer } from './api-server.ts'
 
 interface Pod {

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { expect } from 'vitest'
 import { parse } from 'yaml'
-import { type CommandEnd, RunningCommand, type Surroundings } from '../../harness/running-command.ts'
+import { type CommandEnd, RunningCommand, type Surroundings } from '../../support/harness/running-command.ts'
 import { apiServer } from './api-server.ts'
 
 const root = resolve(import.meta.dirname, '../../..')

@@ -1,5 +1,5 @@
 import type { GoLiveResult } from '../../../packages/windlass/src/commands/go-live.ts'
-import type { Surroundings } from '../../harness/running-command.ts'
+import type { Surroundings } from '../../support/harness/running-command.ts'
 import type { CommandPlace } from './command-place.ts'
 
 /** Results of `windlass go-live`, by check id. */

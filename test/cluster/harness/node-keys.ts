@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'vitest'
-import { RunningCommand } from '../../harness/running-command.ts'
+import { RunningCommand } from '../../support/harness/running-command.ts'
 
 /** Keys of the nodes of a chain, which `windlass keys` creates in a temporary directory. */
 export class NodeKeys implements Disposable {

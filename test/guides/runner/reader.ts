@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSy
 import { tmpdir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
 import { expect, inject, onTestFinished, vi } from 'vitest'
-import { processesIn } from '../../harness/home-processes.ts'
+import { processesIn } from '../../support/harness/home-processes.ts'
 import { applyPatch, type CommandStep, parseSteps, type Step } from './steps.ts'
 import { Terminal } from './terminal.ts'
 

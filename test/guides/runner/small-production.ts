@@ -1,7 +1,7 @@
 import { parse } from 'yaml'
-import { backupTools } from '../../cluster/harness/copies-server.ts'
 import { pinnedImage } from '../../cluster/harness/registry-image.ts'
-import { merge } from '../../harness/place.ts'
+import { backupTools } from '../../cluster/harness/stacks/copies-server.ts'
+import { merge } from '../../support/harness/place.ts'
 
 /** Where the stand-ins for the services outside a production cluster run. */
 interface OutsideServices {

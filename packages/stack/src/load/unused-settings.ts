@@ -4,7 +4,7 @@ import { type Path, valueAt } from '../path.ts'
 import { isBuiltinProgram, isProgramFile } from '../program.ts'
 import { takesBuild } from '../registry.ts'
 
-/* The settings that have no effect on a target. test/settings-have-effect.test.ts compares these lists with the renderers. */
+/* The settings that have no effect on a target. test/engine/settings-have-effect.slow.test.ts compares these lists with the renderers. */
 
 const paths = (text: string): readonly Path[] => text.split(/\s+/).map((path) => path.split('.'))
 

@@ -1,0 +1,100 @@
+import { cpSync, globSync, rmSync } from 'node:fs'
+import { join, relative } from 'node:path'
+import { nodeFileTrace } from '@vercel/nft'
+import { type Plugin, rolldown } from 'rolldown'
+import { readPageFiles } from '../../packages/dashboard/src/page-files.ts'
+import { version } from '../../packages/interfaces/src/version.ts'
+import { sourceCommit } from './source-commit.ts'
+import { startChunks } from './start-chunks.ts'
+
+const root = join(import.meta.dirname, '../..')
+/** Packages that load native modules by a path relative to their own files. */
+const unbundled = ['@platformatic/kafka', 'classic-level', 'secp256k1']
+
+/**
+ * Bundles programs into `target/src/programs`: loading a few files instead of a thousand halves the start time.
+ *
+ * The manifests and licences of bundled packages remain in node_modules, so that a scanner still sees the contents of
+ * the bundle.
+ */
+export async function bundlePrograms(options: {
+  /** Source of each program. */
+  readonly programs: Readonly<Record<string, string>>
+  /** Files and directories that the programs read, by their path in `target`. */
+  readonly data?: Readonly<Record<string, string>>
+  readonly target: string
+  /** Whether the bundle must also run on other platforms than this one. */
+  readonly portable?: boolean
+}): Promise<void> {
+  const { programs, data = {}, target, portable = false } = options
+  rmSync(target, { recursive: true, force: true })
+  const copy = (path: string, to = path) => cpSync(join(root, path), join(target, to), { recursive: true })
+
+  const { output, modules: inPage } = await writeBundle(programs, target)
+  for (const [to, path] of Object.entries(data)) copy(path, to)
+
+  const written = output.map(({ fileName }) => join(target, 'src/programs', fileName))
+  const { fileList } = await nodeFileTrace(written, { base: root })
+  const installed = [...fileList].filter((path) => path.startsWith('node_modules/'))
+  const compiled = portable ? unbundled.flatMap((name) => prebuiltOf(`node_modules/${name}`)) : []
+  for (const path of [...installed, ...compiled]) copy(path)
+
+  const modules = [...inPage, ...output.flatMap((file) => (file.type === 'chunk' ? file.moduleIds : []))]
+  const packages = [...installed, ...modules.map((path) => relative(root, path))].flatMap(
+    (path) => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(path)?.[0] ?? [],
+  )
+  for (const path of globSync(
+    [...new Set(packages)].map((path) => `${path}/{package.json,licen[cs]e*,LICEN[CS]E*,NOTICE*}`),
+    { cwd: root },
+  ))
+    copy(path)
+}
+
+/** Bundles programs into `target/src/programs`, without the packages that cannot be bundled. */
+export async function writeBundle(programs: Readonly<Record<string, string>>, target: string) {
+  const page = finishedPage()
+  await using bundle = await rolldown({
+    cwd: root,
+    input: programs,
+    platform: 'node',
+    external: unbundled.map((name) => new RegExp(`^${name}(/|$)`)),
+    preserveEntrySignatures: 'allow-extension',
+    logLevel: 'silent',
+    plugins: [page.plugin, writtenVersion],
+  })
+  const { output } = await bundle.write({
+    // From this directory, programs find their data at the same relative path as in the sources of their package.
+    dir: join(target, 'src/programs'),
+    entryFileNames: '[name].mjs',
+    chunkFileNames: '[name]-[hash].mjs',
+    comments: { legal: true, annotation: false, jsdoc: false },
+    codeSplitting: { groups: [startChunks(Object.values(programs))] },
+  })
+  return { output, modules: page.modules() }
+}
+
+const writtenVersion: Plugin = {
+  name: 'written-version',
+  load: {
+    filter: { id: /interfaces\/src\/version\.ts$/ },
+    handler: () =>
+      `export const { version, builtCommit } = ${JSON.stringify({ version, builtCommit: sourceCommit() })}`,
+  },
+}
+
+/** Replaces the module that bundles the web page by its result, because the bundle has no bundler. */
+function finishedPage(): { readonly plugin: Plugin; readonly modules: () => readonly string[] } {
+  let modules: readonly string[] = []
+  const handler = async () => {
+    const page = await readPageFiles()
+    modules = page.modules
+    return `export const readPageFiles = async () => (${JSON.stringify({ ...page, modules: [] })})`
+  }
+  const load = { filter: { id: /dashboard\/src\/page-files\.ts$/ }, handler }
+  return { plugin: { name: 'finished-page', load }, modules: () => modules }
+}
+
+/** Native modules of a package for every platform that runs Node.js, except Android. */
+function prebuiltOf(directory: string): readonly string[] {
+  return globSync(`${directory}/prebuilds/*/*.node`, { cwd: root }).filter((path) => !path.includes('android'))
+}

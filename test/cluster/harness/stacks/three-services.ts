@@ -1,0 +1,14 @@
+import { CommandPlace } from '../command-place.ts'
+import { standInImages, standInService, standInStore } from './stand-in-components.ts'
+
+/** A store with a volume, an API that needs it, and a page that needs the API, in three phases. */
+const components = {
+  store: standInStore,
+  api: { ...standInService, phase: 'core', needs: ['store'], replicas: 2 },
+  page: { ...standInService, phase: 'application', needs: ['api'] },
+}
+
+/** Nothing of them is deployed yet. */
+export async function threeServices(): Promise<CommandPlace> {
+  return CommandPlace.make({ stack: { components }, images: await standInImages() })
+}

@@ -1,0 +1,115 @@
+import { mkdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { Place } from '../../support/harness/place.ts'
+
+const server = `require('node:net').createServer().listen(process.env.WINDLASS_SQL_PORT, '127.0.0.1')\n`
+const rows = 'home/data/db-0/rows'
+
+/** Starts a database whose rows are backed up. The job `migrate` appends to them. */
+async function startDatabase(place: Place) {
+  const describe = ({ name = 'db', isMigrated = false, others = {} }) => {
+    const copies = { to: join(place.directory, 'copies'), password: { from: 'file', path: 'password' } }
+    const database = {
+      kind: 'database',
+      formerName: name === 'db' ? undefined : 'db',
+      directory: 'db',
+      run: [process.execPath, 'db.cjs'],
+      ports: { sql: place.ports.rpc },
+      backup: { method: 'copy', stop: true, copies },
+    }
+    const script = `fs.appendFileSync(${JSON.stringify(join(place.directory, rows))}, ' migrated')`
+    const migrate = isMigrated ? { kind: 'job', run: [process.execPath, '-e', script], needs: [name] } : undefined
+    const watcher = { kind: 'watcher', ports: { api: place.ports.api } }
+    place.write(
+      'windlass.yaml',
+      JSON.stringify({ name: 'shop', components: { [name]: database, migrate, watcher, ...others } }),
+    )
+  }
+  place.write('password', 'for-tests')
+  mkdirSync(join(place.directory, 'db'))
+  place.write('db/db.cjs', server)
+  describe({})
+  await place.done(['up', '--detach'])
+  place.write(rows, 'rows')
+  return describe
+}
+
+test.for([
+  { name: 'db', commands: ['rollback'] },
+  { name: 'db', commands: ['rollback', 'restore db --yes'] },
+  { name: 'db', commands: ['restore db --yes', 'rollback'] },
+  { name: 'db', commands: ['rollback --restore', 'deploy', 'rollback'] },
+  { name: 'db', commands: ['restore db --yes', 'restart migrate', 'rollback 2'] },
+  { name: 'store', commands: ['rollback --restore'] },
+])('after $commands, the next deploy leaves $name migrated once', async ({ name, commands }) => {
+  await using place = await Place.make()
+  const describe = await startDatabase(place)
+  describe({ name })
+  await place.done(['deploy'])
+  describe({ name, isMigrated: true })
+  await place.done(['deploy'])
+  for (const command of commands) await place.done(command.split(' '))
+  await place.done(['deploy'])
+  expect(place.read(rows)).toBe('rows migrated')
+})
+
+test('a job returns to data that was restored before its component was renamed', async () => {
+  await using place = await Place.make()
+  const describe = await startDatabase(place)
+  describe({ isMigrated: true })
+  await place.done(['deploy'])
+  await place.done(['rollback', '--restore'])
+  for (const isMigrated of [false, true]) {
+    describe({ name: 'store', isMigrated })
+    await place.done(['deploy'])
+  }
+  expect(place.read(rows)).toBe('rows migrated')
+})
+
+test('a restore names the job that its data has missed, and the command that it names runs the job', async () => {
+  await using place = await Place.make()
+  const describe = await startDatabase(place)
+  describe({ isMigrated: true })
+  await place.done(['deploy'])
+  expect((await place.done(['backup', 'list'])).stdout).toMatch(/RELEASE +MACHINE +CONTENT\ndb-0 .* 1 +\S+ +files\n/)
+  const { stderr } = await place.done(['restore', 'db', '--yes'])
+  expect(stderr).toMatch(/may lack what migrate wrote in release 2.*`windlass restart migrate`/)
+  expect(place.read(rows)).toBe('rows')
+  place.write(rows, 'newer rows')
+  await place.done(['restart', 'migrate'])
+  expect(place.read(rows)).toBe('newer rows migrated')
+  // The migration may have been the reason for the restore, so the restart has backed up what was written since.
+  await place.done(['restore', 'db', '--yes'])
+  expect(place.read(rows)).toBe('newer rows')
+})
+
+test('only the first restart of a migration on restored data takes a backup, also after an unrelated deploy', async () => {
+  await using place = await Place.make()
+  const describe = await startDatabase(place)
+  describe({ isMigrated: true })
+  await place.done(['deploy'])
+  await place.done(['restore', 'db', '--yes'])
+  describe({ isMigrated: true, others: { report: { kind: 'job', run: [process.execPath, '--version'] } } })
+  await place.done(['deploy'])
+  place.write(rows, 'newer rows')
+  await place.done(['restart', 'migrate'])
+  await place.done(['restart', 'migrate'])
+  expect(place.read(rows)).toBe('newer rows migrated migrated')
+  await place.done(['restore', 'db', '--yes'])
+  expect(place.read(rows)).toBe('newer rows')
+})
+
+test('a rollback over new code returns to the backup, and an undo warns of the newer data', async () => {
+  await using place = await Place.make()
+  await startDatabase(place)
+  await place.done(['backup'])
+  const conversion = `require('node:fs').writeFileSync(process.env.WINDLASS_DATA_DIR + '/rows', 'converted')\n`
+  place.write('db/db.cjs', conversion + server)
+  await place.done(['deploy'])
+  await place.done(['rollback', '--restore'])
+  expect(place.read(rows)).toBe('rows')
+  const { stderr } = await place.done(['restore', 'db', '--undo'])
+  expect(stderr).toContain('Release 2 wrote this data of db, and was rolled back since')
+  expect(place.read(rows)).toBe('converted')
+})

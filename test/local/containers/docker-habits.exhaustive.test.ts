@@ -1,0 +1,99 @@
+import { beforeEach, expect, test } from 'vitest'
+import { nodeImage } from '../../support/edits/system.ts'
+import { shopClient, shopProgram } from '../../support/fixtures/shop-site.ts'
+import { engineOf, requireCompose } from '../../support/harness/docker-engine.ts'
+import { needsProgram } from '../../support/harness/needs-program.ts'
+import { Place } from '../../support/harness/place.ts'
+import { programProject } from '../../support/harness/program-project.ts'
+
+const host = 'shop.example.test'
+const proxyProgram = `
+require('node:http').createServer((request, response) => fetch('http://api:3000').then(
+  ({ status }) => response.writeHead(status).end('shop'),
+  () => response.writeHead(502).end('Bad Gateway'),
+)).listen(8080)
+process.on('SIGTERM', () => process.exit())`
+
+/** Describes a project that keeps its own proxy in front of an API, which is built here. Neither has a health check. */
+function shopAt(place: Place) {
+  const listen = { address: '127.0.0.1', http: place.ports.api, https: place.ports.metrics }
+  const entry = { kind: 'ingress', host, listen, routes: [{ component: 'shop', service: 'proxy', port: 8080 }] }
+  place.write('windlass.yaml', JSON.stringify({ name: 'shop', components: { shop: { kind: 'compose' }, entry } }))
+  const write = (version: number, port = 3000) => {
+    place.write('api/Dockerfile', `FROM ${nodeImage}\nENV VERSION=${version} WINDLASS_HTTP_PORT=${port}\n`)
+    const services = {
+      api: { build: 'api', restart: 'always', command: ['node', '-e', shopProgram] },
+      proxy: {
+        image: nodeImage,
+        restart: 'always',
+        command: ['node', '-e', proxyProgram],
+        ports: [`127.0.0.1:${place.ports.rpc}:8080`],
+      },
+    }
+    place.write('compose.yaml', JSON.stringify({ services }))
+  }
+  write(1)
+  return {
+    ...engineOf(place),
+    ...programProject(place),
+    write,
+    client: shopClient(`http://127.0.0.1:${listen.http}`, host),
+  }
+}
+
+beforeEach((context) => {
+  requireCompose(context)
+  needsProgram(context, 'caddy')
+})
+
+test("a release after which the project's own proxy answers 502 is rolled back", async () => {
+  await using place = await Place.make()
+  const { client, write } = shopAt(place)
+  await place.done(['up', '--detach'])
+  await expect.poll(client.status).toBe(200)
+  write(2, 3001)
+  const { verdict } = JSON.parse((await place.run(['deploy', '--json'])).stdout)
+  expect(verdict).toMatchObject({ left: 'rolled-back', testRequests: { outages: [{}] } })
+  expect(await client.status()).toBe(200)
+})
+
+test('a version that exits at once fails after four exits, with its own error', async () => {
+  await using place = await Place.make()
+  const { client, windlass, write } = shopAt(place)
+  await place.done(['up', '--detach'])
+  write(2, 99_999)
+  expect(await windlass('deploy --observe 1')).toMatch(/the earlier version serves again.*ERR_SOCKET_BAD_PORT/s)
+  expect(await windlass('history 2 --json')).toContain('4 times, and has never been ready')
+  expect(await client.status()).toBe(200)
+})
+
+test('a rollback whose image was pruned is refused before its first step', async () => {
+  await using place = await Place.make()
+  const { docker, project, windlass, write } = shopAt(place)
+  await place.done(['up', '--detach'])
+  const first = docker('inspect', '--format={{.Image}}', `${project}-api-1`)
+  write(2)
+  await place.done(['deploy'])
+  expect(await windlass('status')).not.toContain('is not possible')
+  docker('rmi', '--force', first)
+  expect(await windlass('status')).toContain('A rollback to release 1 is not possible, because its image of api')
+  expect(await windlass('rollback')).toMatch(/^1 .*Nothing was changed: this machine no longer has the image of api/s)
+  expect(await windlass('status')).toContain('is healthy: release 2')
+})
+
+test('`docker compose up` causes one finding, whose advice works', async () => {
+  await using place = await Place.make()
+  const { client, compose, windlass } = shopAt(place)
+  await place.done(['up', '--detach'])
+  compose('up', '--detach', '--no-build')
+  await expect
+    .poll(() => windlass('status'), { interval: 1_000 })
+    .toContain('has replaced the containers of api, proxy')
+  await expect.poll(client.status).toBe(200)
+  const status = await windlass('status')
+  expect(status.match(/(?<=windlass --home \S+ )\w+/g), status).toEqual(['up'])
+  expect(status).not.toMatch(/second instance|docker stop/)
+  await place.done(['up', '--detach', '--yes'])
+  expect(await windlass('health')).toMatch(/^0 /)
+  expect(await client.status()).toBe(200)
+})

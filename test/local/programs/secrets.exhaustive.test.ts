@@ -1,0 +1,37 @@
+import { expect, test } from 'vitest'
+import { Place } from '../../support/harness/place.ts'
+import { programProject, serverAnswering } from '../../support/harness/program-project.ts'
+
+test('secrets come from the shell, else from --env-file, else from a .env that replaces only its own values', async () => {
+  await using place = await Place.make()
+  const { describe, windlass, get } = programProject(place)
+  place.write('api/main.js', serverAnswering('[process.env.A, process.env.B, process.env.LC_UNDECLARED]'))
+  const secrets = { a: { from: 'env', variable: 'FIRST' }, b: { from: 'env', variable: 'SECOND' } }
+  describe({ prepare: [], secrets, secretEnv: { A: 'a', B: 'b' } })
+  expect(await windlass('deploy')).toMatch(/^1 .*Set FIRST, SECOND/s)
+
+  place.write('.env', '\ufeffexport FIRST="a 1"\r\nSECOND=b1\r\nLC_UNDECLARED=x\r\n')
+  await windlass('deploy', { SECOND: 'shell' })
+  expect(await get()).toBe('a 1,shell,')
+  place.write('.env', 'FIRST=a2\nSECOND=b2\n')
+  expect(await windlass('deploy')).toMatch(/^0 .*\.env is ignored for SECOND,/s)
+  expect(await get()).toBe('a2,shell,')
+
+  place.write('prod.env', 'FIRST=a3\nSECOND=b3\nLC_UNDECLARED=x\n')
+  await windlass('deploy --env-file prod.env')
+  expect(await windlass('deploy')).toMatch(/nothing to do.*ignored for FIRST, SECOND/s)
+  expect(await get()).toBe('a3,b3,')
+  await windlass('deploy --env-file .env')
+  place.write('.env', 'FIRST=a2\nSECOND=b4\n')
+  await windlass('deploy')
+  expect(await get()).toBe('a2,b4,')
+  await windlass('rollback')
+  expect(await get()).toBe('a2,b2,')
+
+  await windlass('deploy', { SECOND: 'shell' })
+  await windlass('down --yes')
+  place.write('.env', 'FIRST=a5#cut\nSECOND=b4\n')
+  expect(await windlass('up --detach')).toMatch(/^1 .*\.env is ignored for SECOND,/s)
+  expect(await windlass('up --detach', { SECOND: 'shell' })).toMatch(/^0 .*FIRST in the env file is unquoted/s)
+  expect(await get()).toBe('a5,shell,')
+})
