@@ -17,9 +17,9 @@ const observationSeconds = 20
 const stackName = 'lucid-bench'
 const selected = new RegExp(process.env['COMPONENTS'] ?? '')
 const steps = [
-  { name: 'first deploy', command: 'deploy', release: '1' },
-  { name: 'update', command: 'deploy', release: '2' },
-  { name: 'rollback', command: 'rollback', release: '1' },
+  { name: 'first deploy', command: 'deploy', release: '1', observedSeconds: 0 },
+  { name: 'update', command: 'deploy', release: '2', observedSeconds: observationSeconds },
+  { name: 'rollback', command: 'rollback', release: '1', observedSeconds: observationSeconds },
 ]
 
 const kubectl = (...args: readonly string[]) => runProgram({ command: 'kubectl', args })
@@ -35,7 +35,7 @@ export const measure: Benchmark = async ({ version, directory }) => {
   const scripted = `${namespace}-kubectl`
   const figures: Record<string, number> = {}
   try {
-    for (const { name, command, release } of steps) {
+    for (const { name, command, release, observedSeconds } of steps) {
       await writeFile(file, await stackText(context, namespace, release))
       const resources = await resourcesOf(file, await stackText(context, scripted, release))
       const runs = [
@@ -47,7 +47,7 @@ export const measure: Benchmark = async ({ version, directory }) => {
       const [seconds, scriptSeconds] = await Promise.all(runs)
       figures[`${name}, windlass, s`] = seconds
       figures[`${name}, kubectl, s`] = scriptSeconds
-      figures[`${name}, ratio without the observation period`] = (seconds - observationSeconds) / scriptSeconds
+      figures[`${name}, ratio without the observation period`] = (seconds - observedSeconds) / scriptSeconds
     }
     return { ...figures, 'health check, s': await windlass('health') }
   } finally {
