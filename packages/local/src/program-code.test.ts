@@ -284,6 +284,22 @@ describe('after a rollback', () => {
     expect(await project.obey("[fs.readdirSync('routes'), fs.readFileSync('uploads/c.js')]")).toBe('a.js,upload')
   })
 
+  test('later migrations are absent, and SQL that is data is there', async () => {
+    const later = {
+      'migrations/2_drop.sql': 'drop',
+      'prisma/migrations/2_drop/migration.sql': 'drop',
+      'uploads/7_query.sql': 'upload',
+      'dump.sql': 'dump',
+    }
+    const released = { 'migrations/1_init.sql': '', 'prisma/migrations/1_init/migration.sql': '' }
+    await using project = await rolledBack(released, {}, later)
+    const listings = "['migrations', 'prisma/migrations', 'uploads'].map((path) => fs.readdirSync(path))"
+    expect(await project.obey(listings)).toBe('1_init.sql,1_init,7_query.sql')
+    expect(await project.obey("fs.readFileSync('dump.sql')")).toBe('dump')
+    await project.stop()
+    expect(Object.keys(later).map(project.read)).toEqual(Object.values(later))
+  })
+
   test('a program sees no later source code, and files that others add', async () => {
     await using project = await rolledBack({})
     project.write({ 'inbox.txt': 'new' })

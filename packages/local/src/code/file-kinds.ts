@@ -1,4 +1,4 @@
-import { basename, extname } from 'node:path'
+import { basename, dirname, extname, relative } from 'node:path'
 
 const sourceExtensions = new Set(
   `js cjs mjs jsx ts cts mts tsx vue svelte py pyi rb php sh bash zsh pl pm lua go rs java kt scala cs c h cc cpp hpp
@@ -48,12 +48,19 @@ export function isDocument(path: string): boolean {
  * Whether a file is a migration of a database: SQL, source code or their index where tools look for migrations, or SQL with the
  * name of a step in any folder that is not for dumps.
  */
-export function isMigration(relativePath: string): boolean {
+function isMigration(relativePath: string): boolean {
   const isAmongMigrations = /(^|\/)(migrations?|migrate|alembic|drizzle|changelog|schema|sql)\//i.test(relativePath)
   const isStep = isSource(relativePath) || /\.sql$|\/(_journal\.json|atlas\.sum)$/.test(relativePath)
   const isNamedStep =
     /(^|\/)v?\d[\d._]*[-_]+[a-z][^/]*(\/[a-z]+)?\.sql$/i.test(relativePath) && !/backup|dump|export/i.test(relativePath)
   return ((isAmongMigrations && isStep) || isNamedStep) && !isBuildOutput(relativePath)
+}
+
+/** Whether a file of the program in `directory` is a migration. The directory of a job may itself be the folder of its SQL. */
+export function isMigrationIn(directory: string, path: string): boolean {
+  return (
+    isMigration(relative(directory, path)) || (path.endsWith('.sql') && isMigration(relative(dirname(directory), path)))
+  )
 }
 
 /** Whether a file describes its project to people, so that no running program is its author. */

@@ -3,7 +3,7 @@ import { dirname, join, relative, resolve } from 'node:path'
 import { entriesOf, fileAt, ifReadable, isExecutable, isInside, upFrom } from '../files/file-facts.ts'
 import type { Home } from '../files/home.ts'
 import type { Launch } from '../state/desired-set.ts'
-import { describesProject, isBuildOutput, isDocument, isMigration, isSource } from './file-kinds.ts'
+import { describesProject, isBuildOutput, isDocument, isMigrationIn, isSource } from './file-kinds.ts'
 import { codeLimits, mayBeCode } from './list-code.ts'
 import { codeDirectory, type Manifest } from './manifest.ts'
 import { isInstalledProgram, namedFiles } from './named-files.ts'
@@ -85,13 +85,6 @@ export function markWritten(options: {
     if (dataDirectory !== undefined && isInside(dataDirectory, directory)) written.mark(dataDirectory, 'below')
     else markFile(written, path, stats)
   }
-}
-
-/** The directory of a job may itself be the folder of its SQL. */
-function isMigrationIn(directory: string, path: string): boolean {
-  return (
-    isMigration(relative(directory, path)) || (path.endsWith('.sql') && isMigration(relative(dirname(directory), path)))
-  )
 }
 
 /** Whether a file at the top of a replica's data directory has changed. */

@@ -7,7 +7,7 @@ import { entriesOf, fileAt, hashFile, isInside, realDirectory, upFrom } from '..
 import type { Home } from '../files/home.ts'
 import { parseUnsynced } from '../files/json-document.ts'
 import { programChanged, storedFile } from './code-store.ts'
-import { isSkippedDirectory, isSkippedName, isSource } from './file-kinds.ts'
+import { isMigrationIn, isSkippedDirectory, isSkippedName, isSource } from './file-kinds.ts'
 import { markFile } from './find-written.ts'
 import { keepFile, keepingPlace } from './kept-files.ts'
 import { declaredFiles } from './list-code.ts'
@@ -72,6 +72,21 @@ function dataDirectories(home: Home, directory: string): readonly string[] {
   return kept
 }
 
+/** Returns the paths of later code. A migration's numbered directory goes with it, because tools refuse an empty one. */
+function hiddenPaths(
+  directory: string,
+  released: readonly string[],
+  changes: readonly CodeChange[],
+): readonly string[] {
+  const added = changes.filter(({ from }) => from === undefined).map(({ path }) => resolve(directory, path))
+  const isNewStep = (folder: string) =>
+    /^v?\d/i.test(basename(folder)) && ![directory, ...released].some((path) => isInside(path, folder))
+  return added.flatMap((path) => {
+    if (isMigrationIn(directory, path)) return isNewStep(dirname(path)) ? dirname(path) : path
+    return isSource(path) ? path : []
+  })
+}
+
 /** Creates the run directory of a replica. Throws `LOCAL_PROGRAM_CHANGED` if source code is not stored. */
 export async function createRunDirectory(options: {
   readonly home: Home
@@ -85,7 +100,9 @@ export async function createRunDirectory(options: {
   const { directory } = manifest.rule
   const root = join(runsOf(home), replica)
   const paths = [manifest.files, manifest.links].flatMap(Object.keys).map((name) => resolve(directory, name))
-  const withCode = new Set([directory, ...paths.map(dirname), ...dataDirectories(home, directory)])
+  const hidden = hiddenPaths(directory, paths, changes)
+  const folders = [directory, ...[...paths, ...hidden].map(dirname), ...dataDirectories(home, directory)]
+  const withCode = new Set(folders.filter((folder) => !hidden.some((path) => isInside(folder, path))))
   const real = new Set([...withCode].flatMap(upFrom))
   const state: RunState = {
     ...emptyRunState({ home, replica, directory, changes }),
@@ -117,8 +134,7 @@ export async function createRunDirectory(options: {
       symlinkSync(join(root, resolve(directory, target)), join(root, resolve(directory, name)))
       note(resolve(directory, name), 'code')
     }
-    for (const { path, from } of changes)
-      if (from === undefined && isSource(path)) note(resolve(directory, path), 'hidden')
+    for (const path of hidden) note(path, 'hidden')
     for (const path of real) syncDirectory({ state, isFinal: false, onWritten: () => undefined }, path)
     saveRunState(state, { durable: true })
     return state
