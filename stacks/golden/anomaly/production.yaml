@@ -229,7 +229,7 @@ automountServiceAccountToken: false
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: anomaly-detection-redis-config-f73ed957
+  name: anomaly-detection-redis-config-df8b6935
   namespace: blockchain-anomaly-detection
   labels:
     app.kubernetes.io/name: redis
@@ -254,10 +254,11 @@ data:
       [ ! -f "$file" ] || REDISCLI_AUTH=$(cat "$file")
     done
     export REDISCLI_AUTH
-    [ "$(redis-cli -h 127.0.0.1 -p "$1" ping)" = PONG ]
+    query() { timeout 3 redis-cli -h 127.0.0.1 -p "$@"; }
+    [ "$(query "$1" ping)" = PONG ]
     [ $# -gt 1 ] || exit 0
-    redis-cli -h 127.0.0.1 -p "$2" ping | grep -qE '^(PONG|NOAUTH)'
-    redis-cli -h 127.0.0.1 -p "$WINDLASS_REDIS_PORT" role | grep -qxE 'master|connected'
+    query "$2" ping | grep -qE '^(PONG|NOAUTH)'
+    query "$WINDLASS_REDIS_PORT" role | grep -qxE 'master|connected'
   start-redis: |
     set -eu
     umask 077
@@ -926,7 +927,7 @@ spec:
           sizeLimit: 256Mi
       - name: config
         configMap:
-          name: anomaly-detection-redis-config-f73ed957
+          name: anomaly-detection-redis-config-df8b6935
       - name: secrets
         projected:
           defaultMode: 288

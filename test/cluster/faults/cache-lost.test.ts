@@ -105,6 +105,22 @@ describe.runIf(clusterFault)('with CLUSTER_FAULT, a cache with Sentinels under r
     expect(await pings(old)).not.toContain('PONG')
   })
 
+  test('reports a replica that hangs, and a restart repairs it', async () => {
+    const hung = (await findMaster()).pod === 'tested-cache-1' ? 'tested-cache-2' : 'tested-cache-1'
+    await run('exec', hung, '--', 'redis-cli', '-a', password, 'client', 'pause', '900000', 'all')
+    // Kubernetes gives up on a probe that never ends only after two minutes, and would need several of those.
+    await expect.poll(() => field('statefulset/tested-cache', '.status.readyReplicas'), { timeout: 110_000 }).toBe('2')
+    expect((await place.run('health')).stdout).toMatch(new RegExp(`^(?!healthy).*${hung}`, 's'))
+    await place.ends(0, 'restart', hung)
+    await allReady()
+  })
+
+  test('announces the outage of a change to a single server', async () => {
+    const plan = async (replicas: string) => JSON.stringify(await place.run('scale', 'cache', replicas, '--dry-run'))
+    expect(await plan('1')).toContain('is unavailable meanwhile')
+    expect(await plan('5')).not.toContain('is unavailable meanwhile')
+  })
+
   test("hands over and loses no confirmed write when the master's machine is drained", async () => {
     const { pod, machine } = await findMaster()
     using lists = listsAt(await addressOf('api'))

@@ -8,7 +8,9 @@ for file in /run/secrets/windlass/password /run/redis/first-password; do
   [ ! -f "$file" ] || REDISCLI_AUTH=$(cat "$file")
 done
 export REDISCLI_AUTH
-[ "$(redis-cli -h 127.0.0.1 -p "$1" ping)" = PONG ]
+# The probe's own timeout ends only this shell. While a child holds its output, containerd reports nothing, and the pod stays ready.
+query() { timeout 3 redis-cli -h 127.0.0.1 -p "$@"; }
+[ "$(query "$1" ping)" = PONG ]
 [ $# -gt 1 ] || exit 0
-redis-cli -h 127.0.0.1 -p "$2" ping | grep -qE '^(PONG|NOAUTH)'
-redis-cli -h 127.0.0.1 -p "$WINDLASS_REDIS_PORT" role | grep -qxE 'master|connected'
+query "$2" ping | grep -qE '^(PONG|NOAUTH)'
+query "$WINDLASS_REDIS_PORT" role | grep -qxE 'master|connected'

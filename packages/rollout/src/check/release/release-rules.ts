@@ -5,7 +5,7 @@ import { switchOutlasts } from '../keys/client-switch.ts'
 import { addressRule } from './address-rule.ts'
 import { backedUpDataExists, backupsCanRun } from './backup-rule.ts'
 import { buildsExist } from './build-rule.ts'
-import { cachePasswordRule } from './cache-password-rule.ts'
+import { cacheModeRule, cachePasswordRule } from './cache-rules.ts'
 import { entryClassRule, kindRule, permissionRule } from './cluster-rules.ts'
 import { consensusRule } from './consensus-rule.ts'
 import { networkRule, passwordRule, recipientRule } from './ethereum-rules.ts'
@@ -42,6 +42,7 @@ const stackRules: readonly StackRule[] = [
   recipientRule,
   passwordRule,
   cachePasswordRule,
+  cacheModeRule,
   roleRule,
   userManifestRule,
   programsExist,

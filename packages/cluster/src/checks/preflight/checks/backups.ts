@@ -29,7 +29,10 @@ export async function checkBackups(facts: ClusterFacts, kept: readonly KeptData[
   const unsaved = kept.filter(({ backup }) => backup === undefined)
   const found = await Promise.all([snapshotClasses(facts, kept), leftVolumes(facts, kept), failedBackups(facts)])
   const findings = [...(unsaved.length > 0 ? [unsavedFinding(unsaved)] : []), ...found.flat()]
-  const passed = kept.length === 0 ? 'No component stores data.' : `All ${kept.length} components with data have one.`
+  const passed =
+    kept.length === 0
+      ? 'No component needs one. A cache that may evict its data does not count.'
+      : `All ${kept.length} components with data have one.`
   return checkOf(id, findings, passed)
 }
 

@@ -35,7 +35,13 @@ export async function checkSecrets(
   )
   for (const secret of needed) findings.push(...(await judgeExisting(facts, secret, places)))
   const count = sourcedSecrets(rendered.resources).length + needed.size
-  return checkOf('secrets', findings, `All ${count} Secrets with values from outside the stack file are complete.`)
+  const hasStore = rendered.resources.some(({ id }) => id.includes('/ExternalSecret/'))
+  const unread = hasStore ? ' The entries of the secret store were not checked: only a deploy reads them.' : ''
+  return checkOf(
+    'secrets',
+    findings,
+    `All ${count} Secrets with values from outside the stack file are complete.${unread}`,
+  )
 }
 
 async function judgeExisting(

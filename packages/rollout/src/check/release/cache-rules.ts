@@ -24,6 +24,18 @@ export const cachePasswordRule: StackRule = {
   },
 }
 
+/** Warns before a cache gains or loses its Sentinels, which replaces its first server without a handover. */
+export const cacheModeRule: StackRule = {
+  riskOf({ stack, current }) {
+    const warnings = Object.entries(stack.components).flatMap(([name, cache]) => {
+      const before = current?.rendered.workloads.find(({ component }) => component === name)?.replicas
+      if (cache.kind !== 'cache' || !before || (before === 1) === (cache.replicas === 1)) return []
+      return `${name} changes between a single server and replicas with Sentinels, and is unavailable meanwhile.`
+    })
+    return { unverified: [], warnings }
+  },
+}
+
 /** Returns the id of the Secret into which Windlass writes the password of a cache. */
 function passwordSecret({ resources }: Rendered, cache: string): string | undefined {
   return resources.find(({ component, body }) => component === cache && secretNamesOf(body)?.includes('password'))?.id
