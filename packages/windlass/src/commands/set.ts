@@ -1,6 +1,8 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { extname } from 'node:path'
 import { CodedError } from '@windlass/errors/coded-error'
+import { systemClock } from '@windlass/facts/clock'
+import { refuseUnscheduledRule } from '@windlass/rollout/unscheduled-rule'
 import type { StackChange } from '@windlass/stack/change'
 import { changeStack } from '@windlass/stack/change-stack'
 import { componentSchemas } from '@windlass/stack/component'
@@ -13,9 +15,8 @@ import { parse } from 'yaml'
 import { type CommandContext, type CommandResult, type Execute, exitCode, usageError } from '../command.ts'
 import { deployResult } from '../deploy/deploy-result.ts'
 import { type DeployFlags, deployStack } from '../deploy/deploy-stack.ts'
-import { refuseUnscheduledRule } from '../deploy/unscheduled-rule.ts'
 import { deployAroundUpgrade } from '../deploy/upgrade/deploy-upgrade.ts'
-import { commandWords } from '../load/command-words.ts'
+import { commandWords, shellWord } from '../load/command-words.ts'
 import { openRunningTarget, type RunningFlags } from '../load/running-release.ts'
 import { stackFileHere } from '../load/stack-file.ts'
 import { decodeText, stackFiles } from '../load/text-file.ts'
@@ -55,11 +56,13 @@ export async function set(options: SetOptions, context: CommandContext): Promise
   const last = await releasedStack(target.records, context.interruption.drain, file)
   for (const { component } of options.changes)
     if (!Object.hasOwn(last.components, component)) await refuseWorkload(component, target, context)
+  const { windlass } = commandWords(options, last, context)
   const running = {
     stack: last,
     target,
-    words: commandWords(options, last, context),
+    clock: systemClock,
     signal: context.interruption.drain,
+    setCommand: (component: string, setting: string) => windlass(`set config ${component} ${shellWord(setting)}`),
   }
   for (const change of options.changes) await refuseUnscheduledRule(change, running)
   const changes = options.changes.map((change) => listed(change, last))

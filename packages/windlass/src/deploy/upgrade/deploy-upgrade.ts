@@ -4,6 +4,7 @@ import { haltHeightIn } from '@windlass/rollout/chain-gate'
 import { checkNewPrograms, wouldCancel } from '@windlass/rollout/halt-rules'
 import { HaltWatch } from '@windlass/rollout/halt-watch'
 import { readUsableReleases } from '@windlass/rollout/history'
+import { cannotPrepare, preparableHeight, type Upgrades } from '@windlass/rollout/preparable-upgrade'
 import {
   fitsRelease,
   hasBegun,
@@ -22,7 +23,7 @@ import { stackFileHere } from '../../load/stack-file.ts'
 import type { DeployOptions } from '../deploy-stack.ts'
 import { interruptUpgrade, lockingWatcher } from './cancel-upgrade.ts'
 import { unchangedPrograms, uncheckedPrograms } from './custom-chains.ts'
-import { cannotPrepare, preparableHeight, prepareUpgrade, type Upgrades } from './prepare-upgrade.ts'
+import { prepareUpgrade } from './prepare-upgrade.ts'
 
 type Deploy = (options: DeployOptions) => Promise<DeployResult>
 

@@ -1,25 +1,21 @@
-import { systemClock } from '@windlass/facts/clock'
-import type { CommandWords } from '@windlass/rollout/advice'
-import { statusOf } from '@windlass/rollout/status'
 import { type StackChange, unscheduledRule, upgradeKeyFor } from '@windlass/stack/change'
 import type { Stack } from '@windlass/stack/stack'
-import type { Target } from '@windlass/target/target'
-import { shellWord } from '../load/command-words.ts'
+import { statusOf } from '../../findings/status.ts'
+import type { TargetContext } from '../../store/target-context.ts'
 
 /** Every node must have the new rule before the chain reaches its height. */
 const leadMinutes = 30
 
-interface RunningChain {
+interface RunningChain extends TargetContext {
   readonly stack: Stack
-  readonly target: Target
-  readonly words: CommandWords
-  readonly signal: AbortSignal
+  /** Returns the command line that applies a `key=value` setting to a component. */
+  readonly setCommand: (component: string, setting: string) => string
 }
 
-/** Refuses to set a consensus rule at once, and prints the command that schedules it. Throws `STACK_CONSENSUS_UNSCHEDULED`. */
+/** Refuses to set a consensus rule at once, and advises the command that schedules it. Throws `STACK_CONSENSUS_UNSCHEDULED`. */
 export async function refuseUnscheduledRule(
   change: StackChange,
-  { stack, target, words, signal }: RunningChain,
+  { stack, target, clock, signal, setCommand }: RunningChain,
 ): Promise<void> {
   const chain = stack.components[change.component]
   if (change.kind !== 'config' || chain?.kind !== 'chain' || chain.client !== 'windlass') return
@@ -27,13 +23,13 @@ export async function refuseUnscheduledRule(
   const rule = upgradeKeyFor(key)
   if (rule === undefined) return
 
-  const { replicas } = await statusOf({ target, clock: systemClock, signal })
+  const { replicas } = await statusOf({ target, clock, signal })
   const heads = replicas.filter((row) => row.component === component).flatMap(({ height }) => height ?? [])
   const { blockTimeSeconds, upgrades } = chain.consensus
   const fastestSeconds = Math.min(blockTimeSeconds, ...upgrades.flatMap((one) => one.blockTimeSeconds ?? []))
   const height =
     Math.max(...heads, ...upgrades.map((one) => one.height)) + Math.ceil((leadMinutes * 60) / fastestSeconds)
   const upgrade = `{height: ${heads.length > 0 ? height : 'FUTURE_HEIGHT'}, ${rule}: ${JSON.stringify(value)}}`
-  const command = words.windlass(`set config ${component} ${shellWord(`consensus.upgrades=${upgrade}`)}`)
+  const command = setCommand(component, `consensus.upgrades=${upgrade}`)
   throw unscheduledRule(change, `Schedule it at least ${leadMinutes} minutes ahead: ${command}`)
 }

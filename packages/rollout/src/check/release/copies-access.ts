@@ -1,18 +1,18 @@
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
-import type { Preparation } from '@windlass/rollout/release-context'
+import type { ReleaseFacts } from './release-facts.ts'
 
-/** Opens the copies with the secrets of a release before it depends on them. Throws `WINDLASS_COPIES_CLOSED`. */
-export const tryCopies: Preparation = async ({
-  changeContext: {
-    target: { volumes },
-    signal,
-  },
-  plan,
-  rendered,
-  current,
-  isDryRun,
-  say,
-}) => {
+interface AccessFacts extends ReleaseFacts {
+  readonly isDryRun: boolean
+  say(line: string): void
+}
+
+/**
+ * Opens the copies with the secrets of a release before it depends on them. This runs after the `releaseRules` have passed,
+ * and a dry run only announces it. Throws `WINDLASS_COPIES_CLOSED`.
+ */
+export async function tryCopies({ changeContext, plan, rendered, current, isDryRun, say }: AccessFacts): Promise<void> {
+  const { target, signal } = changeContext
+  const { volumes } = target
   if (volumes === undefined || current === undefined) return
   // A rollback must work while the destination is down.
   if (plan.intent.kind === 'rollback') return
