@@ -1,4 +1,6 @@
 import { CodedError } from '@windlass/errors/coded-error'
+import type { RunnablePlan } from '@windlass/rollout/action-operation'
+import type { PlanDescription } from '@windlass/rollout/describe-plan'
 import type { Verdict } from '@windlass/rollout/verdict-schema'
 import type { Interruption } from './interruption.ts'
 import type { Terminal } from './terminal.ts'
@@ -49,26 +51,36 @@ export interface CommandContext {
   }
 }
 
+/** The document that `--json` prints. A command that streams its output has none. */
+export type CommandData = object | undefined
+
 /** The result of a command. The caller prints it. */
-export interface CommandResult {
+export interface CommandResult<Data extends CommandData = CommandData> {
   readonly exitCode: ExitCode
   /** The result as plain JSON, for `--json`. */
-  readonly data: unknown
+  readonly data: Data
   /** The result in words, line by line. */
   readonly lines: readonly string[]
   /** A change or a verification has a verdict, from which `withVerdictShown` completes the other fields. */
   readonly verdict?: Verdict | undefined
+  /** The plan of a command that makes a release. The dashboard shows it. */
+  readonly releasePlan?: PlanDescription | undefined
+  /** The plan from the dry run of an action, such as a restart. The dashboard shows it. */
+  readonly actionPlan?: RunnablePlan | undefined
   /** This is set if the lines are the short ones. `more` lists commands that show what they leave out, such as `history 3`. */
   readonly brief?: { readonly more: readonly string[] } | undefined
 }
 
 /** The result of a command that has succeeded. */
-export function done(data: unknown, lines: readonly string[] = []): CommandResult {
+export function done<Data extends CommandData>(data: Data, lines: readonly string[] = []): CommandResult<Data> {
   return { exitCode: exitCode.done, data, lines }
 }
 
 /** Runs a command with its options. */
-export type Execute<Options> = (options: Options, context: CommandContext) => CommandResult | Promise<CommandResult>
+export type Execute<Options, Data extends CommandData = CommandData> = (
+  options: Options,
+  context: CommandContext,
+) => CommandResult<Data> | Promise<CommandResult<Data>>
 
 /** The error of a command that was called in a wrong way. */
 export function usageError(message: string, hint: string): CodedError {

@@ -72,7 +72,7 @@ export async function deploy(options: DeployArguments, context: CommandContext):
   const services = serviceAddresses(stack, resources)
   const named = context.isBrief ? serviceAddresses(stack, worthNaming(stack, result.plan, resources)) : services
   const shown = deployResult(result, target, { ...context, addresses: serviceAddressLines(named) })
-  return completed({ ...shown, data: { ...Object(shown.data), services } })
+  return completed({ ...shown, data: { ...shown.data, services } })
 }
 
 /** Shows what a deploy would change. */

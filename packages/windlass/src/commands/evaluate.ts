@@ -32,7 +32,7 @@ export async function evaluate(options: EvaluateFlags, context: CommandContext):
 }
 
 /** Omits the scores of single rows. */
-function plainResult(evaluation: Evaluation): unknown {
+function plainResult(evaluation: Evaluation): object {
   if (evaluation.kind === 'attacks') return evaluation
   return { ...evaluation, methods: evaluation.methods.map(({ ranking: _, ...figures }) => figures) }
 }

@@ -19,7 +19,7 @@ import { readReleaseDetails, wholeTimeMs } from '@windlass/rollout/release-detai
 import { withUnverified } from '@windlass/rollout/unverified'
 import { type Verdict, versionLines } from '@windlass/rollout/verdict-schema'
 import { readVerdicts } from '@windlass/rollout/verdicts'
-import { type CommandContext, type CommandResult, done } from '../command.ts'
+import { type CommandContext, type CommandResult, done, type Execute } from '../command.ts'
 import { jobRunLine } from '../deploy/outputs/kept-outputs.ts'
 import { onEveryCluster } from '../failover/every-cluster.ts'
 import { jointHistoryLines } from '../failover/joint-history.ts'
@@ -34,14 +34,25 @@ type ActionSummary = Omit<Action, 'operations'> & { readonly verdict: Verdict | 
 
 interface ListedHistory {
   readonly releases: readonly ReleaseSummary[]
-  readonly actions?: readonly ActionSummary[]
-  readonly damaged?: readonly { readonly reason: string }[]
+  readonly actions?: readonly ActionSummary[] | undefined
+  readonly damaged?: readonly { readonly reason: string }[] | undefined
+}
+
+interface HistoryFlags extends RunningFlags {
+  readonly release: number | undefined
+  readonly action?: number
+  readonly prune?: number
 }
 
 /** Lists the stored releases, shows one in full, or deletes old ones. */
-export const history = onEveryCluster(historyOfTarget, {
-  join: ({ release, action, prune }) => ((release ?? action ?? prune) === undefined ? joinedLines : undefined),
-})
+export const history: Execute<HistoryFlags> = (options, context) => chooseCommand(options)(options, context)
+
+function chooseCommand({ prune, action, release }: HistoryFlags): Execute<RunningFlags> {
+  if (prune !== undefined) return onEveryCluster((flags, context) => pruneHistory(prune, flags, context))
+  if (action !== undefined) return onEveryCluster((flags, context) => showAction(action, flags, context))
+  if (release !== undefined) return onEveryCluster((flags, context) => showRelease(release, flags, context))
+  return onEveryCluster(listHistory, { join: joinedLines })
+}
 
 function joinedLines(clusters: ReadonlyMap<string, ListedHistory>): readonly string[] {
   return [
@@ -51,41 +62,53 @@ function joinedLines(clusters: ReadonlyMap<string, ListedHistory>): readonly str
   ]
 }
 
-async function historyOfTarget(
-  options: RunningFlags & { readonly release: number | undefined; readonly action?: number; readonly prune?: number },
-  context: CommandContext,
-): Promise<CommandResult> {
-  await using target = await openRunningTarget(options, context, 'history')
+async function pruneHistory(keep: number, flags: RunningFlags, context: CommandContext): Promise<CommandResult> {
+  await using target = await openRunningTarget(flags, context, 'history')
   const { records } = target
   const signal = context.interruption.drain
-  if (options.prune !== undefined) {
-    const pruned = await pruneReleases({ records, signal, keep: options.prune })
-    return done({ pruned }, [`deleted ${pruned.length} releases`])
-  }
+  const pruned = await pruneReleases({ records, signal, keep })
+  return done({ pruned }, [`deleted ${pruned.length} releases`])
+}
+
+async function showAction(number: number, flags: RunningFlags, context: CommandContext): Promise<CommandResult> {
+  await using target = await openRunningTarget(flags, context, 'history')
+  const { records } = target
+  const signal = context.interruption.drain
   const verdictOf = await readVerdicts({ records, signal })
-  if (options.action !== undefined) {
-    const found = await readAction({ records, signal }, options.action)
-    const verdict = verdictOf(found.action)
-    return done({ ...found, verdict }, [...actionLines(found.action), ...measurementLines(verdict?.testRequests)])
-  }
+  const found = await readAction({ records, signal }, number)
+  const verdict = verdictOf(found.action)
+  return done({ ...found, verdict }, [...actionLines(found.action), ...measurementLines(verdict?.testRequests)])
+}
+
+async function showRelease(number: number, flags: RunningFlags, context: CommandContext): Promise<CommandResult> {
+  await using target = await openRunningTarget(flags, context, 'history')
+  const { records } = target
+  const signal = context.interruption.drain
+  const verdictOf = await readVerdicts({ records, signal })
   const detailsOf = await readReleaseDetails({ records, signal })
-  if (options.release !== undefined) {
-    const found = await readRelease({ records, signal, number: options.release })
-    const { releases } = await readHistory({ records, signal })
-    const listed = releases.find(({ number }) => number === options.release) ?? found.release
-    const status = shownStatus(listed, releases)
-    const { changes = [] } = releaseSummary(found.release, releases)
-    const details = detailsOf(found.release)
-    const data = {
-      ...found,
-      release: { ...found.release, ...details, status, changes },
-      verdict: verdictOf(found.release),
-    }
-    // Later commands update the open checks only in the verdict.
-    const paragraph = withUnverified(found.release.paragraph, data.verdict?.unverified ?? [])
-    const notes = [...commitLines(details), ...changes, ...measurementLines(data.verdict?.testRequests)]
-    return done(data, releaseLines({ ...found.release, paragraph }, status, notes))
+  const found = await readRelease({ records, signal, number })
+  const { releases } = await readHistory({ records, signal })
+  const listed = releases.find((release) => release.number === number) ?? found.release
+  const status = shownStatus(listed, releases)
+  const { changes = [] } = releaseSummary(found.release, releases)
+  const details = detailsOf(found.release)
+  const data = {
+    ...found,
+    release: { ...found.release, ...details, status, changes },
+    verdict: verdictOf(found.release),
   }
+  // Later commands update the open checks only in the verdict.
+  const paragraph = withUnverified(found.release.paragraph, data.verdict?.unverified ?? [])
+  const notes = [...commitLines(details), ...changes, ...measurementLines(data.verdict?.testRequests)]
+  return done(data, releaseLines({ ...found.release, paragraph }, status, notes))
+}
+
+async function listHistory(flags: RunningFlags, context: CommandContext): Promise<CommandResult<ListedHistory>> {
+  await using target = await openRunningTarget(flags, context, 'history')
+  const { records } = target
+  const signal = context.interruption.drain
+  const verdictOf = await readVerdicts({ records, signal })
+  const detailsOf = await readReleaseDetails({ records, signal })
   const { releases, damaged } = await readHistory({ records, signal })
   const rows = releases.map((release) => {
     const verdict = verdictOf(release)

@@ -137,13 +137,13 @@ export async function restore(options: RestoreFlags, context: CommandContext): P
     return {
       ...ended,
       lines: [...ended.lines, ...restarted, ...warnings],
-      data: { restores: restores.map(recordOf), ...Object(ended.data) },
+      data: { restores: restores.map(recordOf), ...ended.data },
       verdict: verdict && withUnverifiedChecks(verdict, unverifiedChecks),
     }
   }
   if (result.state !== 'planned') return { ...undone, lines: [...undone.lines, ...held] }
   const backups = mode === 'undo' ? [] : backupLines(restores, volumes.nowMs())
-  const data = { ...(undone.data as object), restores: restores.map(recordOf) }
+  const data = { ...undone.data, restores: restores.map(recordOf) }
   return done(data, [...backups, ...undone.lines])
 }
 

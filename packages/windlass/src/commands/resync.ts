@@ -75,7 +75,7 @@ function resultOf(
       ? [`${node} has its old data again; the rejected data stays in ${rejected} until you delete it`]
       : ['', ...(undoneResult(undone, target)?.lines ?? [])]
     const lines = [unfinished.lines, hint, ending].flat()
-    return { ...unfinished, data: { ...(unfinished.data as object), isUndone }, lines }
+    return { ...unfinished, data: { ...unfinished.data, isUndone }, lines }
   }
   if (unfinished && restore.state !== 'restored') return unfinished
 

@@ -121,7 +121,7 @@ export async function rollBackTarget(options: RollbackFlags, context: CommandCon
     if (isBriefSuccess && hasOutputs)
       next.push('To keep the outputs that serve now, such as a contract, add --keep-outputs.')
     const secrets = kept && result.state === 'deployed' ? ['The Secrets have kept their present values.'] : []
-    return { ...rest, lines: [...lines, ...secrets, ...next], data: { ...Object(data), backups } }
+    return { ...rest, lines: [...lines, ...secrets, ...next], data: { ...data, backups } }
   }
   if (!restore) return await shown(await change(changeContext, programs(), changing))
 

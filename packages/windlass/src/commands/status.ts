@@ -15,7 +15,7 @@ import { editsSince } from '../deploy/undeployed-edits.ts'
 import { onEveryCluster } from '../failover/every-cluster.ts'
 import { commandWords } from '../load/command-words.ts'
 import { openRunningTarget, type RunningFlags, readRunning, stackOfRunning } from '../load/running-release.ts'
-import { stackFileHere } from '../load/stack-file.ts'
+import { clustersOf, stackFileHere } from '../load/stack-file.ts'
 import { outputLines, runningOutputs } from '../operate/shown-outputs.ts'
 import { briefStatusLines, undeployedLines } from '../reporters/brief-status.ts'
 import { buildLines } from '../reporters/build-lines.ts'
@@ -24,13 +24,14 @@ import type { OpenedTarget } from '../target/opened-target.ts'
 import { restoreNotes } from './health.ts'
 
 /** Shows the replicas of the running release. With `--verbose`, those of all its clusters share one table. */
-export const status = onEveryCluster(statusOfTarget, {
-  join({ watch, env }, { isBrief }) {
-    if (watch)
-      throw usageError('--watch shows one cluster.', `Name it, --env ${env}/CLUSTER, or use \`windlass dashboard\`.`)
-    return isBrief ? linesOfEach : jointStatusLines
-  },
-})
+export async function status(
+  options: RunningFlags & { readonly watch: boolean },
+  context: CommandContext,
+): Promise<CommandResult> {
+  if (options.watch) return await watchStatus(options, context)
+  if (context.isBrief) return await onEveryCluster(briefStatus, { join: linesOfEach })(options, context)
+  return await onEveryCluster(fullStatus, { join: jointStatusLines })(options, context)
+}
 
 function linesOfEach(clusters: ReadonlyMap<string, { readonly lines: readonly string[] }>): readonly string[] {
   return [...clusters].flatMap(
@@ -43,26 +44,28 @@ function linesOfEach(clusters: ReadonlyMap<string, { readonly lines: readonly st
   )
 }
 
-async function statusOfTarget(
-  options: RunningFlags & { readonly watch: boolean },
-  context: CommandContext,
-): Promise<CommandResult> {
+async function watchStatus(options: RunningFlags, context: CommandContext): Promise<CommandResult> {
+  const { env } = options
+  const clusters = await clustersOf(options, context)
+  if (env !== undefined && clusters.length > 0)
+    throw usageError('--watch shows one cluster.', `Name it, --env ${env}/CLUSTER, or use \`windlass dashboard\`.`)
   await using target = await openRunningTarget(options, context, ...(context.isBrief ? [] : ['status']))
-  if (options.watch) {
-    const { drain } = context.interruption
-    const signal = AbortSignal.any([drain, context.terminal.stdout.abandoned])
-    const { showUntil } = await import('../operate/show-until.ts')
-    await showUntil({
-      target,
-      context,
-      flags: options,
-      signal,
-      output: context.terminal.stdout,
-      ending: 'press Ctrl-C to stop',
-    })
-    return done(undefined)
-  }
-  if (context.isBrief) return await briefStatus(options, target, context)
+  const { drain } = context.interruption
+  const signal = AbortSignal.any([drain, context.terminal.stdout.abandoned])
+  const { showUntil } = await import('../operate/show-until.ts')
+  await showUntil({
+    target,
+    context,
+    flags: options,
+    signal,
+    output: context.terminal.stdout,
+    ending: 'press Ctrl-C to stop',
+  })
+  return done(undefined)
+}
+
+async function fullStatus(options: RunningFlags, context: CommandContext) {
+  await using target = await openRunningTarget(options, context, 'status')
   const report = await statusOf({
     readChecks: openChecksIn,
     target,
@@ -91,7 +94,8 @@ async function statusOfTarget(
   return done({ ...data, notes }, [...lines, '', ...notes.map((note) => `note: ${note}`)])
 }
 
-async function briefStatus(flags: RunningFlags, target: OpenedTarget, context: CommandContext): Promise<CommandResult> {
+async function briefStatus(flags: RunningFlags, context: CommandContext) {
+  await using target = await openRunningTarget(flags, context)
   const overview = await overviewOf({ target, clock: systemClock, signal: context.interruption.drain })
   const words = commandWords(flags, await stackOfRunning(flags, target, context), context)
   const { outputs, notes, edits } = await outputsAndNotes(overview, { flags, target, words }, context)

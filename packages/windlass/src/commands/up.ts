@@ -119,7 +119,7 @@ export async function up(flags: UpFlags, context: CommandContext): Promise<Comma
     outcome = {
       ...outcome,
       data: {
-        ...Object(outcome.data),
+        ...outcome.data,
         next,
         monitors,
         services,

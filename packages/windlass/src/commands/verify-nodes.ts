@@ -26,7 +26,8 @@ export async function verifyNodes(flags: VerifyNodesFlags, context: CommandConte
   const options = { environment, timeoutMs, onWait: waitReporter(context), signal: interruption.drain }
   if (flags.serve !== undefined) {
     const { serveReadiness } = await import('../external/serve-readiness.ts')
-    return done(await serveReadiness(await openChain(chain, options), flags.serve))
+    await serveReadiness(await openChain(chain, options), flags.serve)
+    return done(undefined)
   }
   if (flags.mayStop !== undefined) {
     const { baseline, ...verdict } = await mayStop(chain, flags.mayStop, options)

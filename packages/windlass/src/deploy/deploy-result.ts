@@ -28,19 +28,21 @@ export function deployResult(
   target: Pick<OpenedTarget, 'description' | 'apiRequests'>,
   { isBrief, addresses = [] }: { readonly isBrief?: boolean | undefined; readonly addresses?: readonly string[] } = {},
 ): CommandResult {
+  const releasePlan = describePlan(result.plan)
   const shown = {
     exitCode:
       result.state === 'planned' && result.plan.obstacles.length > 0 ? exitCode.failed : exitCodes[result.state],
     data: {
       target: target.description,
       state: result.state,
-      plan: describePlan(result.plan),
+      plan: releasePlan,
       heldPods: result.plan.heldPods,
       preparedUpgrade: result.prepared,
       ...releaseData(result),
       apiRequests: target.apiRequests?.(),
     },
     lines: [...resultLines(result, target.description), ...preparedLines(result), ...addresses],
+    releasePlan,
   }
   if (result.state === 'planned') return shown
   const { verdict } = result

@@ -1,29 +1,33 @@
 import { describeError } from '@windlass/errors/describe-error'
-import { type CommandContext, type CommandResult, type Execute, type ExitCode, exitCode } from '../command.ts'
+import {
+  type CommandContext,
+  type CommandData,
+  type CommandResult,
+  type Execute,
+  type ExitCode,
+  exitCode,
+} from '../command.ts'
 import { errorLines, exitCodeOf } from '../error-report.ts'
 import { commandWords } from '../load/command-words.ts'
 import type { RunningFlags } from '../load/running-release.ts'
 import { clustersOf } from '../load/stack-file.ts'
 import { resultLines } from '../reporters/check-lines.ts'
 
-interface Across<Options> {
+interface Across<Options, Data> {
   /** The command stops at the first cluster that fails, so that the others keep running what they have. */
   readonly isChanging?: boolean
   /** The clusters are compared at the end, and this is the exit code if they disagree. */
   readonly apart?: ExitCode
   /** The clusters to work on, if not all. */
   readonly choose?: (options: Options, context: CommandContext) => Promise<readonly string[]>
-  /** Makes one report of the data of all clusters that have answered; undefined keeps one for each. */
-  readonly join?: (
-    options: Options,
-    context: CommandContext,
-  ) => ((found: ReadonlyMap<string, never>) => readonly string[]) | undefined
+  /** Makes one report from the data of all clusters that have succeeded. Without it, each cluster prints its own. */
+  readonly join?: (found: ReadonlyMap<string, Data>) => readonly string[]
 }
 
 /** Lets a command work on an environment that spans several clusters: on one after the other. `--env production/eu` names one. */
-export function onEveryCluster<Options extends RunningFlags>(
-  execute: Execute<Options>,
-  { isChanging, apart, choose, join }: Across<Options> = {},
+export function onEveryCluster<Options extends RunningFlags, Data extends CommandData = CommandData>(
+  execute: Execute<Options, Data>,
+  { isChanging, apart, choose, join }: Across<Options, Data> = {},
 ): Execute<Options> {
   return async (options, context) => {
     const { env: environment } = options
@@ -32,22 +36,23 @@ export function onEveryCluster<Options extends RunningFlags>(
     const clusters = await clustersOf(options, context)
     if (environment === undefined || clusters.length === 0) return await execute(options, context)
     const { withVerdictShown } = await import('../reporters/verdict-report.ts')
-    const report = join?.(options, context)
+    const found = new Map<string, Data>()
     const results = new Map<string, CommandResult>()
     let isUnverified = false
     for (const cluster of (await choose?.(options, context)) ?? clusters) {
       const flags = { ...options, env: `${environment}/${cluster}` }
-      const ended = await resultOf(() => execute(flags, context))
+      const ended = await resultOf(async () => {
+        const answer = await execute(flags, context)
+        if (answer.exitCode === exitCode.done) found.set(cluster, answer.data)
+        return answer
+      })
       isUnverified ||= ended.verdict?.outcome === 'not-verified'
       const result = withVerdictShown(ended, commandWords(flags, undefined, context).windlass)
       results.set(cluster, result)
-      if (format === 'text' && (report === undefined || result.exitCode !== 0))
+      if (format === 'text' && (join === undefined || result.exitCode !== 0))
         terminal.stdout.write(`${cluster}: ${result.lines.join('\n')}\n\n`)
       if (signal.aborted || (isChanging && result.exitCode !== 0)) break
     }
-    const found = [...results].flatMap(([name, { exitCode, data }]) =>
-      exitCode ? [] : [[name, data as never] as const],
-    )
     const failed = [...results].flatMap(([cluster, { exitCode }]) => (exitCode === 0 ? [] : [cluster]))
     const left = clusters.filter((cluster) => !results.has(cluster))
     const isCompared = apart !== undefined && left.length === 0 && !signal.aborted
@@ -67,9 +72,9 @@ export function onEveryCluster<Options extends RunningFlags>(
         checks: isCompared ? checks : undefined,
       },
       lines: [
-        ...(report?.(new Map(found)) ?? []),
+        ...(join?.(found) ?? []),
         ...resultLines(checks),
-        ...(report && failed.length === 0 ? [] : [`${environment}: ${verdict}${untouched}`]),
+        ...(join && failed.length === 0 ? [] : [`${environment}: ${verdict}${untouched}`]),
       ],
     }
   }
@@ -88,7 +93,7 @@ async function compared(
 }
 
 /** An error of one cluster is its result: the state of the others is still worth knowing. */
-async function resultOf(execute: () => CommandResult | Promise<CommandResult>): Promise<CommandResult> {
+async function resultOf(execute: () => Promise<CommandResult>): Promise<CommandResult> {
   try {
     return await execute()
   } catch (error) {

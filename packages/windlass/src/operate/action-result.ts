@@ -18,7 +18,10 @@ export function undoneResult(
     case 'unchanged':
       return undefined
     case 'planned':
-      return done({ ...data, operations: plan.operations, warnings: plan.warnings }, actionPlanLines(plan))
+      return {
+        ...done({ ...data, operations: plan.operations, warnings: plan.warnings }, actionPlanLines(plan)),
+        actionPlan: plan,
+      }
     case 'declined':
       return { exitCode: exitCode.failed, data, lines: ['nothing was changed'] }
     case 'interrupted': {

@@ -33,5 +33,5 @@ export function outputLines(outputs: PublicOutputs = {}): readonly string[] {
 
 /** Adds outputs to the result of a command. They come first, so that the verdict stays last. */
 export function withOutputsShown(result: CommandResult, outputs: PublicOutputs | undefined): CommandResult {
-  return { ...result, data: { ...Object(result.data), outputs }, lines: [...outputLines(outputs), ...result.lines] }
+  return { ...result, data: { ...result.data, outputs }, lines: [...outputLines(outputs), ...result.lines] }
 }

@@ -54,5 +54,5 @@ export function withImageLines(result: CommandResult, images: readonly ReportedI
       : [`kept the images of another version of Windlass: ${kept.join(', ')}; --update-images replaces them`]),
   ]
   const gap = lines.length > 0 && result.lines.length > 1 ? [''] : []
-  return { ...result, data: { ...Object(result.data), images }, lines: [...result.lines, ...gap, ...lines] }
+  return { ...result, data: { ...result.data, images }, lines: [...result.lines, ...gap, ...lines] }
 }

@@ -20,7 +20,7 @@ export function withVerdictShown(
   const more = brief?.more.map((command) => (command.startsWith('windlass ') ? command : windlass(command))) ?? []
   return {
     exitCode: isFailure && result.exitCode === exitCode.done ? exitCode.failed : result.exitCode,
-    data: { ...Object(result.data), outcome, unverified, verdict },
+    data: { ...result.data, outcome, unverified, verdict },
     lines: [
       ...result.lines,
       ...measurementLines(verdict.testRequests),

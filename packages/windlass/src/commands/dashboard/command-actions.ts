@@ -54,9 +54,9 @@ export class CommandActions implements AsyncDisposable {
     const command = this.#words(commandOf(action))
     const look = looks[action.kind]
     if (look !== undefined) return { ...nothingPlanned, headline: look, command }
-    const { data } = await this.#execute(action, true)
-    if ('name' in action) return { ...plannedAction(data as Pick<RunnablePlan, 'operations' | 'warnings'>), command }
-    const { plan } = data as { readonly plan: PlanDescription }
+    const { actionPlan, releasePlan: plan } = await this.#execute(action, true)
+    if (actionPlan !== undefined) return { ...plannedAction(actionPlan), command }
+    if (plan === undefined) throw new Error(`The dry run of \`${command}\` returned no plan.`)
     const { headline, empty, obstacles, warnings, safety } = plan
     return {
       headline,
@@ -179,10 +179,7 @@ const looks: Partial<Record<Action['kind'], string>> = {
 }
 
 /** Describes the plan of a change that makes no release. */
-function plannedAction({
-  operations,
-  warnings,
-}: Pick<RunnablePlan, 'operations' | 'warnings'>): Omit<PlannedChange, 'command'> {
+function plannedAction({ operations, warnings }: RunnablePlan): Omit<PlannedChange, 'command'> {
   const components = [...Map.groupBy(operations, ({ component }) => component)].map(([component, own]) => ({
     component,
     phase: own[0]?.phase ?? '',
