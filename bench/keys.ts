@@ -16,14 +16,14 @@ export const measure: Benchmark = async ({ signal }) => {
     beacon.attests = (index, epoch) => (index + epoch) % 100 !== 0
     const before = process.cpuUsage()
     for (; atMs < epochs * epochMs; atMs += lookMs) {
-      const { unseen } = await askValidatorKeys({
+      const { unreadable } = await askValidatorKeys({
         target: beacon,
         clock,
         signal,
         workloads: [beacon.workload],
         chains: [],
       })
-      if (unseen.length > 0) throw new Error('The keys were not read.')
+      if (unreadable.length > 0) throw new Error('The keys were not read.')
     }
     const { user, system } = process.cpuUsage(before)
     figures[`requests per epoch for ${keys} keys`] = beacon.requests / epochs

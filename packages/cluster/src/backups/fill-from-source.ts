@@ -5,7 +5,7 @@ import type { DataSource, FetchedVolume, SourceRequest } from '@windlass/target/
 import { createObject, readObject, requestDeletion } from '../api/live/collection.ts'
 import { untilObject } from '../api/live/informer.ts'
 import type { NamespaceScope } from '../api/ownership.ts'
-import { startPods, stopPods } from '../change/replace/stop-replicas.ts'
+import { startPods, stopPods } from '../change/stop/stop-replicas.ts'
 import { openPortForward } from '../pods/call/port-forward.ts'
 import { podsPath } from '../pods/component-pods.ts'
 import type { LivePod } from '../pods/stateful-set.ts'

@@ -1,5 +1,6 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type { Answers } from '../answers.ts'
+import { startPacedTask } from './paced-task.ts'
 
 /** An answer of the server that says what is wrong and what to do. */
 export class Refusal extends Error {
@@ -38,67 +39,46 @@ export type Asked<Answer> =
   | { readonly state: 'answered'; readonly answer: Answer }
   | { readonly state: 'refused'; readonly refusal: Refusal }
 
-/** A question is repeated for at most this share of the time, so that a slow answer does not keep the server busy. */
-const busyShare = 0.2
-
 /**
- * Asks when the component appears, and again when the question changes. `news` names what the answer depends on, or
- * `undefined` if nothing can change it: when that differs from the time of the last question, it is asked again. The
- * former answer stays until then.
+ * Asks the server when the component mounts, and again when the question changes.
+ *
+ * `versionOf` identifies the state that the answer depends on, such as the newest block, or returns `undefined` if the answer
+ * is final. A new version refreshes the answer, and the previous one stays visible meanwhile.
  */
 export function useAnswer<Name extends keyof Answers>(
   name: Name,
   question: Answers[Name]['question'],
-  news: (answer: Answers[Name]['answer'] | undefined) => string | undefined = () => undefined,
+  versionOf: (answer: Answers[Name]['answer'] | undefined) => string | undefined = () => undefined,
 ): Asked<Answers[Name]['answer']> {
   const [asked, setAsked] = useState<Asked<Answers[Name]['answer']>>({ state: 'asking' })
-  const key = JSON.stringify(question)
-  const now = news(asked.state === 'answered' ? asked.answer : undefined)
-  const latest = useRef(now)
-  latest.current = now
-  const askedWith = useRef(now)
-  const askAgain = useRef(() => {})
+  const questionKey = JSON.stringify(question)
+  const version = versionOf(asked.state === 'answered' ? asked.answer : undefined)
+  // A refresh may start several renders after it was requested, and then covers the latest version.
+  const versions = useRef({ latest: version, lastAsked: version }).current
+  versions.latest = version
+  const refresh = useRef(() => {})
+
   useEffect(() => {
-    let timer: ReturnType<typeof setTimeout> | undefined
-    let isBusy = false
-    let isOutdated = false
-    let isCurrent = true
-    const settle = (next: Asked<Answers[Name]['answer']>) => {
-      // What was found stays there while the server does not answer.
-      if (isCurrent) setAsked((last) => (next.state === 'refused' && last.state === 'answered' ? last : next))
+    const lifetime = new AbortController()
+    const show = (next: Asked<Answers[Name]['answer']>) => {
+      if (lifetime.signal.aborted) return
+      // A failed refresh keeps the previous answer.
+      setAsked((last) => (next.state === 'refused' && last.state === 'answered' ? last : next))
     }
-    const start = () => {
-      const beganMs = performance.now()
-      isBusy = true
-      isOutdated = false
-      askedWith.current = latest.current
-      ask(name, question)
-        .then(
-          (answer) => settle({ state: 'answered', answer }),
-          (refusal) => settle({ state: 'refused', refusal }),
-        )
-        .then(() => {
-          const restMs = (performance.now() - beganMs) * (1 / busyShare - 1)
-          if (isCurrent) timer = setTimeout(rested, restMs)
-        })
-    }
-    const rested = () => {
-      isBusy = false
-      if (isOutdated) start()
-    }
-    askAgain.current = () => {
-      isOutdated = true
-      if (!isBusy) start()
+    const load = () => {
+      versions.lastAsked = versions.latest
+      return ask(name, question).then(
+        (answer) => show({ state: 'answered', answer }),
+        (refusal) => show({ state: 'refused', refusal }),
+      )
     }
     setAsked({ state: 'asking' })
-    start()
-    return () => {
-      isCurrent = false
-      clearTimeout(timer)
-    }
-  }, [name, key])
+    refresh.current = startPacedTask(load, lifetime.signal)
+    return () => lifetime.abort()
+  }, [name, questionKey])
+
   useEffect(() => {
-    if (now !== undefined && now !== askedWith.current) askAgain.current()
-  }, [now])
+    if (version !== undefined && version !== versions.lastAsked) refresh.current()
+  }, [version])
   return asked
 }

@@ -1,24 +1,22 @@
 import type { DutiesGateSpec, GateSpec } from '@windlass/interfaces/gate-spec'
 import { dutiesGateOf, findSyncedBeacon } from '../ask/beacon.ts'
 import { isCometBft } from '../ask/cosmos-upgrade.ts'
-import { askVoters, signedBlocks } from '../ask/described-node.ts'
-import type { AskedNode, Head } from '../ask/node-report.ts'
-import { sourceOf } from '../ask/node-source.ts'
+import { signedBlocks } from '../ask/described-node.ts'
 import type { NodeContext } from '../ask/replica-call.ts'
-import { answeringNodes, type ChainFacts } from '../judge/chain-facts.ts'
-import { phaseOf } from '../judge/node-phase.ts'
 import { askBeaconKeys, hasDuties, type ReadEpochs } from '../keys/beacon-keys.ts'
 import { askCommits, isBlockAfter, newestVoteHeight } from '../keys/commits.ts'
 import { askCosmosKey } from '../keys/cosmos-keys.ts'
 import { askDuplicateVotes } from '../keys/duplicate-votes.ts'
 import type { ValidatorKey } from '../keys/validator-key.ts'
 import type { ObservedChain } from './ask-chains.ts'
+import { findReferenceWitness, findStackWitness, type WitnessContext } from './chain-witness.ts'
 
-export interface KeysSeen {
+/** What the chains report about validator keys. */
+export interface KeyReport {
   readonly keys: readonly ValidatorKey[]
-  /** The state or the duties of these components' keys could not be read. */
-  readonly unseen: readonly string[]
-  /** The height of the witness of each CometBFT component. It is known also while all nodes of the component are down. */
+  /** The components with a key whose state or duties could not be read. */
+  readonly unreadable: readonly string[]
+  /** The network's height for each CometBFT component. A witness reports it even while the component is down. */
   readonly networkHeights?: Readonly<Record<string, number>>
 }
 
@@ -29,41 +27,44 @@ export interface StoppedVoter extends Pick<ObservedChain, 'component' | 'resourc
   readonly stoppedAtMs: number
 }
 
-interface Asked extends NodeContext {
-  readonly chains: readonly ObservedChain[]
+interface KeyQueryContext extends WitnessContext {
   readonly workloads?: readonly { readonly component: string; readonly gates: readonly GateSpec[] }[]
   readonly stopped?: readonly StoppedVoter[]
-  readonly callMs?: number
 }
 
-/** Asks the chains about the keys of validators, of nodes that vote, and those that external chains list. */
-export async function askValidatorKeys(asked: Asked): Promise<KeysSeen> {
-  const { chains, workloads = [], stopped = [] } = asked
-  const ofEthereum = [
+/** Reads the state of the keys that validator clients and voting nodes hold, and of those that external chains list. */
+export async function askValidatorKeys(context: KeyQueryContext): Promise<KeyReport> {
+  const { chains, workloads = [], stopped = [] } = context
+  const ethereumGates = [
     ...workloads.map((workload) => ({ component: workload.component, spec: dutiesGateOf(workload) })),
-    ...chains.map((chain) => ({ component: chain.component, spec: listedKeys(chain) })),
+    ...chains.map((chain) => ({ component: chain.component, spec: listedKeysGate(chain) })),
   ]
-  const parts = await Promise.all([
-    ...ofEthereum.flatMap(({ component, spec }) => (spec ? ethereumKeys(asked, component, spec) : [])),
-    ...chains.filter(({ spec }) => isCometBft(spec)).map((chain) => cosmosKeys(asked, chain)),
+  const runningReports = await Promise.all([
+    ...ethereumGates.flatMap(({ component, spec }) => (spec ? askEthereumKeys(context, component, spec) : [])),
+    ...chains.filter(({ spec }) => isCometBft(spec)).map((chain) => askCometBftKeys(context, chain)),
   ])
-  const running = parts.flatMap(({ keys }) => keys)
-  const unmoved = stopped.filter(({ id }) => !running.some((key) => key.id === id))
-  const ofStopped = await Promise.all(unmoved.map((voter) => stoppedKey(asked, voter)))
-  const all = [...parts, ...ofStopped]
+  const runningKeys = runningReports.flatMap(({ keys }) => keys)
+  // A stopped node's key may have moved to another node, whose report already covers it.
+  const stillStopped = stopped.filter(({ id }) => !runningKeys.some((key) => key.id === id))
+  const stoppedReports = await Promise.all(stillStopped.map((voter) => askStoppedKey(context, voter)))
+  const reports = [...runningReports, ...stoppedReports]
   return {
-    keys: all.flatMap(({ keys }) => keys),
-    unseen: [...new Set(all.flatMap(({ unseen }) => unseen))],
-    networkHeights: Object.assign({}, ...parts.map(({ networkHeights }) => networkHeights)),
+    keys: reports.flatMap(({ keys }) => keys),
+    unreadable: [...new Set(reports.flatMap(({ unreadable }) => unreadable))],
+    networkHeights: Object.assign({}, ...runningReports.map(({ networkHeights }) => networkHeights)),
   }
 }
 
-/** The chain keeps counting the misses of a stopped validator. Its own reference is certain to be of its network. */
-async function stoppedKey(asked: Asked, { replica, id, stoppedAtMs, ...place }: StoppedVoter): Promise<KeysSeen> {
+/** Reads the key of a stopped validator, whose missed blocks the chain keeps counting. */
+async function askStoppedKey(
+  context: KeyQueryContext,
+  { replica, id, stoppedAtMs, ...place }: StoppedVoter,
+): Promise<KeyReport> {
   const { component } = place
-  const chain = { ...place, facts: { atMs: asked.clock.nowMs(), nodes: [] } }
-  const witness = (await referenceWitness(asked, chain)) ?? ownWitness(asked, chain)
-  if (witness === undefined) return { keys: [], unseen: [component] }
+  const chain = { ...place, facts: { atMs: context.clock.nowMs(), nodes: [] } }
+  // The reference comes first, because it is certain to be on the stopped node's network.
+  const witness = (await findReferenceWitness(context, chain)) ?? findStackWitness(context, chain)
+  if (witness === undefined) return { keys: [], unreadable: [component] }
   const { node, head, voters } = witness
   const hasPower = voters?.some((voter) => voter.id === id)
   const [standing, commits] = await Promise.all([
@@ -74,95 +75,58 @@ async function stoppedKey(asked: Asked, { replica, id, stoppedAtMs, ...place }: 
   const votesElsewhere = (voteHeight > 0 && (await isBlockAfter(node, voteHeight, stoppedAtMs))) || undefined
   const key = { component, id, replica, isStopped: true, votesElsewhere }
   if (standing === undefined)
-    return { keys: hasPower || votesElsewhere ? [{ ...key, state: 'active' }] : [], unseen: [component] }
-  return { keys: standing.state === 'unknown' ? [] : [{ ...key, ...standing }], unseen: [] }
+    return { keys: hasPower || votesElsewhere ? [{ ...key, state: 'active' }] : [], unreadable: [component] }
+  return { keys: standing.state === 'unknown' ? [] : [{ ...key, ...standing }], unreadable: [] }
 }
 
-function listedKeys({ component, spec: { source, publicKeys, external = [] } }: ObservedChain) {
+/** Describes the keys that an external Ethereum chain lists as a duties gate, so they are read like a validator's. */
+function listedKeysGate({ component, spec: { source, publicKeys, external = [] } }: ObservedChain) {
   if (source !== 'ethereum' || publicKeys === undefined) return undefined
   const beaconNodes = external.flatMap(({ addresses }) => addresses['beacon'] ?? [])
   return { kind: 'validator-duties', chain: component, nodes: 0, beaconNodes, publicKeys, waitMs: 0 } as const
 }
 
-/** A process that looks again and again reads each epoch once. The inner keys are the lists of public keys. */
-const readEpochs = new WeakMap<NodeContext['target'], Map<string, ReadEpochs>>()
+/** Caches epochs by target, and then by chain and public keys, so that a process that polls reads each epoch once. */
+const epochCaches = new WeakMap<NodeContext['target'], Map<string, ReadEpochs>>()
 
-async function ethereumKeys(asked: Asked, component: string, spec: DutiesGateSpec): Promise<KeysSeen> {
-  const ofTarget = readEpochs.get(asked.target) ?? new Map<string, ReadEpochs>()
-  const list = [spec.chain, ...spec.publicKeys].join()
-  const read = ofTarget.get(list) ?? new Map()
-  readEpochs.set(asked.target, ofTarget.set(list, read))
-  const beacon = await findSyncedBeacon({ ...asked, spec })
-  const found = beacon && (await askBeaconKeys(beacon, spec.publicKeys, read))
-  const isSeen = found?.every(({ state, duties }) => duties !== undefined || !hasDuties(state))
-  return { keys: found?.map((key) => ({ component, ...key })) ?? [], unseen: isSeen ? [] : [component] }
+async function askEthereumKeys(context: KeyQueryContext, component: string, spec: DutiesGateSpec): Promise<KeyReport> {
+  const targetCache = epochCaches.get(context.target) ?? new Map<string, ReadEpochs>()
+  const cacheKey = [spec.chain, ...spec.publicKeys].join()
+  const epochs = targetCache.get(cacheKey) ?? new Map()
+  epochCaches.set(context.target, targetCache.set(cacheKey, epochs))
+  const beacon = await findSyncedBeacon({ ...context, spec })
+  const found = beacon && (await askBeaconKeys(beacon, spec.publicKeys, epochs))
+  const isComplete = found?.every(({ state, duties }) => duties !== undefined || !hasDuties(state))
+  return { keys: found?.map((key) => ({ component, ...key })) ?? [], unreadable: isComplete ? [] : [component] }
 }
 
-async function cosmosKeys(asked: Asked, chain: ObservedChain): Promise<KeysSeen> {
+/** Reads the keys that a CometBFT chain lists or that its nodes hold. A silent node counts with its last known key. */
+async function askCometBftKeys(context: KeyQueryContext, chain: ObservedChain): Promise<KeyReport> {
   const { component, spec, facts, before } = chain
   const { publicKeys = [] } = spec
-  const replicas = new Map<string, string | undefined>(publicKeys.map((id) => [id, undefined]))
+  const replicaByKey = new Map<string, string | undefined>(publicKeys.map((id) => [id, undefined]))
   for (const node of facts.nodes) {
     const id = node.state === 'answers' ? node.status.custom?.id : before?.[node.name]?.id
-    if (id !== undefined) replicas.set(id, node.name)
+    if (id !== undefined) replicaByKey.set(id, node.name)
   }
-  const witness = ownWitness(asked, chain) ?? (await referenceWitness(asked, chain))
-  const validators = [...replicas].filter(([, replica = '']) => spec.custom?.signs || before?.[replica]?.power)
-  if (witness === undefined) return { keys: [], unseen: publicKeys.length + validators.length > 0 ? [component] : [] }
+  const witness = findStackWitness(context, chain) ?? (await findReferenceWitness(context, chain))
+  const expectedVoters = [...replicaByKey].filter(([, replica = '']) => spec.custom?.signs || before?.[replica]?.power)
+  if (witness === undefined)
+    return { keys: [], unreadable: publicKeys.length + expectedVoters.length > 0 ? [component] : [] }
   const { node, head, voters } = witness
-  const answers = [...replicas].map(async ([id, replica]): Promise<readonly ValidatorKey[]> => {
+  const answers = [...replicaByKey].map(async ([id, replica]): Promise<readonly ValidatorKey[]> => {
     const hasPower = voters?.some((voter) => voter.id === id)
     const standing = await askCosmosKey(node, { id, hasPower, head })
     if (standing === undefined) return hasPower ? [{ component, id, replica, state: 'active' }] : []
-    // Every node has a key, also one that was never meant to vote.
+    // Every node has a key, even one that was never meant to vote.
     const isValidator = standing.state !== 'unknown' || spec.custom?.signs || publicKeys.includes(id)
     return isValidator ? [{ component, id, replica, ...standing }] : []
   })
   const found = (await Promise.all(answers)).flat()
   const duplicates = found.length > 0 ? await askDuplicateVotes(node) : undefined
   const keys = found.map((key) => ({ ...key, duplicateVoteHeight: duplicates?.get(key.id) }))
-  const isSeen =
-    validators.every(([id]) => keys.some((key) => key.id === id)) &&
+  const isComplete =
+    expectedVoters.every(([id]) => keys.some((key) => key.id === id)) &&
     publicKeys.every((id) => keys.some((key) => key.id === id && (key.duties || key.state !== 'active')))
-  return { keys, unseen: isSeen ? [] : [component], networkHeights: { [component]: head.height } }
-}
-
-/** A node that knows the present state of the chain. */
-interface Witness {
-  readonly node: AskedNode
-  readonly head: Omit<Head, 'state'>
-  readonly voters?: ChainFacts['voters']
-}
-
-const networkOf = ({ facts }: ObservedChain) => answeringNodes(facts)[0]?.status.network
-
-/** A node that is behind knows only the past, so the best node of the same network answers for it, such as a sentry. */
-function ownWitness(asked: Asked, chain: ObservedChain): Witness | undefined {
-  const related = asked.chains.filter(
-    (one) => isCometBft(one.spec) && networkOf(one) === (networkOf(chain) ?? networkOf(one)),
-  )
-  const witnesses = related.flatMap(({ component, spec, facts }) =>
-    answeringNodes(facts)
-      .filter((node) => phaseOf(node, { facts, spec }) === 'following')
-      .map(({ ordinal, status: { height, network, headTimestampSeconds: timeSeconds } }) => ({
-        node: { ...asked, component, spec, ordinal },
-        head: { height, network, timeSeconds },
-        voters: facts.voters,
-      })),
-  )
-  if (new Set(witnesses.map(({ head }) => head.network)).size > 1) return undefined
-  return witnesses.toSorted((one, other) => other.head.height - one.head.height)[0]
-}
-
-/** A single validator that is down or behind is the one that is closest to jail. */
-async function referenceWitness(asked: Asked, chain: ObservedChain): Promise<Witness | undefined> {
-  const { component, spec, facts } = chain
-  if (facts.uncompared !== undefined && networkOf(chain) !== undefined) return undefined
-  const responses = [spec.reference ?? []].flat().map(async (reference): Promise<readonly Witness[]> => {
-    const node = { ...asked, component, spec, ordinal: 0, reference }
-    const head = await sourceOf(spec).head(node)
-    return head.state === 'answered' ? [{ node, head }] : []
-  })
-  const [first] = (await Promise.all(responses)).flat()
-  return first && { ...first, voters: await askVoters(first.node, first.head.height) }
+  return { keys, unreadable: isComplete ? [] : [component], networkHeights: { [component]: head.height } }
 }

@@ -7,11 +7,11 @@ import {
   type ValidatorKey,
 } from '../keys/validator-key.ts'
 import type { ObservedChain } from './ask-chains.ts'
-import type { KeysSeen } from './ask-keys.ts'
+import type { KeyReport } from './ask-keys.ts'
 import type { Detected, FindingOf, NodeFinding } from './node-finding.ts'
 
 interface KeyContext {
-  readonly validators?: KeysSeen | undefined
+  readonly validators?: KeyReport | undefined
   readonly chains?: readonly ObservedChain[] | undefined
   /** These components were stopped on purpose, so their keys are expected to miss duties. */
   readonly stopped?: readonly string[] | undefined
@@ -22,7 +22,7 @@ export function withKeyFindings<Other extends Detected<FindingOf<string>>>(
   ofNodes: readonly Other[],
   { validators, chains = [], stopped = [] }: KeyContext,
 ): readonly (Other | NodeFinding)[] {
-  const { keys = [], unseen = [] } = validators ?? {}
+  const { keys = [], unreadable = [] } = validators ?? {}
   const specOf = (component: string) => chains.find((chain) => chain.component === component)?.spec
   const lostPower = ofNodes.filter(({ cause }) => cause === 'power-lost')
   const states = alikeKeys(keys.filter(({ state }) => state !== 'active')).map((group): NodeFinding => {
@@ -55,7 +55,7 @@ export function withKeyFindings<Other extends Detected<FindingOf<string>>>(
     ...missed.map((one) =>
       specOf(one.component ?? '')?.external ? { ...one, isDeployedByOthers: true, suspects: [] } : one,
     ),
-    ...unseen.map((component): NodeFinding => {
+    ...unreadable.map((component): NodeFinding => {
       const facts = `the duties of the keys of ${component} were not seen: no node that is in sync says them`
       return { cause: 'not-seen', state: 'healthy', component, facts }
     }),

@@ -37,7 +37,7 @@ test('a jailed key names a minute in which it is free, and says that its node is
     jailedUntilMs: 61_000,
     isStopped: true,
   } as const
-  const [finding] = withKeyFindings([], { validators: { keys: [key], unseen: [] } })
+  const [finding] = withKeyFindings([], { validators: { keys: [key], unreadable: [] } })
   expect(finding?.facts).toContain('00:02 UTC')
   expect(finding?.likely).toContain('windlass start node-0')
 })

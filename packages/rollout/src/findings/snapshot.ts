@@ -1,6 +1,6 @@
 import { describeError } from '@windlass/errors/describe-error'
 import type { ObservedChain } from '@windlass/facts/ask-chains'
-import { askValidatorKeys, type KeysSeen } from '@windlass/facts/ask-keys'
+import { askValidatorKeys, type KeyReport } from '@windlass/facts/ask-keys'
 import { withDeadline } from '@windlass/facts/clock'
 import type { Unverified } from '@windlass/facts/gate-state'
 import { observeRunningChains } from '@windlass/facts/running-chains'
@@ -59,7 +59,7 @@ export interface ReleaseSnapshot {
   /** Nodes that are not stopped, although something else votes with their key. */
   readonly foreignVotes?: readonly Finding[] | undefined
   readonly versions?: readonly NodeVersions[] | undefined
-  readonly validators?: KeysSeen | undefined
+  readonly validators?: KeyReport | undefined
   /** These replicas have a `lastVote` in which no vote was seen. */
   readonly unseenVotes?: readonly UnseenVote[] | undefined
   readonly upgrades?: UpgradesSeen | undefined

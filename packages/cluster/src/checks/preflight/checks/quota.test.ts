@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import type { Live } from '../../../api/live/live-object.ts'
 import { type Counted, countedRelease } from '../quota-usage.ts'
 import { podGroups } from '../rendered-pods.ts'
-import { judgeQuota } from './room.ts'
+import { judgeQuota } from './quota.ts'
 
 const resources = { requests: { cpu: '100m', memory: '32Mi' }, limits: { memory: '64Mi' } }
 const container = { name: 'main', resources }

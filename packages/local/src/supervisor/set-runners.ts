@@ -1,0 +1,123 @@
+import { deleteOwn } from '@windlass/data/own-files'
+import type { DesiredSet } from '../state/desired-set.ts'
+import { type SetStatus, statusPath } from '../state/set-status.ts'
+import { readStartRules, type StartRules } from '../state/start-rules.ts'
+import { unattendedStarts } from './guards/vote-guard.ts'
+import type { RunnerContext, RunningReplicas } from './runner-context.ts'
+import { createSetRunner, type SetRunner } from './set-runner.ts'
+import { awaitedSet } from './start-order.ts'
+import { mayStop } from './stop-order.ts'
+
+interface SetRunnersOptions {
+  /** The number of the supervisor's claim. */
+  readonly supervisor: number
+  readonly halt: AbortSignal | undefined
+  /** Reads the desired state again, and passes it to {@link SetRunners.apply}. */
+  readonly reconcile: () => void
+}
+
+/** Keeps one runner for each process set of a home. Orders their starts after a boot, and their stops during a halt. */
+export class SetRunners {
+  readonly #context: RunnerContext
+  readonly #options: SetRunnersOptions
+  readonly #runners = new Map<string, SetRunner>()
+  /** The statuses that the previous supervisor left, by set id. */
+  readonly #adoptedStatuses = new Map<string, SetStatus>()
+  /** The sets of the first desired state whose turn to start has not come yet, with the generations that they had then. */
+  readonly #startQueue = new Map<string, number>()
+  #hasQueuedStarts = false
+
+  constructor(context: Omit<RunnerContext, 'running'>, options: SetRunnersOptions) {
+    this.#context = { ...context, running: () => this.runningReplicas() }
+    this.#options = options
+  }
+
+  /** Whether no set has a replica left. */
+  get isIdle(): boolean {
+    return [...this.#runners.values()].every((runner) => runner.replicas.length === 0)
+  }
+
+  /** Returns the replicas that have a process, by process id. */
+  runningReplicas(): RunningReplicas {
+    const running = new Map<number, { name: string; draining: boolean }>()
+    for (const { status, draining } of [...this.#runners.values()].flatMap((runner) => runner.replicas))
+      if (status.process !== null) running.set(status.process.pid, { name: status.name, draining })
+    return running
+  }
+
+  /** Takes over a set from the previous supervisor. */
+  adopt(status: SetStatus): void {
+    this.#adoptedStatuses.set(status.id, status)
+    this.#addRunner(status)
+  }
+
+  /** Passes each runner its part of the desired state. */
+  apply(desiredSets: readonly DesiredSet[]): void {
+    const { supervisor, halt } = this.#options
+    if (!this.#hasQueuedStarts) this.#queueStarts(desiredSets)
+    for (const { id, component } of desiredSets) {
+      if (!this.#runners.has(id)) this.#addRunner({ id, component, supervisor, generation: 0, replicas: [] })
+    }
+    const rules = this.#startQueue.size > 0 ? readStartRules(this.#context.home) : {}
+    for (const runner of this.#runners.values()) {
+      if (halt?.aborted) this.#stopInOrder(runner, desiredSets)
+      else this.#update(runner, desiredSets, rules)
+    }
+  }
+
+  #queueStarts(desiredSets: readonly DesiredSet[]): void {
+    for (const set of desiredSets) noteUnattended(this.#context, set, this.#adoptedStatuses.get(set.id))
+    for (const { id, generation } of desiredSets) this.#startQueue.set(id, generation)
+    this.#hasQueuedStarts = true
+  }
+
+  /** Drains a set, unless it is running and others must stop first. */
+  #stopInOrder(runner: SetRunner, desiredSets: readonly DesiredSet[]): void {
+    const desired = desiredSets.find(({ id }) => id === runner.id)
+    const isRunning = runner.replicas.some(({ status }) => status.process !== null)
+    const keepsRunning = desired !== undefined && isRunning && !mayStop(desired, desiredSets, this.#runners)
+    runner.want(keepsRunning ? desired : undefined, undefined)
+  }
+
+  /** Gives a runner its desired set, and the component that blocks its start, if any. Removes a runner that has finished. */
+  #update(runner: SetRunner, desiredSets: readonly DesiredSet[], rules: StartRules): void {
+    const desired = desiredSets.find(({ id }) => id === runner.id)
+    // A set that a command has changed leaves the queue, because the command decides the start order.
+    const isQueued =
+      desired !== undefined && this.#startQueue.get(runner.id) === desired.generation && !runner.isOutdatedBy(desired)
+    const blocker = isQueued ? awaitedSet(desired, { all: desiredSets, runners: this.#runners, rules }) : undefined
+    if (blocker === undefined) this.#startQueue.delete(runner.id)
+    // A removal leaves a desired set without replicas. A missing set means that its file was lost, so its replicas
+    // keep running.
+    if (desired !== undefined || runner.replicas.length === 0) runner.want(desired, blocker)
+    if (desired === undefined && runner.replicas.length === 0) this.#removeRunner(runner.id)
+  }
+
+  #addRunner(status: SetStatus): void {
+    const { supervisor, reconcile } = this.#options
+    const listeners = { onReplicaGone: reconcile, onChange: () => this.#onStatusChange() }
+    this.#runners.set(status.id, createSetRunner(this.#context, { ...status, supervisor }, listeners))
+  }
+
+  #removeRunner(id: string): void {
+    this.#runners.delete(id)
+    deleteOwn(statusPath(this.#context.home, id))
+  }
+
+  #onStatusChange(): void {
+    const { halt, reconcile } = this.#options
+    const replicasOf = (id: string) => this.#runners.get(id)?.replicas.map(({ status }) => status) ?? []
+    for (const runner of this.#runners.values()) for (const replica of runner.replicas) replica.followNeeds(replicasOf)
+    // It may now be another set's turn to start or to stop.
+    if (this.#startQueue.size > 0 || halt?.aborted) setImmediate(reconcile)
+  }
+}
+
+/** Notes the replicas of a set that start without a command, as after a boot. */
+function noteUnattended(context: RunnerContext, set: DesiredSet, status: SetStatus | undefined): void {
+  const names = unattendedStarts(context.home, set, status)
+  for (const { name, revision } of set.replicas.filter((one) => names.includes(one.name))) {
+    context.unattended.add(name)
+    context.plannedStops.noteBoot(set.id, name, revision)
+  }
+}
