@@ -8,7 +8,7 @@ const rows = 'home/data/db-0/rows'
 
 /** Starts a database whose rows are backed up. The job `migrate` appends to them. */
 async function startDatabase(place: Place) {
-  const describe = ({ name = 'db', isMigrated = false, others = {} }) => {
+  const describe = ({ name = 'db', isMigrated = false, env = {}, others = {} }) => {
     const copies = { to: join(place.directory, 'copies'), password: { from: 'file', path: 'password' } }
     const database = {
       kind: 'database',
@@ -19,7 +19,7 @@ async function startDatabase(place: Place) {
       backup: { method: 'copy', stop: true, copies },
     }
     const script = `fs.appendFileSync(${JSON.stringify(join(place.directory, rows))}, ' migrated')`
-    const migrate = isMigrated ? { kind: 'job', run: [process.execPath, '-e', script], needs: [name] } : undefined
+    const migrate = isMigrated ? { kind: 'job', run: [process.execPath, '-e', script], env, needs: [name] } : undefined
     const watcher = { kind: 'watcher', ports: { api: place.ports.api } }
     place.write(
       'windlass.yaml',
@@ -98,6 +98,23 @@ test('only the first restart of a migration on restored data takes a backup, als
   expect(place.read(rows)).toBe('newer rows migrated migrated')
   await place.done(['restore', 'db', '--yes'])
   expect(place.read(rows)).toBe('newer rows')
+})
+
+test('a release warns only while it may repeat a migration that a restore has taken back', async () => {
+  await using place = await Place.make()
+  const describe = await startDatabase(place)
+  const warns = async (...words: string[]) =>
+    (await place.done(words)).stderr.includes('A restore has taken back migrations of migrate')
+  const deployWarns = (VERSION: string) => {
+    describe({ isMigrated: true, env: { VERSION } })
+    return warns('deploy')
+  }
+  expect(await deployWarns('harmful')).toBe(false)
+  await place.done(['restore', 'db', '--yes'])
+  expect(await deployWarns('next')).toBe(true)
+  expect(await deployWarns('later')).toBe(false)
+  expect(await warns('rollback', '3')).toBe(false)
+  expect(await warns('rollback', '2')).toBe(true)
 })
 
 test('a rollback over new code returns to the backup, and an undo warns of the newer data', async () => {

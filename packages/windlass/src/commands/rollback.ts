@@ -17,6 +17,7 @@ import { sayWarningLines } from '../deploy/loss-warnings.ts'
 import { keepingOutputs } from '../deploy/outputs/kept-outputs.ts'
 import { rollbackReplacements, settleOutputs, withReplacements } from '../deploy/outputs/present-outputs.ts'
 import { releaseOn, withTargetNotes } from '../deploy/release-on.ts'
+import { confirmRepeatedMigrations } from '../deploy/repeated-migrations.ts'
 import { interruptUpgrade } from '../deploy/upgrade/cancel-upgrade.ts'
 import { onEveryCluster } from '../failover/every-cluster.ts'
 import { rollbackClusters } from '../failover/joint-history.ts'
@@ -102,7 +103,9 @@ export async function rollBackTarget(options: RollbackFlags, context: CommandCon
   )
   // A rollback that has replaced data or deleted the workloads must not be cut off.
   const timeoutMs = restore || emergency || options.timeout === undefined ? undefined : options.timeout * 1_000
-  const programs = (restored?: readonly string[]) => release({ command, recreate: emergency, restored, timeoutMs })
+  const confirmations = restore ? [] : [confirmRepeatedMigrations(emergency || options.yes === true, context)]
+  const programs = (restored?: readonly string[]) =>
+    release({ command, confirmations, recreate: emergency, restored, timeoutMs })
   const changeContext = procedureOf('rollback', keepingOutputs(target, wanted.rendered.workloads), context, reporter)
   // An emergency cannot wait for a migration.
   const abandonMigration = options.abandonMigration || options.emergency

@@ -32,6 +32,7 @@ import { sayWarningLines } from './loss-warnings.ts'
 import { outdatedCaches } from './outdated-pods.ts'
 import { keepingOutputs } from './outputs/kept-outputs.ts'
 import { releaseOn, withTargetNotes } from './release-on.ts'
+import { confirmRepeatedMigrations } from './repeated-migrations.ts'
 import { withRunningSecrets } from './running-secrets.ts'
 import { startRulesOf } from './start-rules.ts'
 import { unreadSecretsWarning } from './unread-secrets.ts'
@@ -162,7 +163,10 @@ export async function deployStack(options: DeployOptions): Promise<DeployResult>
   )
   const asking = { commit, yes: Boolean(flags.yes || flags.watch), words: commandWords(flags, stack, context) }
   const deploy = release({
-    confirmations: standing ? [confirmOlderCheckout(standing, asking, context)] : [],
+    confirmations: [
+      ...(standing ? [confirmOlderCheckout(standing, asking, context)] : []),
+      confirmRepeatedMigrations(asking.yes, context),
+    ],
     command: options.repeatedBy,
     continues: isLocal ? ({ description }) => Object(description).name === stack.name : undefined,
     resumes: (command === 'up' || (target.takeover?.() ?? []).length > 0) && flags.component === undefined,

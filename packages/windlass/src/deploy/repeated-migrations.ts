@@ -1,0 +1,32 @@
+import { CodedError } from '@windlass/errors/coded-error'
+import { runsJob } from '@windlass/rollout/job-runs'
+import type { Preparation } from '@windlass/rollout/release-context'
+import { undoneJobs } from '@windlass/rollout/restored-jobs'
+import type { CommandContext } from '../command.ts'
+import { askOrContinue } from '../operate/agrees.ts'
+import { sayWarningLines } from './loss-warnings.ts'
+
+/**
+ * Warns before a release runs a job whose migrations a restore has taken back, and asks in a terminal. One of them may have been the
+ * reason for that restore. Throws `WINDLASS_DECLINED`.
+ */
+export function confirmRepeatedMigrations(yes: boolean, context: CommandContext): Preparation {
+  return async ({ changeContext, plan, rendered, description, current, releases, isDryRun, say }) => {
+    const jobs = rendered.workloads.filter(
+      ({ component, rolling }) => rolling.kind === 'once' && runsJob(plan, component, releases),
+    )
+    if (jobs.length === 0 || current === undefined) return
+    // A job gets a new revision with each change of the service that it runs before, and may still have the same migrations.
+    const versions = [{ rendered, description }, current]
+    const undone = (await Promise.all(versions.map((one) => undoneJobs(changeContext, one, releases)))).flat()
+    const names = jobs.filter(({ resource }) => undone.includes(resource)).map(({ component }) => component)
+    if (names.length === 0) return
+    const remedy = `If one of them has damaged the data, remove it, and include ${names.join(', ')} in the next deploy.`
+    const warning = `A restore has taken back migrations of ${names.join(', ')}. This release repeats those that it still has. ${remedy}`
+    if (isDryRun) return say(warning)
+    sayWarningLines([warning], context)
+    const answer = await askOrContinue('Migrate the restored data? [y/N]', yes, context)
+    if (answer !== undefined && !/^y(es)?$/.test(answer))
+      throw new CodedError('WINDLASS_DECLINED', 'Nothing was changed.', { hint: remedy })
+  }
+}
