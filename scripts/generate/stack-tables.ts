@@ -1,14 +1,8 @@
-/**
- * Generates the tables of docs/reference/stack.md and docs/reference/node.md from the schemas: run it after changing a field or a default.
- *
- * Tables are between `<!-- table NAME -->` and `<!-- end -->`; the text around them is written by hand.
- */
-import { readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { z } from 'zod'
 import { nodeConfigSchema } from '../../packages/chain/src/schemas/node-config.ts'
 import { type ComponentKind, componentSchemas } from '../../packages/stack/src/component.ts'
 import { stackJsonSchema } from '../../packages/stack/src/json-schema.ts'
+import { table } from './markdown-table.ts'
 
 interface JsonSchema {
   readonly [key: string]: unknown
@@ -67,15 +61,8 @@ const kinds = Object.keys(smallest) as ComponentKind[]
 
 const stackSchema = stackJsonSchema() as JsonSchema & { readonly definitions: Readonly<Record<string, JsonSchema>> }
 
-/** Updates every table of the page from the current schemas. */
-export function withTables(page: string): string {
-  return page.replaceAll(
-    /(<!-- table ([a-zA-Z]+) -->\n)[\s\S]*?(<!-- end -->)/g,
-    (_, begin: string, name: string, end: string) => `${begin}\n${tableOf(name)}\n\n${end}`,
-  )
-}
-
-function tableOf(name: string): string {
+/** Returns a table of the settings of stack files or of a node, from their schemas. Throws if none has that name. */
+export function settingsTable(name: string): string {
   if (name === 'kinds')
     return table(['kind', 'phase', 'replicas', 'image', 'CPU', 'memory', 'volume'], kinds.map(kindRow))
   return table(['field', 'value', 'default', 'meaning'], fieldRows(schemaNamed(name)))
@@ -194,17 +181,4 @@ function boundsText({ minimum, maximum: highest }: JsonSchema): string {
 function defaultText(schema: JsonSchema): string {
   if (schema.default === undefined) return ''
   return typeof schema.default === 'string' ? schema.default : JSON.stringify(schema.default)
-}
-
-function table(header: readonly string[], rows: readonly (readonly string[])[]): string {
-  const line = (cells: readonly string[]) =>
-    `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`.replaceAll(/ {2,}/g, ' ')
-  return [line(header), `|${'---|'.repeat(header.length)}`, ...rows.map(line)].join('\n')
-}
-
-if (import.meta.main) {
-  for (const page of ['stack', 'node']) {
-    const file = join(import.meta.dirname, `../../docs/reference/${page}.md`)
-    writeFileSync(file, withTables(readFileSync(file, 'utf8')))
-  }
 }

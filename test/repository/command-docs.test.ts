@@ -7,15 +7,12 @@ import { exitCode } from '../../packages/windlass/src/command.ts'
 import { runCommand } from '../support/harness/run-command.ts'
 
 interface Usage {
-  /** `windlass set image <component> <image>` */
-  readonly usage: string
   /** `--env <name>`, with their short forms. */
   readonly options: readonly string[]
   readonly examples?: string
 }
 
 const page = readFileSync(join(import.meta.dirname, '../../docs/reference/commands.md'), 'utf8')
-const help = '-h, --help'
 
 /** Reads the help texts of a command and all commands below it. */
 async function readProgram(words: readonly string[] = []): Promise<ReadonlyMap<string, Usage>> {
@@ -27,42 +24,19 @@ async function readProgram(words: readonly string[] = []): Promise<ReadonlyMap<s
   const options = [...(section('Options') + section('Rare options')).matchAll(/^ {2}(-\S.*?)(?: {2,}.*)?$/gm)].map(
     ([, flags = '']) => flags,
   )
-  const usage = (/^Usage: (.*)$/m.exec(stdout)?.[1] ?? '').replace(' [options]', '')
   const listed = words.length > 0 ? section('Commands') : stdout
   const children = [...listed.matchAll(/^ {2}([a-z][\w-]*)/gm)]
     .map(([, name = '']) => name)
     .filter((name) => name !== 'help')
   const found = await Array.fromAsync(children, (name) => readProgram([...words, name]))
-  return new Map([
-    [words.join(' '), { usage, options, examples: section('Examples') }],
-    ...found.flatMap((map) => [...map]),
-  ])
+  return new Map([[words.join(' '), { options, examples: section('Examples') }], ...found.flatMap((map) => [...map])])
 }
 
 /** A command line in the sources: between backticks in a text, as a `command`, or as the argument of `windlass()`. */
 const quotedCommand =
   /(?<=(?:\\`|command: [`'])windlass |windlass\([`'])[a-z][^`'\\\n]*|(?<=`windlass )[a-z][^`$\\\n]*(?=`)/g
 
-/** An option in a usage: ` [-d, --detach]`, ` [--probe [image]]`. */
-const optionOfUsage = / \[(-[^[\]]+(?:\[[\w.]+\])?)\]/g
-
-/** Reads the page: a heading for each command, and its usage. Options are in the usage, or in a table. */
-function readPage(): ReadonlyMap<string, Usage> {
-  const sections = page.split(/^##+ /m).slice(1)
-  return new Map(
-    sections.map((section) => {
-      const usage = /^`(windlass .*)`$/m.exec(section)?.[1] ?? ''
-      const options = [...usage.matchAll(optionOfUsage), ...section.matchAll(/^\| `(-.*?)` \|/gm)]
-      return [
-        section.split('\n', 1)[0] ?? '',
-        { usage: usage.replaceAll(optionOfUsage, ''), options: options.map(([, flags = '']) => flags) },
-      ]
-    }),
-  )
-}
-
 describe('docs/reference/commands.md', () => {
-  const documented = readPage()
   let commands: ReadonlyMap<string, Usage>
 
   beforeAll(async () => {
@@ -70,32 +44,10 @@ describe('docs/reference/commands.md', () => {
   })
 
   test('has exactly one section for every command', () => {
-    const names = [...commands.keys()].map((name) => (name === '' ? 'Every command' : name))
+    const names = [...commands.keys()].filter((name) => name !== '')
+    const sections = [...page.matchAll(/^##+ (.+)\n\n<!-- table windlass \1 -->/gm)].map(([, name]) => name)
     expect(names.length).toBeGreaterThan(10)
-    expect([...documented.keys()].toSorted()).toEqual([...names, 'Shared options'].toSorted())
-  })
-
-  test('lists the arguments of each', () => {
-    // A usage that ends with `[command]` stands for a group of commands, each with its own section.
-    for (const [name, { usage }] of commands)
-      if (!usage.endsWith('[command]')) expect(documented.get(name)?.usage, name).toBe(usage)
-  })
-
-  test('lists the options of each, and those of many commands once', () => {
-    const long = (flags: string) => flags.replace(/^-\w, /, '')
-    const shared = new Set((documented.get('Shared options')?.options ?? []).map(long))
-    expect(documented.get('Every command')?.options.toSorted()).toEqual(commands.get('')?.options.toSorted())
-    const used = new Set<string>()
-    for (const [name, { options }] of commands) {
-      if (name === '') continue
-      const group = documented.get(name.split(' ')[0] ?? '')?.options ?? []
-      const own = documented.get(name)?.options ?? []
-      const isGroup = [...commands.keys()].some((other) => other.startsWith(`${name} `))
-      for (const option of options.map(long)) if (shared.has(option)) used.add(option)
-      const others = options.filter((option) => !shared.has(long(option)))
-      if (!isGroup) expect([...new Set([...group, ...own, help])].toSorted(), name).toEqual(others.toSorted())
-    }
-    expect([...used].toSorted()).toEqual([...shared].toSorted())
+    expect(sections.toSorted()).toEqual(names.toSorted())
   })
 
   test('has the options that the two examples in the help of each command use', () => {

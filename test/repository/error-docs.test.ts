@@ -1,7 +1,9 @@
-import { readFileSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { glob } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { errorCatalogue } from '../../packages/errors/src/catalogue.ts'
+import { runCommand } from '../support/harness/run-command.ts'
 
 const root = join(import.meta.dirname, '../..')
 const notProduct = /\.test\.ts$|\/(fixtures|testing)\//
@@ -23,36 +25,18 @@ async function codesOf(packageName: string): Promise<readonly string[]> {
   return [...found].toSorted()
 }
 
-async function codesByPackage(): Promise<Record<string, readonly string[]>> {
-  const codes: Record<string, readonly string[]> = {}
-  for await (const directory of glob('packages/*', { cwd: root })) {
-    const packageName = directory.slice('packages/'.length)
-    const found = await codesOf(packageName)
-    if (found.length > 0) codes[packageName] = found
-  }
-  return codes
-}
-
-/** Codes on the page, by package: each package is a heading, with its codes as headings below it. */
-function documented(page: string): Record<string, readonly string[]> {
-  const packages = page.split(/^## /m).slice(1)
-  return Object.fromEntries(
-    packages.map((section) => [
-      section.split('\n', 1)[0],
-      [...section.matchAll(/^### (.+)$/gm)].map(([, code]) => code ?? ''),
-    ]),
-  )
-}
-
-const page = readFileSync(join(root, 'docs/errors.md'), 'utf8')
-
-test('docs/errors.md has exactly one entry for every code in the sources, in order', async () => {
-  expect(documented(page)).toEqual(await codesByPackage())
+test('the catalogue explains exactly the codes in the sources', async () => {
+  const codes = await Array.fromAsync(readdirSync(join(root, 'packages')), codesOf)
+  expect(new Set(Object.keys(errorCatalogue))).toEqual(new Set(codes.flat()))
 })
 
 test('every entry has a description', () => {
-  const entries = page.split(/^### /m).slice(1)
-  expect(entries.length).toBeGreaterThan(0)
-  for (const entry of entries)
-    expect(entry.split(/^## /m)[0]?.split('\n').slice(1).join(' ').trim()).toMatch(/^.{60,}\.$/)
+  for (const [code, lines] of Object.entries(errorCatalogue)) expect(lines.join(' '), code).toMatch(/^.{60,}\.$/)
+})
+
+test('`explain` prints the entry of the manual, and refuses a code that has none', async () => {
+  const explain = (code: string) => runCommand({ arguments: ['explain', code], directory: import.meta.dirname })
+  const { stdout } = await explain('rollout_locked')
+  expect(readFileSync(join(root, 'docs/errors.md'), 'utf8')).toContain(`### ROLLOUT_LOCKED\n\n${stdout}\n#`)
+  expect((await explain('ROLLOUT')).stderr).toContain('There is no error code ROLLOUT.')
 })

@@ -32,7 +32,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
   data: ['data-tool', '.'],
   dashboard: ['read', 'decode', 'page', '.'],
   detect: ['.', 'evaluate', 'scan', 'publish', 'analyse', 'models', 'store', 'read', 'schemas'],
-  errors: ['.'],
+  errors: ['.', 'explanations'],
   facts: ['external', 'findings', 'judge', 'keys', 'ask', '.'],
   local: [
     'target',

@@ -6,7 +6,6 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { type ComponentKind, componentSchemas } from '../../packages/stack/src/component.ts'
 import { checkStack } from '../../packages/stack/src/load/load-stack.ts'
-import { withTables } from '../../scripts/generate/stack-tables.ts'
 
 const page = readFileSync(join(import.meta.dirname, '../../docs/reference/stack.md'), 'utf8')
 const examples = [...page.matchAll(/^```(\w+)\n([\s\S]*?)^```$/gm)].map(([, language = '', text = '']) => ({
@@ -24,17 +23,6 @@ describe('docs/reference/stack.md', () => {
   })
 
   afterAll(() => rmSync(directory, { recursive: true, force: true }))
-
-  test('has the tables of the current schemas', () => {
-    // `node scripts/generate/stack-tables.ts` writes them.
-    expect(page).toBe(withTables(page))
-  })
-
-  test('and docs/reference/node.md has those of all settings of a node', () => {
-    const settings = readFileSync(join(import.meta.dirname, '../../docs/reference/node.md'), 'utf8')
-    expect(settings).toContain('<!-- table node -->')
-    expect(settings).toBe(withTables(settings))
-  })
 
   test('has a section for every kind of component', () => {
     const sections = [...page.matchAll(/^### (\w+)\n[\s\S]*?<!-- table (\w+) -->/gm)]

@@ -1,11 +1,12 @@
 import { existsSync } from 'node:fs'
 import { readdir, readFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
+import { errorCatalogue } from '@windlass/errors/catalogue'
 import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
 import { stackFileHere } from '../load/stack-file.ts'
 import { shippedFile } from '../load/text-file.ts'
 
-/** Prints what the documentation says about an error code, or prints a runbook. */
+/** Prints the explanation of an error code, or a runbook. */
 export async function explain({ code }: { readonly code: string }, context: CommandContext): Promise<CommandResult> {
   const runbook = await readRunbook(code)
   if (runbook !== undefined) {
@@ -13,10 +14,8 @@ export async function explain({ code }: { readonly code: string }, context: Comm
     return done({ code, explanation: runbook }, [isLocal ? withoutClusters(runbook) : runbook])
   }
   const wanted = code.toUpperCase()
-  const entries = (await readFile(shippedFile('docs/errors.md'), 'utf8')).split(/^#+ /m)
-  const [, ...lines] = entries.find((entry) => entry.startsWith(`${wanted}\n`))?.split('\n') ?? []
-  const text = lines.join('\n').trim()
-  if (text === '')
+  const text = errorCatalogue[wanted]?.join('\n')
+  if (text === undefined)
     throw usageError(
       `There is no error code ${code}.`,
       'Copy the code, or the name of a runbook, from the last line of the message.',

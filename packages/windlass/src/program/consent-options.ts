@@ -2,7 +2,7 @@ import type { Consent } from '@windlass/rollout/consent'
 import type { Command } from 'commander'
 
 /** The flags are spelled out here, so that commands such as `check` need not load the rollout package. */
-const options: Readonly<Record<Consent, readonly [flag: string, description: string]>> = {
+export const consentOptions: Readonly<Record<Consent, readonly [flag: string, description: string]>> = {
   'double-signing': ['--accept-double-signing', 'go on although a key may run elsewhere, or lack its last vote'],
   'start-stopped': ['--start-stopped', 'start a validator that was stopped before `down`, with the checks of `start`'],
   'quorum-loss': ['--accept-quorum-loss', 'stop nodes even if too few others remain for the quorum'],
@@ -47,5 +47,5 @@ const consentsByCommand: Readonly<Record<string, readonly Consent[]>> = {
 export function addConsentOptions(program: Command): void {
   for (const command of program.commands)
     for (const taker of command.name() === 'set' ? command.commands : [command])
-      for (const consent of consentsByCommand[command.name()] ?? []) taker.option(...options[consent], false)
+      for (const consent of consentsByCommand[command.name()] ?? []) taker.option(...consentOptions[consent], false)
 }

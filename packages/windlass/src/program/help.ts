@@ -80,6 +80,6 @@ function groupOptions(command: Command): void {
 }
 
 /** Returns the words between `windlass` and the arguments, such as `set image`. */
-function pathOf(command: Command): string {
+export function pathOf(command: Command): string {
   return command.parent ? `${pathOf(command.parent)} ${command.name()}`.trim() : ''
 }

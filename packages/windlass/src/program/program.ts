@@ -38,7 +38,7 @@ interface GlobalOptions {
  *
  * The modules of a command are loaded when it runs, so that `check` does not load those of `deploy`.
  */
-export function createProgram(host: NodeJS.Process): { run(): Promise<ExitCode> } {
+export function createProgram(host: NodeJS.Process): { readonly command: Command; run(): Promise<ExitCode> } {
   let code: ExitCode = exitCode.done
   const program = new Command('windlass')
     .description('Deploys blockchain systems, verifies each rollout, and rolls back what fails.')
@@ -129,6 +129,7 @@ export function createProgram(host: NodeJS.Process): { run(): Promise<ExitCode> 
   if (!completes) addHelp(program)
 
   return {
+    command: program,
     async run() {
       try {
         if (completes) {
