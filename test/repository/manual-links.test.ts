@@ -37,3 +37,12 @@ test('the index links to every page, except the runbooks, which have their own',
   expect(listed).toContain('concepts/keys.md')
   expect(listed.filter((page) => !index.includes(`](${page})`))).toEqual([])
 })
+
+test('every source path that a page names exists', () => {
+  const sourcePath = /(?<![\w./-])(?:packages|scripts|test|[a-z]+\/(?:src|testing))\/[\w./*-]*[\w*]/g
+  const named = [...pages, 'test/support/servers/README.md'].flatMap((page) =>
+    (proseOf(join(root, page)).match(sourcePath) ?? []).map((path) => ({ page, path })),
+  )
+  expect(named.length).toBeGreaterThan(50)
+  expect(named.filter(({ path }) => globSync([path, `packages/${path}`], { cwd: root }).length === 0)).toEqual([])
+})

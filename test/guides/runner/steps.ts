@@ -23,7 +23,7 @@ export type Step = FileStep | CommandStep
 
 const headingOrBlock = /^#+ (?<heading>[^\n]+)|^```(?<language>\w*)(?: title="(?<path>[^"]+)")?\n(?<text>.*?)^```$/gms
 
-/** Extracts the files and commands from the Markdown of a guide. CONTRIBUTING.md describes the conventions. */
+/** Extracts the files and commands from the Markdown of a guide. docs/development/testing.md has the conventions. */
 export function parseSteps(markdown: string): Step[] {
   const steps: Step[] = []
   let section = ''
