@@ -86,7 +86,7 @@ export function addChangingCommands(program: Command, run: Run): void {
       .action(run(async () => (await import('../commands/set.ts')).setReplicas))
 
   verifying(running(program.command('rollback')))
-    .argument('[release]', 'release number to roll back to (default: the last good one)', wholeNumber)
+    .argument('[release]', 'release number to roll back to (default: the previous good one)', wholeNumber)
     .option('--dry-run', 'only show the plan', false)
     .option('--restore', 'also restore the backups from before later migrations; newer data is set aside', false)
     .addOption(clientsOption())
