@@ -167,6 +167,14 @@ test('a first deploy says that it does not wait, and `verify` completes it', asy
   expect((await releases())[0]?.paragraph).toBeUndefined()
 })
 
+test('a first deploy names a replica that is ready only after a crash', async () => {
+  const simulation = simulate()
+  afflict(simulation, services(1), crashAfter(0))
+  expect((await simulation.deploy(services(1), { observe })).verdict.unverified).toMatchObject([
+    { what: expect.stringContaining('api0-0 had to restart'), command: 'windlass verify', kind: 'unobserved' },
+  ])
+})
+
 test('the history has an action as failed if the verification after it fails', async () => {
   const { deploy, clock, target } = simulate()
   const rendered = services(1)

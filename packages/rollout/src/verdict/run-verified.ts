@@ -199,8 +199,11 @@ function unobserved(options: VerifiedRunOptions, after: Observation): readonly U
   const observeMs = observeMsOf(options)
   const replicas = new NewReplicas(plan.rendered, before, observeMs)
   for (const operation of plan.operations) if (operation.kind === 'gate') replicas.add(operation, after, clock.nowMs())
-  const what = `${urgent} does not wait to see that its replicas stay up for ${observeMs / 1000} s`
-  const kind = options.observe?.urgent === undefined ? 'first-start' : 'unobserved'
+  const skipped = `${urgent} does not wait to see that its replicas stay up for ${observeMs / 1000} s`
+  // Without a probe, a program that always crashes is ready for a moment after each start.
+  const restarted = replicas.all.filter(({ first }) => first.restarts > 0).map(({ first }) => first.name)
+  const what = restarted.length > 0 ? `${restarted.join(', ')} had to restart, and ${skipped}` : skipped
+  const kind = options.observe?.urgent === undefined && restarted.length === 0 ? 'first-start' : 'unobserved'
   return replicas.all.length > 0 ? [{ what, command: 'windlass verify', kind }] : []
 }
 
