@@ -117,6 +117,24 @@ test('a release warns only while it may repeat a migration that a restore has ta
   expect(await warns('rollback', '2')).toBe(true)
 })
 
+test('a rollback is not verified with a backup that lacks the migration of its release', async () => {
+  await using place = await Place.make()
+  const describe = await startDatabase(place)
+  const deploy = (VERSION: string) => {
+    describe({ isMigrated: true, env: { VERSION } })
+    return place.done(['deploy'])
+  }
+  const rollBack = async () => (await place.done(['rollback', '--restore'])).stdout
+  await deploy('first')
+  await deploy('abandoned')
+  expect(await rollBack()).not.toContain('has the schema of')
+  await deploy('harmful')
+  await place.done(['restore', 'db', '--yes'])
+  await deploy('corrected')
+  expect(await rollBack()).toMatch(/not verified: db has the schema of release 2.* restart migrate`/)
+  expect(place.read(rows)).toBe('rows migrated')
+})
+
 test('a rollback over new code returns to the backup, and an undo warns of the newer data', async () => {
   await using place = await Place.make()
   await startDatabase(place)

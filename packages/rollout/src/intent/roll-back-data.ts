@@ -15,6 +15,7 @@ import { readActions } from '../records/action-history.ts'
 import { currentRelease, expectedRelease, latestRelease, readHistory, readUsableReleases } from '../records/history.ts'
 import type { Release } from '../records/release.ts'
 import { backupsFor } from '../records/release-backups.ts'
+import { unverifiedRollbackSchema } from '../records/restored-jobs.ts'
 import { restoredSecrets } from '../records/restored-secrets.ts'
 import { readStandingChange } from '../records/standing-change.ts'
 import { withUnverifiedChecks } from '../records/verdict-schema.ts'
@@ -157,13 +158,22 @@ async function dataIntent(changeContext: ChangeContext, rollback: DataRollback, 
 
   /** Says what is not verified once the programs are back too. */
   async function unverifiedChecks() {
-    const history = await readUsableReleases({ records, signal })
+    const history = await readHistory({ records, signal })
+    const actions = await readActions({ records, signal })
+    const ofSchemas = parts.flatMap(({ backedUp: { component }, atMs }) =>
+      unverifiedRollbackSchema({ component, dataMs: atMs }, history.releases, actions),
+    )
     const secrets = await Promise.all(
       parts.map(({ backedUp, atMs }) =>
         restoredSecrets({ ...backedUp, target, dataMs: atMs, signal }, history.releases),
       ),
     )
-    return [...unverifiedCopies(copies), ...(ofClients ?? []), ...secrets.flatMap(({ unverified }) => unverified)]
+    return [
+      ...unverifiedCopies(copies),
+      ...(ofClients ?? []),
+      ...ofSchemas,
+      ...secrets.flatMap(({ unverified }) => unverified),
+    ]
   }
 
   async function plan(facts: ActionFacts): Promise<RunnablePlan> {

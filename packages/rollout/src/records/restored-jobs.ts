@@ -51,39 +51,76 @@ export function missedJobWarnings(
   })
 }
 
-/**
- * Marks as unverified the data that a component had at `dataMs`, if another revision of a job had migrated it than the running release has.
- * No gate sees a schema, so the programs may pass them all and still fail every request.
- */
-export function unverifiedSchemaChanges(
-  { component, dataMs }: { readonly component: string; readonly dataMs: number },
+/** The data that a component had at `dataMs`. */
+interface PastData {
+  readonly component: string
+  readonly dataMs: number
+}
+
+function jobsOn(component: string, release: Release): readonly Migrator[] {
+  return migratingJobs(release).filter(({ others }) => others.includes(component))
+}
+
+/** Finds the release that has last migrated this data. `schemaMs` is before `dataMs` if a restore had taken a later migration away. */
+function schemaOrigin(
+  { component, dataMs }: PastData,
+  releases: readonly Release[],
+  actions: readonly Action[],
+): { readonly writer: Release; readonly schemaMs: number } | undefined {
+  const writer = releases.findLast((one) => one.createdAtMs <= dataMs && migrates(one, component))
+  if (writer === undefined) return undefined
+  const meanwhile = actions.filter(
+    ({ finishedAtMs = 0 }) => finishedAtMs > writer.createdAtMs && finishedAtMs <= dataMs,
+  )
+  const fill = exchangeSinceRerun(meanwhile, component, jobsOn(component, writer))
+    ?.operations.filter((one) => one.kind === 'fill-volumes')
+    .find((one) => one.component === component)
+  const backupMs = fill?.restore.volumes[0]?.atMs ?? dataMs
+  return backupMs < dataMs
+    ? schemaOrigin({ component, dataMs: backupMs }, releases, actions)
+    : { writer, schemaMs: dataMs }
+}
+
+function migrates(release: Release, component: string): boolean {
+  return jobsOn(component, release).some(({ resource }) => runsRevision(release, resource))
+}
+
+/** Checks the backup that a rollback has restored. It fits its release, unless it was taken of restored data that lacked a migration. */
+export function unverifiedRollbackSchema(
+  data: PastData,
   releases: readonly Release[],
   actions: readonly Action[],
 ): readonly Unverified[] {
   const running = lastDeployed(releases)
-  const jobsOf = (release: Release) => migratingJobs(release).filter(({ others }) => others.includes(component))
-  const writer = releases.findLast(
-    (one) => one.createdAtMs <= dataMs && jobsOf(one).some(({ resource }) => runsRevision(one, resource)),
-  )
-  if (running === undefined || writer === undefined) return []
-  // An earlier restore may have taken that migration away again.
-  const meanwhile = actions.filter(
-    ({ finishedAtMs = 0 }) => finishedAtMs > writer.createdAtMs && finishedAtMs <= dataMs,
-  )
-  const exchange = exchangeSinceRerun(meanwhile, component, jobsOf(writer))
-  const fill = exchange?.operations
-    .filter((one) => one.kind === 'fill-volumes')
-    .find((one) => one.component === component)
-  const backupMs = fill?.restore.volumes[0]?.atMs ?? dataMs
-  if (backupMs < dataMs) return unverifiedSchemaChanges({ component, dataMs: backupMs }, releases, actions)
+  const hasMigrated = running && running.createdAtMs > data.dataMs && migrates(running, data.component)
+  const { schemaMs = data.dataMs } = schemaOrigin(data, releases, actions) ?? {}
+  return schemaMs < data.dataMs && !hasMigrated ? unverifiedSchemaChanges(data, releases, actions) : []
+}
+
+/**
+ * Marks data as unverified if another revision of a job had migrated it than the running release has.
+ * No gate sees a schema, so the programs may pass them all and still fail every request.
+ */
+export function unverifiedSchemaChanges(
+  data: PastData,
+  releases: readonly Release[],
+  actions: readonly Action[],
+): readonly Unverified[] {
+  const running = lastDeployed(releases)
+  const origin = schemaOrigin(data, releases, actions)
+  if (running === undefined || origin === undefined) return []
+  const { component } = data
+  const { writer, schemaMs } = origin
   const revisionsOf = (release: Release) =>
-    jobsOf(release)
+    jobsOn(component, release)
       .map(({ resource }) => resource.digest)
       .join()
   if (revisionsOf(writer) === revisionsOf(running)) return []
-  const job = jobsOf(running)[0]?.resource
+  const job = jobsOn(component, running)[0]?.resource
   const what = `${component} has the schema of release ${writer.number}, which may not fit release ${running.number}`
-  const isOlder = job !== undefined && running.createdAtMs > dataMs && running.intent.kind !== 'rollback'
+  const { intent } = running
+  const original = intent.kind === 'rollback' ? releases.find(({ number }) => number === intent.to) : running
+  const isOlder = job && original && original.createdAtMs > schemaMs && original.intent.kind !== 'rollback'
   if (!isOlder) return [{ what, command: 'windlass logs', kind: 'restored-data', subject: component }]
   const resource = running.rendered.workloads.find((one) => one.component === component)?.resource
   return [

@@ -18,11 +18,13 @@ export function confirmRepeatedMigrations(yes: boolean, context: CommandContext)
     if (jobs.length === 0 || current === undefined) return
     // A job gets a new revision with each change of the service that it runs before, and may still have the same migrations.
     const versions = [{ rendered, description }, current]
-    const undone = (await Promise.all(versions.map((one) => undoneJobs(changeContext, one, releases)))).flat()
+    const [same = [], revised = []] = await Promise.all(versions.map((one) => undoneJobs(changeContext, one, releases)))
+    const undone = [...same, ...revised]
     const names = jobs.filter(({ resource }) => undone.includes(resource)).map(({ component }) => component)
     if (names.length === 0) return
     const remedy = `If one of them has damaged the data, remove it, and include ${names.join(', ')} in the next deploy.`
-    const warning = `A restore has taken back migrations of ${names.join(', ')}. This release repeats those that it still has. ${remedy}`
+    const repeated = same.length > 0 ? 'all of them' : 'those that its version of the job still has'
+    const warning = `A restore has taken back migrations of ${names.join(', ')}. This release repeats ${repeated}. ${remedy}`
     if (isDryRun) return say(warning)
     sayWarningLines([warning], context)
     const answer = await askOrContinue('Migrate the restored data? [y/N]', yes, context)
