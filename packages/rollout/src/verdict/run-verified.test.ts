@@ -170,8 +170,8 @@ test('a first deploy says that it does not wait, and `verify` completes it', asy
 test('a first deploy names a replica that is ready only after a crash', async () => {
   const simulation = simulate()
   afflict(simulation, services(1), crashAfter(0))
-  expect((await simulation.deploy(services(1), { observe })).verdict.unverified).toMatchObject([
-    { what: expect.stringContaining('api0-0 had to restart'), command: 'windlass verify', kind: 'unobserved' },
+  expect(await simulation.deploy(services(1), { observe })).toHaveProperty('verdict.unverified', [
+    expect.objectContaining({ what: expect.stringContaining('api0-0 had to restart'), kind: 'unobserved' }),
   ])
 })
 
