@@ -32,7 +32,9 @@ export const windlassErrors = {
     'The release changes the password or the credentials of copies, and these do not open them. Nothing was changed.',
     'See [how to change the password](operate/backups.md#changing-the-password); `--no-backup` skips the check.',
   ],
-  WINDLASS_DECLINED: ['You answered a question with no. Nothing was changed.'],
+  WINDLASS_DECLINED: [
+    'You did not agree to a change, such as taking over the containers of compose. Nothing was changed.',
+  ],
   WINDLASS_DETECTOR_SILENT: [
     'The detector did not answer a request of `windlass models`, `windlass labels` or the web page, or not as a',
     'detector does. Nothing changed. `windlass health` shows its state.',
