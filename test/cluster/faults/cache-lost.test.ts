@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { loadavg } from 'node:os'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
@@ -54,6 +55,14 @@ describe.runIf(clusterFault)('with CLUSTER_FAULT, a cache with Sentinels under r
     const query = ['redis-cli', '-p', '26379', 'sentinel', 'get-master-addr-by-name', 'windlass']
     const [pod = ''] = (await run('exec', 'tested-cache-0', '--', ...query)).split('.')
     return { pod, machine: await field(`pod/${pod}`, '.spec.nodeName') }
+  }
+
+  /** The clients reach Services through one of the machines, and would lose their own route with it. */
+  async function moveMasterOffGateway() {
+    const { pod, machine } = await findMaster()
+    const route = execFileSync('ip', ['route', 'get', await addressOf('cache')], { encoding: 'utf8' })
+    const address = await field(`node/${machine}`, '.status.addresses[?(@.type=="InternalIP")].address')
+    if (route.includes(` via ${address} `)) await place.ends(0, 'restart', pod)
   }
 
   beforeAll(async () => {
@@ -141,6 +150,7 @@ describe.runIf(clusterFault)('with CLUSTER_FAULT, a cache with Sentinels under r
   })
 
   test("serves again without new pods when the master's machine loses power", async () => {
+    await moveMasterOffGateway()
     const { pod, machine } = await findMaster()
     const addresses = ['get', 'pods', '-o', 'jsonpath={.items[*].status.podIP}']
     const dns = await kubectl(
