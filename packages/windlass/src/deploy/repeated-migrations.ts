@@ -2,6 +2,7 @@ import { CodedError } from '@windlass/errors/coded-error'
 import { runsJob } from '@windlass/rollout/job-runs'
 import type { Preparation } from '@windlass/rollout/release-context'
 import { undoneJobs } from '@windlass/rollout/restored-jobs'
+import type { DescribedRelease } from '@windlass/target/holders-of'
 import type { CommandContext } from '../command.ts'
 import { askOrContinue } from '../operate/agrees.ts'
 import { sayWarningLines } from './loss-warnings.ts'
@@ -12,15 +13,19 @@ import { sayWarningLines } from './loss-warnings.ts'
  */
 export function confirmRepeatedMigrations(yes: boolean, context: CommandContext): Preparation {
   return async ({ changeContext, plan, rendered, description, current, releases, isDryRun, say }) => {
-    const jobs = rendered.workloads.filter(
-      ({ component, rolling }) => rolling.kind === 'once' && runsJob(plan, component, releases),
-    )
+    const jobs = rendered.workloads
+      .filter(({ component, rolling }) => rolling.kind === 'once' && runsJob(plan, component, releases))
+      .map(({ component }) => component)
     if (jobs.length === 0 || current === undefined) return
+    // In a cluster, each revision of a job has its own id, so the components are compared.
+    const undoneIn = async (release: DescribedRelease) => {
+      const ids = await undoneJobs(changeContext, release, releases)
+      const undone = release.rendered.resources.filter(({ id }) => ids.includes(id))
+      return jobs.filter((job) => undone.some(({ component }) => component === job))
+    }
+    const same = await undoneIn({ rendered, description })
     // A job gets a new revision with each change of the service that it runs before, and may still have the same migrations.
-    const versions = [{ rendered, description }, current]
-    const [same = [], revised = []] = await Promise.all(versions.map((one) => undoneJobs(changeContext, one, releases)))
-    const undone = [...same, ...revised]
-    const names = jobs.filter(({ resource }) => undone.includes(resource)).map(({ component }) => component)
+    const names = [...new Set([...same, ...(await undoneIn(current))])]
     if (names.length === 0) return
     const remedy = `If one of them has damaged the data, remove it, and include ${names.join(', ')} in the next deploy.`
     const repeated = same.length > 0 ? 'all of them' : 'those that its version of the job still has'
