@@ -133,6 +133,10 @@ test('a rollback is not verified with a backup that lacks the migration of its r
   await deploy('corrected')
   expect(await rollBack()).toMatch(/not verified: db has the schema of release 2.* restart migrate`/)
   expect(place.read(rows)).toBe('rows migrated')
+  for (const command of ['verify', 'status'])
+    expect((await place.done([command])).stdout).toContain('has the schema of')
+  await place.done(['restart', 'migrate'])
+  await place.done(['verify', '--strict'])
 })
 
 test('a rollback over new code returns to the backup, and an undo warns of the newer data', async () => {

@@ -25,7 +25,9 @@ export async function backUpBeforeRerun(
     const { component } = backedUp
     const job = pending.find((one) => one.component === component && restarted.has(one.job.id))?.job
     if (job === undefined) continue
-    report(`${component} is backed up first: ${job.component} migrates its restored data.${stopNotice(backedUp)}`)
+    report(
+      `${component} is backed up first: ${job.component} runs the migrations of release ${running.number} on its restored data.${stopNotice(backedUp)}`,
+    )
     await backUpOrRefuse(context, {
       release,
       backedUp,
