@@ -1,7 +1,7 @@
 import { cpSync, globSync, rmSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { nodeFileTrace } from '@vercel/nft'
-import { type Plugin, rolldown } from 'rolldown'
+import { type OutputOptions, type Plugin, rolldown } from 'rolldown'
 import { readPageFiles } from '../../packages/dashboard/src/page-files.ts'
 import { version } from '../../packages/interfaces/src/version.ts'
 import { sourceCommit } from './source-commit.ts'
@@ -50,27 +50,37 @@ export async function bundlePrograms(options: {
     copy(path)
 }
 
-/** Bundles programs into `target/src/programs`, without the packages that cannot be bundled. */
+/**
+ * Bundles programs into `target/src/programs`, without the packages that cannot be bundled. The command shares no files with the
+ * other programs, because each combination of them would be one more file to load at its start.
+ */
 export async function writeBundle(programs: Readonly<Record<string, string>>, target: string) {
+  const { windlass, ...others } = programs
   const page = finishedPage()
-  await using bundle = await rolldown({
-    cwd: root,
-    input: programs,
-    platform: 'node',
-    external: unbundled.map((name) => new RegExp(`^${name}(/|$)`)),
-    preserveEntrySignatures: 'allow-extension',
-    logLevel: 'silent',
-    plugins: [page.plugin, writtenVersion],
-  })
-  const { output } = await bundle.write({
-    // From this directory, programs find their data at the same relative path as in the sources of their package.
-    dir: join(target, 'src/programs'),
-    entryFileNames: '[name].mjs',
-    chunkFileNames: '[name]-[hash].mjs',
-    comments: { legal: true, annotation: false, jsdoc: false },
-    codeSplitting: { groups: [startChunks(Object.values(programs))] },
-  })
-  return { output, modules: page.modules() }
+  const write = async (input: Record<string, string>, options: OutputOptions = {}) => {
+    await using bundle = await rolldown({
+      cwd: root,
+      input,
+      platform: 'node',
+      external: unbundled.map((name) => new RegExp(`^${name}(/|$)`)),
+      preserveEntrySignatures: 'allow-extension',
+      logLevel: 'silent',
+      plugins: [page.plugin, writtenVersion],
+    })
+    const { output } = await bundle.write({
+      // From this directory, programs find their data at the same relative path as in the sources of their package.
+      dir: join(target, 'src/programs'),
+      entryFileNames: '[name].mjs',
+      chunkFileNames: '[name]-[hash].mjs',
+      comments: { legal: true, annotation: false, jsdoc: false },
+      // One other character makes Node.js decode the whole file and keep it with two bytes per character.
+      minify: { compress: false, mangle: false, codegen: { removeWhitespace: false, asciiOnly: true } },
+      ...options,
+    })
+    return output
+  }
+  const ofCommand = windlass ? await write({ windlass }, { codeSplitting: { groups: [startChunks()] } }) : []
+  return { output: [...ofCommand, ...(await write(others))], modules: page.modules() }
 }
 
 const writtenVersion: Plugin = {

@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import type { CodeSplittingGroup, ModuleInfo } from 'rolldown'
+import type { CodeSplittingGroup } from 'rolldown'
 
 const root = join(import.meta.dirname, '../..')
 
@@ -18,26 +18,18 @@ const startModules = [
  * Puts the code of the most frequent commands into few files. The bundler would split it into hundreds, one for each
  * combination of commands, and Node.js would spend a fifth of a command's time on finding and linking them.
  *
- * Modules share a file if the same start modules and programs need them. So no program loads the code of another, and the
- * files import each other without cycles.
+ * Modules share a file if the same start modules need them, so the files import each other without cycles.
  */
-export function startChunks(programs: readonly string[]): CodeSplittingGroup {
-  const entries = programs.map((path) => join(root, path))
+export function startChunks(): CodeSplittingGroup {
   let ofStarts: readonly ReadonlySet<string>[] | undefined
-  let ofPrograms: readonly ReadonlySet<string>[] | undefined
   return {
     includeDependenciesRecursively: false,
     name(id, graph) {
       ofStarts ??= startModules.map((start) => reachedFrom(start, (one) => graph.getModuleInfo(one)?.importedIds ?? []))
-      ofPrograms ??= entries.map((entry) => reachedFrom(entry, (one) => allImportsOf(graph.getModuleInfo(one))))
-      if (entries.includes(id) || !ofStarts.some((modules) => modules.has(id))) return null
-      return `start-${[...ofStarts, ...ofPrograms].map((modules) => Number(modules.has(id))).join('')}`
+      if (graph.getModuleInfo(id)?.isEntry || !ofStarts.some((modules) => modules.has(id))) return null
+      return `start-${ofStarts.map((modules) => Number(modules.has(id))).join('')}`
     },
   }
-}
-
-function allImportsOf(module: ModuleInfo | null): readonly string[] {
-  return module ? [...module.importedIds, ...module.dynamicallyImportedIds] : []
 }
 
 function reachedFrom(start: string, importsOf: (id: string) => readonly string[]): ReadonlySet<string> {
