@@ -12,14 +12,14 @@ import { phases, type Resource } from '../packages/target/src/resource.ts'
 import { runProgram } from './measure/run-program.ts'
 import { type Benchmark, programOf } from './measure/version.ts'
 
-/** `runProgram` turns the observation off, but a user waits for it. */
+/** This is the default. Given as `--observe`, it applies to a first deploy too. */
 const observationSeconds = 20
 const stackName = 'lucid-bench'
 const selected = new RegExp(process.env['COMPONENTS'] ?? '')
 const steps = [
-  { name: 'first deploy', command: 'deploy', release: '1', observedSeconds: 0 },
-  { name: 'update', command: 'deploy', release: '2', observedSeconds: observationSeconds },
-  { name: 'rollback', command: 'rollback', release: '1', observedSeconds: observationSeconds },
+  { name: 'first deploy', command: 'deploy', release: '1' },
+  { name: 'update', command: 'deploy', release: '2' },
+  { name: 'rollback', command: 'rollback', release: '1' },
 ]
 
 const kubectl = (...args: readonly string[]) => runProgram({ command: 'kubectl', args })
@@ -35,7 +35,7 @@ export const measure: Benchmark = async ({ version, directory }) => {
   const scripted = `${namespace}-kubectl`
   const figures: Record<string, number> = {}
   try {
-    for (const { name, command, release, observedSeconds } of steps) {
+    for (const { name, command, release } of steps) {
       await writeFile(file, await stackText(context, namespace, release))
       const resources = await resourcesOf(file, await stackText(context, scripted, release))
       const runs = [
@@ -47,7 +47,7 @@ export const measure: Benchmark = async ({ version, directory }) => {
       const [seconds, scriptSeconds] = await Promise.all(runs)
       figures[`${name}, windlass, s`] = seconds
       figures[`${name}, kubectl, s`] = scriptSeconds
-      figures[`${name}, ratio without the observation period`] = (seconds - observedSeconds) / scriptSeconds
+      figures[`${name}, ratio without the observation period`] = (seconds - observationSeconds) / scriptSeconds
     }
     return { ...figures, 'health check, s': await windlass('health') }
   } finally {
