@@ -139,7 +139,10 @@ export class ObservedRun {
       const seconds = Math.ceil(Math.max(...open.map((one) => this.#replicas.leftMs(one))) / 1000)
       const reason = `${namesOf(open)} must stay up for ${seconds} s more`
       emit({ type: 'operation-progress', ...this.#event(operation), verdict: { state: 'waiting', reason } })
-      await clock.sleep({ ms: lookMs, signal })
+      const dueInMs = Math.max(...open.map((one) => one.toMs + this.#replicas.leftMs(one))) - clock.nowMs()
+      const isLastWait = dueInMs > 0 && dueInMs <= lookMs
+      await clock.sleep({ ms: isLastWait ? dueInMs : lookMs, signal })
+      if (isLastWait) await this.#look()
     }
   }
 
