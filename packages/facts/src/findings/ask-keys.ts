@@ -24,6 +24,7 @@ export interface KeyReport {
 export interface StoppedVoter extends Pick<ObservedChain, 'component' | 'resource' | 'spec'> {
   readonly replica: string
   readonly id: string
+  readonly network: string | undefined
   readonly stoppedAtMs: number
 }
 
@@ -58,12 +59,12 @@ export async function askValidatorKeys(context: KeyQueryContext): Promise<KeyRep
 /** Reads the key of a stopped validator, whose missed blocks the chain keeps counting. */
 async function askStoppedKey(
   context: KeyQueryContext,
-  { replica, id, stoppedAtMs, ...place }: StoppedVoter,
+  { replica, id, network, stoppedAtMs, ...place }: StoppedVoter,
 ): Promise<KeyReport> {
   const { component } = place
   const chain = { ...place, facts: { atMs: context.clock.nowMs(), nodes: [] } }
   // The reference comes first, because it is certain to be on the stopped node's network.
-  const witness = (await findReferenceWitness(context, chain)) ?? findStackWitness(context, chain)
+  const witness = (await findReferenceWitness(context, chain)) ?? findStackWitness(context, chain, network)
   if (witness === undefined) return { keys: [], unreadable: [component] }
   const { node, head, voters } = witness
   const hasPower = voters?.some((voter) => voter.id === id)
@@ -109,7 +110,8 @@ async function askCometBftKeys(context: KeyQueryContext, chain: ObservedChain): 
     const id = node.state === 'answers' ? node.status.custom?.id : before?.[node.name]?.id
     if (id !== undefined) replicaByKey.set(id, node.name)
   }
-  const witness = findStackWitness(context, chain) ?? (await findReferenceWitness(context, chain))
+  const [recordedNetwork] = facts.nodes.flatMap(({ name }) => before?.[name]?.network ?? [])
+  const witness = findStackWitness(context, chain, recordedNetwork) ?? (await findReferenceWitness(context, chain))
   const expectedVoters = [...replicaByKey].filter(([, replica = '']) => spec.custom?.signs || before?.[replica]?.power)
   if (witness === undefined)
     return { keys: [], unreadable: publicKeys.length + expectedVoters.length > 0 ? [component] : [] }

@@ -25,11 +25,15 @@ const networkOf = ({ facts }: ObservedChain) => answeringNodes(facts)[0]?.status
 /**
  * Returns the highest node of the stack that follows the chain's network. It may belong to another component, such as a
  * sentry, because a node that is behind knows only the past. Returns `undefined` if the network is ambiguous.
+ * `recordedNetwork` applies while none of the chain's own nodes answers.
  */
-export function findStackWitness(context: WitnessContext, chain: ObservedChain): Witness | undefined {
-  const related = context.chains.filter(
-    (one) => isCometBft(one.spec) && networkOf(one) === (networkOf(chain) ?? networkOf(one)),
-  )
+export function findStackWitness(
+  context: WitnessContext,
+  chain: ObservedChain,
+  recordedNetwork: string | undefined,
+): Witness | undefined {
+  const own = networkOf(chain) ?? recordedNetwork
+  const related = context.chains.filter((one) => isCometBft(one.spec) && (own === undefined || networkOf(one) === own))
   const witnesses = related.flatMap(({ component, spec, facts }) =>
     answeringNodes(facts)
       .filter((node) => phaseOf(node, { facts, spec }) === 'following')

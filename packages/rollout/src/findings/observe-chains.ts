@@ -36,11 +36,11 @@ export function stoppedVoters(
     if (!spec || !isCometBft(spec) || (spec.custom?.signs === false && !spec.custom.remoteSigner)) return []
     const { stopped = [] } = observation.resources.find(({ id }) => id === resource) ?? {}
     return stopped.flatMap(({ name: replica, readiness }) => {
-      const id = recorded[replica]?.id
+      const { id, network } = recorded[replica] ?? {}
       // The record of a `key-guard` outlasts a start that has failed.
       const stop = stops.find(({ name, by }) => name === replica && by !== 'key-guard')
       const stoppedAtMs = Math.min(readiness.sinceMs, stop?.endedByMs ?? readiness.sinceMs)
-      return id === undefined ? [] : { component, resource, spec, replica, id, stoppedAtMs }
+      return id === undefined ? [] : { component, resource, spec, replica, id, network, stoppedAtMs }
     })
   })
 }
