@@ -229,7 +229,7 @@ automountServiceAccountToken: false
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: anomaly-detection-redis-config-df8b6935
+  name: anomaly-detection-redis-config-eb96cbf2
   namespace: blockchain-anomaly-detection
   labels:
     app.kubernetes.io/name: redis
@@ -255,10 +255,15 @@ data:
     done
     export REDISCLI_AUTH
     query() { timeout 3 redis-cli -h 127.0.0.1 -p "$@"; }
-    [ "$(query "$1" ping)" = PONG ]
+    fail() {
+      echo "$1"
+      exit 1
+    }
+    reply=$(query "$1" ping) || fail "port $1 does not answer PING within 3 s"
+    [ "$reply" = PONG ] || fail "port $1 answers PING with: $reply"
     [ $# -gt 1 ] || exit 0
-    query "$2" ping | grep -qE '^(PONG|NOAUTH)'
-    query "$WINDLASS_REDIS_PORT" role | grep -qxE 'master|connected'
+    query "$2" ping | grep -qE '^(PONG|NOAUTH)' || fail 'the proxy reaches no master'
+    query "$WINDLASS_REDIS_PORT" role | grep -qxE 'master|connected' || fail 'this replica is not in sync with the master'
   start-redis: |
     set -eu
     umask 077
@@ -927,7 +932,7 @@ spec:
           sizeLimit: 256Mi
       - name: config
         configMap:
-          name: anomaly-detection-redis-config-df8b6935
+          name: anomaly-detection-redis-config-eb96cbf2
       - name: secrets
         projected:
           defaultMode: 288

@@ -10,7 +10,12 @@ done
 export REDISCLI_AUTH
 # The probe's own timeout ends only this shell. While a child holds its output, containerd reports nothing, and the pod stays ready.
 query() { timeout 3 redis-cli -h 127.0.0.1 -p "$@"; }
-[ "$(query "$1" ping)" = PONG ]
+fail() {
+  echo "$1"
+  exit 1
+}
+reply=$(query "$1" ping) || fail "port $1 does not answer PING within 3 s"
+[ "$reply" = PONG ] || fail "port $1 answers PING with: $reply"
 [ $# -gt 1 ] || exit 0
-query "$2" ping | grep -qE '^(PONG|NOAUTH)'
-query "$WINDLASS_REDIS_PORT" role | grep -qxE 'master|connected'
+query "$2" ping | grep -qE '^(PONG|NOAUTH)' || fail 'the proxy reaches no master'
+query "$WINDLASS_REDIS_PORT" role | grep -qxE 'master|connected' || fail 'this replica is not in sync with the master'
