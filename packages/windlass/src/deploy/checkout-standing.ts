@@ -1,4 +1,3 @@
-import { CodedError } from '@windlass/errors/coded-error'
 import type { CommandWords } from '@windlass/rollout/advice'
 import { readHistory } from '@windlass/rollout/history'
 import { runsJob } from '@windlass/rollout/job-runs'
@@ -9,8 +8,7 @@ import { takenBackWarnings } from '@windlass/rollout/taken-back'
 import type { CommandContext } from '../command.ts'
 import { type CommitRelation, relationOfCommit } from '../load/git-commit.ts'
 import type { Running } from '../load/running-release.ts'
-import { askOrContinue } from '../operate/agrees.ts'
-import { sayWarningLines } from './loss-warnings.ts'
+import { confirmRisk } from './confirm-risk.ts'
 
 /** Says where the commit of the running release lies, seen from this checkout. */
 export interface CheckoutStanding {
@@ -60,10 +58,8 @@ export function confirmOlderCheckout(
     const effect = migrations.length > 0 ? `, and runs this checkout's ${migrations.join(', ')} on the newer data` : ''
     const warning = `${lacking} This deploy undoes its changes${effect}. Run \`git pull\` first. To go back on purpose, use \`${deploy.words.windlass('rollback')}\`, which repeats no migration.`
     if (isDryRun) return say(warning)
-    sayWarningLines([warning], context)
-    const answer = await askOrContinue('Deploy this checkout anyway? [y/N]', deploy.yes, context)
-    if (answer !== undefined && !/^y(es)?$/.test(answer))
-      throw new CodedError('WINDLASS_DECLINED', 'Nothing was changed.', { hint: 'Run `git pull`, and deploy again.' })
+    const remedy = 'Run `git pull`, and deploy again.'
+    await confirmRisk({ warning, question: 'Deploy this checkout anyway?', remedy }, deploy.yes, context)
   }
 }
 

@@ -1,11 +1,9 @@
-import { CodedError } from '@windlass/errors/coded-error'
 import { runsJob } from '@windlass/rollout/job-runs'
 import type { Preparation } from '@windlass/rollout/release-context'
 import { undoneJobs } from '@windlass/rollout/restored-jobs'
 import type { DescribedRelease } from '@windlass/target/holders-of'
 import type { CommandContext } from '../command.ts'
-import { askOrContinue } from '../operate/agrees.ts'
-import { sayWarningLines } from './loss-warnings.ts'
+import { confirmRisk } from './confirm-risk.ts'
 
 /**
  * Warns before a release runs a job whose migrations a restore has taken back, and asks in a terminal. One of them may have been the
@@ -31,9 +29,6 @@ export function confirmRepeatedMigrations(yes: boolean, context: CommandContext)
     const repeated = same.length > 0 ? 'all of them' : 'those that its version of the job still has'
     const warning = `A restore has taken back migrations of ${names.join(', ')}. This release repeats ${repeated}. ${remedy}`
     if (isDryRun) return say(warning)
-    sayWarningLines([warning], context)
-    const answer = await askOrContinue('Migrate the restored data? [y/N]', yes, context)
-    if (answer !== undefined && !/^y(es)?$/.test(answer))
-      throw new CodedError('WINDLASS_DECLINED', 'Nothing was changed.', { hint: remedy })
+    await confirmRisk({ warning, question: 'Migrate the restored data?', remedy }, yes, context)
   }
 }
