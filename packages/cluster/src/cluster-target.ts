@@ -37,6 +37,7 @@ import { drainingPods } from './pods/draining-pods.ts'
 import { killedPods } from './pods/killed-pods.ts'
 import { runningPods } from './pods/pod-claims.ts'
 import { missingImageOf } from './pods/pull-image.ts'
+import { unseenVotes } from './pods/unseen-votes.ts'
 import { Explainer } from './readiness/explainer.ts'
 import type { PodLimits } from './readiness/object-index.ts'
 import { probePod } from './readiness/probe-pod.ts'
@@ -174,6 +175,7 @@ export function createClusterTarget(options: ClusterTargetOptions): ClusterTarge
     lacksClassOf: (object, signal) => lacksClassOf(scope, object, signal),
     probeReplica: (replica) => probePod(scope, caller, replica),
     drainingPods: (signal) => drainingPods(scope, signal),
+    unseenVotes: unseenVotes(scope),
     watchKills: (signal) => killedPods(scope, informers, signal),
     apply,
     volumes: clusterVolumes({

@@ -52,6 +52,9 @@ export function whyPodsAreHeld(body: unknown): string | undefined {
   return partition > 0 ? `has the partition ${partition}: its pods with a lower number` : undefined
 }
 
+/** In the command of a container with `lastVote`, the path of the vote follows this word. */
+export const voteGuardName = 'guard-last-vote'
+
 /** Whether the replicas of a resource have `lastVote`, on either target. */
 export function guardsVote({ id, body }: Resource): boolean {
   if (Object(body).lastVote !== undefined) return true

@@ -74,8 +74,8 @@ export interface Target extends Caller, ReleaseQueries {
   /** The running containers of the compose services of the release that Windlass has not started; `undefined` if unknown. */
   secondInstances?: () => readonly { readonly service: string; readonly container: string }[] | undefined
 
-  /** The replicas whose `lastVote` guards nothing. Omitted by targets whose files cannot be read from here. */
-  unseenVotes?(): readonly UnseenVote[]
+  /** Finds those of these replicas whose `lastVote` guards nothing. */
+  unseenVotes?(voters: readonly string[], signal: AbortSignal): Promise<readonly UnseenVote[]>
 
   /** The validators of Ethereum that can be seen from here, those of other stacks included. */
   signers?(signal: AbortSignal): Promise<SignerSearch>

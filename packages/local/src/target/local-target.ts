@@ -256,7 +256,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
       findMissingPrograms(resource, { home, path: inherited['PATH'], code: prepared?.codeOptions, clients }),
     findKeys,
     findVoters: (claim) => findVoters(home, claim),
-    unseenVotes: () => unseenVotes(home),
+    unseenVotes: async (voters) => unseenVotes(home).filter(({ replica }) => voters.includes(replica)),
     secondInstances: () => ifReadable(() => secondInstances(home)),
     signers: async () => ({ signers: findSigners(home.root) }),
     differOnlyInPrograms,

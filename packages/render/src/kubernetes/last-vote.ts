@@ -3,6 +3,7 @@ import { CodedError } from '@windlass/errors/coded-error'
 import { isInMount } from '@windlass/interfaces/container-settings'
 import { omitEmpty } from '@windlass/interfaces/omit-empty'
 import type { Stack } from '@windlass/stack/stack'
+import { voteGuardName } from '@windlass/target/object-traits'
 import type { IStatefulSet } from 'kubernetes-models/apps/v1'
 import type { IVolumeMount } from 'kubernetes-models/v1'
 import type { KubernetesObject } from '../object/object.ts'
@@ -56,7 +57,7 @@ export function guardingVote<Set extends object>(
       'Set it to the entry point of the image, so that the vote can be checked before each start.',
     )
   const paths = [path, `${recordMount.mountPath}/highest`]
-  container.command = ['sh', '-c', scriptText('guard-last-vote'), 'guard-last-vote', ...paths, ...container.command]
+  container.command = ['sh', '-c', scriptText('guard-last-vote'), voteGuardName, ...paths, ...container.command]
   container.volumeMounts?.push(recordMount)
   container.terminationMessagePolicy = 'FallbackToLogsOnError'
   spec.volumeClaimTemplates ??= []

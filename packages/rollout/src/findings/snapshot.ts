@@ -4,6 +4,7 @@ import { askValidatorKeys, type KeyReport } from '@windlass/facts/ask-keys'
 import { withDeadline } from '@windlass/facts/clock'
 import type { Unverified } from '@windlass/facts/gate-state'
 import { observeRunningChains } from '@windlass/facts/running-chains'
+import { powerOf } from '@windlass/facts/voting-power'
 import type { Observation } from '@windlass/target/observation'
 import type { Survey, SurveyPart } from '@windlass/target/survey'
 import type { LeaseHolder, UnseenVote } from '@windlass/target/target'
@@ -189,8 +190,14 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
       ? ask('witnesses', (asked) => askForeignVoteFindings(asked, chains))
       : undefined,
   )
+  const unseenVotes = running.then((chains = []) => {
+    const voters = chains.flatMap(({ facts }) => facts.nodes.filter(powerOf)).map(({ name }) => name)
+    return voters.length > 0
+      ? attempt('the last votes', async (limited) => target.unseenVotes?.(voters, limited))
+      : undefined
+  })
   // An abort rejects all parts, and only the first of them is awaited then.
-  for (const part of [routes, named, followers, foreignVotes]) part?.catch(() => undefined)
+  for (const part of [routes, named, followers, foreignVotes, unseenVotes]) part?.catch(() => undefined)
   const askKeys = async () => {
     const [found = [], baseline] = await Promise.all([running, recorded])
     const chains = found.map((chain) => ({ before: baseline?.nodes, ...chain }))
@@ -258,7 +265,7 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
     monitors: detectors?.monitors.length ? detectors.monitors : undefined,
     versions: await named,
     validators,
-    unseenVotes: observation && chains?.length ? target.unseenVotes?.() : undefined,
+    unseenVotes: await unseenVotes,
     survey,
     baseline,
     holder,
