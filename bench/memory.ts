@@ -1,6 +1,6 @@
 /**
- * Memory of a node and of the detector after each tenth of `BLOCKS` blocks. The programs are those of `npm start`, with about four
- * transfers in a block. Their clocks run `SPEED` times as fast, because the rules allow at most ten blocks a second.
+ * Memory of a node and of the detector after each tenth of `BLOCKS` blocks. The programs are those of `npm start`.
+ * Their clocks run `SPEED` times as fast, because the rules allow at most ten blocks a second.
  */
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -18,7 +18,7 @@ const consensus = {
   minimumDifficultyHexDigits: 1,
   developmentAccounts: 10,
 }
-const transfersPerSecond = (4 * speed) / consensus.blockTimeSeconds
+const transfersPerSecond = Number(process.env['TRANSFERS_PER_SECOND'] ?? 80)
 
 type Options = Parameters<Benchmark>[0]
 
