@@ -18,7 +18,7 @@ const consensus = {
   minimumDifficultyHexDigits: 1,
   developmentAccounts: 10,
 }
-const transfersPerSecond = Number(process.env['TRANSFERS_PER_SECOND'] ?? 80)
+const transfersPerSecond = Number(process.env['TRANSFERS_PER_SECOND'] ?? 30)
 
 type Options = Parameters<Benchmark>[0]
 
