@@ -20,6 +20,7 @@ const followedAlertSchema = z.object({
   source: z.string().optional(),
   blockHash: z.string(),
   height: z.number(),
+  blockTimeSeconds: z.number().optional(),
   /** Each condition of a view or a balance, with the block of its recovery. */
   conditions: z.record(z.string(), z.object({ blockHash: z.string(), atMs: z.number() }).nullable()),
   /** Whether the alert reports nothing but these conditions. */

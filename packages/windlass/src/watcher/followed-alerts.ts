@@ -36,7 +36,7 @@ export class FollowedAlerts {
     const isOnlyConditions = alerts.every(
       ({ detector, conditions = [], matches = [] }) => detector === 'monitor' && matches.length <= conditions.length,
     )
-    const added = alerts.flatMap(({ hash, source, blockHash, blockNumber, summary, conditions = [] }) => {
+    const added = alerts.flatMap(({ hash, source, blockHash, blockNumber, timestamp, summary, conditions = [] }) => {
       if (!blockHash) return []
       return {
         message: { id, atMs, severity, title, alert },
@@ -44,6 +44,7 @@ export class FollowedAlerts {
         source,
         blockHash,
         height: summary?.blocks?.to ?? Number(blockNumber),
+        blockTimeSeconds: timestamp,
         conditions: Object.fromEntries(conditions.map((condition) => [condition, null])),
         isOnlyConditions,
         isAlone: alert?.matches === 1,
@@ -100,11 +101,11 @@ export class FollowedAlerts {
   /** Announces the recoveries among the entries of a detector's list, for the alerts before them. */
   recover(listed: readonly ListedAlert[], nowMs: number): void {
     for (const entry of listed) {
-      const { recovery, blockHash, blockNumber, explanation } = entry
+      const { recovery, blockHash, explanation } = entry
       if (recovery === undefined || !blockHash) continue
       const ended = this.#all.filter(
-        ({ source, height, conditions }) =>
-          conditions[recovery.condition] === null && source === entry.source && height < Number(blockNumber),
+        (alert) =>
+          alert.conditions[recovery.condition] === null && alert.source === entry.source && isBefore(alert, entry),
       )
       for (const { conditions } of ended) conditions[recovery.condition] = { blockHash, atMs: nowMs }
       for (const [{ message, isOnlyConditions }] of byMessage(ended)) {
@@ -134,6 +135,12 @@ export class FollowedAlerts {
       alert: alert && { ...alert, matches: 0 },
     })
   }
+}
+
+/** Compares two blocks by height and by time, because heights start again when a chain is reset. */
+function isBefore(alert: FollowedAlert, { timestamp, blockNumber }: ListedAlert): boolean {
+  const { height, blockTimeSeconds = timestamp } = alert
+  return height < Number(blockNumber) && blockTimeSeconds <= timestamp
 }
 
 function hasOpenCondition({ conditions }: FollowedAlert): boolean {
