@@ -17,6 +17,7 @@ Look     status    what runs, what is wrong, and what helps
          history   what each release changed
          exec      run a command beside a program
 Protect  backup    save the data; also restore
+         scan      look for attacks, and try your monitors
 
 All commands: windlass help all
 `
