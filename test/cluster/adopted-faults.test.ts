@@ -52,13 +52,13 @@ describe('adopted objects', { tags: 'rare' }, () => {
     spec: { selector: { app }, ports: [{ port: 80, targetPort }] },
   })
   /** The container with the name `broken` crashes at its next start. */
-  const writeTree = (broken: string) => {
+  const writeTree = (broken: string, ports = { right: 8080, wrong: 8081 }) => {
     const run = { securityContext, restartPolicy: 'Never', containers: [container('main', 'console.log("reported")')] }
     const objects = [
       { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'settings' }, data: { BROKEN: broken } },
       workload('StatefulSet', 'store', { initContainers: [{ ...listening('proxy', 9090), restartPolicy: 'Always' }] }),
-      service('right', 'store', 8080),
-      service('wrong-port', 'store', 8081),
+      service('right', 'store', ports.right),
+      service('wrong-port', 'store', ports.wrong),
       service('wrong-selector', 'stor', 8080),
       {
         apiVersion: 'batch/v1',
@@ -86,6 +86,15 @@ describe('adopted objects', { tags: 'rare' }, () => {
     expect(stdout).toContain('Service wrong-port reaches no pod: port 8081 of store-0 took no connection')
     expect(stdout).toContain('Service wrong-selector reaches no pod: port 80 leads to no ready pod')
     expect(stdout).not.toContain('Service right')
+  })
+
+  test('a release is rolled back if it breaks a Service, but not for one that was broken before', async () => {
+    writeTree('none', { right: 8080, wrong: 8082 })
+    await place.ends(0, 'deploy', '--observe', '1')
+    writeTree('none', { right: 80, wrong: 8082 })
+    const { stdout, stderr } = await place.ends(1, 'deploy', '--observe', '1')
+    expect(stdout + stderr).toContain('Service right reaches no pod')
+    expect(String(kubectl('get', 'service/right', '-o', 'jsonpath={..targetPort}'))).toBe('8080')
   })
 
   test('the logs of a CronJob include a manual run', async () => {

@@ -18,6 +18,7 @@ import { isJob, NewReplicas, ranAt } from './new-replicas.ts'
 import { ObservedRun } from './observed-run.ts'
 import { unknownState } from './open-checks/open-checks.ts'
 import { missingImageFailure } from './scheduled-images.ts'
+import { brokenServiceFailure, servicesAtRisk } from './service-gate.ts'
 import { rolledBackFromMs, stoppedValidators, unusedChanges } from './unused-changes.ts'
 import { crashedMeanwhile } from './warning-signs.ts'
 
@@ -79,6 +80,10 @@ async function runGated(
   }
   using followers = new FollowerGate(options)
   await followers.start()
+  const services =
+    isObserved(options) && options.plan.ends !== 'applied'
+      ? await servicesAtRisk(options, options.release?.description)
+      : []
   using killed = new KilledReplicas(options)
   const observed = { observeMs: observeMsOf(options), cutShort: options.observe?.cutShort }
   const ran = isObserved(options)
@@ -97,7 +102,9 @@ async function runGated(
   try {
     // A rollback has failed its command already, and must not be reported as incomplete.
     const failure =
-      options.stage !== 'rollback' && (await duplicateVoteFailure(options, options.plan, options.before.atMs))
+      options.stage !== 'rollback' &&
+      ((await duplicateVoteFailure(options, options.plan, options.before.atMs)) ??
+        (await brokenServiceFailure(options, services)))
     if (failure) return { ran: { state: 'failed', failure }, unverified: [] }
     const after = await options.target.observe({ isQuick: options.plan.ends === 'applied', signal: options.signal })
     return { ran, after, unverified: [...found, ...(await lastMeasurements(options, after, killed))] }
