@@ -73,6 +73,9 @@ function cacheReference(path: Path, cache: string | undefined): readonly Referen
 /** Kafka and Redis can also be containers that the description sets up itself, as it must on one machine. */
 const ownPrograms = ['service', 'database'] as const
 
+export const adoptedImageHint =
+  'Charts and manifests take their images from their own files: write the new tag into the values or the manifest, and run `windlass deploy`.'
+
 /** An image that a component names. */
 export interface NamedImage {
   /** The path relative to the component: `image`, `exporter.image`, `pod.sidecars.proxy.image`. */

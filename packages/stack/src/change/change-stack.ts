@@ -2,6 +2,7 @@ import { CodedError } from '@windlass/errors/coded-error'
 import type { Component } from '../component.ts'
 import { valueAt } from '../path.ts'
 import { unknownComponent } from '../problem.ts'
+import { adoptedImageHint } from '../references.ts'
 import { quorumOf } from '../replicas.ts'
 import { parseStack, type Stack } from '../stack.ts'
 import { editOf, type StackChange } from './change.ts'
@@ -27,6 +28,10 @@ export function changeStack(options: {
   const component = stack.components[change.component]
   if (component === undefined) throw unknownComponent(change.component, Object.keys(stack.components))
   if (change.kind === 'replicas') checkReplicas(change.component, component, change.replicas)
+  if (change.kind === 'image' && (component.kind === 'chart' || component.kind === 'manifests'))
+    throw new CodedError('STACK_INVALID', `${change.component} has no \`image\` of its own.`, {
+      hint: adoptedImageHint,
+    })
   const { operation, path, value } = editOf(change)
   const present = valueAt(component, path)
   const next = operation === 'put' ? value : [...(Array.isArray(present) ? present : []), value]

@@ -4,7 +4,7 @@ import { nameIn } from '../former-name.ts'
 import { resolveComponents } from '../load/resolve.ts'
 import { formatPath } from '../path.ts'
 import { invalidStack, unknownComponent } from '../problem.ts'
-import { imageRepository, imagesOf } from '../references.ts'
+import { adoptedImageHint, imageRepository, imagesOf } from '../references.ts'
 import type { Stack } from '../stack.ts'
 
 /** Replaces the components of a stack and checks the result like a file. Throws `STACK_INVALID` if it is invalid. */
@@ -89,7 +89,7 @@ export function pinImages(options: {
   const images = references.flatMap((reference) => {
     const repository = imageRepository(reference)
     const replaced = named.filter((image) => imageRepository(image) === repository)
-    if (replaced.length === 0) throw unusedImage(repository, stack.environment)
+    if (replaced.length === 0) throw unusedImage(repository, stack)
     return replaced.map((image) => [image, reference] as const)
   })
   return withComponents({ stack, components: stack.components, images: Object.fromEntries(images), directory, exists })
@@ -100,9 +100,16 @@ function imagesIn({ components }: Stack): ReadonlySet<string> {
   return new Set(images.map(({ image }) => image))
 }
 
-function unusedImage(repository: string, environment: string): CodedError {
-  return new CodedError('STACK_IMAGE_UNUSED', `No component in environment ${environment} uses ${repository}.`, {
-    hint: 'Use an image from a repository in the stack file, or `windlass set image` for a different one.',
-    details: { repository, environment },
-  })
+function unusedImage(repository: string, { environment, components }: Stack): CodedError {
+  const hasObjects = Object.values(components).some(({ kind }) => kind === 'chart' || kind === 'manifests')
+  return new CodedError(
+    'STACK_IMAGE_UNUSED',
+    `No component in environment ${environment} has ${repository} as its \`image\`.`,
+    {
+      hint: hasObjects
+        ? adoptedImageHint
+        : 'Use an image from a repository in the stack file, or `windlass set image` for a different one.',
+      details: { repository, environment },
+    },
+  )
 }
