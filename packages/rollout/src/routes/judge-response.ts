@@ -20,7 +20,7 @@ export interface Judgement {
     | 'untaken'
     /** The request stays open, which the application may intend. */
     | 'silent'
-    /** The request stays open, although the route used to answer. */
+    /** The request stays open, although the route used to answer or its replicas do. */
     | 'hangs'
     /** The route cannot be judged from here. */
     | 'unseen'
@@ -34,6 +34,8 @@ export interface Judgement {
   /** Says why a replica was queried instead of the entry. */
   readonly detour?: string | undefined
   readonly defect?: RouteAnswer['defect']
+  /** Whether a request hangs only on its way through the entry. */
+  readonly isHeldByEntry?: true
   readonly isRateLimited?: true
   /** Whether a check passes only at the replicas, because the route that it used to take is gone. */
   readonly hasLostRoute?: true

@@ -94,10 +94,14 @@ async function judgeRoute(context: RouteContext, test: RoutedRequest, { resource
         ? { state: 'fails', facts: `${name} cannot be reached: ${reply.detail}` }
         : { state: 'unseen', facts: `${host} cannot be reached from here: ${reply.detail}` }
     case 'silent': {
-      // The application may keep such a request open, and the way to a cluster may be slow.
+      // The application may keep such a request open.
       const facts = `${name} gives ${reply.detail}`
+      const direct = await queryReplicas(context, test)
+      // The way to a cluster may be slow, so this fails no release.
+      if (!route.isLocal && direct?.length)
+        return { state: 'hangs', isHeldByEntry: true, facts: `${facts}, although its replicas answer directly` }
       if (!route.isLocal) return { state: 'silent', facts }
-      if ((await queryReplicas(context, test)) !== undefined) return { state: 'fails', facts }
+      if (direct !== undefined) return { state: 'fails', facts }
       return { state: check ? 'check-fails' : 'silent', facts }
     }
     case 'answer':

@@ -98,6 +98,19 @@ test('a release that breaks a route is rolled back', async () => {
   expect(await health()).toMatchObject({ state: 'healthy' })
 })
 
+test.each([
+  [500, 'rolled-back'],
+  [504, 'deployed'],
+])('a backend that answers %i for 45 s is %s', async (status, state) => {
+  let sinceMs: number | undefined
+  const { upgrade, clock } = await behindEntry((version) => {
+    if (version === 1) return answer(200)
+    sinceMs ??= clock.nowMs()
+    return answer(clock.nowMs() - sinceMs < 45_000 ? status : 200)
+  })
+  expect(await upgrade()).toMatchObject({ state })
+})
+
 test('a route that was broken before rolls nothing back, not even through a workflow', async () => {
   const { upgrade, health } = await behindEntry(() => answer(502))
   expect(await upgrade()).toMatchObject({ state: 'deployed', verdict: { outcome: 'not-verified' } })
@@ -110,9 +123,17 @@ test.each([
   ['not-verified', 'unhealthy', answer(200)],
   ['verified', 'healthy', silence],
 ])('a release whose route hangs is %s and %s after %j', async (outcome, state, before) => {
-  const { upgrade, health } = await behindEntry((version) => (version === 1 ? before : silence))
+  const { upgrade, health } = await behindEntry((version) => (version === 1 ? before : silence), {
+    askReplicas: () => new Promise(() => {}),
+  })
   expect(await upgrade()).toMatchObject({ state: 'deployed', verdict: { outcome } })
   expect(stateWithoutExternal(await health())).toBe(state)
+})
+
+test('a route that has never answered is not verified if its replicas do', async () => {
+  const { first, health } = await behindEntry(() => silence)
+  expect(first).toMatchObject({ state: 'deployed', verdict: { outcome: 'not-verified' } })
+  expect(await health()).toMatchObject({ state: 'unhealthy' })
 })
 
 test('a route that begins to hang later is unhealthy, but no release is to blame', async () => {

@@ -32,6 +32,9 @@ export function prevailingResult(result: AskedRoute, results: readonly AskedRout
 
 /** Returns how long a route may take to work after a plan has completed. */
 export function patienceMs(asked: AskedRoute, before: AskedRoute | undefined, reach: ChangeReach): number {
+  // A backend that sends this error itself has started, and the entry reaches it. Only what it calls may still be starting.
+  const isOwnError = asked.status === 500 && asked.state !== 'fails' && isFault(asked, before)
+  if (isOwnError && reach.unprobed(asked).every((name) => asked.backends.includes(name))) return 30_000
   // The controller of a cluster may have to reprogram a load balancer.
   if (asked.route?.isLocal === false) return 60_000
   if (!isFault(asked, before)) return 15_000
