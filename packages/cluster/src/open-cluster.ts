@@ -8,6 +8,7 @@ import type { GoLiveOptions } from './checks/go-live/run-go-live.ts'
 import type { PreflightOptions } from './checks/preflight/run-preflight.ts'
 import { type ClusterTarget, createClusterTarget } from './cluster-target.ts'
 import type { ContainerCommand } from './pods/call/run-command.ts'
+import { hasPods, type PodSelection } from './pods/has-pods.ts'
 import type { PodLimits } from './readiness/object-index.ts'
 
 /** What commands ask a cluster besides the state of a release. */
@@ -20,6 +21,8 @@ export interface ClusterQuestions {
   capabilities(signal: AbortSignal): Promise<Capabilities>
   architectures(signal: AbortSignal): Promise<Architectures>
   changedSecrets(signal: AbortSignal): Promise<readonly ChangedSecret[]>
+  /** See `hasPods`. */
+  hasPods(selection: PodSelection, signal: AbortSignal): Promise<boolean | undefined>
   /** See `runPreflight`. */
   preflight(options: Omit<PreflightOptions, 'scope'>): Promise<readonly CheckResult[]>
   /** See `runGoLive`. */
@@ -58,6 +61,7 @@ export async function openCluster({ namespace, stack, limits, ...access }: Clust
       apiRequests: () => connection.requests,
       capabilities: (signal) => readCapabilities(connection, signal),
       changedSecrets: (signal) => changedSecrets(scope, signal),
+      hasPods: (selection, signal) => hasPods(scope, selection, signal),
       async architectures(signal) {
         const { readArchitectures } = await import('./architectures.ts')
         return readArchitectures(scope, signal)

@@ -11,6 +11,7 @@ import { objectClaims } from '@windlass/target/object-claims'
 import { isMadeByWindlass } from '@windlass/target/object-traits'
 import type { Rendered } from '@windlass/target/resource'
 import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
+import { checkControllerPods } from '../deploy/check-controller-pods.ts'
 import { withImages } from '../images/with-images.ts'
 import { readSourcesAt } from '../load/read-sources.ts'
 import { stackFileHere } from '../load/stack-file.ts'
@@ -79,6 +80,8 @@ const onCluster: RunChecks = async (described, { mirrors, thresholds }, context,
   // The check of the rights reports a history that the user may not read.
   const releases = await readRecentReleases({ records: target.records, signal }).catch(() => [])
   const rendered = await renderStack(await readSourcesAt(stack, target, signal))
+  // The checks report an API server that does not answer.
+  sayWarnings(await checkControllerPods({ stack, rendered }, target.place, signal).catch(() => []), context)
   const checks = await target.place.preflight({
     running: expectedRelease(releases)?.rendered,
     rendered,

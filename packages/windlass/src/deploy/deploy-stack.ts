@@ -19,12 +19,13 @@ import { helmRecordWarnings } from '../load/helm-records.ts'
 import { readSources } from '../load/read-sources.ts'
 import { readRunning } from '../load/running-release.ts'
 import { stackFileHere } from '../load/stack-file.ts'
-import { loadCurrentFile } from '../load/wanted-stack.ts'
+import { loadCurrentFile, sayWarnings } from '../load/wanted-stack.ts'
 import { procedureOf } from '../operate/procedure.ts'
 import { chooseReporter } from '../reporters/rollout/choose-reporter.ts'
 import type { RolloutReporter } from '../reporters/rollout/rollout-reporter.ts'
 import { secretVariables } from '../target/env-files.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
+import { checkControllerPods } from './check-controller-pods.ts'
 import { checkoutStanding, confirmOlderCheckout } from './checkout-standing.ts'
 import { keepClientDefaults } from './client-defaults.ts'
 import { fundingBeforeJobs } from './fund-before-jobs.ts'
@@ -107,6 +108,7 @@ export async function deployStack(options: DeployOptions): Promise<DeployResult>
   const outdated = running && flags.updateImages ? outdatedCaches(running) : []
   const updated = outdated.filter((name) => flags.component?.includes(name) ?? true)
   const rendered = await renderStack(stack, running && { ...running, updated }, latestRelease(releases))
+  sayWarnings(await checkControllerPods({ stack, rendered, running }, target.place, signal), context)
   let { meanwhile } = options
   const isWholeFile = intent.kind === 'deploy' && flags.component === undefined
   const unread =

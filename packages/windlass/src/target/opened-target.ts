@@ -45,7 +45,6 @@ export interface OpenedTarget extends Target, AsyncDisposable {
   /** Reads what others have put into the namespace, and the values of Secrets from their files. Only clusters have it. */
   readonly existing?: ClusterTarget['existing']
   readonly storedValues?: ClusterTarget['storedValues']
-  /** The validators in a cluster. */
   /** The namespace that the release runs in, and the checks of its cluster; only for clusters. */
   readonly place?: ClusterQuestions
   /** Number of requests so far; only for targets with an API server. */

@@ -1,5 +1,6 @@
 import { backupsIn, copiesIn } from '@windlass/stack/backups'
 import type { Component, ComponentOf } from '@windlass/stack/component'
+import { controllerPodsOf } from '@windlass/stack/controller-pods'
 import { moves } from '@windlass/stack/failover'
 import type { Stack } from '@windlass/stack/stack'
 import { chartServiceOf } from '../../object/chart-services.ts'
@@ -236,23 +237,16 @@ function throughMesh(stack: Stack, edges: readonly Edge[]): readonly Edge[] {
   )
 }
 
-/** Labels that the Helm chart of a controller sets on its pods. */
-const controllerLabels: Readonly<Record<ComponentOf<'ingress'>['controller']['kind'], ForeignPods['labels']>> = {
-  nginx: { 'app.kubernetes.io/name': 'ingress-nginx' },
-  traefik: { 'app.kubernetes.io/name': 'traefik' },
-}
-
 /** Port of the pods that cert-manager starts to prove that we control a host (HTTP-01). */
 const challengePort = 8089
 
 /** The controller may call the ports that routes lead to, and no other port of these components. */
 function ingressEdges(stack: Stack, name: string, ingress: ComponentOf<'ingress'>): readonly Edge[] {
-  const { kind, namespace, labels, addresses } = ingress.controller
+  const { kind, addresses } = ingress.controller
   const controller: ForeignPods = {
     kind: 'foreign',
     title: `${kind} of ${name}`,
-    namespace,
-    labels: labels ?? controllerLabels[kind],
+    ...controllerPodsOf(ingress),
   }
   const callers: readonly Caller[] = [
     controller,
