@@ -92,7 +92,7 @@ describe('adopted objects', { tags: 'rare' }, () => {
     writeTree('none', { right: 8080, wrong: 8082 })
     await place.ends(0, 'deploy', '--observe', '1')
     writeTree('none', { right: 80, wrong: 8082 })
-    const { stdout, stderr } = await place.ends(1, 'deploy', '--observe', '1')
+    const { stdout, stderr } = await place.ends(3, 'deploy', '--observe', '1')
     expect(stdout + stderr).toContain('Service right reaches no pod')
     expect(String(kubectl('get', 'service/right', '-o', 'jsonpath={..targetPort}'))).toBe('8080')
   })

@@ -69,7 +69,7 @@ test('a stop holds for workloads at zero, and ends for those that others have st
 
 /** A node that adds a block each second, and votes once at its start. */
 const node = `fs.writeFileSync('/data/vote', '{"height": 7}'); process.on('SIGTERM', process.exit)
-http.createServer(({ url }, reply) => reply.end(JSON.stringify({ height: Math.floor(Date.now() / 1000), hash: url, power: 10 }))).listen(8080)`
+http.createServer(({ url }, reply) => reply.end(JSON.stringify({ height: Math.floor(Date.now() / 1000), hash: url, power: 10, total: 100 }))).listen(8080)`
 
 const facts = { head: { get: '/', height: 'height' }, hash: { get: '/{height}', value: 'hash' } }
 
@@ -86,7 +86,8 @@ test('a node does not restart without its last vote', { tags: 'rare' }, async ()
   const plain = { ...chain, storage: { size: '1Gi' }, pod: { ...pod, command: ['node', '-e', node] } }
   await using place = await CommandPlace.make({ stack: { components: { node: plain } } })
   await place.ends(0, 'deploy')
-  const voter = { facts: { ...facts, power: { get: '/', value: 'power' } } }
+  const power = { get: '/', value: 'power' }
+  const voter = { facts: { ...facts, power, validators: { get: '/', value: 'total' } } }
   place.write({ node: { ...voter, lastVote: 'misspelt' } })
   await place.ends(0, 'deploy')
   await expect.poll(async () => (await place.run('health')).stdout).toContain('no vote was seen in /data/misspelt')
