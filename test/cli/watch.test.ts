@@ -35,6 +35,18 @@ test('up --watch deploys changed code, and ends when another command stops the r
   expect(await up.ended).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('another command has stopped') })
 })
 
+test('up --watch observes an edit until a newer one follows, and rolls back a crash', async () => {
+  const up = place.start(['up', '--watch', '--observe', '8', 'api.json'])
+  await up.line(/^healthy: release 1/)
+  const answers = (text: string) => expect.poll(() => answer()).toBe(text)
+  place.write('api.mjs', program('second'))
+  await answers('second')
+  place.write('api.mjs', `${program('third')}setTimeout(() => process.exit(1), 4000)`)
+  await up.line(/a new edit ended the wait|a newer edit follows/)
+  await up.line(/rolled back/i)
+  await answers('second')
+})
+
 test('a second stack gets free ports with one option, and keeps them', async () => {
   await place.done(['up', '--detach', 'api.json'])
   const beside = ['--home', 'beside']

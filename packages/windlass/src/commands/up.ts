@@ -140,10 +140,10 @@ export async function up(flags: UpFlags, context: CommandContext): Promise<Comma
     let hasNewerEdit = false
     while (hasNewerEdit || (await showUntilChanged(target, context, untilChanged)) === 'changed') {
       untilChanged = await watchCode()
-      using edit = nextEdit(await watchCode())
-      const watched = { ...context, verification: { ...context.verification, cutShort: edit.signal } }
-      terminal.stdout.write(`${(await deployChanges({ ...options, file }, target, watched)).join('\n')}\n`)
-      hasNewerEdit = edit.signal.aborted && !interruption.drain.aborted
+      using watched = untilNextEdit(target, context, untilChanged)
+      const lines = await deployChanges({ ...options, file }, watched.target, watched.context)
+      terminal.stdout.write(`${lines.join('\n')}\n`)
+      hasNewerEdit = watched.context.verification?.cutShort?.aborted === true && !interruption.drain.aborted
     }
     if (!interruption.drain.aborted) return { ...outcome, lines: ['another command has stopped the release'] }
   }
@@ -195,17 +195,41 @@ async function showUntilChanged(
   return isChanged && !interruption.drain.aborted ? 'changed' : 'ended'
 }
 
-/** A signal that aborts at the next edit. The files are watched until it is disposed of. */
-function nextEdit(
+/**
+ * Returns the target and the context for a deploy whose observation ends at the next edit. The files are watched anew for each
+ * release that is prepared, because that release includes the edits before it. Disposal ends the watch.
+ */
+function untilNextEdit(
+  target: OpenedTarget,
+  context: CommandContext,
   untilChanged: ((signal: AbortSignal) => Promise<void>) | undefined,
-): Disposable & { readonly signal: AbortSignal } {
-  const edited = new AbortController()
-  // If the files cannot be watched, the status that follows the deploy says so.
-  untilChanged?.(edited.signal).then(
-    () => edited.abort(),
-    () => undefined,
-  )
-  return { signal: edited.signal, [Symbol.dispose]: () => edited.abort() }
+): Disposable & { readonly target: OpenedTarget; readonly context: CommandContext } {
+  let watch = new AbortController()
+  let edited = new AbortController()
+  const prepare: OpenedTarget['prepare'] = async (rendered, options) => {
+    watch.abort()
+    const prepared = await target.prepare(rendered, options)
+    const edit = new AbortController()
+    edited = edit
+    watch = new AbortController()
+    // If the files cannot be watched, the status that follows the deploy says so.
+    untilChanged?.(watch.signal).then(
+      () => edit.abort(),
+      () => undefined,
+    )
+    return prepared
+  }
+  const verification = {
+    ...context.verification,
+    get cutShort() {
+      return edited.signal
+    },
+  }
+  return {
+    target: { ...target, prepare },
+    context: { ...context, verification },
+    [Symbol.dispose]: () => watch.abort(),
+  }
 }
 
 /** Deploys what has changed on disk. A file that is being edited may be wrong for a moment. */
