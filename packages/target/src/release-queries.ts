@@ -74,7 +74,7 @@ export interface RepeatedSetup extends Omit<LostSetup, 'isUnmounted'> {
 export interface InPlaceChanges {
   /** Whether the sources differ from those of the release. */
   readonly hasEdits: boolean
-  /** The folders of build output that may have been built from other sources. */
+  /** Names, for a message, the build folders and the files of jobs that may have been made from other sources. */
   readonly outputs: readonly string[]
 }
 

@@ -16,6 +16,7 @@ import { omittedPaths } from '../releases/list-sources.ts'
 import { processSetOf } from '../state/render-desired.ts'
 import type { PreparedRelease } from './prepared-release.ts'
 import { declaredVariables } from './secret-variables.ts'
+import { undoneJobFiles } from './undone-job-files.ts'
 
 /* Files beside programs that run in place, which no release holds. They are only reported, and never deployed or rolled back. */
 
@@ -78,7 +79,11 @@ export async function inPlaceChanges(root: string, resource: Resource, sinceMs: 
       // Output is right again once it was built after the sources of the release were back.
       return builtAtMs > sinceMs && (hasEdits || builtAtMs < newestMs([...tracked]))
     })
-  return { hasEdits, outputs: outputs.map((folder) => relative(rule.directory, folder)) }
+    .map((folder) => relative(rule.directory, folder))
+  const ofJobs = await undoneJobFiles(home, known, sinceMs)
+  if (ofJobs.length > 0)
+    outputs.push(`${listed(ofJobs)} (written by a job; name each under \`files\`, so that later rollbacks restore it)`)
+  return { hasEdits, outputs }
 }
 
 function sourcesIn(home: Home, rule: Manifest['rule']): readonly string[] {

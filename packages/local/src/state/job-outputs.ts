@@ -48,6 +48,16 @@ function setAside(file: string, reason: 'replaced' | 'rolled-back'): void {
   if (written && written !== onRecord) writeFileAtomic(`${file}.${reason}-${Date.now()}`, written, { durable: true })
 }
 
+/** Reads the time from the name of a copy that {@link setAside} has made. Returns NaN for any other name. */
+function setAsideAtMs(name: string): number {
+  return Number(/^outputs\.[a-z-]+-(\d+)$/.exec(name)?.[1])
+}
+
+/** Lists when the outputs of a job were set aside, which happens at the start of a run and in a rollback. */
+export function setAsideTimesMs({ dataDirectory }: Launch): readonly number[] {
+  return listFiles(dataDirectory).map(setAsideAtMs).filter(Number.isFinite)
+}
+
 /** Sets aside what a later version of a job has written. */
 export function leaveOutputsToRelease({ dataDirectory }: Pick<Launch, 'dataDirectory'>): void {
   mkdirSync(dataDirectory, { recursive: true, mode: 0o700 })
@@ -86,7 +96,7 @@ export function readOutputs(home: Home, id: string): string | null {
 export function readOutputsSince(home: Home, id: string, sinceMs: number): readonly string[] {
   const directory = dataDirectoryOf(home, id, 0)
   const replaced = listFiles(directory)
-    .filter((name) => Number(/^outputs\.[a-z-]+-(\d+)$/.exec(name)?.[1]) > sinceMs)
+    .filter((name) => setAsideAtMs(name) > sinceMs)
     .map((name) => readFileIfPresent(join(directory, name)))
   return [...replaced, readOutputs(home, id)].flatMap((text) => text || [])
 }

@@ -1,0 +1,38 @@
+import { expect, test } from 'vitest'
+import { Place } from '../support/harness/place.ts'
+
+const job = (address: string) => `const { writeFileSync } = require('node:fs')
+for (const file of ['address.json', 'cache.json', 'job.log']) writeFileSync(file, '"${address}"')
+writeFileSync(process.env.WINDLASS_OUTPUTS_FILE, 'address=${address}')`
+
+const server = `const address = require('./address.json')
+let visits = require('./visits.json')
+require('node:http').createServer((request, reply) => {
+  if (request.url === '/visit') require('node:fs').writeFileSync('visits.json', String(++visits))
+  reply.end(address)
+}).listen(process.env.WINDLASS_HTTP_PORT, '127.0.0.1')`
+
+test.each([
+  ['names', undefined, 'new', /not verified: web .*release: address\.json \(.*`files`/],
+  ['restores', ['web.cjs', 'address.json'], 'old', /^(?!.*not verified).*all gates passed/s],
+])('a rollback %s the file that a skipped job has written for a service', async (_, files, served, verdict) => {
+  await using place = await Place.make()
+  const visit = async () =>
+    (await fetch(`http://127.0.0.1:${place.ports.api}/visit`, { headers: { connection: 'close' } })).text()
+  const contracts = { kind: 'job', run: [process.execPath, 'job.cjs'], outputs: ['address'] }
+  const env = { ADDRESS: '$(contracts.address)' }
+  const web = { kind: 'service', run: [process.execPath, 'web.cjs'], ports: { http: place.ports.api }, env, files }
+  place.write('windlass.yaml', JSON.stringify({ name: 'dapp', components: { contracts, web } }))
+  place.write('.gitignore', '*.json\n')
+  place.write('visits.json', '0')
+  place.write('web.cjs', server)
+  place.write('job.cjs', job('old'))
+  await place.done(['up', '--detach'])
+  await visit()
+  place.write('job.cjs', job('new'))
+  await place.done(['deploy', '--yes'])
+
+  const { stdout, stderr } = await place.done(['rollback', '--observe', '1'])
+  expect(await visit()).toBe(served)
+  expect(stderr + stdout).toMatch(verdict)
+})
