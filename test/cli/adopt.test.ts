@@ -83,6 +83,16 @@ test('check names the file and the object of every problem, and quotes no secret
   expect(stdout).not.toContain('never-shown')
 })
 
+test.each(['package.json', 'foundry.toml'])(
+  'init points a project with %s to the template for programs',
+  async (name) => {
+    await write({ [name]: '{ "name": "dapp" }' })
+    const { stderr, exitCode } = await run('init', '--from', '.')
+    expect(exitCode).toBe(64)
+    expect(stderr).toMatch(/--from programs.*contracts\.md/s)
+  },
+)
+
 test('check warns of the pods that a rule would hit, and refuses a port that the nodes lack', async () => {
   const files = { kind: 'manifests', path: 'geth.yaml' }
   await write({ 'geth.yaml': geth, 'windlass.yaml': stackOf(files, { podSecurity: 'restricted', limits: true }) })

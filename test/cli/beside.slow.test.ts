@@ -55,6 +55,8 @@ describe('while a release runs in the background', () => {
     const account = privateKeyToAccount(sender.privateKey)
     expect(account.address, 'with a checksum').toBe(sender.address)
     expect(mnemonicToAccount(printed.mnemonic).address).toBe(sender.address)
+    const [held] = await createWalletClient({ transport: http(printed.rpc) }).getAddresses()
+    expect(printed).toMatchObject({ defaultSender: { address: held } })
     const chain = defineChain({ ...localhost, id: printed.chainId })
     const wallet = createWalletClient({ account, chain, transport: http(printed.rpc) })
     const hash = await wallet.sendTransaction({ to: receiver.address, value: 1n })

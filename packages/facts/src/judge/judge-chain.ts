@@ -114,7 +114,11 @@ export function judgeChain(options: ChainJudgement): GateReport {
       }
     if (!stall.isOfNetwork)
       return { state: scope.kind === 'network' ? 'pass' : 'fail', reason: describeStall(stall), facts }
-    const why = lackOfPower({ facts: progress.latest, spec }, []) ?? 'no node is at fault'
+    const mayMineOnDemand = spec.custom?.quorum === 'none' && stall.height === 0 && stall.nodes.length === 1
+    const otherwise = mayMineOnDemand
+      ? 'a development node must mine at intervals, as with `--block-time 1` for anvil or `mining: { interval: 1000 }` for Hardhat'
+      : 'no node is at fault'
+    const why = lackOfPower({ facts: progress.latest, spec }, []) ?? otherwise
     return { state: 'fail', reason: `${describeStall(stall)}; ${why}`, facts, excuse: 'stalled-network' }
   }
   if (scope.kind === 'network') return { ...judgeNetwork(progress, spec), facts }

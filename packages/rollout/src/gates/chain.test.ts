@@ -19,7 +19,7 @@ function judge(
     readonly hasGap?: boolean
   } = {},
 ) {
-  const gate = { ...spec, upgradeHeights: options.upgradeHeights ?? [] }
+  const gate = { ...spec, ...options.spec, upgradeHeights: options.upgradeHeights ?? [] }
   let progress: ChainProgress | undefined
   for (const facts of looks) {
     // Nothing changes until the next snapshot, but the gate looks at the nodes all the time.
@@ -212,6 +212,17 @@ describe('the chain gate', () => {
         'the network is stalled at height 100: no block for 40 s on any of the 3 nodes that answer; no node is at fault',
     })
     expect(judge(looks.slice(0, 1)).state).toBe('waiting')
+  })
+
+  it('suggests interval mining for a single custom node that has made no block', () => {
+    const requests = { head: { get: '/head', height: 'height' }, hash: { get: '/{height}', value: 'hash' } }
+    const alone = { ...spec, quorum: 1, minPeers: 0, custom: { requests, quorum: 'none' } } as const
+    const reasonAt = (height: number) => {
+      const looks = [0, second(120)].map((atMs) => recorded(atMs, [answering(0, { height, peers: 0 })]))
+      return judge(looks, { spec: alone, subjects: [0], scope: { kind: 'replicas', ordinals: [0], moved: [0] } }).reason
+    }
+    expect(reasonAt(0)).toContain('must mine at intervals')
+    expect(reasonAt(100)).toContain('no node is at fault')
   })
 
   it('blames nothing for the time in which it observed nothing, as after a suspension', () => {

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { dirname, join, relative, resolve } from 'node:path'
-import { CodedError } from '@windlass/errors/coded-error'
+import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { stackJsonSchema } from '@windlass/stack/json-schema'
 import type { DescribedSource } from '../adopt/describe-source.ts'
 import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
@@ -53,6 +53,11 @@ function pathsOf(source: string, { directory }: CommandContext): readonly string
   )
 }
 
+function holdsPrograms(folder: string): boolean {
+  const has = (name: string) => existsSync(join(folder, name))
+  return ['package.json', 'foundry.toml'].some(has) && !['Chart.yaml', 'kustomization.yaml'].some(has)
+}
+
 async function describePaths(
   paths: readonly string[],
   { file, namespace, release, values = [] }: InitFlags,
@@ -71,6 +76,16 @@ async function describePaths(
     release,
     values: values.map((one) => resolve(directory, one)),
     signal: interruption.drain,
+  }).catch((error: unknown) => {
+    const isUnreadable = isCodedError(error) && error.code === 'STACK_INVALID'
+    if (!isUnreadable || !paths.every(holdsPrograms)) throw error
+    throw new CodedError(
+      error.code,
+      'This folder holds programs, but no compose file or readable Kubernetes manifests.',
+      {
+        hint: 'Start with `windlass init --from programs`; docs/setup/contracts.md covers Hardhat and Foundry. If you have manifests, name their files with --from.',
+      },
+    )
   })
   const next = `See what would change with: windlass plan ${shellWord(file)} --env production`
   return { text, remarks: [...remarks, next] }

@@ -18,9 +18,14 @@ const mnemonicAccounts = [
   },
 ]
 
+interface WalletAccess extends ChainAccess {
+  /** The first account of `eth_accounts`, unless it is among `accounts`. Tools without a key of their own send from it. */
+  readonly defaultSender?: ChainAccess['accounts'][number] | undefined
+}
+
 /** Says how a wallet and a browser reach the release on this host. */
 export interface NextSteps {
-  readonly chains: readonly ChainAccess[]
+  readonly chains: readonly WalletAccess[]
   readonly detectors: readonly { readonly component: string; readonly url: string }[]
 }
 
@@ -30,7 +35,7 @@ export async function nextSteps(
   resources: readonly ObservedResource[],
   signal: AbortSignal,
 ): Promise<NextSteps> {
-  const chains: ChainAccess[] = []
+  const chains: WalletAccess[] = []
   const detectors: NextSteps['detectors'][number][] = []
   for (const [component, described] of Object.entries(stack.components)) {
     const replicas = resources.filter((resource) => resource.component === component).flatMap((found) => found.replicas)
@@ -49,27 +54,30 @@ async function accountsOf(
   { consensus }: ComponentOf<'chain'>,
   url: string,
   signal: AbortSignal,
-): Promise<Pick<ChainAccess, 'accounts' | 'mnemonic'>> {
+): Promise<Pick<WalletAccess, 'accounts' | 'mnemonic' | 'defaultSender'>> {
   const { developmentAccounts: count } = consensus
   // The import is lazy, because the libraries of this module would delay the deploy.
   const { checksumAddress, fundAccounts } = await import('@windlass/chain/fund-accounts')
   const addresses = mnemonicAccounts.map(({ address }) => address)
   const funded = count === 0 ? [] : await fundAccounts(url, addresses, signal).catch(() => [])
-  if (funded.length === addresses.length) return { mnemonic, accounts: mnemonicAccounts }
   const accounts = Array.from({ length: Math.min(addresses.length, count) }, (_, shown) => {
     const { address, privateKey } = developmentAccount(count - 1 - shown)
     return { address: checksumAddress(address), privateKey: `0x${Buffer.from(privateKey).toString('hex')}` }
   })
+  if (funded.length === addresses.length) return { mnemonic, accounts: mnemonicAccounts, defaultSender: accounts[0] }
   return { mnemonic: undefined, accounts }
 }
 
 /** Fits 80 columns: each address and each key has its own line. */
 export function nextStepLines({ chains, detectors }: NextSteps): readonly string[] {
   return [
-    ...chains.flatMap(({ component, rpc, chainId, accounts, mnemonic: words }) => [
+    ...chains.flatMap(({ component, rpc, chainId, accounts, mnemonic: words, defaultSender }) => [
       `${component}: JSON-RPC for a wallet at ${rpc}, chain ID ${chainId}`,
       ...(words === undefined ? [] : [`  mnemonic ${words}`]),
       ...accounts.flatMap(({ address, privateKey }) => [`  account ${address}`, `  key ${privateKey}`]),
+      ...(defaultSender
+        ? [`  account ${defaultSender.address} (Hardhat's default sender)`, `  key ${defaultSender.privateKey}`]
+        : []),
       ...(accounts.length > 0 ? ['  These accounts are funded. Their keys are public: use them only here.'] : []),
     ]),
     ...detectors.map(({ component, url }) => `${component}: anomalies at ${url}/api/v1/anomalies`),
