@@ -114,7 +114,8 @@ export function judgeChain(options: ChainJudgement): GateReport {
       }
     if (!stall.isOfNetwork)
       return { state: scope.kind === 'network' ? 'pass' : 'fail', reason: describeStall(stall), facts }
-    const mayMineOnDemand = spec.custom?.quorum === 'none' && stall.height === 0 && stall.nodes.length === 1
+    const mayMineOnDemand =
+      stall.height === 0 && stall.nodes.length === 1 && spec.custom?.requests.head.rpc === 'eth_getBlockByNumber'
     const otherwise = mayMineOnDemand
       ? 'a development node must mine at intervals, as with `--block-time 1` for anvil or `mining: { interval: 1000 }` for Hardhat'
       : 'no node is at fault'

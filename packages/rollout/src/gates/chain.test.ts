@@ -214,9 +214,12 @@ describe('the chain gate', () => {
     expect(judge(looks.slice(0, 1)).state).toBe('waiting')
   })
 
-  it('suggests interval mining for a single custom node that has made no block', () => {
-    const requests = { head: { get: '/head', height: 'height' }, hash: { get: '/{height}', value: 'hash' } }
-    const alone = { ...spec, quorum: 1, minPeers: 0, custom: { requests, quorum: 'none' } } as const
+  it('suggests interval mining for a single EVM node that has made no block', () => {
+    const requests = {
+      head: { rpc: 'eth_getBlockByNumber', height: 'height' },
+      hash: { get: '/{height}', value: 'hash' },
+    }
+    const alone = { ...spec, quorum: 1, minPeers: 0, custom: { requests, quorum: 'majority' } } as const
     const reasonAt = (height: number) => {
       const looks = [0, second(120)].map((atMs) => recorded(atMs, [answering(0, { height, peers: 0 })]))
       return judge(looks, { spec: alone, subjects: [0], scope: { kind: 'replicas', ordinals: [0], moved: [0] } }).reason
