@@ -2,8 +2,8 @@ import { join } from 'node:path'
 import { CodedError } from '@windlass/errors/coded-error'
 import { hiddenValue, hiddenValues } from '@windlass/interfaces/container-settings'
 import { z } from 'zod'
-import { listFiles, readFileIfPresent, writeFileAtomic } from '../files/atomic-file.ts'
-import { ensureHome, type Home } from '../files/home.ts'
+import { listDocuments, readFileIfPresent, writeFileAtomic } from '../files/atomic-file.ts'
+import { ensureHome, fileOfName, type Home } from '../files/home.ts'
 import { readDocument } from '../files/json-document.ts'
 
 /* Values that releases know only by a number. Unlike a hash, a number does not let anyone guess a weak password. */
@@ -77,7 +77,7 @@ export function pruneHiddenValues(home: Home): void {
   const { last, values } = readStore(home)
   if (last === 0) return
   const texts = [home.records, home.desired].flatMap((directory) =>
-    listFiles(directory).map((file) => readFileIfPresent(join(directory, file)) ?? ''),
+    listDocuments(directory, '').map((name) => readFileIfPresent(join(directory, fileOfName(name))) ?? ''),
   )
   const referred = new Set(texts.flatMap((text) => [...text.matchAll(hiddenValues)].map(([, number]) => number)))
   writeStore(home, {
