@@ -9,7 +9,15 @@ const incidentSchema = z.object({
   /** When the cause that all components share was last seen. */
   sharedAtMs: z.number().optional(),
   /** The troubles that belong to it, each with its component. */
-  members: z.array(z.object({ key: z.string(), component: z.string().optional(), workload: z.string().optional() })),
+  members: z.array(
+    z.object({
+      key: z.string(),
+      component: z.string().optional(),
+      workload: z.string().optional(),
+      /** Counts the latest looks that could have seen it, and did not. */
+      absentLooks: z.int().optional(),
+    }),
+  ),
   /** The faults of replicas that its messages cover. An incident of an earlier version gets them at the next look. */
   faults: z.array(z.object({ replica: z.string(), kind: z.string(), seenAtMs: z.number() })).default([]),
   sinceMs: z.number(),
@@ -76,6 +84,7 @@ const mostMembers = 200
 /** Advances the incidents by one look, in place, and returns what is to be reported. */
 export function followIncidents(incidents: Incidents, look: IncidentLook): readonly IncidentChange[] {
   const { atMs, troubles } = look
+  const relapses = incidents.open.flatMap((incident) => takeRelapses(incident, look))
   const known = new Set(incidents.open.flatMap(({ members }) => members.map(({ key }) => key)))
   const fresh = byCause(
     troubles.filter(({ key }) => !known.has(key)),
@@ -100,6 +109,8 @@ export function followIncidents(incidents: Incidents, look: IncidentLook): reado
       join(cause, [trouble], incidents)
     } else if (hasLasted) changes.set(open(incidents, trouble, fresh, look), 'problem')
   }
+  for (const incident of incidents.open)
+    if (!changes.has(incident) && relapses.some((trouble) => has(incident, trouble))) changes.set(incident, 'worse')
   const patient = { ...look, afterMs: Math.max(look.afterMs, recoveryMs) }
   const further = untold.filter((one) => isLasting(incidents.pending[faultKey(one)]?.looks ?? 0, one, patient))
   for (const incident of incidents.open) {
@@ -119,9 +130,27 @@ export function followIncidents(incidents: Incidents, look: IncidentLook): reado
     if (type === 'lasts') incident.repeatedAtMs = atMs
     else if (type !== 'over') incident.reportedAtMs = atMs
     const seen = troubles.filter((trouble) => has(incident, trouble))
-    const isNews = (trouble: Trouble) => Number((type === 'worse' ? fresh : further).includes(trouble))
+    const isNews = (trouble: Trouble) =>
+      Number((type === 'worse' ? [...fresh, ...relapses] : further).includes(trouble))
     return { type, incident, troubles: byCause(seen, look).toSorted((a, b) => isNews(b) - isNews(a)) }
   })
+}
+
+/** Counts how long each trouble of an incident has been absent, and returns the urgent ones that are back after a recovery. */
+function takeRelapses(
+  { members }: Incident,
+  { troubles, hidden, isSuppressed, everyMs }: IncidentLook,
+): readonly Trouble[] {
+  const relapses: Trouble[] = []
+  for (const member of members) {
+    const { key, component, absentLooks = 0 } = member
+    const trouble = troubles.find((one) => one.key === key)
+    const hadRecovered = absentLooks * everyMs >= recoveryMs
+    if (trouble?.isUrgent && hadRecovered) relapses.push(trouble)
+    if (trouble) member.absentLooks = undefined
+    else if (!hadRecovered && !hidden?.has(key) && !isSuppressed(component)) member.absentLooks = absentLooks + 1
+  }
+  return relapses
 }
 
 function worsens({ isCritical, isShared }: Incident, trouble: Trouble): boolean {

@@ -78,6 +78,26 @@ test('an alarm about missed blocks gets the title of the jail that follows', () 
   expect(incidents.open.map(({ title }) => title)).toEqual(['is jailed'])
 })
 
+test('a second jailing is sent while the incident is still open, but a short gap is no recovery', () => {
+  const incidents = incidentsSchema.parse({})
+  const settings = {
+    atMs: 0,
+    afterMs: 0,
+    everyMs: minuteMs / 2,
+    uses: {},
+    isSuppressed: () => false,
+    newId: () => 'id',
+  }
+  const other: Trouble = { key: 'peers', component: 'node', isCritical: false, facts: '', likely: '', next: '' }
+  const jail: Trouble = { ...other, key: 'jail', isCritical: true, isUrgent: true }
+  const look = (isJailed: boolean) =>
+    followIncidents(incidents, { ...settings, troubles: isJailed ? [other, jail] : [other] }).map(
+      ({ type, troubles }) => `${type} ${troubles[0]?.key}`,
+    )
+  expect([true, false, true].flatMap(look)).toEqual(['problem jail'])
+  expect([false, false, true, true].flatMap(look)).toEqual(['worse jail'])
+})
+
 test('a disagreement is over when it ends, although a node has got another fault meanwhile', async () => {
   const { validators, titles, watchFor } = await watched({})
   validators.referenceBranch = 'fork'
