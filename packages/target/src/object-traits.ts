@@ -102,7 +102,12 @@ export function stopLimitOf({ resources, workloads }: Rendered, id: string): str
   const resource = resources.find((one) => one.id === id)
   const isDescribed = !resource?.isGuest && workloads.some((workload) => workload.resource === id)
   if (id.startsWith('apps/v1/') && !isDescribed) return 'terminationGracePeriodSeconds'
-  return Object(resource?.body).container?.compose ? 'stop_grace_period' : 'pod.drainSeconds'
+  return isOfCompose(resource?.body) ? 'stop_grace_period' : 'pod.drainSeconds'
+}
+
+/** Whether a resource runs the containers of a compose service. */
+export function isOfCompose(body: unknown): boolean {
+  return Object(body).replicas?.[0]?.compose !== undefined
 }
 
 /** Whether Windlass has rendered an object itself, instead of taking it from manifests or a chart. */

@@ -97,3 +97,46 @@ test('`docker compose up` causes one finding, whose advice works', async () => {
   expect(await windlass('health')).toMatch(/^0 /)
   expect(await client.status()).toBe(200)
 })
+
+test('a project without an ingress is told about kills, outages and what was not measured', async () => {
+  await using place = await Place.make()
+  const { project, docker, compose } = engineOf(place)
+  const { windlass } = programProject(place)
+  const stubborn = { image: nodeImage, command: 'sleep 600', stop_grace_period: '1s' }
+  const write = (version: number, program = shopProgram) => {
+    const web = {
+      image: nodeImage,
+      command: ['node', '-e', program],
+      environment: { VERSION: version, WINDLASS_HTTP_PORT: 3000 },
+      ports: [`127.0.0.1:${place.ports.api}:3000`],
+    }
+    const services = { web, worker: stubborn, store: { ...stubborn, volumes: ['/data'] } }
+    place.write('compose.yaml', JSON.stringify({ services }))
+  }
+  const shop = { kind: 'compose', checks: { web: [{ get: '/' }] } }
+  place.write('windlass.yaml', JSON.stringify({ name: 'shop', components: { shop } }))
+  write(1)
+  compose('up', '--detach')
+  using _ = { [Symbol.dispose]: () => void compose('down') }
+
+  write(1, 'process.exit(1)')
+  expect(await windlass('up --detach --yes')).toMatch(/No container of Windlass is serving.*compose run again/s)
+  write(1)
+  const taken = await windlass('up --detach --yes')
+  expect(taken).toContain('store-0 did not stop within `stop_grace_period` and was killed')
+  expect(taken).not.toMatch(/worker-0 did not stop|not tested/)
+
+  write(2)
+  expect((await windlass('plan')).match(/\w+(?= has one replica, so it will be down)/g)).toEqual(['web'])
+  expect(await windlass('deploy --component web')).toMatch(/^64 .*as a whole.*--component shop/s)
+  expect(await windlass('deploy --strict')).toMatch(/^0 .*\/ of web was not tested during the change/s)
+
+  docker('kill', `${project}-web-1`)
+  await expect.poll(() => windlass('status')).toMatch(/It stays down.* restart web-0/)
+  expect(await windlass('restart web-0')).toMatch(/^0 /)
+
+  docker('kill', `${project}-web-1`)
+  await expect.poll(() => windlass('status')).toContain('It stays down')
+  await windlass('deploy')
+  expect(await windlass('rollback')).toMatch(/nothing to do.*Choose an older one/s)
+})

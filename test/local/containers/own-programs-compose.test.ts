@@ -75,6 +75,7 @@ volumes: { dumps: {} }
   )
   const failed = await place.run(['up', '--detach', '--yes'])
   expect(failed.stdout).toContain('The containers of compose run again')
+  expect(failed.stdout).not.toContain('Nothing is serving')
   expect(running()).toEqual(ofCompose)
 
   place.write('compose.yaml', file(node).replace('unless-stopped', '"no"'))

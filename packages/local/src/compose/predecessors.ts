@@ -32,6 +32,8 @@ const predecessorSchema = z.strictObject({
 export type Predecessor = z.infer<typeof predecessorSchema>
 
 const recordOf = (directory: string) => join(directory, 'predecessors.json')
+const killRecordOf = (directory: string) => join(directory, 'predecessor-kill.json')
+const killSchema = z.object({ atMs: z.number() })
 export const keptSuffix = '-before-windlass'
 
 export function recordedPredecessors(directory: string): readonly Predecessor[] {
@@ -42,6 +44,11 @@ export function recordedPredecessors(directory: string): readonly Predecessor[] 
 export function recordPredecessors(directory: string, found: readonly Predecessor[]): void {
   const earlier = recordedPredecessors(directory).filter(({ id }) => !found.some((one) => one.id === id))
   writeFileAtomic(recordOf(directory), JSON.stringify([...earlier, ...found]), { durable: true })
+}
+
+/** Returns when a takeover last had to kill a container that could write to a volume or a mounted path. */
+export function predecessorKilledAtMs(directory: string): number | undefined {
+  return readDocument(killRecordOf(directory), killSchema)?.atMs
 }
 
 /** The containers of compose, and of other state directories, that this one has not started. */
@@ -110,16 +117,28 @@ export function predecessorOf(found: EngineContainer, successor: ComposeContaine
   }
 }
 
-/** Ends a container so that it cannot return, and frees its name. Rejects unless it has ended. */
-export async function retire(runtime: ContainerRuntime, found: EngineContainer, graceMs: number): Promise<void> {
+/**
+ * Ends a container so that it cannot return, and frees its name. Rejects unless it has ended. A kill that may cost data is
+ * recorded in the `directory` of its successor.
+ */
+export async function retire(
+  runtime: ContainerRuntime,
+  found: EngineContainer,
+  { graceMs, directory }: { readonly graceMs: number; readonly directory: string },
+): Promise<void> {
   const { Id, Name } = found
   if (restartOf(found) !== 'no') await commandRuntime(runtime, ['update', '--restart=no', Id])
   if (found.State.Status === 'paused') await commandRuntime(runtime, ['unpause', Id])
   await commandRuntime(runtime, ['stop', '-t', String(Math.ceil(graceMs / 1_000)), Id], { extraMs: graceMs })
-  if (!listContainers(runtime, [`id=${Id}`]).every(hasEnded))
+  const [stopped] = listContainers(runtime, [`id=${Id}`])
+  if (stopped && !hasEnded(stopped))
     throw new CodedError('LOCAL_TAKEOVER_REFUSED', `The container ${Name} of compose has not ended.`, {
       hint: `Stop it with \`${runtime} stop ${Name}\`.`,
     })
+  // A container engine reports SIGKILL as the exit code 137.
+  const wasKilled = ['running', 'paused'].includes(found.State.Status) && stopped?.State.ExitCode === 137
+  if (wasKilled && found.Mounts?.some(({ Type, RW }) => RW && Type !== 'tmpfs'))
+    writeFileAtomic(killRecordOf(directory), JSON.stringify({ atMs: Date.now() }), { durable: true })
   await blockStart(runtime, Id)
   if (!Name.includes(keptSuffix))
     await commandRuntime(runtime, ['rename', Id, `${Name}${keptSuffix}-${Id.slice(0, 6)}`])

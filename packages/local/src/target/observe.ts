@@ -10,6 +10,7 @@ import {
   withCondition,
 } from '@windlass/target/observation'
 import { maskSecrets } from '../code/mask-secrets.ts'
+import { predecessorKilledAtMs } from '../compose/predecessors.ts'
 import { directoryChanges } from '../files/directory-changes.ts'
 import { ensureHome, type Home } from '../files/home.ts'
 import { probe } from '../launch/probe.ts'
@@ -99,7 +100,6 @@ async function observeReplica(view: ReplicaView): Promise<ObservedReplica> {
   const measured = seen?.process ? measuredProcess(seen.process.pid, wanted?.launch.container) : undefined
   // How the run before the current one ended, unless it was stopped for a change.
   const exit = seen?.exits.findLast(({ cause }) => cause !== 'stopped')
-  const stop = seen?.exits.findLast(({ cause }) => cause === 'stopped')
   const readiness = withRuns(await readinessOf(view), view)
   const isDown = readiness.state === 'failed' || readiness.reason === stoppedReason
   const lostData = wanted && isDown ? await lostDataOf(view.home, wanted) : []
@@ -115,13 +115,21 @@ async function observeReplica(view: ReplicaView): Promise<ObservedReplica> {
     isStoppedOutside:
       (wanted && readiness.reason === stoppedReason && isStoppedOutside(view.home, wanted.name)) || undefined,
     restarts: seen?.restarts ?? 0,
-    // A container engine reports SIGKILL as the exit code 137.
-    killedAtMs: stop?.signal === 'SIGKILL' || stop?.code === 137 ? stop.endedAtMs : undefined,
+    killedAtMs: lastKillMs(view),
     memoryBytes: measured && residentBytes(measured),
     lastEnd: exit && { atMs: exit.endedAtMs, detail: endInWords(exit) },
     lastRunMs: exit && exit.endedAtMs - exit.startedAtMs,
     addresses: Object.fromEntries(ports.map(([name, port]) => [name, `127.0.0.1:${port}`])),
   }
+}
+
+/** Returns when the last stop of a replica, or of the container that it took over from compose, ended in a kill. */
+function lastKillMs({ wanted, seen }: ReplicaView): number | undefined {
+  const stop = seen?.exits.findLast(({ cause }) => cause === 'stopped')
+  // A container engine reports SIGKILL as the exit code 137.
+  const ownMs = stop?.signal === 'SIGKILL' || stop?.code === 137 ? stop.endedAtMs : undefined
+  const takeoverMs = wanted?.launch.container?.compose && predecessorKilledAtMs(wanted.launch.dataDirectory)
+  return takeoverMs === undefined ? ownMs : Math.max(takeoverMs, ownMs ?? 0)
 }
 
 /** Adds whether a scheduled job has run since its revision changed, and a failure from before that. */

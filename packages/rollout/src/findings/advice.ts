@@ -31,6 +31,11 @@ export function nextSteps(finding: Finding): readonly Step[] {
     const isPlainDeploy = step.command?.name === 'deploy' && step.command.arguments.length === 0
     return isPlainDeploy && continuedBy ? { what: 'Continue the unfinished change.', command: continuedBy } : step
   })
+  if (finding.staysDown)
+    steps.unshift({
+      what: 'It stays down, because the compose file gives it no `restart` policy. Start it again.',
+      command: commandOf('restart', finding.replica),
+    })
   if (stoppedNeed === undefined) return steps
   return [{ what: `It needs ${stoppedNeed}, which is stopped.`, command: commandOf('start', stoppedNeed) }, ...steps]
 }

@@ -9,6 +9,8 @@ export interface Finding extends FindingOf<Cause> {
   readonly continuedBy?: Command
   /** The replica needs this workload, which a user has stopped. */
   readonly stoppedNeed?: string
+  /** The replica has crashed, and its compose service has no restart policy. */
+  readonly staysDown?: true | undefined
 }
 
 /** Makes a finding with the severity of its cause, unless `seen` has a state of its own. */

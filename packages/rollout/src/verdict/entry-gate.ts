@@ -60,6 +60,7 @@ export class EntryGate implements Disposable {
   readonly #before = new Map<string, AskedRoute>()
   #history: RouteHistory = {}
   #changeNotes: readonly string[] = []
+  #unsampledNotes: readonly string[] = []
   #client: TestClient | undefined
   /** Whether the results from before the plan are complete, and the plan is one that a route may fail. */
   #mayFail = false
@@ -74,11 +75,15 @@ export class EntryGate implements Disposable {
     if (!this.#isNeeded() && !this.#mayDropEntry()) return
     // A target that cannot be read now must not hold up the change. `finish` reports it if that lasts.
     const tests = await this.#askBefore().catch(() => [])
+    const affected = tests.filter((test) => this.#isAffected(test) && this.#wasServed(test))
+    this.#unsampledNotes = affected
+      .filter(({ id, route, checkId }) => !route && checkId !== undefined && this.#before.get(id)?.state !== 'skipped')
+      .map(({ name }) => `${name} was not tested during the change, so failures in that time are not counted`)
     const isSampled = ({ id, route }: TestRequest) => route && this.#before.get(id)?.state !== 'silent'
     this.#client = new TestClient({
       ...this.#run,
       signal: AbortSignal.any([this.#run.signal, this.#planEnded.signal]),
-      tests: tests.filter((test) => isSampled(test) && this.#isAffected(test) && this.#wasServed(test)),
+      tests: affected.filter(isSampled),
       history: this.#history,
       samples: this.#samples,
     })
@@ -102,7 +107,7 @@ export class EntryGate implements Disposable {
   }
 
   measurement(): Measurement | undefined {
-    return this.#samples.measurement(this.#changeNotes)
+    return this.#samples.measurement([...this.#changeNotes, ...this.#unsampledNotes])
   }
 
   [Symbol.dispose](): void {

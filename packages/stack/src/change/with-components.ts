@@ -1,4 +1,5 @@
 import { CodedError } from '@windlass/errors/coded-error'
+import { nameFrom } from '../components/name.ts'
 import { unwrittenSettings } from '../derived/running-defaults.ts'
 import { nameIn } from '../former-name.ts'
 import { resolveComponents } from '../load/resolve.ts'
@@ -58,7 +59,7 @@ export function takeComponents(running: Stack | undefined, wanted: Stack, names:
     if (runningName !== undefined && runningName !== name) delete components[runningName]
     if (component !== undefined) components[name] = component
     else if (running?.components[name] !== undefined) delete components[name]
-    else throw unknownComponent(name, Object.keys(wanted.components))
+    else throw partOfProject(name, running ?? wanted) ?? unknownComponent(name, Object.keys(wanted.components))
   }
   const pods = Object.keys(components).flatMap((name) => {
     const pod = (names.includes(name) ? wanted : running)?.localPods?.[name]
@@ -93,6 +94,21 @@ export function pinImages(options: {
     return replaced.map((image) => [image, reference] as const)
   })
   return withComponents({ stack, components: stack.components, images: Object.fromEntries(images), directory, exists })
+}
+
+/** Returns the error for a name that belongs to a service or a chain of a compose project. Only a release lists its services. */
+function partOfProject(name: string, { components }: Stack): CodedError | undefined {
+  for (const [project, component] of Object.entries(components)) {
+    if (component.kind !== 'compose') continue
+    const parts = [...(component.containers ?? []).map(({ service }) => service), ...Object.keys(component.chains)]
+    if (!parts.some((part) => part === name || nameFrom(part) === name)) continue
+    const message = `\`${name}\` is part of a compose project, which is deployed as a whole.`
+    return new CodedError('STACK_COMPONENT_UNKNOWN', message, {
+      hint: `Use \`--component ${project}\`, or omit the flag. \`windlass plan\` shows which services have changed and would be replaced.`,
+      details: { name, names: Object.keys(components) },
+    })
+  }
+  return undefined
 }
 
 function imagesIn({ components }: Stack): ReadonlySet<string> {

@@ -120,6 +120,11 @@ export async function rollBackTarget(options: RollbackFlags, context: CommandCon
     const next = isBriefSuccess
       ? [`The rollback did not change your files. Fix or revert them, then run: ${windlass('deploy')}`]
       : []
+    const hasOlder = releases.some((one) => one.number < destination.number && one.status === 'deployed')
+    if (result.state === 'unchanged' && options.release === undefined && hasOlder)
+      next.push(
+        `Release ${destination.number} is the same as what runs. Choose an older one from \`${windlass('history')}\`, then run: ${windlass('rollback NUMBER')}`,
+      )
     const hasOutputs = wanted.rendered.workloads.some(({ gates }) => gates.some(({ kind }) => kind === 'job-outputs'))
     if (isBriefSuccess && hasOutputs)
       next.push('To keep the outputs that serve now, such as a contract, add --keep-outputs.')

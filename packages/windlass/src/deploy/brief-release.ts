@@ -2,6 +2,7 @@ import { runbookCommand } from '@windlass/rollout/advice'
 import { aftermathLines } from '@windlass/rollout/brief-failure'
 import { adoptionInWords, describePlan } from '@windlass/rollout/describe-plan'
 import { type Plan, skippedJobs } from '@windlass/rollout/plan'
+import { isOfCompose } from '@windlass/target/object-traits'
 import { failureLines, servingLine, successLines } from '../reporters/brief-result.ts'
 import type { UpgradingResult } from './upgrade/deploy-upgrade.ts'
 
@@ -14,7 +15,10 @@ export function briefReleaseLines(result: Ended, addresses: readonly string[]): 
   const subject = `Release ${number}`
   if (evidence && aftermath) {
     const handled = aftermathLines(aftermath, evidence, plan.rendered)
-    return failureLines(subject, verdict, { handled, notes: remarks.slice(1) })
+    // After a failed takeover the containers of compose serve, which the verdict does not count.
+    const hasCompose = plan.rendered.resources.some(({ body }) => isOfCompose(body))
+    const serving = hasCompose && verdict.serving?.length === 0 ? 'No container of Windlass is serving now.' : undefined
+    return failureLines(subject, verdict, { handled, serving, notes: remarks.slice(1) })
   }
   if (state === 'interrupted')
     return [`${subject} was interrupted and is incomplete.`, servingLine(verdict), ...remarks]

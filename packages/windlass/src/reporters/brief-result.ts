@@ -24,14 +24,21 @@ function successInWords(unverified: Verdict['unverified']): string {
   return unverified.some(({ kind }) => kind === 'first-start') ? 'has passed its gates' : 'is otherwise verified'
 }
 
+interface FailureDetails {
+  readonly handled?: readonly string[]
+  readonly notes?: readonly string[]
+  /** Replaces the line that says what serves. */
+  readonly serving?: string | undefined
+}
+
 /** Tells a failure once: its cause, the log that shows it, how it was `handled`, and what serves. The next steps follow later. */
 export function failureLines(
   subject: string,
   verdict: Verdict,
-  { handled = [], notes = [] }: { readonly handled?: readonly string[]; readonly notes?: readonly string[] },
+  { handled = [], notes = [], serving = servingLine(verdict) }: FailureDetails,
 ): readonly string[] {
   const { what, log } = causeAndLog(verdict)
-  const after = [...handled, servingLine(verdict), ...notes]
+  const after = [...handled, serving, ...notes]
   // The first line and the one that names the details come on top of these.
   const room = mostFailureLines - 2 - after.length - verdictLines(verdict, String).length
   const count = Math.max(1, Math.min(mostLogLines, room))

@@ -51,7 +51,7 @@ export async function endPredecessors(
       const detail = `replaces ${copy.Name} when ${before.name} is ready`
       return { finding: { state: 'progressing', reason: 'Waiting', detail }, retryMs: turnRetryMs }
     }
-    await retire(runtime, copy, compose.stopGraceMs)
+    await retire(runtime, copy, { graceMs: compose.stopGraceMs, directory: dataDirectory })
   }
   return undefined
 }

@@ -1,5 +1,6 @@
 import { type Blocker, type Condition, crashOf } from '@windlass/target/condition'
 import type { ObservedResource, Readiness } from '@windlass/target/observation'
+import { processSetSchema } from '@windlass/target/process-set'
 import { isJobWorkload, type Rendered } from '@windlass/target/resource'
 import { serves } from '../../plan/replica-state.ts'
 import type { Cause } from '../causes.ts'
@@ -118,6 +119,13 @@ export function replicaFindings(
         return findingFor('stuck-rollout', { ...found, facts })
       }
       const { cause, facts } = problemOf(name, readiness, { isJob: isJobWorkload(rendered, id) })
-      return findingFor(cause, { ...found, facts, likely: explainCondition(readiness.condition)?.likely })
+      const staysDown = (cause === 'crash' && state === 'failed' && lacksRestartPolicy(rendered, id, name)) || undefined
+      return findingFor(cause, { ...found, facts, staysDown, likely: explainCondition(readiness.condition)?.likely })
     })
+}
+
+function lacksRestartPolicy({ resources }: Rendered, id: string, replica: string): boolean {
+  const set = processSetSchema.safeParse(resources.find((one) => one.id === id)?.body).data
+  const container = set?.replicas.find(({ name }) => name === replica)?.compose
+  return container?.restart === 'no' && container.kind !== 'job'
 }

@@ -1,5 +1,6 @@
 import { routedWorkload } from '@windlass/stack/checked-workloads'
 import type { Component } from '@windlass/stack/component'
+import { isOfCompose } from '@windlass/target/object-traits'
 import type { Observation } from '@windlass/target/observation'
 import { reloadsConfig } from '@windlass/target/process-set'
 import type { Plan } from '../../plan/plan.ts'
@@ -72,8 +73,13 @@ function routeWarnings(plan: Plan, description: unknown, { resources }: Observat
 function serviceWarnings(plan: Plan, description: unknown, { resources }: Observation): readonly string[] {
   return componentChanges(plan).flatMap(({ component, hasOutage }) => {
     const replicas = resources.filter((one) => one.component === component).flatMap((one) => one.replicas)
-    const isServing = replicas.some((replica) => serves(replica) && Object.keys(replica.addresses).length > 0)
-    if (!hasOutage || !isServing || Object(description).components?.[component]?.kind !== 'service') return []
+    const serving = replicas.filter(serves)
+    const isService = Object(description).components?.[component]?.kind === 'service'
+    const hasPort = serving.some(({ addresses }) => Object.keys(addresses).length > 0)
+    // The services of a compose project reach each other without published ports.
+    const isInProject = plan.rendered.resources.some((one) => one.component === component && isOfCompose(one.body))
+    const mayHaveClients = isInProject ? serving.length > 0 : isService && hasPort
+    if (!hasOutage || !mayHaveClients) return []
     return replicas.length === 1
       ? `${component} has one replica, so it will be down while it is replaced.`
       : `${component} will be down, because its replicas are replaced together.`
