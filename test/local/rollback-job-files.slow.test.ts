@@ -13,7 +13,12 @@ require('node:http').createServer((request, reply) => {
 }).listen(process.env.WINDLASS_HTTP_PORT, '127.0.0.1')`
 
 test.each([
-  ['names', undefined, 'new', /not verified: web .*release: address\.json \(.*`files`/],
+  [
+    'names',
+    undefined,
+    'new',
+    /not verified: web .*release: the rollback left address\.json, which.*`files`(?!.*`prepare`)/,
+  ],
   ['restores', ['web.cjs', 'address.json'], 'old', /^(?!.*not verified).*all gates passed/s],
 ])('a rollback %s the file that a skipped job has written for a service', async (_, files, served, verdict) => {
   await using place = await Place.make()
@@ -35,4 +40,27 @@ test.each([
   const { stdout, stderr } = await place.done(['rollback', '--observe', '1'])
   expect(await visit()).toBe(served)
   expect(stderr + stdout).toMatch(verdict)
+})
+
+test.each([
+  ['unlisted', undefined],
+  ['listed', ['web.cjs', 'address.json']],
+])('a rollback names the %s file of a job that a service only needs', async (_, files) => {
+  await using place = await Place.make()
+  const contracts = { kind: 'job', run: [process.execPath, 'job.cjs'], outputs: ['address'] }
+  const needing = { kind: 'service', needs: ['contracts'] }
+  const web = { ...needing, directory: 'web', run: [process.execPath, 'web.cjs'], files }
+  const other = { ...needing, run: ['sleep', '600'] }
+  const writeJob = (address: string) => place.write('job.cjs', `process.chdir('web')\n${job(address)}`)
+  place.write('windlass.yaml', JSON.stringify({ name: 'dapp', components: { contracts, web, other } }))
+  place.write('web/address.json', '"old"')
+  place.write('web/web.cjs', "require('./address.json')\nsetInterval(() => {}, 1000)")
+  writeJob('old')
+  await place.done(['up', '--detach'])
+  writeJob('new')
+  await place.done(['deploy', '--yes'])
+
+  const { stdout, stderr } = await place.done(['rollback', '--observe', '1'])
+  expect(stderr + stdout).toMatch(/not verified: web .*the rollback left address\.json/)
+  expect(stderr + stdout).not.toContain('other may serve')
 })

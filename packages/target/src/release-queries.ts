@@ -74,8 +74,10 @@ export interface RepeatedSetup extends Omit<LostSetup, 'isUnmounted'> {
 export interface InPlaceChanges {
   /** Whether the sources differ from those of the release. */
   readonly hasEdits: boolean
-  /** Names, for a message, the build folders and the files of jobs that may have been made from other sources. */
+  /** The folders of build output that may have been built from other sources. */
   readonly outputs: readonly string[]
+  /** The files that the service loads, and that a job has written in a run that was rolled back. */
+  readonly jobFiles?: readonly string[] | undefined
 }
 
 /** A resource that a release changes, by its id. */

@@ -15,9 +15,14 @@ const servedFiles = '{src,public,static}/**/*.{json,js,ts}'
 
 /**
  * Lists the files that a service loads, and that a job has written in a run whose outputs a rollback has undone. Files that the
- * release restores are left out. `sinceMs` is when that release was deployed. Paths are relative to the directory of the service.
+ * release restores are left out. `sinceMs` is when that release was deployed, and `isRestored` says whether the service runs
+ * from its stored files. Paths are relative to the directory of the service.
  */
-export async function undoneJobFiles(home: Home, manifest: Manifest, sinceMs: number): Promise<readonly string[]> {
+export async function undoneJobFiles(
+  home: Home,
+  manifest: Manifest,
+  { sinceMs, isRestored }: { readonly sinceMs: number; readonly isRestored: boolean },
+): Promise<readonly string[]> {
   const runs = undoneRuns(home, sinceMs)
   if (runs.length === 0) return []
   const declared = declaredFiles(manifest.rule)
@@ -28,8 +33,8 @@ export async function undoneJobFiles(home: Home, manifest: Manifest, sinceMs: nu
     if (!runs.some(({ fromMs, untilMs }) => modifiedAtMs >= fromMs && modifiedAtMs <= untilMs)) continue
     const name = relative(manifest.rule.directory, path)
     const stored = manifest.files[name]
-    const isAsReleased =
-      stored !== undefined && (declared.has(path) || !written.isData(path) || stored.hash === (await hashFile(path)))
+    const isFromStore = isRestored && (declared.has(path) || !written.isData(path))
+    const isAsReleased = stored !== undefined && (isFromStore || stored.hash === (await hashFile(path)))
     if (!isAsReleased) names.push(name)
   }
   return names.toSorted()

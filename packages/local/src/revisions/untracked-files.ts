@@ -6,6 +6,7 @@ import { dotenvFiles, isBuildOutput, isDotenv, isSource } from '../code/file-kin
 import { codeLimits, mayBeCode } from '../code/list-code.ts'
 import { type Manifest, manifestPath, readManifestAt } from '../code/manifest.ts'
 import { readCode } from '../code/read-code.ts'
+import { replicasInRunDirectories } from '../code/run-directory.ts'
 import { walkDirectory } from '../code/walk-directory.ts'
 import { WrittenFiles } from '../code/written-files.ts'
 import { readFileIfPresent } from '../files/atomic-file.ts'
@@ -25,10 +26,10 @@ const outputFolders = ['dist', 'build', 'out', '.next', '.output']
 /** Names the source files that have changed since the programs beside them were deployed, and that no component tracks. */
 export function untrackedRemarks(home: Home, prepared: PreparedRelease): readonly string[] {
   const { resources, code, seen, projects, directory } = prepared
-  const programs = resources.flatMap(({ id, digest }) => {
+  const programs = resources.flatMap(({ id, component, digest }) => {
     const rule = code.get(digest)?.manifest?.rule
     const appliedAtMs = fileAt(join(home.desired, fileOfName(id)))?.mtimeMs
-    return rule && appliedAtMs ? { rule, appliedAtMs } : []
+    return rule && appliedAtMs ? { component, rule, appliedAtMs } : []
   })
   const [first] = programs
   if (first === undefined) return []
@@ -56,9 +57,17 @@ export function untrackedRemarks(home: Home, prepared: PreparedRelease): readonl
     .map((path) => relative(base, path))
     .toSorted()
   if (changed.length === 0) return []
-  return [
-    `No component tracks these changed files: ${listed(changed)}. Add them to \`files\`, or set \`prepare\`, which deploys a whole directory.`,
-  ]
+  const withEmptyFiles = programs
+    .filter(({ rule }) => Array.isArray(rule.follows) && rule.follows.length === 0)
+    .filter(({ rule }) => changed.some((path) => isInside(resolve(base, path), rule.directory)))
+    // The program in the innermost directory is the likeliest owner.
+    .toSorted((a, b) => b.rule.directory.length - a.rule.directory.length)
+    .map(({ component }) => component)
+  const advice =
+    withEmptyFiles.length > 0
+      ? `\`files\` is empty for ${listed(withEmptyFiles)}, which deploys no code, even with \`prepare\`. Add them to \`files\`, or remove that setting; in \`overrides\`, write \`files: null\`.`
+      : 'Add them to `files`, or set `prepare`, which deploys a whole directory.'
+  return [`No component tracks these changed files: ${listed(changed)}. ${advice}`]
 }
 
 /** Compares the directory of a service with its release, which was deployed at `sinceMs`. */
@@ -80,10 +89,9 @@ export async function inPlaceChanges(root: string, resource: Resource, sinceMs: 
       return builtAtMs > sinceMs && (hasEdits || builtAtMs < newestMs([...tracked]))
     })
     .map((folder) => relative(rule.directory, folder))
-  const ofJobs = await undoneJobFiles(home, known, sinceMs)
-  if (ofJobs.length > 0)
-    outputs.push(`${listed(ofJobs)} (written by a job; name each under \`files\`, so that later rollbacks restore it)`)
-  return { hasEdits, outputs }
+  const restored = replicasInRunDirectories(home)
+  const isRestored = processSetOf(resource).replicas.some(({ name }) => restored.includes(name))
+  return { hasEdits, outputs, jobFiles: await undoneJobFiles(home, known, { sinceMs, isRestored }) }
 }
 
 function sourcesIn(home: Home, rule: Manifest['rule']): readonly string[] {

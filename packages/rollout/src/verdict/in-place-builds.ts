@@ -22,6 +22,12 @@ interface Change {
   readonly rendered?: Rendered
 }
 
+interface ServiceHistory {
+  readonly service: Resource
+  readonly builds: readonly Resource[]
+  readonly changes: readonly Change[]
+}
+
 /** Lists the services that may serve other build output than their release, after a rollback or a rerun of a build. */
 export async function unverifiedBuilds(context: Context, rendered: Rendered): Promise<readonly Unverified[]> {
   const { target, signal } = context
@@ -36,19 +42,43 @@ export async function unverifiedBuilds(context: Context, rendered: Rendered): Pr
     if (stack?.components[service.component]?.kind !== 'service') continue
     const current = releases.findLast(({ intent }) => intent.kind === 'deploy')
     const builds = buildJobsOf(service, { rendered, description: stack }, current)
-    const reason = await whyOutputMayDiffer(context, { service, builds, changes })
+    const reason = await reasonWithAdvice(context, { service, builds, changes })
     if (reason === undefined) continue
-    const what = `${service.component} may serve other build output than its release: ${reason}. With \`prepare\`, each release keeps its own`
+    const what = `${service.component} may serve other build output than its release: ${reason}`
     found.push({ what, command: 'windlass deploy', kind: 'build-output', subject: service.component })
   }
   return found
 }
 
+async function reasonWithAdvice(context: Context, history: ServiceHistory): Promise<string | undefined> {
+  const ofBuilds = await whyOutputMayDiffer(context, history)
+  const jobFiles = await leftJobFiles(context, history)
+  const reasons: string[] = []
+  if (ofBuilds) reasons.push(`${ofBuilds}. With \`prepare\`, each release keeps its own`)
+  if (jobFiles.length > 0)
+    reasons.push(
+      `the rollback left ${jobFiles.join(', ')}, which a job wrote. For later rollbacks, name each under \`files\`, and use an output of that job`,
+    )
+  return reasons.length > 0 ? reasons.join('. Also, ') : undefined
+}
+
+/** Lists the files of jobs that a rollback has left to a service, even if it did not change that service. */
+async function leftJobFiles(
+  { target }: Context,
+  { service, builds, changes }: ServiceHistory,
+): Promise<readonly string[]> {
+  const origin = originOf(service, builds, changes)
+  if (origin === undefined) return []
+  const rollbacks = changes.slice(changes.indexOf(origin) + 1).filter(({ kind }) => kind === 'rollback')
+  const skipsJob = ({ operations }: Change) => operations.some((one) => one.kind === 'apply' && one.hasRun)
+  if (!rollbacks.some((change) => skipsJob(change) || operationOn(change, service))) return []
+  return (await target.inPlaceChanges?.(service, origin.endedAtMs))?.jobFiles ?? []
+}
+
 async function whyOutputMayDiffer(
   { target }: Context,
-  facts: { readonly service: Resource; readonly builds: readonly Resource[]; readonly changes: readonly Change[] },
+  { service, builds, changes }: ServiceHistory,
 ): Promise<string | undefined> {
-  const { service, builds, changes } = facts
   const skipped = builds.find((job) => {
     const last = changes.findLast((change) => operationOn(change, job))
     const operation = last && operationOn(last, job)
