@@ -50,6 +50,8 @@ test('the watcher upgrades a validator and its sentries, despite a reboot at the
     0,
     expect.stringContaining('not verified: the start script'),
   ])
+  const briefStatus = await place.done(['status'], { environment: { WINDLASS_VERBOSE: '0' } })
+  expect(briefStatus.stdout).not.toContain('Not deployed: windlass.yaml')
   describe()
   expect((await outcomeOf(place, ['deploy']))[1]).toContain('or pass --cancel-upgrade')
   describe(upgrade, 6)

@@ -1,6 +1,8 @@
 import { statSync } from 'node:fs'
 import { relative, resolve } from 'node:path'
 import { isCodedError } from '@windlass/errors/coded-error'
+import { expectedRelease, readHistory } from '@windlass/rollout/history'
+import { readPreparedUpgrade, withUpgrades } from '@windlass/rollout/prepared-upgrade'
 import type { Release } from '@windlass/rollout/release'
 import { outputNamesOf } from '@windlass/stack/job-outputs'
 import { withRunningDefaults } from '@windlass/stack/running-defaults'
@@ -39,7 +41,7 @@ export async function editsSince(
   if (!release?.description) return []
   // The differences may be the edits of others.
   if (standing?.relation === 'ahead' || standing?.relation === 'unknown') return []
-  const searches = [editedStackFile(release, flags, context)]
+  const searches = [editedStackFile(release, { flags, target }, context)]
   if (target.place === undefined) searches.push(editedComposeFiles(release, target, context), editedCode(context))
   else searches.push(editedSources(release, { flags, target }, context))
   const found = await foundBy(searches)
@@ -81,22 +83,34 @@ async function editedSources(
 
 async function editedStackFile(
   release: Release,
-  flags: RunningFlags,
+  { flags, target }: { readonly flags: RunningFlags; readonly target: OpenedTarget },
   context: CommandContext,
 ): Promise<readonly string[]> {
   const file = flags.file ?? stackFileHere(context)
   if (file === undefined || file === '-') return []
   const path = resolve(context.directory, file)
   const running = parseStack(release.description)
-  const isNewer = mayBeNewer(path, release)
+  const stored = { records: target.records, signal: context.interruption.drain }
+  // `set` and `scale` deploy no edits. An older file has some if it matches no release since the last deploy.
+  const isSetSince = release.intent.kind === 'set' && !mayBeNewer(path, release)
+  const earlier = isSetSince ? (await readHistory(stored)).releases : []
+  const base = expectedRelease(earlier.filter(({ intent }) => intent.kind !== 'set')) ?? release
+  const later = earlier.filter(({ number, status }) => number > base.number && status === 'deployed')
+  const isNewer = mayBeNewer(path, base)
   // A deploy that ends after the release of its jobs has not added the components that use their outputs.
   const mayBeHalfway = Object.values(running.components).some((component) => outputNamesOf(component).length > 0)
   if (!isNewer && !mayBeHalfway) return []
   try {
     const { stack } = await loadWanted({ file, env: flags.env ?? running.environment, isSourceOptional: true }, context)
     const wanted = stack.unwritten ? withRunningDefaults(stack, running, Date.now()) : stack
+    const upgrades = (await readPreparedUpgrade(stored))?.settings ?? {}
+    const differsFrom = ({ description }: Release) =>
+      hasOtherSettings(
+        comparableDescription(wanted),
+        comparableDescription(withUpgrades(parseStack(description), upgrades)),
+      )
     const hasEdits = isNewer
-      ? hasOtherSettings(comparableDescription(wanted), comparableDescription(running))
+      ? [base, ...later, release].every(differsFrom)
       : Object.keys(wanted.components).some((name) => !(name in running.components))
     return stack.name === running.name && hasEdits ? [path] : []
   } catch (error) {
