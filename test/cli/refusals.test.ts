@@ -51,6 +51,12 @@ describe('an invalid command is refused before it changes anything', () => {
     expect(await place.run(words)).toMatchObject({ exitCode: 64, stderr: expect.stringMatching(says) })
   })
 
+  test.each(['cosmos', 'node-home'])('init --from %s, which leads to the Cosmos guide', async (source) => {
+    place.write('node-home/config/config.toml', '')
+    place.write('node-home/config/genesis.json', '{"chain_id": "test"}')
+    expect((await place.run(['init', 'new.yaml', '--from', source])).stderr).toContain('docs/chains/cosmos.md')
+  })
+
   test('an unreachable cluster, for which health still prints its report', async () => {
     const kubernetes = { context: 'nowhere', namespace: 'shop' }
     const components = { store: { kind: 'service', image: `example/store@sha256:${'ab'.repeat(32)}` } }

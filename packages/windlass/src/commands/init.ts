@@ -18,6 +18,8 @@ interface InitFlags {
   readonly force: boolean
 }
 
+const cosmosHint = 'For a Cosmos chain, start with the stack file in docs/chains/cosmos.md.'
+
 /** Writes a description to start with and, beside it, the JSON Schema that gives editors completion. */
 export async function init(options: InitFlags, context: CommandContext): Promise<CommandResult> {
   const { file, from = ['local'] } = options
@@ -47,15 +49,25 @@ function pathsOf(source: string, { directory }: CommandContext): readonly string
   const parts = existsSync(resolve(directory, source)) ? [source] : source.split(',')
   const missing = parts.find((part) => !existsSync(resolve(directory, part)))
   if (missing === undefined) return parts.map((part) => resolve(directory, part))
+  const choices = `Allowed choices are ${templateNames.join(', ')}, or the path of your files.`
   throw usageError(
     `--from ${missing} is neither a file, a folder nor a template.`,
-    `Allowed choices are ${templateNames.join(', ')}, or the path of your files.`,
+    /^cosmos/i.test(missing) ? `${choices} ${cosmosHint}` : choices,
   )
 }
 
+/** Whether a folder is the home of a Cosmos or CometBFT node, or the `config` in it. */
+function isNodeHome(folder: string): boolean {
+  const holdsConfig = (place: string) => ['config.toml', 'genesis.json'].every((name) => existsSync(join(place, name)))
+  return [folder, join(folder, 'config')].some(holdsConfig)
+}
+
 function holdsPrograms(folder: string): boolean {
-  const has = (name: string) => existsSync(join(folder, name))
-  return ['package.json', 'foundry.toml'].some(has) && !['Chart.yaml', 'kustomization.yaml'].some(has)
+  return ['package.json', 'foundry.toml'].some((name) => existsSync(join(folder, name))) && !holdsPackaging(folder)
+}
+
+function holdsPackaging(folder: string): boolean {
+  return ['Chart.yaml', 'kustomization.yaml'].some((name) => existsSync(join(folder, name)))
 }
 
 async function describePaths(
@@ -78,6 +90,10 @@ async function describePaths(
     signal: interruption.drain,
   }).catch((error: unknown) => {
     const isUnreadable = isCodedError(error) && error.code === 'STACK_INVALID'
+    if (isUnreadable && paths.some(isNodeHome) && !paths.some(holdsPackaging))
+      throw new CodedError(error.code, 'This folder belongs to a Cosmos node, which `init` cannot describe.', {
+        hint: `Leave its files as they are. ${cosmosHint}`,
+      })
     if (!isUnreadable || !paths.every(holdsPrograms)) throw error
     throw new CodedError(
       error.code,
