@@ -34,7 +34,7 @@ test('a validator that a patch has led off the chain is repaired from a sentry, 
   describe({})
   await place.done(['deploy', '--wait=false'])
   const height = await network.height()
-  expect(await resync('--from', 'sentry-1')).toEqual([0, expect.stringContaining('has passed its gates')])
+  expect(await resync('--from', 'sentry-1')).toEqual([0, expect.stringMatching(/has passed its gates.*never start/s)])
   await expect.poll(lastVote).toBeGreaterThan(height)
   expect(keys()).toEqual(ownKeys)
 

@@ -59,6 +59,10 @@ function resultOf(
   const unfinished = undoneResult(result, target)
   const [volume] = restore?.volumes ?? []
   const data = { target: target.description, state: result.state, node }
+  const hasVoted = result.plan.operations.some((one) => one.kind === 'exchange-volumes' && one.keeps?.needsVote)
+  const copyWarning = hasVoted
+    ? [`never start a node on that copy yourself: its last vote is outdated, so the key of ${node} could sign twice`]
+    : []
   if (restore === undefined || volume === undefined)
     return actionResult(result, target, {
       ...done(data, [`${node} has the data from before the resync`]),
@@ -72,7 +76,7 @@ function resultOf(
     const failure = result.state === 'failed' ? result.action.failure : undefined
     const hint = failure?.hint ? [failure.detail, failure.hint] : []
     const ending = isUndone
-      ? [`${node} has its old data again; the rejected data stays in ${rejected} until you delete it`]
+      ? [`${node} has its old data again; the rejected data stays in ${rejected} until you delete it`, ...copyWarning]
       : ['', ...(undoneResult(undone, target)?.lines ?? [])]
     const lines = [unfinished.lines, hint, ending].flat()
     return { ...unfinished, data: { ...unfinished.data, isUndone }, lines }
@@ -80,7 +84,9 @@ function resultOf(
   if (unfinished && restore.state !== 'restored') return unfinished
 
   const replaced = volume.replaced && placeOf(volume.replaced, replacedName(volume.claim, restore.id))
-  const kept = replaced ? [`its old data stays in ${replaced} until you delete it; to return to it: ${undo}`] : []
+  const kept = replaced
+    ? [`its old data stays in ${replaced} until you delete it; to return to it: ${undo}`, ...copyWarning]
+    : []
   const leftFiles = restore.fetched?.leftFiles ?? []
   if (replaced && leftFiles.length > 0)
     kept.push(`these files stay behind, so save what you need before you delete the old data: ${leftFiles.join(', ')}`)
