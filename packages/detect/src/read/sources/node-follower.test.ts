@@ -310,7 +310,7 @@ test.each(['main', 'anew'])(
     await take(iterator, 1)
     node.recreate(genesis).mine(5, 'anew')
     expect(heights(await take(iterator, 1))).toEqual([5])
-    expect(setting.gaps).toEqual([expect.stringContaining('the chain was recreated')])
+    expect(setting.gaps).toEqual([expect.stringMatching(/the chain was recreated.*raise no alert/)])
   },
 )
 

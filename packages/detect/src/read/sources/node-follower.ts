@@ -313,7 +313,9 @@ export class NodeFollower implements BlockSource {
     this.#reader.chainId = undefined
     this.#start = undefined
     this.#coverage.gaps = []
-    this.#reportGap(`continued at the head: ${reason}`)
+    const loss =
+      'earlier blocks, and transactions that the old chain had too, raise no alert: use `windlass scan FROM..TO`'
+    this.#reportGap(`continued at the head: ${reason}; ${loss}`)
   }
 
   #reportGap(message: string): void {
