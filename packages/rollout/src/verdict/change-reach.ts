@@ -48,6 +48,12 @@ export class ChangeReach {
     return this.#changes.some((one) => one.component === component)
   }
 
+  /** Returns the Secret in which the user supplies the certificate of an entry. */
+  certificateSecretOf(component: string): string | undefined {
+    const entry = this.#components[component]
+    return entry?.kind === 'ingress' && entry.tls && 'secret' in entry.tls ? entry.tls.secret : undefined
+  }
+
   /** Whether the plan changes the entry or a backend of a route. */
   touches({ component, backends }: Route): boolean {
     return [component, ...backends].some((name) => this.changes(name))

@@ -27,6 +27,7 @@ import {
   unverifiedLimitedCheck,
   unverifiedOutage,
   unverifiedRoutes,
+  withoutIssuer,
 } from './route-rules.ts'
 import { leastRoundMs, roundMs, TestClient } from './test-client.ts'
 
@@ -232,7 +233,7 @@ export class EntryGate implements Disposable {
       tests.map((test) => (isRepeatedAnyway(test) ? askOnce : askWithRetries)(this.#run, test, facts)),
     )
     for (const asked of results) this.#samples.add(asked, sentAtMs)
-    return results
+    return results.map((asked) => withoutIssuer(asked, this.#reach))
   }
 
   /** Whether a route may still change for the better, or has to show that it has. */

@@ -42,10 +42,20 @@ export function patienceMs(asked: AskedRoute, before: AskedRoute | undefined, re
   return asked.state === 'fails' ? 15_000 : 30_000
 }
 
-/** Whether the change has cost Caddy a certificate. Caddy keeps the earlier one, so a rollback brings it back. */
+/** Whether the change has cost the entry a certificate that a rollback brings back, because Caddy or the user's Secret keeps it. */
 export function hasLostCertificate(asked: AskedRoute, before: AskedRoute | undefined, reach: ChangeReach): boolean {
-  const isOfCaddy = asked.route?.isLocal === true && reach.changes(asked.component)
-  return asked.state.startsWith('certificate-') && hasReachedApplication(before) && isOfCaddy
+  const { route, component, state } = asked
+  const isInSecret = before?.route?.isSecure === true && reach.certificateSecretOf(component) !== undefined
+  const isKept = route?.isLocal === true || isInSecret
+  return state.startsWith('certificate-') && hasReachedApplication(before) && isKept && reach.changes(component)
+}
+
+/** Corrects a result that expects an issuer, if the certificate should be in the user's Secret. */
+export function withoutIssuer(asked: AskedRoute, reach: ChangeReach): AskedRoute {
+  const secret = reach.certificateSecretOf(asked.component)
+  if (asked.state !== 'certificate-ordered' || asked.route?.isLocal || secret === undefined) return asked
+  const facts = `${asked.route?.host} has no valid certificate; check that the Secret ${secret} exists and holds one`
+  return { ...asked, state: 'certificate-missing', facts }
 }
 
 /** Whether a release has made the entry itself fail a route. */

@@ -238,3 +238,20 @@ test('frequent errors outlast `verify`, which measures no rate, and end with a r
   expect(await verifyRelease(context)).toMatchObject({ verdict: { unverified: [{ kind: 'frequent-errors' }] } })
   expect(await deploy(1, { intent: { kind: 'rollback', to: 1 } })).toMatchObject({ verdict: { outcome: 'verified' } })
 })
+
+test.each([
+  [{ secret: 'misspelt' }, 'rolled-back', 'the Secret misspelt'],
+  [{ issuer: 'acme' }, 'deployed', 'has not arrived yet'],
+])('a release that loses its certificate with %j is %s', async (tls, state, reason) => {
+  const { deploy } = await simulatedSite(becomes({ kind: 'no-certificate', detail: 'self-signed' }), {
+    route: { isLocal: false, isSecure: true },
+    settings: { entry: { tls } },
+    beside: (version) => ({
+      resources: [simulatedResource({ id: 'sim/entry', body: { ...goodBody, version } })],
+      workloads: [],
+    }),
+  })
+  const result = await deploy(2)
+  expect(result).toMatchObject({ state })
+  expect(JSON.stringify(Object(result).verdict)).toContain(reason)
+})
