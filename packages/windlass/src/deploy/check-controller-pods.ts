@@ -1,6 +1,7 @@
 import type { ClusterQuestions } from '@windlass/cluster/open-cluster'
+import { CodedError } from '@windlass/errors/coded-error'
 import { controllerPodsOf } from '@windlass/stack/controller-pods'
-import { invalidStack, type Problem } from '@windlass/stack/problem'
+import type { Problem } from '@windlass/stack/problem'
 import { type Stack, stackSchema } from '@windlass/stack/stack'
 import type { Rendered } from '@windlass/target/resource'
 
@@ -36,7 +37,7 @@ export async function checkControllerPods(
     }
     const before = stackSchema.safeParse(running?.description).data?.components[name]
     if (before?.kind === 'ingress' && (await cluster.hasPods(controllerPodsOf(before), signal)))
-      throw invalidStack([{ ...problem, severity: 'error' }])
+      throw new CodedError('STACK_INVALID', `${problem.path}: ${problem.message}.`, { hint: problem.hint })
     warnings.push({ ...problem, severity: 'warning' })
   }
   return warnings

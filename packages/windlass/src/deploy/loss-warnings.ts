@@ -9,6 +9,7 @@ import {
   replacedSecrets,
   uncheckedVotes,
   unguardedVotes,
+  untestedRoutes,
 } from '@windlass/target/object-warnings'
 import type { CommandContext } from '../command.ts'
 import { sayLines } from '../compose/compose-takeover.ts'
@@ -45,6 +46,7 @@ export function lossWarnings(stack: Stack, warn: (text: string) => void): Prepar
       ...changedGenesisFiles({ rendered, observation }),
       ...unguardedVotes(running, rendered.resources),
       ...uncheckedVotes(running, rendered.resources),
+      ...untestedRoutes(running, rendered.resources),
       ...operatorVolumes(removed),
       ...outdatedGuards(plan.rendered.resources),
       ...forgottenAlerts(
