@@ -15,14 +15,14 @@ require('node:http').createServer((request, response) => fetch('http://api:3000'
 process.on('SIGTERM', () => process.exit())`
 
 /** Describes a project that keeps its own proxy in front of an API, which is built here. Neither has a health check. */
-function shopAt(place: Place) {
+function shopAt(place: Place, ofApi: object = {}) {
   const listen = { address: '127.0.0.1', http: place.ports.api, https: place.ports.metrics }
   const entry = { kind: 'ingress', host, listen, routes: [{ component: 'shop', service: 'proxy', port: 8080 }] }
   place.write('windlass.yaml', JSON.stringify({ name: 'shop', components: { shop: { kind: 'compose' }, entry } }))
   const write = (version: number, port = 3000) => {
     place.write('api/Dockerfile', `FROM ${nodeImage}\nENV VERSION=${version} WINDLASS_HTTP_PORT=${port}\n`)
     const services = {
-      api: { build: 'api', restart: 'always', command: ['node', '-e', shopProgram] },
+      api: { build: 'api', restart: 'always', command: ['node', '-e', shopProgram], ...ofApi },
       proxy: {
         image: nodeImage,
         restart: 'always',
@@ -57,15 +57,18 @@ test("a release after which the project's own proxy answers 502 is rolled back",
   expect(await client.status()).toBe(200)
 })
 
-test('a version that exits at once fails after four exits, with its own error', async () => {
-  await using place = await Place.make()
-  const { client, windlass, write } = shopAt(place)
-  await place.done(['up', '--detach'])
-  write(2, 99_999)
-  expect(await windlass('deploy --observe 1')).toMatch(/the earlier version serves again.*ERR_SOCKET_BAD_PORT/s)
-  expect(await windlass('history 2 --json')).toContain('4 times, and has never been ready')
-  expect(await client.status()).toBe(200)
-})
+test.for([{}, { volumes: ['./data:/data'] }])(
+  'a version that exits at once fails after four exits: %j',
+  async (ofApi) => {
+    await using place = await Place.make()
+    const { client, windlass, write } = shopAt(place, ofApi)
+    await place.done(['up', '--detach'])
+    write(2, 99_999)
+    expect(await windlass('deploy --observe 1')).toMatch(/the earlier version serves again.*ERR_SOCKET_BAD_PORT/s)
+    expect(await windlass('history 2 --json')).toContain('4 times, and has never been ready')
+    expect(await client.status()).toBe(200)
+  },
+)
 
 test('a rollback whose image was pruned is refused before its first step', async () => {
   await using place = await Place.make()

@@ -47,6 +47,11 @@ export class Migrations {
     return scope.kind !== 'network' && this.#candidates.some((one) => one.resource.id === resource)
   }
 
+  /** Whether more than a volume suggests a migration. Otherwise a program that keeps exiting is taken to be broken. */
+  isExpected({ resource }: OperationOf<'gate'>): boolean {
+    return this.#candidates.some((one) => one.resource.id === resource && one.kind !== 'store')
+  }
+
   /** Notes that the replicas of a gate have answered. A node may be ready long before it does. */
   notePassed({ resource, gate, scope }: OperationOf<'gate'>): void {
     if (gate.kind !== (this.#specOf(resource) ? 'chain' : 'replicas-ready')) return

@@ -340,7 +340,7 @@ async function passGate(
   const earlier = context.earlierNodes?.get(operation.resource)
   const gate = { target, clock, signal, numbers, earlier, disputed, keySharers, rendered: plan.rendered, operation }
   const wait = migrationWaitOf(context)
-  const hasOwnTime = context.deadlines?.gateMs !== undefined || wait?.migrations.concerns(operation)
+  const hasOwnTime = context.deadlines?.gateMs !== undefined || wait?.migrations.isExpected(operation)
   const judged = runAnyGate({ ...gate, failsEarly: !hasOwnTime && mayFailEarly(plan, operation.resource) })
   const reports = wait?.migrations.concerns(operation) ? awaitingMigrations(judged, { ...wait, operation }) : judged
   for await (const report of reports) {

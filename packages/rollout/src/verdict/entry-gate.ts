@@ -267,7 +267,10 @@ export class EntryGate implements Disposable {
     const explained = courses.map((course): AskedRoute => {
       const { last, before: earlier } = course
       if (regressions.includes(course))
-        return { ...last, facts: `${last.facts}, but the release was not rolled back, because ${whyKept}` }
+        return {
+          ...last,
+          facts: `${last.facts}, but the release was not rolled back, because ${whyKept}. Correct it, or use \`windlass rollback\` if that is safe`,
+        }
       if (!this.#mayFail || earlier === undefined || !isFailure(last)) return last
       if (isFailure(earlier)) return { ...last, facts: `${last.facts}, and it did not work before this release either` }
       return last.state === 'hangs' ? { ...last, facts: `${last.facts}, but it answered before this release` } : last
