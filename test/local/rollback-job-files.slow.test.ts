@@ -40,6 +40,15 @@ test.each([
   const { stdout, stderr } = await place.done(['rollback', '--observe', '1'])
   expect(await visit()).toBe(served)
   expect(stderr + stdout).toMatch(verdict)
+
+  const deploy = async () => (await place.done(['deploy', '--keep-outputs', '--observe', '1'])).stdout
+  place.write('web.cjs', `${server}\n// edited`)
+  expect(await deploy()).toMatch(/not verified: web .*address\.json came from a run of a job that was rolled back/)
+  expect(await visit()).toBe('new')
+  place.write('address.json', '"old"')
+  place.write('web.cjs', `${server}\n// edited again`)
+  expect(await deploy()).not.toContain('not verified')
+  expect(await visit()).toBe('old')
 })
 
 test.each([

@@ -59,6 +59,11 @@ async function reasonWithAdvice(context: Context, history: ServiceHistory): Prom
     reasons.push(
       `the rollback left ${jobFiles.join(', ')}, which a job wrote. For later rollbacks, name each under \`files\`, and use an output of that job`,
     )
+  const returned = jobFiles.length > 0 ? [] : await returnedJobFiles(context, history)
+  if (returned.length > 0)
+    reasons.push(
+      `${returned.join(', ')} came from a run of a job that was rolled back. Correct each to match the outputs that \`windlass status\` shows`,
+    )
   return reasons.length > 0 ? reasons.join('. Also, ') : undefined
 }
 
@@ -70,9 +75,26 @@ async function leftJobFiles(
   const origin = originOf(service, builds, changes)
   if (origin === undefined) return []
   const rollbacks = changes.slice(changes.indexOf(origin) + 1).filter(({ kind }) => kind === 'rollback')
-  const skipsJob = ({ operations }: Change) => operations.some((one) => one.kind === 'apply' && one.hasRun)
   if (!rollbacks.some((change) => skipsJob(change) || operationOn(change, service))) return []
   return (await target.inPlaceChanges?.(service, origin.endedAtMs))?.jobFiles ?? []
+}
+
+/** Lists the files of a rolled-back run of a job that a later deploy has taken from the disk again. */
+async function returnedJobFiles(
+  { target }: Context,
+  { service, builds, changes }: ServiceHistory,
+): Promise<readonly string[]> {
+  const untilRollback = changes.slice(0, changes.findLastIndex((one) => one.kind === 'rollback' && skipsJob(one)) + 1)
+  const restored = untilRollback
+    .findLast((one) => one.rendered)
+    ?.rendered?.resources.find(({ id }) => id === service.id)
+  if (restored === undefined || restored.digest === service.digest) return []
+  const origin = originOf(restored, builds, untilRollback)
+  return (origin && (await target.inPlaceChanges?.(restored, origin.endedAtMs))?.jobFiles) ?? []
+}
+
+function skipsJob({ operations }: Change): boolean {
+  return operations.some((one) => one.kind === 'apply' && one.hasRun)
 }
 
 async function whyOutputMayDiffer(
@@ -143,7 +165,7 @@ async function changesIn({ target, signal }: Context, releases: readonly Release
       ['deployed', 'applied', 'done'].includes(status) || (status === 'running' && entry === entries.at(-1))
     if (!('intent' in entry)) return counts ? [{ kind: 'action', endedAtMs, operations }] : []
     if (entry.rollback) return [{ kind: 'rollback', endedAtMs, operations: entry.rollback.operations }]
-    if (entry.intent.kind === 'rollback') return [{ kind: 'rollback', endedAtMs, operations }]
+    if (entry.intent.kind === 'rollback') return [{ kind: 'rollback', endedAtMs, operations, rendered: entry.rendered }]
     return counts ? [{ kind: 'deploy', endedAtMs, operations, rendered: entry.rendered }] : []
   })
 }
