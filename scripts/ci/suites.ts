@@ -131,7 +131,7 @@ export const suites: readonly Suite[] = [
     minutes: 10,
     sources: ['packages/render/src/processes', 'packages/rollout/src/plan', 'test/support/edits'],
     project: 'exhaustive',
-    tests: ['test/local/edits/programs.exhaustive'],
+    tests: ['test/local/edits/{programs,second-replica}.exhaustive'],
     place: 'loopback',
   },
   {

@@ -69,6 +69,12 @@ function settingEdits(site: Site): readonly Edit[] {
     },
     { name: 'scale up', change: { api: { replicas: 3 }, prices: { replicas: 2 } }, targets: components },
     { name: 'scale down', change: { api: { replicas: 1 } }, targets: components },
+    {
+      name: 'scale down with a new version',
+      change: { web: { replicas: 1, env: { VERSION: 'web2' } } },
+      targets: programs,
+      outages: programs,
+    },
     { name: 'add an autoscaler', change: { web: { autoscaling: { maxReplicas: 2 } } }, targets: cluster },
     {
       name: 'replace replicas together',

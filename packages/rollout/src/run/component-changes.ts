@@ -68,5 +68,6 @@ function replacesAllProcesses(operation: AnyOperation, { workloads, resources }:
   const workload = workloads.find((one) => one.resource === resource)
   const hasNoTurns = operation.kind === 'apply' && operation.replicas === 'all' && isRollingService(workload)
   const isAtOnce = workload?.replicas === 1 || (kind === 'apply' && workload?.rolling.kind === 'together') || hasNoTurns
-  return isAtOnce && resource.startsWith('processes/') && !difference.some(isScaling)
+  const replacesLastReplica = workload?.replicas === 1 && !difference.every(isScaling)
+  return isAtOnce && resource.startsWith('processes/') && (replacesLastReplica || !difference.some(isScaling))
 }

@@ -3,7 +3,8 @@ import { markDirectory, substitutedUpstreams, upstreamPort } from '@windlass/tar
 import { canonicalJson, digestOf } from '@windlass/target/canonical-json'
 import { processSetSchema, reloadsConfig } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'
-import { appliedVersion, type PlanContext } from '../plan-context.ts'
+import { appliedVersion, changesSinceApplied, type PlanContext } from '../plan-context.ts'
+import { isScaling } from '../resource/service-turns.ts'
 import { proxyRoutes, upstreamPortsOf } from './caddy-config.ts'
 
 /** A port of one version of a replica, and the file that exists while that version is ready. */
@@ -14,12 +15,15 @@ interface Listener {
 }
 
 /**
- * Returns the running version of Caddy with the desired upstreams added to each route whose service moves to other ports, or
- * `undefined` if none does. It dials only the ports of ready replicas, because Caddy 2.6 loses the body of a request that it retries.
+ * Returns the running version of Caddy with the desired upstreams added to each route whose service moves to other ports, or gains
+ * replicas while its only one is replaced. Returns `undefined` if there is no such route.
+ *
+ * It dials only the ports of ready replicas, because Caddy 2.6 loses the body of a request that it retries.
  */
 export function wideEntry(context: PlanContext, applied: Resource, desired: Resource): Resource | undefined {
   if (!reloadsConfig(applied.body)) return undefined
   const sets = context.rendered.resources.map((resource) => ({
+    resource,
     before: listenersOf(appliedVersion(context, resource.id)),
     after: listenersOf(resource),
   }))
@@ -27,7 +31,12 @@ export function wideEntry(context: PlanContext, applied: Resource, desired: Reso
   for (const route of proxyRoutes(body)) {
     const next = proxyRoutes(desired.body).find(({ match }) => canonicalJson(match) === canonicalJson(route.match))
     const [from, to] = [upstreamPortsOf(route), next ? upstreamPortsOf(next) : []]
-    const moved = sets.find(({ before, after }) => hasOwnPort(before, after, from) && hasOwnPort(after, before, to))
+    const gainsReplicas = from.length === 1 && to.length > 1
+    const moved = sets.find(({ resource, before, after }) => {
+      if (hasOwnPort(before, after, from) && hasOwnPort(after, before, to)) return true
+      const isRouted = before.some(({ port }) => from.includes(port) && to.includes(port))
+      return gainsReplicas && isRouted && !changesSinceApplied(context, resource).every(isScaling)
+    })
     if (moved === undefined) continue
     const listeners = [...moved.before, ...moved.after]
     const addresses = [...new Set([...from, ...to])].map((port) => `127.0.0.1:${port}`)
