@@ -5,6 +5,7 @@ import { withDeadline } from '@windlass/facts/clock'
 import type { Unverified } from '@windlass/facts/gate-state'
 import { observeRunningChains } from '@windlass/facts/running-chains'
 import { powerOf } from '@windlass/facts/voting-power'
+import { guardsVote } from '@windlass/target/object-traits'
 import type { Observation } from '@windlass/target/observation'
 import type { Survey, SurveyPart } from '@windlass/target/survey'
 import type { LeaseHolder, UnseenVote } from '@windlass/target/target'
@@ -190,9 +191,9 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
       ? ask('witnesses', (asked) => askForeignVoteFindings(asked, chains))
       : undefined,
   )
-  const unseenVotes = running.then((chains = []) => {
+  const unseenVotes = Promise.all([running, rendered]).then(([chains = [], release]) => {
     const voters = chains.flatMap(({ facts }) => facts.nodes.filter(powerOf)).map(({ name }) => name)
-    return voters.length > 0
+    return voters.length > 0 && release?.resources.some(guardsVote)
       ? attempt('the last votes', async (limited) => target.unseenVotes?.(voters, limited))
       : undefined
   })
