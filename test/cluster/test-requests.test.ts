@@ -72,3 +72,30 @@ test('a canary gets no test request while its traffic is counted', async () => {
   await place.run('abort')
   expect((await command.ended).stdout).toContain('none went to api while its canary counted')
 })
+
+test('the Ingress of adopted manifests is tested, and a release that breaks it is rolled back', async () => {
+  const host = 'adopted.requests.test'
+  const entry = { ...gatewayTo('own.requests.test'), form: 'ingress' }
+  await using place = await CommandPlace.make({
+    stack: {
+      components: { api, entry, edge: { kind: 'manifests', path: 'edge.yaml', needs: ['api'], phase: 'edge' } },
+    },
+  })
+  const routeTo = (port: string) => {
+    const backend = { service: { name: 'tested-api', port: { name: port } } }
+    const rules = [{ host, http: { paths: [{ path: '/', pathType: 'Prefix', backend }] } }]
+    const spec = { ingressClassName: 'traefik', rules }
+    const ingress = { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', metadata: { name: 'edge' }, spec }
+    writeFileSync(join(place.directory, 'edge.yaml'), JSON.stringify(ingress))
+  }
+  const client = shopClient(`http://${await traefikAddress()}`, host)
+  routeTo('http')
+  await place.ends(0, 'deploy')
+  await expect.poll(client.status).toBe(200)
+
+  routeTo('htp')
+  const verdict = await deploy(place)
+  expect(verdict).toMatchObject({ left: 'rolled-back', cause: { component: 'edge' } })
+  expect(JSON.stringify(verdict)).toContain('has no port htp')
+  expect(await client.status()).toBe(200)
+})

@@ -15,6 +15,14 @@ export interface EntryRoute {
   readonly isLocal: boolean
   /** The name of its ingress class, if the cluster provably lacks that. */
   readonly absentClass?: string | undefined
+  /** Whether a chart or manifests define the route. It may then be unused, or restricted in ways that Windlass does not know. */
+  readonly isAdopted?: boolean | undefined
+  /** Says why the address of the entry could not be read. */
+  readonly whyUnseen?: string | undefined
+  /** The Secret with the certificate, if no issuer is known to fill it. */
+  readonly certificateSecret?: string | undefined
+  /** Reads the state of an adopted route's backend, which that of its whole component does not show. */
+  readonly backendState?: ((signal: AbortSignal) => Promise<BackendState>) | undefined
   /** Whether the entry words its own errors like this answer. The application may do so too. */
   resemblesOwnError(answer: RouteAnswer): boolean
   /** Sends a request directly to replicas, and returns the responses of those that answer. */
@@ -22,6 +30,10 @@ export interface EntryRoute {
   /** Returns the last complaint of the issuer of the certificate. */
   issuerError(signal: AbortSignal): Promise<IssuerError | undefined>
 }
+
+export type BackendState =
+  | { readonly kind: 'present' | 'scaled-to-zero' }
+  | { readonly kind: 'missing'; readonly reason: string }
 
 export interface IssuerError {
   readonly text: string

@@ -115,6 +115,11 @@ export function isMadeByWindlass(body: unknown): boolean {
   return Object(body).metadata?.labels?.['app.kubernetes.io/managed-by'] === 'windlass'
 }
 
+/** Whether this is the id of an Ingress or an HTTPRoute. */
+export function isRouteObject(id: string): boolean {
+  return /\/(Ingress|HTTPRoute)\//.test(id)
+}
+
 export function isSecretObject(body: unknown): boolean {
   return Object(body).kind === 'Secret'
 }

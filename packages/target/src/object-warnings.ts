@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import { guardsVote, isMadeByWindlass } from './object-traits.ts'
+import { guardsVote, isMadeByWindlass, isRouteObject } from './object-traits.ts'
 import { generatedAnnotation, type Resource, storedValuesAnnotation } from './resource.ts'
 
 /* Warnings of losses that follow from Kubernetes objects, and that the steps of a plan do not show. */
@@ -94,22 +94,12 @@ function guardedPath(resource: Resource): string | undefined {
   return words.find((_, index) => words[index - 1] === 'guard-last-vote')
 }
 
-/** Warns of each Ingress or HTTPRoute of a chart or of manifests whose routing may change, because it gets no test requests. */
-export function untestedRoutes(running: readonly Resource[], wanted: readonly Resource[]): readonly string[] {
-  const successorOf = ({ id }: Resource) => wanted.find((one) => one.id === id)
-  const routingOf = (resource: Resource | undefined) => {
-    const { kind, spec, metadata } = Object(resource?.body)
-    return kind === 'Service' ? spec?.ports : [spec, metadata?.annotations]
-  }
-  const isRerouted = (resource: Resource) => !isDeepStrictEqual(routingOf(resource), routingOf(successorOf(resource)))
-  const services = running.filter((one) => one.id.startsWith('v1/Service/') && isRerouted(one))
+/** Warns of each Ingress or HTTPRoute that a chart or manifests no longer have, as when a value that enabled it is lost. */
+export function droppedRoutes(running: readonly Resource[], wanted: readonly Resource[]): readonly string[] {
   return running
-    .filter(({ id, body }) => /\/(Ingress|HTTPRoute)\//.test(id) && !isMadeByWindlass(body))
-    .filter((route) => isRerouted(route) || services.some(({ component }) => component === route.component))
-    .map((route) => {
-      const name = route.id.split('/').slice(-2).join(' ')
-      return successorOf(route)
-        ? `The routes of ${name} may change, and Windlass does not test those of charts and manifests. Request them yourself afterwards, even if the release is verified.`
-        : `${name} is no longer part of the release, so clients may lose its routes.`
-    })
+    .filter(({ id, body }) => isRouteObject(id) && !isMadeByWindlass(body) && !wanted.some((one) => one.id === id))
+    .map(
+      ({ id }) =>
+        `${id.split('/').slice(-2).join(' ')} is no longer part of the release, so clients may lose its routes.`,
+    )
 }

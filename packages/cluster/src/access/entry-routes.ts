@@ -1,75 +1,65 @@
-import type { CallReply, CallRequest } from '@windlass/interfaces/caller'
 import type { SafetyAnswer } from '@windlass/interfaces/safety-answer'
 import { type EntryRoute, type IssuerError, type RouteAnswer, servedName } from '@windlass/target/entry-route'
+import { isMadeByWindlass } from '@windlass/target/object-traits'
 import type { Observation } from '@windlass/target/observation'
-import type { IEndpointSlice } from 'kubernetes-models/discovery.k8s.io/v1'
 import type { IIngress } from 'kubernetes-models/networking.k8s.io/v1'
-import type { IService } from 'kubernetes-models/v1'
-import { listObjects, readIfAllowed, readObject } from '../api/live/collection.ts'
+import { listObjects, readIfAllowed } from '../api/live/collection.ts'
 import type { Live, LiveObject } from '../api/live/live-object.ts'
 import { type NamespaceScope, stackSelector } from '../api/ownership.ts'
-import { PodCaller } from '../pods/call/pod-caller.ts'
+import {
+  type DeclaredRoute,
+  type Gateway,
+  type HttpRoute,
+  routesOfHttpRoute,
+  routesOfIngress,
+} from './declared-routes.ts'
+import { askBackend, backendState } from './route-backends.ts'
 
 const ingressApi = 'networking.k8s.io/v1'
 const gatewayApi = 'gateway.networking.k8s.io/v1'
 
-interface Backend {
-  readonly kind?: string
-  readonly name: string
-  readonly port?: number | undefined
-}
+interface FoundRoute extends DeclaredRoute, Pick<EntryRoute, 'resource' | 'absentClass' | 'isAdopted' | 'whyUnseen'> {}
 
-interface Gateway extends LiveObject {
-  readonly spec: { readonly gatewayClassName: string }
-  readonly status?: { readonly addresses?: readonly { readonly value: string }[] }
-}
-
-interface HttpRoute extends LiveObject {
-  readonly spec: {
-    readonly parentRefs: readonly { readonly name: string; readonly sectionName?: string }[]
-    readonly hostnames?: readonly string[]
-    readonly rules: readonly {
-      readonly matches?: readonly {
-        readonly path?: { readonly value: string }
-        readonly headers?: unknown
-        readonly method?: string
-      }[]
-      readonly backendRefs?: readonly Backend[]
-    }[]
-  }
-}
-
-/** Both forms of an entry say this about a route. */
-interface FoundRoute extends Pick<EntryRoute, 'resource' | 'host' | 'path' | 'isSecure' | 'absentClass'> {
-  readonly entryHost: string | undefined
-  readonly backend: Backend
-}
-
-/** Lists the routes of the Ingresses and HTTPRoutes that Windlass has rendered. */
+/** Lists the routes of the stack's Ingresses and HTTPRoutes. */
 export async function entryRoutes(
   scope: NamespaceScope,
   { resources }: Observation,
   signal: AbortSignal,
 ): Promise<readonly EntryRoute[]> {
-  const has = (kind: string) => resources.some(({ id }) => id.startsWith(`${kind}/`))
-  const found = await Promise.all([
-    has(`${ingressApi}/Ingress`) ? ingressRoutes(scope, signal) : [],
-    has(`${gatewayApi}/Gateway`) ? gatewayRoutes(scope, signal) : [],
+  const ofKind = (kind: string) => resources.filter(({ id }) => id.includes(`/${kind}/`))
+  const componentsOf = (id: string) => resources.filter((one) => one.id === id).map(({ component }) => component)
+  const [ofIngresses, ofGateways] = await Promise.all([
+    ofKind('Ingress').length > 0 ? ingressRoutes(scope, signal) : [],
+    ofKind('HTTPRoute').length > 0 ? gatewayRoutes(scope, signal) : [],
   ])
-  return found.flat().map(({ entryHost, backend, ...route }) => ({
-    ...route,
-    backends: resources.filter(({ id }) => id === `v1/Service/${backend.name}`).map(({ component }) => component),
-    address: entryHost === undefined ? undefined : { host: entryHost, port: route.isSecure ? 443 : 80 },
-    isLocal: false,
-    resemblesOwnError,
-    askReplicas: (request, limited) =>
-      askBackend(
-        scope,
-        { backend, request: { ...request, headers: { host: servedName(route.host), ...request.headers } } },
-        limited,
-      ),
-    issuerError: (limited) => issuerError(scope, route.host, limited),
-  }))
+  const found = [...ofIngresses, ...ofGateways]
+  const hasIssuer = ({ resource, tlsSecret }: FoundRoute) =>
+    found.some((one) => one.namesIssuer && one.tlsSecret === tlsSecret) ||
+    ofKind('Certificate').some(({ component }) => componentsOf(resource).includes(component))
+  return withoutTwins(found).map((one) => {
+    const { backend, tlsSecret, namesIssuer: _, ...route } = one
+    return {
+      ...route,
+      backends: componentsOf(`v1/Service/${backend.name}`),
+      certificateSecret: hasIssuer(one) ? undefined : tlsSecret,
+      isLocal: false,
+      resemblesOwnError,
+      askReplicas: (request, limited) =>
+        askBackend(
+          scope,
+          { backend, request: { ...request, headers: { host: servedName(route.host), ...request.headers } } },
+          limited,
+        ),
+      backendState: route.isAdopted ? (limited) => backendState(scope, backend, limited) : undefined,
+      issuerError: (limited) => issuerError(scope, route.host, limited),
+    }
+  })
+}
+
+/** Keeps one route for each host and path. The plain twin of a secure route usually only redirects. */
+function withoutTwins(routes: readonly FoundRoute[]): readonly FoundRoute[] {
+  const twins = Map.groupBy(routes, ({ host, path }) => host + path)
+  return [...twins.values()].flatMap((all) => all.find(({ isSecure }) => isSecure) ?? all.slice(0, 1))
 }
 
 /** Asks whether the cluster lacks the class of an Ingress or a Gateway. */
@@ -94,81 +84,46 @@ async function absentClassOf(scope: NamespaceScope, object: unknown, signal: Abo
   return answer.state === 'yes' ? answer.name : undefined
 }
 
-function listOwn<Kind extends LiveObject>(
+function listOfStack<Kind extends LiveObject>(
   scope: NamespaceScope,
   [api, plural]: readonly [string, string],
   signal: AbortSignal,
 ) {
-  const labelSelector = `${stackSelector(scope)},app.kubernetes.io/managed-by=windlass`
   const path = `/apis/${api}/namespaces/${scope.namespace}/${plural}`
-  return listObjects<Kind>({ connection: scope.connection, path, labelSelector, signal })
+  return listObjects<Kind>({ connection: scope.connection, path, labelSelector: stackSelector(scope), signal })
 }
 
 async function ingressRoutes(scope: NamespaceScope, signal: AbortSignal): Promise<readonly FoundRoute[]> {
-  const ingresses = await listOwn<Live<IIngress>>(scope, [ingressApi, 'ingresses'], signal)
+  const ingresses = await listOfStack<Live<IIngress>>(scope, [ingressApi, 'ingresses'], signal)
   const found = ingresses.map(async (ingress) => {
-    const { metadata, spec, status } = ingress
-    const [address] = status?.loadBalancer?.ingress ?? []
     const entry = {
-      resource: `${ingressApi}/Ingress/${metadata.name}`,
-      isSecure: Boolean(spec?.tls?.length),
-      entryHost: address?.ip ?? address?.hostname,
+      resource: `${ingressApi}/Ingress/${ingress.metadata.name}`,
+      isAdopted: !isMadeByWindlass(ingress),
       absentClass: await absentClassOf(scope, ingress, signal),
     }
-    return (spec?.rules ?? []).flatMap(({ host, http }) =>
-      (http?.paths ?? []).flatMap(({ path = '/', backend: { service } }) =>
-        host && service ? { ...entry, host, path, backend: { name: service.name, port: service.port?.number } } : [],
-      ),
-    )
+    return routesOfIngress(ingress).map((route) => ({ ...entry, ...route }))
   })
-  const routes = (await Promise.all(found)).flat()
-  // The plain twin of a secure route only redirects.
-  return routes.filter(
-    ({ isSecure, host, path }) =>
-      isSecure || !routes.some((one) => one.isSecure && one.host === host && one.path === path),
-  )
-}
-
-async function gatewayRoutes(scope: NamespaceScope, signal: AbortSignal): Promise<readonly FoundRoute[]> {
-  const [gateways, routes] = await Promise.all([
-    listOwn<Gateway>(scope, [gatewayApi, 'gateways'], signal),
-    listOwn<HttpRoute>(scope, [gatewayApi, 'httproutes'], signal),
-  ])
-  const found = routes.map(
-    async ({
-      metadata,
-      spec: {
-        parentRefs: [parent],
-        hostnames: [host] = [],
-        rules,
-      },
-    }) => {
-      const gateway = gateways.find((one) => one.metadata.name === parent?.name)
-      const entry = {
-        resource: `${gatewayApi}/HTTPRoute/${metadata.name}`,
-        isSecure: parent?.sectionName === 'https',
-        entryHost: gateway?.status?.addresses?.[0]?.value,
-        absentClass: await absentClassOf(scope, gateway, signal),
-      }
-      // A rule with headers serves only the testers of a new version, and one with a method only the probe of its canary.
-      return rules.flatMap(({ matches: [match] = [], backendRefs: [backend] = [] }) =>
-        host && backend && !match?.headers && !match?.method
-          ? { ...entry, host, path: match?.path?.value ?? '/', backend: serviceOf(backend, parent?.name) }
-          : [],
-      )
-    },
-  )
   return (await Promise.all(found)).flat()
 }
 
-/**
- * The balancer of Traefik in front of a Service is named after its Gateway, that Service and its port. During a canary, it is named
- * after the Service, the share of the new version and the port.
- */
-function serviceOf(backend: Backend, gateway = ''): Backend {
-  const [, name, port] =
-    /^(.+)-next-\d+-(\d+)$/.exec(backend.name) ?? /^-(.+)-(\d+)$/.exec(backend.name.slice(gateway.length)) ?? []
-  return backend.kind === 'TraefikService' && name ? { name, port: Number(port) } : backend
+async function gatewayRoutes(scope: NamespaceScope, signal: AbortSignal): Promise<readonly FoundRoute[]> {
+  const httpRoutes = await listOfStack<HttpRoute>(scope, [gatewayApi, 'httproutes'], signal)
+  const found = httpRoutes.map(async (httpRoute) => {
+    const [parent] = httpRoute.spec.parentRefs ?? []
+    // The parent of a route within a mesh is a Service.
+    if (parent?.kind !== 'Gateway') return []
+    const path = `/apis/${gatewayApi}/namespaces/${parent.namespace ?? scope.namespace}/gateways/${parent.name}`
+    const gateway = await readIfAllowed<Gateway>({ connection: scope.connection, path, signal })
+    const entry = {
+      resource: `${gatewayApi}/HTTPRoute/${httpRoute.metadata.name}`,
+      isAdopted: !isMadeByWindlass(httpRoute),
+      absentClass: await absentClassOf(scope, gateway, signal),
+      whyUnseen: gateway === 'forbidden' ? `this account may not read the Gateway ${parent.name}` : undefined,
+    }
+    const routes = routesOfHttpRoute(httpRoute, typeof gateway === 'string' ? undefined : gateway)
+    return routes.map((route) => ({ ...entry, ...route }))
+  })
+  return (await Promise.all(found)).flat()
 }
 
 /** Traefik, ingress-nginx and Envoy word their own errors like this. */
@@ -183,37 +138,6 @@ export function resemblesOwnError({ status, body }: RouteAnswer): boolean {
   // Envoy sends no body for an unknown route, or for one without endpoints.
   if (body === '') return [404, 500, 503].includes(status)
   return [401, 404, 502, 503, 504].includes(status) && ownErrors.some((pattern) => pattern.test(body))
-}
-
-/** Asks one ready pod behind a Service. Throws if that cannot be reached. */
-async function askBackend(
-  scope: NamespaceScope,
-  { backend, request }: { readonly backend: Backend; readonly request: CallRequest },
-  signal: AbortSignal,
-): Promise<readonly CallReply[]> {
-  const { connection, namespace } = scope
-  const [service, slices] = await Promise.all([
-    readObject<Live<IService>>({
-      connection,
-      path: `/api/v1/namespaces/${namespace}/services/${backend.name}`,
-      signal,
-    }),
-    listObjects<Live<IEndpointSlice>>({
-      connection,
-      path: `/apis/discovery.k8s.io/v1/namespaces/${namespace}/endpointslices`,
-      labelSelector: `kubernetes.io/service-name=${backend.name}`,
-      signal,
-    }),
-  ])
-  const portName = service?.spec?.ports?.find(({ port }) => port === backend.port)?.name
-  for (const { endpoints, ports } of slices) {
-    const { targetRef: pod, addresses } = endpoints?.find(({ conditions }) => conditions?.ready !== false) ?? {}
-    const port = ports?.find(({ name }) => name === portName)?.port
-    if (!pod?.name || !pod.uid || !port) continue
-    using caller = new PodCaller(scope)
-    return [await caller.callPod({ name: pod.name, uid: pod.uid, ip: addresses?.[0], port, request, signal })]
-  }
-  return []
 }
 
 /** This is a Certificate or a Challenge of cert-manager. */

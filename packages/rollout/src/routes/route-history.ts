@@ -29,8 +29,10 @@ export function withHistory(asked: AskedRoute, history: RouteHistory): AskedRout
   const url = checkUrls[checkId]
   if (url !== undefined && state === 'answers' && check?.routes.length === 0)
     return { ...asked, hasLostRoute: true, facts: `${url} passed its check, but is no longer routed to ${component}` }
-  if (state === 'silent' && answeredRoutes.includes(id)) return { ...asked, state: 'hangs' }
   const earlier = workingRoutes[id]
+  if (asked.route?.isAdopted && earlier === undefined && !['answers', 'unserved', 'unseen', 'skipped'].includes(state))
+    return { ...asked, state: 'unseen', status: undefined, facts: `${asked.facts}; the route was never seen to work` }
+  if (state === 'silent' && answeredRoutes.includes(id)) return { ...asked, state: 'hangs' }
   if (state !== 'answers' || check !== undefined || earlier === undefined) return asked
   if (asked.defect) return { ...asked, state: 'regressed' }
   const isWorse = serverErrors.includes(status) || (refusals.includes(status) && earlier < 300)

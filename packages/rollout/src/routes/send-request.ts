@@ -72,7 +72,8 @@ async function judgeReplicas(
 async function judgeRoute(context: RouteContext, test: RoutedRequest, { resources }: Observation): Promise<Judgement> {
   const { target, signal, callMs = defaultCallMs } = context
   const { route, request, name, check } = test
-  const { address, absentClass, host } = route
+  const { address, absentClass, whyUnseen, host } = route
+  if (whyUnseen !== undefined) return skipped(test, whyUnseen)
   const reply = address && (await target.callRoute?.(route, request, { timeoutMs: 2 * callMs, signal }))
   // The address may be that of an earlier controller. But some controllers serve a class that has no object.
   const isDropped = !reply || (reply.kind === 'answer' && reply.status === 404 && route.resemblesOwnError(reply))
@@ -113,7 +114,13 @@ async function judgeAnswer(context: RouteContext, test: RoutedRequest, answer: R
   const { callMs = defaultCallMs } = context
   const { route, name } = test
   const { status } = answer
-  if (!route.resemblesOwnError(answer)) return judgeResponse(test, answer)
+  const mayBeOfEntry = route.resemblesOwnError(answer)
+  const mayLackBackend = mayBeOfEntry || status === 503
+  const backend = mayLackBackend && route.backendState ? await ifAnswered(context, route.backendState) : undefined
+  if (backend?.kind === 'scaled-to-zero') return { state: 'unserved', facts: `nothing serves ${name}` }
+  if (backend?.kind === 'missing')
+    return { state: 'fails', status, facts: `the entry answers ${name} with ${status}, because ${backend.reason}` }
+  if (!mayBeOfEntry) return judgeResponse(test, answer)
   // The application gets as much time for this error as it had through the entry.
   const reached = await queryReplicas({ ...context, callMs: 2 * callMs }, test)
   // Many applications send these responses too.
@@ -146,6 +153,10 @@ async function judgeCertificate(
   { kind, detail, sinceMs }: { readonly kind: RouteReply['kind']; readonly detail: string; readonly sinceMs: number },
 ): Promise<Judgement> {
   const error = await ifAnswered(context, route.issuerError)
+  if (kind === 'no-certificate' && error === undefined && route.certificateSecret !== undefined) {
+    const facts = `${route.host} has no valid certificate; check that the Secret ${route.certificateSecret} exists and holds one`
+    return { state: 'certificate-missing', facts }
+  }
   const isOrdered = kind === 'no-certificate' && error?.isPending !== false && context.clock.nowMs() - sinceMs < orderMs
   if (isOrdered) return { state: 'certificate-ordered', facts: `the certificate of ${route.host} has not arrived yet` }
   const reason = error ? `its issuer says: ${error.text.replaceAll(/\s+/g, ' ').slice(0, keptErrorLength)}` : detail

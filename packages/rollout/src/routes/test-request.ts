@@ -4,6 +4,7 @@ import { type CheckedWorkload, checkedWorkloads, type ResolvedCheck } from '@win
 import type { RequestCheck } from '@windlass/stack/request-check'
 import { digestOf } from '@windlass/target/canonical-json'
 import type { EntryRoute, RouteRequest } from '@windlass/target/entry-route'
+import { isRouteObject } from '@windlass/target/object-traits'
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
 import type { TargetContext } from '../store/target-context.ts'
@@ -35,9 +36,7 @@ export function checksIn(description: unknown): readonly CheckedWorkload[] {
 
 /** Whether a release has an entry or a check. One without is spared further observations. */
 export function hasTestRequests({ resources }: Rendered, description: unknown): boolean {
-  const hasEntry = resources.some(
-    ({ id, body }) => /\/(Ingress|HTTPRoute)\//.test(id) || Object(body).program === 'caddy',
-  )
+  const hasEntry = resources.some(({ id, body }) => isRouteObject(id) || Object(body).program === 'caddy')
   return hasEntry || checksIn(description).length > 0
 }
 
@@ -53,7 +52,7 @@ export async function listTestRequests(
   const plain = routes.flatMap((route) => {
     const { resource, backends, path } = route
     const component = observation.resources.find(({ id }) => id === resource)?.component
-    if (component === undefined || backends.some(isOff)) return []
+    if (component === undefined || [component, ...backends].some(isOff)) return []
     const url = urlOf(route, path)
     return { id: url, name: url, component, backends, route, request: { method: 'GET', path } as const }
   })

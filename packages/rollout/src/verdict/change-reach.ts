@@ -48,12 +48,6 @@ export class ChangeReach {
     return this.#changes.some((one) => one.component === component)
   }
 
-  /** Returns the Secret in which the user supplies the certificate of an entry. */
-  certificateSecretOf(component: string): string | undefined {
-    const entry = this.#components[component]
-    return entry?.kind === 'ingress' && entry.tls && 'secret' in entry.tls ? entry.tls.secret : undefined
-  }
-
   /** Whether the plan changes the entry or a backend of a route. */
   touches({ component, backends }: Route): boolean {
     return [component, ...backends].some((name) => this.changes(name))
@@ -70,7 +64,15 @@ export class ChangeReach {
   /** Lists the changed dependencies of a route that count as ready as soon as their process exists. */
   unprobed(route: Route): readonly string[] {
     const programs = this.#dependenciesOf(route).filter((name) => this.#components[name]?.kind !== 'ingress')
-    return programs.filter((name) => this.changes(name) && !showsReadiness(this.#plan.rendered, name))
+    return programs.filter((name) => this.#startsUnprobed(name))
+  }
+
+  #startsUnprobed(name: string): boolean {
+    const { rendered } = this.#plan
+    const kind = this.#components[name]?.kind
+    if (kind !== 'chart' && kind !== 'manifests') return this.changes(name) && !showsReadiness(rendered, name)
+    const isChanged = (id: string) => this.#changes.some(({ resource }) => resource === id)
+    return rendered.resources.some(({ id, component, body }) => component === name && isChanged(id) && lacksProbe(body))
   }
 
   /** Lists the dependencies of a route that the plan leaves without a replica for a while. */
@@ -185,4 +187,11 @@ function showsReadiness(rendered: Rendered, name: string): boolean {
     return true
   const set = processSetSchema.safeParse(rendered.resources.find(({ id }) => id === workload.resource)?.body).data
   return Boolean(set?.probes.command ?? set?.replicas[0]?.compose?.health)
+}
+
+/** Whether an object has long-running pods, none of whose containers has a readiness probe. */
+function lacksProbe(body: unknown): boolean {
+  const { kind, spec } = Object(body)
+  const containers: readonly object[] | undefined = spec?.template?.spec?.containers
+  return kind !== 'Job' && containers !== undefined && !containers.some((one) => 'readinessProbe' in one)
 }

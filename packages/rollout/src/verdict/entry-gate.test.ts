@@ -176,3 +176,29 @@ test('an entry that the account may not list is not verified, and cannot be chan
   const unverified = [{ what: expect.stringContaining('Ingress entry were not tested') }]
   expect(await upgrade()).toMatchObject({ state: 'deployed', verdict: { outcome: 'not-verified', unverified } })
 })
+
+const missingPort = async () => ({ kind: 'missing', reason: 'the Service shop has no port 8' }) as const
+
+test.each<[string, RouteReply, Partial<EntryRoute>]>([
+  ['no controller', answer(200), { address: undefined }],
+  ['an absent class', answer(404), { absentClass: 'nobody' }],
+  ['a backend that speaks no HTTP', answer(502), {}],
+  ['the default certificate', noCertificate, {}],
+])('an adopted route that never worked, with %s, is reported and raises no alarm', async (_, reply, differences) => {
+  const { upgrade, health } = await behindEntry(() => reply, { isAdopted: true, ...differences })
+  const testRequests = { notes: [expect.stringContaining('never seen to work')] }
+  expect(await upgrade()).toMatchObject({ verdict: { outcome: 'verified', testRequests } })
+  expect(await health()).toMatchObject({ state: 'healthy' })
+})
+
+test.each<[string, string, number, Partial<EntryRoute>]>([
+  ['an error of the entry', 'rolled-back', 502, {}],
+  ['an error of the application', 'rolled-back', 500, {}],
+  ['a missing port', 'rolled-back', 404, { backendState: missingPort, askReplicas: async () => [] }],
+  ['a backend that is scaled to zero', 'deployed', 503, { backendState: async () => ({ kind: 'scaled-to-zero' }) }],
+])('a release that leaves a working adopted route with %s is %s', async (_, state, status, differences) => {
+  const route = { isAdopted: true, ...differences }
+  const { upgrade, health } = await behindEntry((version) => answer(version === 1 ? 200 : status), route)
+  expect(await upgrade()).toMatchObject({ state })
+  expect(await health()).toMatchObject({ state: 'healthy' })
+})

@@ -1,6 +1,7 @@
 import { describeError } from '@windlass/errors/describe-error'
 import { withDeadline } from '@windlass/facts/clock'
 import type { Unverified } from '@windlass/facts/gate-state'
+import { isRouteObject } from '@windlass/target/object-traits'
 import type { Observation } from '@windlass/target/observation'
 import { type Baseline, readBaseline, updateBaseline } from '../gates/baseline-record.ts'
 import type { Plan } from '../plan/plan.ts'
@@ -27,7 +28,6 @@ import {
   unverifiedLimitedCheck,
   unverifiedOutage,
   unverifiedRoutes,
-  withoutIssuer,
 } from './route-rules.ts'
 import { leastRoundMs, roundMs, TestClient } from './test-client.ts'
 
@@ -124,7 +124,8 @@ export class EntryGate implements Disposable {
   #mayDropEntry(): boolean {
     const { target, stage, plan, before } = this.#run
     if (stage !== 'release' || plan.ends === 'applied' || target.entryRoutes === undefined) return false
-    return before.resources.some(({ component }) => !plan.rendered.resources.some((one) => one.component === component))
+    const stays = (component: string) => plan.rendered.resources.some((one) => one.component === component)
+    return before.resources.some(({ id, component }) => isRouteObject(id) || !stays(component))
   }
 
   /** An action without gates, such as a restore, is judged by the verification that follows it. */
@@ -233,7 +234,7 @@ export class EntryGate implements Disposable {
       tests.map((test) => (isRepeatedAnyway(test) ? askOnce : askWithRetries)(this.#run, test, facts)),
     )
     for (const asked of results) this.#samples.add(asked, sentAtMs)
-    return results.map((asked) => withoutIssuer(asked, this.#reach))
+    return results
   }
 
   /** Whether a route may still change for the better, or has to show that it has. */

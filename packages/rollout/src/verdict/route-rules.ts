@@ -45,22 +45,16 @@ export function patienceMs(asked: AskedRoute, before: AskedRoute | undefined, re
 /** Whether the change has cost the entry a certificate that a rollback brings back, because Caddy or the user's Secret keeps it. */
 export function hasLostCertificate(asked: AskedRoute, before: AskedRoute | undefined, reach: ChangeReach): boolean {
   const { route, component, state } = asked
-  const isInSecret = before?.route?.isSecure === true && reach.certificateSecretOf(component) !== undefined
+  const isInSecret = before?.route?.isSecure === true && route?.certificateSecret !== undefined
   const isKept = route?.isLocal === true || isInSecret
   return state.startsWith('certificate-') && hasReachedApplication(before) && isKept && reach.changes(component)
-}
-
-/** Corrects a result that expects an issuer, if the certificate should be in the user's Secret. */
-export function withoutIssuer(asked: AskedRoute, reach: ChangeReach): AskedRoute {
-  const secret = reach.certificateSecretOf(asked.component)
-  if (asked.state !== 'certificate-ordered' || asked.route?.isLocal || secret === undefined) return asked
-  const facts = `${asked.route?.host} has no valid certificate; check that the Secret ${secret} exists and holds one`
-  return { ...asked, state: 'certificate-missing', facts }
 }
 
 /** Whether a release has made the entry itself fail a route. */
 export function hasBrokenEntry({ before, last, afterwards }: RouteCourse, reach: ChangeReach): boolean {
   if (!reach.touches(last)) return false
+  // The objects of one chart may include nodes or databases, which are not rolled back for the sake of a route.
+  if (last.route?.isAdopted && reach.whyKept() !== undefined) return false
   // Such a program may still be starting, or migrating its data.
   if (reach.unprobed(last).some((name) => last.backends.includes(name))) return false
   if (last.state === 'certificate-missing') return hasLostCertificate(last, before, reach)

@@ -240,12 +240,11 @@ test('frequent errors outlast `verify`, which measures no rate, and end with a r
 })
 
 test.each([
-  [{ secret: 'misspelt' }, 'rolled-back', 'the Secret misspelt'],
-  [{ issuer: 'acme' }, 'deployed', 'has not arrived yet'],
-])('a release that loses its certificate with %j is %s', async (tls, state, reason) => {
+  ['misspelt', 'rolled-back', 'the Secret misspelt'],
+  [undefined, 'deployed', 'has not arrived yet'],
+])('a release that loses its certificate with the Secret %j is %s', async (certificateSecret, state, reason) => {
   const { deploy } = await simulatedSite(becomes({ kind: 'no-certificate', detail: 'self-signed' }), {
-    route: { isLocal: false, isSecure: true },
-    settings: { entry: { tls } },
+    route: { isLocal: false, isSecure: true, certificateSecret },
     beside: (version) => ({
       resources: [simulatedResource({ id: 'sim/entry', body: { ...goodBody, version } })],
       workloads: [],

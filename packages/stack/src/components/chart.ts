@@ -4,6 +4,7 @@ import { kubernetesObjectSchema } from './manifests.ts'
 import { dnsLabelSchema } from './name.ts'
 import { statefulSetBackupsSchema } from './settings/backup.ts'
 import { placementFields } from './settings/placement.ts'
+import { adoptedChecksSchema } from './settings/request-check.ts'
 
 /** helm would parse a leading dash as an option. */
 const chartReferenceSchema = z
@@ -35,6 +36,7 @@ export const chartSchema = z
     signs: adoptedSignsSchema,
     migrates: adoptedMigratesSchema,
     chains: statefulSetChainsSchema,
+    checks: adoptedChecksSchema,
     backups: statefulSetBackupsSchema,
     isGuest: z.boolean().optional().describe('Set by Windlass: whether its objects are applied without added labels'),
     objects: z

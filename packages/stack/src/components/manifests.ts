@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { adoptedMigratesSchema, adoptedSignsSchema, statefulSetChainsSchema } from './adopted-chain.ts'
 import { statefulSetBackupsSchema } from './settings/backup.ts'
 import { placementFields } from './settings/placement.ts'
+import { adoptedChecksSchema } from './settings/request-check.ts'
 
 /** One Kubernetes object, with whatever fields its kind has. */
 export const kubernetesObjectSchema = z.looseObject({
@@ -21,6 +22,7 @@ export const manifestsSchema = z
     signs: adoptedSignsSchema,
     migrates: adoptedMigratesSchema,
     chains: statefulSetChainsSchema,
+    checks: adoptedChecksSchema,
     backups: statefulSetBackupsSchema,
     objects: z
       .array(kubernetesObjectSchema)

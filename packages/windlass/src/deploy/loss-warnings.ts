@@ -4,12 +4,12 @@ import type { Preparation } from '@windlass/rollout/release-context'
 import { backupWarnings, forgottenAlerts } from '@windlass/stack/loss-warnings'
 import { type Stack, stackSchema } from '@windlass/stack/stack'
 import {
+  droppedRoutes,
   operatorVolumes,
   outdatedGuards,
   replacedSecrets,
   uncheckedVotes,
   unguardedVotes,
-  untestedRoutes,
 } from '@windlass/target/object-warnings'
 import type { CommandContext } from '../command.ts'
 import { sayLines } from '../compose/compose-takeover.ts'
@@ -46,7 +46,7 @@ export function lossWarnings(stack: Stack, warn: (text: string) => void): Prepar
       ...changedGenesisFiles({ rendered, observation }),
       ...unguardedVotes(running, rendered.resources),
       ...uncheckedVotes(running, rendered.resources),
-      ...untestedRoutes(running, rendered.resources),
+      ...droppedRoutes(running, rendered.resources),
       ...operatorVolumes(removed),
       ...outdatedGuards(plan.rendered.resources),
       ...forgottenAlerts(

@@ -90,6 +90,11 @@ export const checksSchema = listSchema(ownCheckSchema)
   .optional()
   .describe('Requests that show whether it works; false switches off all test requests to it')
 
+export const adoptedChecksSchema = z
+  .literal(false)
+  .optional()
+  .describe('Switches off the test requests through its Ingresses and HTTPRoutes')
+
 export const composeChecksSchema = z
   .record(z.string().min(1), listSchema(composeCheckSchema))
   .optional()
