@@ -2,6 +2,7 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { healthReportSchema } from '@windlass/interfaces/health'
 import { streamStatusPath, streamStatusSchema } from '@windlass/interfaces/stream-status'
+import * as AbiEvent from 'ox/AbiEvent'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import type { z } from 'zod'
 import { FakeNode } from '../testing/fake-node.ts'
@@ -303,6 +304,31 @@ test('after a reorganisation, the anomalies of the new blocks replace those of t
   )
   expect((await detector.get(`/api/v1/transactions/${replaced}`)).status).toBe(404)
   expect(await detector.text('/api/metrics')).toContain('anomaly_buffer_evictions_total{reason="reorg"} 4')
+})
+
+test('transactions that a recreated chain repeats raise their alerts again', async () => {
+  await using directory = await temporaryDirectory()
+  await using node = (await FakeNode.start({ transactions: 2 })).mine(1)
+  const address = `0x${'ab'.repeat(20)}`
+  node.logs = [{ address, topics: [AbiEvent.getSelector('event Moved()')], data: '0x' }]
+  node.refused.set('eth_chainId', -32601).set('eth_getCode', -32601)
+  const training = { source: 'live', minTransactions: 2 } as const
+  const settings = { sources: [follow(node)], training, monitors: [{ name: 'moves', address, event: 'Moved()' }] }
+  await using detector = await runDetector({ dataDir: directory.path, settings })
+  const alertsOnFirstBlock = async () => {
+    const alert = { blockHash: node.chain[1]?.hash }
+    expect((await detector.anomalies('?monitor=moves')).anomalies).toMatchObject([alert, alert])
+  }
+  await eventually(alertsOnFirstBlock)
+
+  const transactions = node.chain[1]?.transactions
+  node.failWith = 503
+  await eventually(async () => expect((await detector.status()).sources).toMatchObject([{ phase: 'away' }]))
+  node.recreate('other').mine(2, 'other')
+  Object.assign(Object(node.chain[1]), { transactions })
+  Object.assign(Object(node.chain[2]), { transactions: [] })
+  node.failWith = undefined
+  await eventually(alertsOnFirstBlock)
 })
 
 test('trains on a live chain after enough transactions, then scores these too', async () => {

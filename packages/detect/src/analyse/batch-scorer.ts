@@ -62,7 +62,11 @@ export class BatchScorer {
   readonly #recent = new RecentEntries<true>({ minKept: 10_000 })
   readonly #storeInOrder = oneByOne()
   /** Anomalies to store, and blocks whose anomalies must be dropped first. */
-  #unstored: { readonly dropped: ReadonlySet<string>; readonly found: readonly Anomaly[] }[] = []
+  #unstored: {
+    readonly dropped: ReadonlySet<string>
+    readonly found: readonly Anomaly[]
+    readonly isFromNode?: boolean
+  }[] = []
 
   constructor(options: BatchScorerOptions) {
     this.#options = options
@@ -106,7 +110,7 @@ export class BatchScorer {
     this.#options.sight?.observe(source.name, batch.subjects, [...found, ...folded])
     if (batch.block !== undefined || batch.subjects.length > 0)
       metrics.metric.streamProcessingDuration.observe((performance.now() - startedMs) / 1000)
-    if (dropped.size + found.length > 0) this.#unstored.push({ dropped, found })
+    if (dropped.size + found.length > 0) this.#unstored.push({ dropped, found, isFromNode: source.kind === 'node' })
     // An alert is delivered even while the list of anomalies is not available.
     const alerts = found.filter(({ detector }) => detector !== undefined)
     // After a crash, a node source does not remember its last blocks, but it delivers others at their heights.
@@ -163,11 +167,22 @@ export class BatchScorer {
   storeAnomalies(): Promise<void> {
     return this.#storeInOrder(async () => {
       for (let next = this.#unstored[0]; next !== undefined; next = this.#unstored[0]) {
-        if (next.dropped.size > 0) await this.anomalies.dropBlocks(next.dropped)
+        const dropped = new Set([...next.dropped, ...(next.isFromNode ? await this.#formerBlocksOf(next.found) : [])])
+        if (dropped.size > 0) await this.anomalies.dropBlocks(dropped)
         if (next.found.length > 0) await this.anomalies.add(next.found)
         this.#unstored.shift()
       }
     })
+  }
+
+  /** Returns the other blocks in which the transactions of alerts are still listed, as after the reset of a dev chain. */
+  async #formerBlocksOf(found: readonly Anomaly[]): Promise<readonly string[]> {
+    const alerts = found.filter(({ detector }) => detector !== undefined)
+    const blocks = alerts.map(async ({ transaction, source, blockHash }) => {
+      const listed = await this.anomalies.find(transaction.hash)
+      return listed?.source === source && listed.blockHash && listed.blockHash !== blockHash ? [listed.blockHash] : []
+    })
+    return (await Promise.all(blocks)).flat()
   }
 
   #countWithheld({ name }: Source, withheld: Withheld): void {

@@ -201,12 +201,12 @@ test('retries an unavailable node with increasing delays and reports the outage'
   expect(setting.recoveries).toHaveLength(1)
 })
 
-test('starts at the head if the cursor belongs to another chain', async () => {
+test('reads a short chain from its first block if the cursor belongs to another one', async () => {
   await using old = (await FakeNode.start()).mine(20)
   await using setting = await setUp([old.url])
   await take(setting.follow().iterator, 1)
   await using anew = (await FakeNode.start({ genesis: 'anew' })).mine(4)
-  expect(heights(await take(setting.follow([anew.url]).iterator, 1))).toEqual([4])
+  expect(heights(await take(setting.follow([anew.url]).iterator, 1))).toEqual([0])
 })
 
 test('rejects a second node that serves another chain', async () => {
@@ -301,16 +301,20 @@ test('reads logs, but also works with a node that returns no receipts', async ()
   expect(setting.failures).toEqual([])
 })
 
-test.each(['main', 'anew'])(
-  'follows a chain that was recreated with genesis %s, if no address has the earlier one',
-  async (genesis) => {
-    await using node = (await FakeNode.start()).mine(rememberedBlocks + 20)
+test.each([
+  ['main', 5, 0, []],
+  ['anew', 5, 0, []],
+  ['anew', rememberedBlocks + 1, rememberedBlocks + 1, [expect.stringContaining('raise no alert')]],
+])(
+  'follows a chain that was recreated with genesis %s and %i blocks from block %i',
+  async (genesis, length, first, gaps) => {
+    await using node = (await FakeNode.start()).mine(3 * rememberedBlocks)
     await using setting = await setUp([node.url])
     const { iterator } = setting.follow()
     await take(iterator, 1)
-    node.recreate(genesis).mine(5, 'anew')
-    expect(heights(await take(iterator, 1))).toEqual([5])
-    expect(setting.gaps).toEqual([expect.stringMatching(/the chain was recreated.*raise no alert/)])
+    node.recreate(genesis).mine(length, 'anew')
+    expect(await take(iterator, 1)).toMatchObject([{ block: { number: BigInt(first) }, isOfNewChain: true }])
+    expect(setting.gaps).toEqual(gaps)
   },
 )
 

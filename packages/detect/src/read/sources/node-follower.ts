@@ -76,6 +76,8 @@ export class NodeFollower implements BlockSource {
   #losses: SourceState['losses']
   /** Nodes that serve another chain than before. If all do, the chain was recreated. */
   readonly #elsewhere = new Set<string>()
+  /** Whether the chain was recreated, and none of its blocks has been yielded yet. */
+  #isChainNew = false
 
   constructor(options: NodeFollowerOptions) {
     this.name = options.name
@@ -226,6 +228,7 @@ export class NodeFollower implements BlockSource {
 
   /** Returns the height to read next. Far behind, that is near the head, and the blocks between are left to the gap filler. */
   async #chooseNext(headHeight: number, signal: AbortSignal): Promise<number> {
+    if (this.#isChainNew && this.#chain.nextHeight === undefined) this.#enterNewChain(headHeight)
     const start = this.#start && isSameChain(this.#start.identity, this.#identity ?? {}) ? this.#start : undefined
     const from = this.#chain.nextHeight ?? Math.min(headHeight, start?.headHeight ?? headHeight)
     if (!this.#lateness.isFarBehind(headHeight - from, this.#options.now())) return from
@@ -267,8 +270,7 @@ export class NodeFollower implements BlockSource {
       // A node that is merely behind has no block that is younger than the last one read.
       if (!isFar && timestamp <= (this.#lastBlockSeconds ?? timestamp)) return
       const isFresh = Math.abs(this.#options.now() / 1_000 - timestamp) < freshHeadSeconds
-      if (isFresh && this.#isRecreated())
-        return this.#continueAtHead(`the chain was recreated after height ${lastHeight}`)
+      if (isFresh && this.#isRecreated()) return this.#forgetChain()
       throw new CodedError(
         'DETECT_NODE_BEHIND',
         `${this.#client.node} is at height ${headHeight}, far below the last scored block ${lastHeight}`,
@@ -292,12 +294,15 @@ export class NodeFollower implements BlockSource {
       const stored = this.#storedCursor
       if (stored && isSameChain(identityIn(stored.genesisHash), identity))
         this.#chain = new FollowedChain(stored.blocks)
-      else if (stored) this.#coverage.gaps = []
+      else if (stored) {
+        this.#coverage.gaps = []
+        this.#isChainNew = true
+      }
     }
     if (!isSameChain(this.#identity, identity)) {
       if (!this.#isRecreated()) throw otherChain(this.#client.node, identity)
       this.#identity = identity
-      this.#continueAtHead('the chain was recreated with another genesis block')
+      this.#forgetChain()
     }
     this.#checkedNode = this.#client.node
   }
@@ -308,14 +313,23 @@ export class NodeFollower implements BlockSource {
     return this.#elsewhere.size === new Set(this.#options.urls.map((url) => new URL(url).host)).size
   }
 
-  #continueAtHead(reason: string): void {
+  #forgetChain(): void {
     this.#chain = new FollowedChain([])
     this.#reader.chainId = undefined
     this.#start = undefined
     this.#coverage.gaps = []
-    const loss =
-      'earlier blocks, and transactions that the old chain had too, raise no alert: use `windlass scan FROM..TO`'
-    this.#reportGap(`continued at the head: ${reason}; ${loss}`)
+    this.#isChainNew = true
+  }
+
+  /** Reads a short chain whole, as after the reset of a dev chain. A longer one is read from its head. */
+  #enterNewChain(headHeight: number): void {
+    // A detector that has just started may have been given another network, which is no loss.
+    const wasFollowing = this.#lastBlockSeconds !== undefined
+    if (headHeight <= rememberedBlocks) this.#chain.nextHeight = 0
+    else if (wasFollowing)
+      this.#reportGap(
+        'continued at the head: the chain was recreated; earlier blocks raise no alert: use `windlass scan FROM..TO`',
+      )
   }
 
   #reportGap(message: string): void {
@@ -337,7 +351,9 @@ export class NodeFollower implements BlockSource {
       await this.#coverage.save()
       if (this.#options.cursorPath !== undefined) await writeCursor(this.#options.cursorPath, position)
     }
-    return { block, subjects, blockSubject, dropped, commit }
+    const isOfNewChain = this.#isChainNew
+    this.#isChainNew = false
+    return { block, subjects, blockSubject, dropped, isOfNewChain, commit }
   }
 
   #noteBlock(height: number, { unread, isEstimated }: Pick<ReadBlock, 'unread' | 'isEstimated'>): void {

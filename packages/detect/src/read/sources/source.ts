@@ -73,6 +73,8 @@ export interface SourcedBlock {
   readonly blockSubject?: BlockSubject | undefined
   /** Hashes of earlier blocks that are no longer part of the chain. Their results must be dropped. */
   readonly dropped: readonly string[]
+  /** Whether this is the first block that is read of a recreated chain, so that the history so far is void. */
+  readonly isOfNewChain?: boolean
   /** Must be called in block order once the results are stored. The source will not deliver this block again. */
   commit(): Promise<void>
 }
@@ -172,6 +174,7 @@ export function batchOf(sourced: SourcedBlock): SourcedBatch {
     blockSubject,
     block: { height, hash: block.hash, atSeconds },
     dropped,
+    replacesAbove: sourced.isOfNewChain ? -1 : undefined,
     position: { height },
     commit,
   }
