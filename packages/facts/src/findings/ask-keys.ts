@@ -9,7 +9,13 @@ import { askCosmosKey } from '../keys/cosmos-keys.ts'
 import { askDuplicateVotes } from '../keys/duplicate-votes.ts'
 import type { ValidatorKey } from '../keys/validator-key.ts'
 import type { ObservedChain } from './ask-chains.ts'
-import { findReferenceWitness, findStackWitness, type WitnessContext } from './chain-witness.ts'
+import {
+  findReferenceWitness,
+  findStackWitness,
+  findWitnesses,
+  type Witness,
+  type WitnessContext,
+} from './chain-witness.ts'
 
 /** What the chains report about validator keys. */
 export interface KeyReport {
@@ -111,14 +117,15 @@ async function askCometBftKeys(context: KeyQueryContext, chain: ObservedChain): 
     if (id !== undefined) replicaByKey.set(id, node.name)
   }
   const [recordedNetwork] = facts.nodes.flatMap(({ name }) => before?.[name]?.network ?? [])
-  const witness = findStackWitness(context, chain, recordedNetwork) ?? (await findReferenceWitness(context, chain))
+  const witnesses = await findWitnesses(context, chain, recordedNetwork)
+  const [witness] = witnesses
   const expectedVoters = [...replicaByKey].filter(([, replica = '']) => spec.custom?.signs || before?.[replica]?.power)
   if (witness === undefined)
     return { keys: [], unreadable: publicKeys.length + expectedVoters.length > 0 ? [component] : [] }
   const { node, head, voters } = witness
   const answers = [...replicaByKey].map(async ([id, replica]): Promise<readonly ValidatorKey[]> => {
     const hasPower = voters?.some((voter) => voter.id === id)
-    const standing = await askCosmosKey(node, { id, hasPower, head })
+    const standing = await askStanding(witnesses, id)
     if (standing === undefined) return hasPower ? [{ component, id, replica, state: 'active' }] : []
     // Every node has a key, even one that was never meant to vote.
     const isValidator = standing.state !== 'unknown' || spec.custom?.signs || publicKeys.includes(id)
@@ -131,4 +138,13 @@ async function askCometBftKeys(context: KeyQueryContext, chain: ObservedChain): 
     expectedVoters.every(([id]) => keys.some((key) => key.id === id)) &&
     publicKeys.every((id) => keys.some((key) => key.id === id && (key.duties || key.state !== 'active')))
   return { keys, unreadable: isComplete ? [] : [component], networkHeights: { [component]: head.height } }
+}
+
+/** Asks the witnesses in turn, because a public node may refuse queries of the application. */
+async function askStanding(witnesses: readonly Witness[], id: string): ReturnType<typeof askCosmosKey> {
+  for (const { node, head, voters } of witnesses) {
+    const standing = await askCosmosKey(node, { id, hasPower: voters?.some((voter) => voter.id === id), head })
+    if (standing !== undefined) return standing
+  }
+  return undefined
 }

@@ -14,13 +14,24 @@ export interface WitnessContext extends NodeContext {
 }
 
 /** A node that knows the current state of a CometBFT chain, and can therefore be asked about its validators. */
-interface Witness {
+export interface Witness {
   readonly node: AskedNode
   readonly head: Omit<Head, 'state'>
   readonly voters?: ChainFacts['voters']
 }
 
 const networkOf = ({ facts }: ObservedChain) => answeringNodes(facts)[0]?.status.network
+
+/** Lists the witnesses of a chain, the most current first. A node that lacks even one block may have missed a jailing. */
+export async function findWitnesses(
+  context: WitnessContext,
+  chain: ObservedChain,
+  recordedNetwork: string | undefined,
+): Promise<readonly Witness[]> {
+  const own = findStackWitness(context, chain, recordedNetwork)
+  if (own !== undefined && own.head.height >= (chain.facts.referenceHeight ?? 0)) return [own]
+  return [await findReferenceWitness(context, chain), own].filter((witness) => witness !== undefined)
+}
 
 /**
  * Returns the highest node of the stack that follows the chain's network. It may belong to another component, such as a

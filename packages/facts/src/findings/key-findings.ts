@@ -34,7 +34,7 @@ export function withKeyFindings<Other extends Detected<FindingOf<string>>>(
     if (isRetired || !(isPunished(key) || key.state === 'jailed'))
       return { ...found, cause: 'key-idle', state: 'healthy' }
     if (isPunished(key)) return { ...found, cause: 'key-slashed' }
-    return { ...found, cause: 'key-jailed', likely: stopAsCause(key) }
+    return { ...found, cause: 'key-jailed', occurrence: key.jailedUntilMs, likely: stopAsCause(key) }
   })
   const isExplained = (one: Other) =>
     lostPower.includes(one) && states.some(({ replica, cause }) => replica === one.replica && cause !== 'key-idle')

@@ -14,6 +14,8 @@ export interface FindingOf<Name extends string> {
   readonly isDeployedByOthers?: boolean
   /** Name of the affected claim, container, object, cache or source. */
   readonly subject?: string | undefined
+  /** Rises if the problem has ended and begun again, even if nobody saw it end. */
+  readonly occurrence?: number | undefined
   /** The observed facts, as a sentence without its full stop; log lines may follow on lines of their own. */
   readonly facts: string
   /** If the facts quote a program, this has a short sentence and the quoted line apart. */

@@ -14,6 +14,7 @@ const incidentSchema = z.object({
       key: z.string(),
       component: z.string().optional(),
       workload: z.string().optional(),
+      occurrence: z.number().optional(),
       /** Counts the latest looks that could have seen it, and did not. */
       absentLooks: z.int().optional(),
     }),
@@ -109,8 +110,12 @@ export function followIncidents(incidents: Incidents, look: IncidentLook): reado
       join(cause, [trouble], incidents)
     } else if (hasLasted) changes.set(open(incidents, trouble, fresh, look), 'problem')
   }
-  for (const incident of incidents.open)
-    if (!changes.has(incident) && relapses.some((trouble) => has(incident, trouble))) changes.set(incident, 'worse')
+  for (const incident of incidents.open) {
+    const relapse = relapses.find((trouble) => has(incident, trouble))
+    if (relapse === undefined || changes.has(incident)) continue
+    incident.title = relapse.facts
+    changes.set(incident, 'worse')
+  }
   const patient = { ...look, afterMs: Math.max(look.afterMs, recoveryMs) }
   const further = untold.filter((one) => isLasting(incidents.pending[faultKey(one)]?.looks ?? 0, one, patient))
   for (const incident of incidents.open) {
@@ -146,7 +151,9 @@ function takeRelapses(
     const { key, component, absentLooks = 0 } = member
     const trouble = troubles.find((one) => one.key === key)
     const hadRecovered = absentLooks * everyMs >= recoveryMs
-    if (trouble?.isUrgent && hadRecovered) relapses.push(trouble)
+    const isNewOccurrence = (trouble?.occurrence ?? 0) > (member.occurrence ?? Number.POSITIVE_INFINITY)
+    if (trouble?.isUrgent && (hadRecovered || isNewOccurrence)) relapses.push(trouble)
+    if (isNewOccurrence || member.occurrence === undefined) member.occurrence = trouble?.occurrence
     if (trouble) member.absentLooks = undefined
     else if (!hadRecovered && !hidden?.has(key) && !isSuppressed(component)) member.absentLooks = absentLooks + 1
   }
@@ -282,9 +289,9 @@ function open(incidents: Incidents, lasting: Trouble, fresh: readonly Trouble[],
 
 function join(incident: Incident, troubles: readonly Trouble[], { pending }: Incidents): void {
   for (const trouble of troubles) {
-    const { key, component, workload, isCritical, isShared = false } = trouble
+    const { key, component, workload, occurrence, isCritical, isShared = false } = trouble
     if (!has(incident, trouble))
-      incident.members = [...incident.members, { key, component, workload }].slice(-mostMembers)
+      incident.members = [...incident.members, { key, component, workload, occurrence }].slice(-mostMembers)
     incident.isCritical ||= isCritical
     incident.isShared ||= isShared
     delete pending[key]

@@ -98,6 +98,17 @@ test('a second jailing is sent while the incident is still open, but a short gap
   expect([false, false, true, true].flatMap(look)).toEqual(['worse jail'])
 })
 
+test('a second jailing is reported although no look saw the key in between', () => {
+  const incidents = incidentsSchema.parse({})
+  const settings = { atMs: 0, afterMs: 0, everyMs: minuteMs, uses: {}, isSuppressed: () => false, newId: () => 'id' }
+  const jail = { key: 'jail', component: 'node', isCritical: true, isUrgent: true, likely: '', next: '' }
+  const look = (occurrence: number) =>
+    followIncidents(incidents, { ...settings, troubles: [{ ...jail, occurrence, facts: `until ${occurrence}` }] }).map(
+      ({ type, incident }) => `${type} ${incident.title}`,
+    )
+  expect([1, 1, 2, 1, 2].flatMap(look)).toEqual(['problem until 1', 'worse until 2'])
+})
+
 test('a disagreement is over when it ends, although a node has got another fault meanwhile', async () => {
   const { validators, titles, watchFor } = await watched({})
   validators.referenceBranch = 'fork'

@@ -25,6 +25,8 @@ export interface Trouble {
   readonly workload?: string | undefined
   /** Names the fault of a replica, which tells problems with the same key apart. */
   readonly fault?: { readonly replica: string; readonly kind: Cause | 'down' } | undefined
+  /** Rises if the problem has ended and begun again, even if no look saw it end. */
+  readonly occurrence?: number | undefined
   readonly isCritical: boolean
   /** Whether the problem usually resolves itself, as when a replica starts. It is then reported only after minutes. */
   readonly isSlow?: boolean | undefined
@@ -71,6 +73,7 @@ export function troublesIn(snapshot: ReleaseSnapshot, words: CommandWords): read
       component: groupOf(finding),
       workload,
       fault: topic === 'serving' && replica !== undefined ? { replica, kind } : undefined,
+      occurrence: finding.occurrence,
       isCritical,
       isSlow: state === 'unknown' || notify === 'late' || (!isCritical && mayBeStarting(finding, snapshot)),
       // A restart costs blocks, which is urgent only once half of the allowance is gone.
