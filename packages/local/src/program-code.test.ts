@@ -153,6 +153,15 @@ test('a rollback names the files that it leaves, and a deploy names the code tha
   expect((await project.plan(await project.prepare())).advice).toEqual([expect.stringContaining('was rolled back')])
 })
 
+test('a rollback warns of a page that it leaves, because the page changed while the program wrote files', async () => {
+  await using project = await makeProject({ 's.js': serve("'v1'"), 'index.html': '1' }, [node, 's.js'])
+  const first = await project.deploy()
+  project.write({ 's.js': serve("require('node:fs').writeFileSync('index.html', 'x'.repeat(9000))") })
+  await project.deploy()
+  await project.ask()
+  expect((await project.plan(first)).advice).toEqual([expect.stringContaining('nor rolled back: index.html')])
+})
+
 describe('what is not code', () => {
   const files = { 's.js': serve('1'), '.gitignore': 'tmp/\n' }
 

@@ -4,7 +4,7 @@ import type { FileChange } from '@windlass/target/observation'
 import { changesToUndo } from '../code/changes-to-undo.ts'
 import { latestVersions, wasReleased } from '../code/code-store.ts'
 import { earlierCode, writtenCopies } from '../code/earlier-copies.ts'
-import { isDatabase, isDotenv, isSource } from '../code/file-kinds.ts'
+import { isDatabase, isDocument, isDotenv, isSource } from '../code/file-kinds.ts'
 import { keptPlaces } from '../code/kept-files.ts'
 import { chosenBy, codeLimits, declaredFiles } from '../code/list-code.ts'
 import {
@@ -52,11 +52,7 @@ export async function deployAdvice(options: {
   const hadCode = launch?.content !== undefined || launch?.directory !== undefined
   const isStored =
     known ?? (isChanged && launch && (await earlierCode({ home, content: launch.content, rule, program: launch })))
-  const turnedData = Object.entries(known?.files ?? {}).filter(([name, { stamp }]) => {
-    const path = resolve(rule.directory, name)
-    const stats = name in present.manifest.files ? undefined : fileAt(path)
-    return stats !== undefined && stampOf(stats) !== stamp && written.isData(path)
-  })
+  const turnedData = known ? filesTurnedData(known, present.manifest, written) : []
   const entries = Array.isArray(rule.follows) ? rule.follows.filter((entry) => !entry.startsWith('!')) : []
   const unmatched = entries.filter((entry) => chosenBy([entry], rule.directory).length === 0)
   const wasReplaced =
@@ -71,9 +67,7 @@ export async function deployAdvice(options: {
     present.isTooLarge &&
       `The directory of ${component} has more than ${codeLimits.files.toLocaleString('en')} files or ${codeLimits.bytes / 2 ** 20} MiB, so only the files that its command names are deployed and rolled back. List its code under \`files\`, or the rest in .gitignore.`,
     unmatched.length > 0 && `No file of ${component} matches ${listed(unmatched)} under \`files\`.`,
-    isChanged &&
-      turnedData.length > 0 &&
-      `${component} has data that changed while programs wrote files, and is neither deployed nor rolled back: ${listed(turnedData.map(([name]) => name))}. If it is code, name it under \`files\`.`,
+    isChanged && turnedDataWarning(component, turnedData),
     isChanged && needlessRestartWarning(component, present),
     isChanged &&
       hadCode &&
@@ -85,6 +79,20 @@ export async function deployAdvice(options: {
     changes: isChanged ? fileChanges(present.changes) : [],
     warnings: warnings.filter((one) => typeof one === 'string'),
   }
+}
+
+/** Lists the files that were code in a stored version, have changed since, and now count as data. */
+function filesTurnedData(stored: Manifest, present: Manifest, written: WrittenFiles): readonly string[] {
+  return Object.entries(stored.files).flatMap(([name, { stamp }]) => {
+    const path = resolve(present.rule.directory, name)
+    const stats = name in present.files ? undefined : fileAt(path)
+    return stats !== undefined && stampOf(stats) !== stamp && written.isData(path) ? name : []
+  })
+}
+
+function turnedDataWarning(component: string, names: readonly string[]): string | undefined {
+  if (names.length === 0) return undefined
+  return `${component} has data that changed while programs wrote files, and is neither deployed nor rolled back: ${listed(names)}. If it is code, name it under \`files\`.`
 }
 
 /** Folders that hold a part of a program, not a whole one. */
@@ -131,6 +139,7 @@ export async function returnAdvice(
     .map(({ path }) => path)
   const warnings = [
     doubtful.length > 0 && `${component} gets the earlier ${listed(doubtful)} too.`,
+    turnedDataWarning(component, filesTurnedData(manifest, present.manifest, written).filter(isDocument)),
     manifest.packages !== present.manifest.packages && packagesWarning(component, 'the earlier code runs'),
   ]
   return {
