@@ -10,6 +10,7 @@ import { listDocuments, listFiles, readFileIfPresent, writeFileAtomic } from '..
 import { hashFile } from '../files/file-facts.ts'
 import { fileOfName, type Home } from '../files/home.ts'
 import { readDocument } from '../files/json-document.ts'
+import { readReferringDocuments } from '../files/referring-documents.ts'
 import { pruneEarlierCopies } from './earlier-copies.ts'
 import { isSource } from './file-kinds.ts'
 import {
@@ -119,9 +120,7 @@ export function wasReleased({ records }: Home, content: string): boolean {
 
 /** Deletes the stored code that neither a release of the history nor the wanted state refers to. */
 export function pruneCode(home: Home): void {
-  const documents = [home.records, home.desired].flatMap((directory) =>
-    listDocuments(directory, '').map((name) => readFileIfPresent(join(directory, fileOfName(name))) ?? ''),
-  )
+  const documents = readReferringDocuments(home)
   const referred = new Set(documents.flatMap((text) => text.match(/[0-9a-f]{64}/g) ?? []))
   const needed = new Set<string>()
   for (const name of listFiles(manifestsOf(home))) {

@@ -2,9 +2,10 @@ import { join } from 'node:path'
 import { CodedError } from '@windlass/errors/coded-error'
 import { hiddenValue, hiddenValues } from '@windlass/interfaces/container-settings'
 import { z } from 'zod'
-import { listDocuments, readFileIfPresent, writeFileAtomic } from '../files/atomic-file.ts'
-import { ensureHome, fileOfName, type Home } from '../files/home.ts'
+import { writeFileAtomic } from '../files/atomic-file.ts'
+import { ensureHome, type Home } from '../files/home.ts'
 import { readDocument } from '../files/json-document.ts'
+import { readReferringDocuments } from '../files/referring-documents.ts'
 
 /* Values that releases know only by a number. Unlike a hash, a number does not let anyone guess a weak password. */
 
@@ -76,9 +77,7 @@ export function storedHiddenValues(home: Home): string[] {
 export function pruneHiddenValues(home: Home): void {
   const { last, values } = readStore(home)
   if (last === 0) return
-  const texts = [home.records, home.desired].flatMap((directory) =>
-    listDocuments(directory, '').map((name) => readFileIfPresent(join(directory, fileOfName(name))) ?? ''),
-  )
+  const texts = readReferringDocuments(home)
   const referred = new Set(texts.flatMap((text) => [...text.matchAll(hiddenValues)].map(([, number]) => number)))
   writeStore(home, {
     last,
