@@ -101,7 +101,7 @@ test('`docker compose up` causes one finding, whose advice works', async () => {
   expect(await client.status()).toBe(200)
 })
 
-test('a project without an ingress is told about kills, outages and what was not measured', async () => {
+test('a deploy without an ingress reports kills, outages and what was not measured', async () => {
   await using place = await Place.make()
   const { project, docker, compose } = engineOf(place)
   const { windlass } = programProject(place)

@@ -148,7 +148,7 @@ export const chainCauses = {
     'It has missed an upgrade, has computed another state than its network, or is cut off by peers that hang.',
     run('Read its last error.', 'logs', replica),
     task(
-      'If it needs an upgrade, deploy the new program. After a wrong app hash, rebuild its data: a rollback keeps it.',
+      'If it needs an upgrade, deploy the new program. After a wrong app hash, rebuild its data with `windlass resync`: a rollback keeps it.',
     ),
   ),
   'power-lost': row(

@@ -23,7 +23,11 @@ export const checkLocalBackups = eachComponent(({ draft, system }) => {
 
 function checkLocalBackup(draft: Draft, { backup, path }: DescribedBackup): Findings {
   if (backup.method === 'archive' || backup.copies === undefined)
-    return refusal(path, 'needs `copies`: one machine has no snapshots', 'Set `method: copy` with `copies`.')
+    return refusal(
+      path,
+      'needs `copies`: one machine has no snapshots',
+      'Set `method: copy` and `copies: {to: DIRECTORY, password: {from: env, variable: NAME}}`, or `backup: null` to go without.',
+    )
   const { to, password, secrets } = backup.copies
   const at = [...path, 'copies']
   const ofCluster = [password, ...Object.values(secrets)].some(({ from }) => from === 'existing' || from === 'external')

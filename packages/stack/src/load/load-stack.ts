@@ -16,7 +16,7 @@ import { tierOf } from '../environment.ts'
 import { alternatives, type StackFinding } from '../finding.ts'
 import { formatPath, isRecord, type Path, recordAt, valueAt } from '../path.ts'
 import { inFileOrder, isError, type Problem } from '../problem.ts'
-import { imageRepository, imagesOf } from '../references.ts'
+import { adoptedImageHint, imageRepository, imagesOf } from '../references.ts'
 import { schemaFindings } from '../schema-findings.ts'
 import type { Stack } from '../stack.ts'
 import { namesRegistry, withBuilds, writtenRegistry } from './builds.ts'
@@ -331,13 +331,15 @@ function ciFindings(ci: Ci | undefined, stacks: readonly Stack[]): readonly Stac
   const components = stacks.flatMap((stack) => Object.values(stack.components))
   const run = new Set(components.flatMap(imagesOf).map(({ image }) => imageRepository(image)))
   const others = [...run].filter((repository) => repository.includes('/')).toSorted()
+  const hasAdopted = components.some(({ kind }) => kind === 'chart' || kind === 'manifests')
+  const hint = 'Use it as the image of a component, or remove it.'
   return Object.keys(ci.images)
     .filter((name) => !run.has(`${ci.registry}/${name}`))
     .map((name) => ({
       path: ['ci', 'images', name],
       at: 'key',
       message: `no component in any environment uses ${ci.registry}/${name}`,
-      hint: 'Use it as the image of a component, or remove it.',
+      hint: hasAdopted ? `${hint} ${adoptedImageHint}` : hint,
       ...alternatives(`${ci.registry}/${name}`, others),
     }))
 }

@@ -125,8 +125,7 @@ export async function rollBackTarget(options: RollbackFlags, context: CommandCon
       next.push(
         `Release ${destination.number} is the same as what runs. Choose an older one from \`${windlass('history')}\`, then run: ${windlass('rollback NUMBER')}`,
       )
-    const hasOutputs = wanted.rendered.workloads.some(({ gates }) => gates.some(({ kind }) => kind === 'job-outputs'))
-    if (isBriefSuccess && hasOutputs)
+    if (isBriefSuccess && (isHalfway || replaced.length > 0))
       next.push('To keep the outputs that serve now, such as a contract, add --keep-outputs.')
     const secrets = kept && result.state === 'deployed' ? ['The Secrets have kept their present values.'] : []
     return { ...rest, lines: [...lines, ...secrets, ...next], data: { ...data, backups } }

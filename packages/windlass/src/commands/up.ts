@@ -196,7 +196,7 @@ async function showUntilChanged(
 }
 
 /**
- * Returns the target and the context for a deploy whose observation ends at the next edit. The files are watched anew for each
+ * Returns the target and the context for a deploy whose observation ends at the next edit. A new watch begins with each
  * release that is prepared, because that release includes the edits before it. Disposal ends the watch.
  */
 function untilNextEdit(
