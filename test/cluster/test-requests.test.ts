@@ -14,6 +14,13 @@ async function deploy(place: CommandPlace) {
   return JSON.parse((await place.run('deploy', '--json', '--observe', '5')).stdout).verdict
 }
 
+async function createCertificateSecret(place: CommandPlace, host: string) {
+  const path = (name: string) => join(place.directory, name)
+  writeFileSync(path('key'), await writeCertificate({ host, days: 90, file: path('cert') }))
+  await kubectl(place.namespace, 'create', 'namespace', place.namespace)
+  await kubectl(place.namespace, 'create', 'secret', 'tls', 'certificate', '--cert', path('cert'), '--key', path('key'))
+}
+
 test('behind Traefik, an outage is not verified, and a lasting 500 is rolled back', async () => {
   const host = 'outage.requests.test'
   const entry = { ...gatewayTo(host), form: 'ingress' }
@@ -42,9 +49,7 @@ test('a check goes to a replica if the entry is not trusted with its secret, or 
   const path = (name: string) => join(place.directory, name)
   writeFileSync(path('token'), 'sesame')
   writeFileSync(path('users'), `user:{SHA}${hash('sha1', 'password', 'base64')}`)
-  writeFileSync(path('key'), await writeCertificate({ host, days: 90, file: path('cert') }))
-  await kubectl(place.namespace, 'create', 'namespace', place.namespace)
-  await kubectl(place.namespace, 'create', 'secret', 'tls', 'certificate', '--cert', path('cert'), '--key', path('key'))
+  await createCertificateSecret(place, host)
   await place.ends(0, 'deploy')
 
   const health = async (environment = {}) => (await place.start(['health'], { environment }).ended).stdout
@@ -81,14 +86,15 @@ test('the Ingress of adopted manifests is tested, and a release that breaks it i
       components: { api, entry, edge: { kind: 'manifests', path: 'edge.yaml', needs: ['api'], phase: 'edge' } },
     },
   })
-  const routeTo = (port: string) => {
+  const routeTo = (port: string, secretName = 'certificate') => {
     const backend = { service: { name: 'tested-api', port: { name: port } } }
     const rules = [{ host, http: { paths: [{ path: '/', pathType: 'Prefix', backend }] } }]
-    const spec = { ingressClassName: 'traefik', rules }
+    const spec = { ingressClassName: 'traefik', rules, tls: [{ hosts: [host], secretName }] }
     const ingress = { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', metadata: { name: 'edge' }, spec }
     writeFileSync(join(place.directory, 'edge.yaml'), JSON.stringify(ingress))
   }
   const client = shopClient(`http://${await traefikAddress()}`, host)
+  await createCertificateSecret(place, host)
   routeTo('http')
   await place.ends(0, 'deploy')
   await expect.poll(client.status).toBe(200)
@@ -98,4 +104,7 @@ test('the Ingress of adopted manifests is tested, and a release that breaks it i
   expect(verdict).toMatchObject({ left: 'rolled-back', cause: { component: 'edge' } })
   expect(JSON.stringify(verdict)).toContain('has no port htp')
   expect(await client.status()).toBe(200)
+
+  routeTo('http', 'misspelt')
+  expect(await deploy(place)).toMatchObject({ left: 'rolled-back', cause: { component: 'edge' } })
 })

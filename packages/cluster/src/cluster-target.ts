@@ -5,7 +5,7 @@ import type { SignerSearch } from '@windlass/target/ethereum-operations'
 import type { PodChoice, Rendered, Resource } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
 import type { IPod } from 'kubernetes-models/v1'
-import { entryRoutes, lacksClassOf } from './access/entry-routes.ts'
+import { entryRoutes, lacksClassOf, lacksGateway } from './access/entry-routes.ts'
 import { evidenceOf } from './access/evidence/evidence-of.ts'
 import { type ExistingObjects, existingObjects } from './access/existing-objects.ts'
 import { type ForwardEvent, type ForwardOptions, forwardPort } from './access/forward/forward-port.ts'
@@ -172,6 +172,7 @@ export function createClusterTarget(options: ClusterTargetOptions): ClusterTarge
     watch: ({ signal }) => mirror.watch(signal),
     probeService: (name, signal) => probeService(scope, name, signal),
     entryRoutes: (observation, signal) => entryRoutes(scope, observation, signal),
+    lacksGateway: (gateway, signal) => lacksGateway(scope, gateway, signal),
     lacksClassOf: (object, signal) => lacksClassOf(scope, object, signal),
     probeReplica: (replica) => probePod(scope, caller, replica),
     drainingPods: (signal) => drainingPods(scope, signal),

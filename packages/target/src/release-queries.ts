@@ -10,6 +10,11 @@ export interface ReleaseQueries {
   missingKinds?(resources: readonly Resource[], signal: AbortSignal): Promise<readonly MissingKind[]>
   /** Whether the cluster lacks the class of an Ingress or a Gateway. */
   lacksClassOf?(object: unknown, signal: AbortSignal): Promise<SafetyAnswer<{ readonly name: string }>>
+  /** Whether the cluster lacks a Gateway. */
+  lacksGateway?(
+    gateway: { readonly name: string; readonly namespace: string },
+    signal: AbortSignal,
+  ): Promise<SafetyAnswer>
   /** Returns the image of a CronJob if its registry says that it does not have it, and `undefined` in every other case. */
   missingImageOf?(cronJob: Resource, signal: AbortSignal): Promise<string | undefined>
   /** The names of the pods that others run in the namespace. */

@@ -84,6 +84,28 @@ async function absentClassOf(scope: NamespaceScope, object: unknown, signal: Abo
   return answer.state === 'yes' ? answer.name : undefined
 }
 
+interface GatewayName {
+  readonly name: string
+  readonly namespace?: string
+}
+
+/** Asks whether the cluster lacks a Gateway. */
+export async function lacksGateway(
+  scope: NamespaceScope,
+  gateway: GatewayName,
+  signal: AbortSignal,
+): Promise<SafetyAnswer> {
+  const found = await readGateway(scope, gateway, signal)
+  if (found === 'forbidden')
+    return { state: 'unknown', reason: `this account may not read the Gateway ${gateway.name}` }
+  return { state: found === 'missing' ? 'yes' : 'no' }
+}
+
+function readGateway(scope: NamespaceScope, { name, namespace = scope.namespace }: GatewayName, signal: AbortSignal) {
+  const path = `/apis/${gatewayApi}/namespaces/${namespace}/gateways/${name}`
+  return readIfAllowed<Gateway>({ connection: scope.connection, path, signal })
+}
+
 function listOfStack<Kind extends LiveObject>(
   scope: NamespaceScope,
   [api, plural]: readonly [string, string],
@@ -112,8 +134,7 @@ async function gatewayRoutes(scope: NamespaceScope, signal: AbortSignal): Promis
     const [parent] = httpRoute.spec.parentRefs ?? []
     // The parent of a route within a mesh is a Service.
     if (parent?.kind !== 'Gateway') return []
-    const path = `/apis/${gatewayApi}/namespaces/${parent.namespace ?? scope.namespace}/gateways/${parent.name}`
-    const gateway = await readIfAllowed<Gateway>({ connection: scope.connection, path, signal })
+    const gateway = await readGateway(scope, parent, signal)
     const entry = {
       resource: `${gatewayApi}/HTTPRoute/${httpRoute.metadata.name}`,
       isAdopted: !isMadeByWindlass(httpRoute),

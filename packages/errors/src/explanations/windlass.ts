@@ -61,6 +61,10 @@ export const windlassErrors = {
     '`windlass init` found an existing file with this name and left it unchanged. Name another file, or overwrite it',
     'with `--force`.',
   ],
+  WINDLASS_GATEWAY_MISSING: [
+    'A release moves an HTTPRoute to a Gateway that the cluster does not have, so no controller would serve it.',
+    'Nothing was changed. Correct the name or the namespace in `parentRefs`, or create the Gateway first.',
+  ],
   WINDLASS_HAND_BACK_REFUSED: [
     '`down --leave` cannot [return the project to compose](setup/compose.md#return-to-compose): a release is',
     'unfinished, a signer is stopped, or compose would run other files, images or volumes than the release. Nothing',

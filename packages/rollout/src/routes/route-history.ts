@@ -30,13 +30,19 @@ export function withHistory(asked: AskedRoute, history: RouteHistory): AskedRout
   if (url !== undefined && state === 'answers' && check?.routes.length === 0)
     return { ...asked, hasLostRoute: true, facts: `${url} passed its check, but is no longer routed to ${component}` }
   const earlier = workingRoutes[id]
-  if (asked.route?.isAdopted && earlier === undefined && !['answers', 'unserved', 'unseen', 'skipped'].includes(state))
+  const isUnproven = asked.route?.isAdopted && idsOf(asked).every((one) => workingRoutes[one] === undefined)
+  if (isUnproven && !['answers', 'unserved', 'unseen', 'skipped'].includes(state))
     return { ...asked, state: 'unseen', status: undefined, facts: `${asked.facts}; the route was never seen to work` }
   if (state === 'silent' && answeredRoutes.includes(id)) return { ...asked, state: 'hangs' }
   if (state !== 'answers' || check !== undefined || earlier === undefined) return asked
   if (asked.defect) return { ...asked, state: 'regressed' }
   const isWorse = serverErrors.includes(status) || (refusals.includes(status) && earlier < 300)
   return isWorse ? { ...asked, state: 'regressed', facts: `${name} answers ${status} instead of ${earlier}` } : asked
+}
+
+/** An adopted route that gets TLS is known to be in use if it has worked without. */
+function idsOf({ id, route }: Pick<AskedRoute, 'id' | 'route'>): readonly string[] {
+  return route?.isAdopted ? [id, id.replace(/^https:/, 'http:')] : [id]
 }
 
 /** Adds results to a history. */
@@ -54,9 +60,9 @@ export function remember(history: RouteHistory, results: readonly AskedRoute[]):
 /** Returns the part of a history that concerns these test requests. */
 export function historyOf(
   { answeredRoutes = [], workingRoutes = {}, checkUrls = {} }: RouteHistory,
-  tests: readonly Pick<AskedRoute, 'id' | 'checkId'>[],
+  tests: readonly Pick<AskedRoute, 'id' | 'checkId' | 'route'>[],
 ): RouteHistory {
-  const ids = new Set(tests.map(({ id }) => id))
+  const ids = new Set(tests.flatMap(idsOf))
   return {
     checkUrls: Object.fromEntries(Object.entries(checkUrls).filter(([id]) => tests.some((one) => one.checkId === id))),
     answeredRoutes: answeredRoutes.filter((id) => ids.has(id)),

@@ -30,9 +30,15 @@ export async function awaitDrainedPods(
 
 /** Gives the ingress controller time to follow an operation that changes routes in use. A canary has gates for that. */
 export async function awaitController(operation: AnyOperation, { plan, clock, signal }: WaitContext): Promise<void> {
-  const isOwn = plan.rendered.resources.some(({ id, isGuest }) => id === operation.resource && !isGuest)
+  const { resources } = plan.rendered
+  const desired = resources.find(({ id }) => id === operation.resource)
   const changesRoutes = plan.operations.some((one) => isRouting(one.resource) && hasEffect(one, 'update'))
   const isOfCanary = 'version' in operation && operation.phase !== routingPhase
-  if (isOwn && changesRoutes && isRouting(operation.resource) && !isOfCanary)
-    await clock.sleep({ ms: controllerDelayMs, signal })
+  const isRoute = desired && changesRoutes && isRouting(desired.id) && !isOfCanary
+  // Windlass's own Services keep their old ports until the routes have changed.
+  const isBackend =
+    desired?.isGuest &&
+    operation.difference.some(({ path }) => path.startsWith('spec.ports')) &&
+    resources.some(({ id }) => isRouting(id))
+  if (isRoute || isBackend) await clock.sleep({ ms: controllerDelayMs, signal })
 }

@@ -46,6 +46,7 @@ async function behindEntry(replyOf: (version: number) => RouteReply, differences
     first: await deploy(releaseOf(1)),
     upgrade: (entryDigest?: string) => deploy(releaseOf(2, entryDigest)),
     health,
+    route,
     clock,
     target,
   }
@@ -201,4 +202,23 @@ test.each<[string, string, number, Partial<EntryRoute>]>([
   const { upgrade, health } = await behindEntry((version) => answer(version === 1 ? 200 : status), route)
   expect(await upgrade()).toMatchObject({ state })
   expect(await health()).toMatchObject({ state: 'healthy' })
+})
+
+test.each([
+  [3, 'verified'],
+  [Number.POSITIVE_INFINITY, 'not-verified'],
+])('a release after which %d requests to a working route get no connection is %s', async (count, outcome) => {
+  let left = count
+  const lost: RouteReply = { kind: 'unreachable', detail: 'no connection' }
+  const { upgrade } = await behindEntry((version) => (version === 2 && left-- > 0 ? lost : answer(200)))
+  expect(await upgrade()).toMatchObject({ state: 'deployed', verdict: { outcome } })
+})
+
+test('an adopted route that worked without TLS is not verified until it has its certificate', async () => {
+  let reply = answer(200)
+  const { upgrade, health, route } = await behindEntry(() => reply, { isAdopted: true, isSecure: false })
+  Object.assign(route, { isSecure: true, issuerError: refused })
+  reply = noCertificate
+  expect(await upgrade()).toMatchObject({ verdict: { outcome: 'not-verified' } })
+  expect(await health()).toMatchObject({ state: 'unhealthy' })
 })

@@ -21,11 +21,11 @@ import {
   hasBrokenEntry,
   hasLastingRegression,
   hasLostCertificate,
-  isCheckLimited,
+  isUndecided,
   patienceMs,
   prevailingResult,
   type RouteCourse,
-  unverifiedLimitedCheck,
+  unverifiedUndecided,
   unverifiedOutage,
   unverifiedRoutes,
 } from './route-rules.ts'
@@ -241,9 +241,9 @@ export class EntryGate implements Disposable {
   #isOpen({ last: asked, afterwards }: Pick<RouteCourse, 'last' | 'afterwards'>): boolean {
     const before = this.#before.get(asked.id)
     if (this.#run.stage === 'verification' && asked.state === 'fails') return true
+    if (isUndecided({ before, last: asked, afterwards })) return !asked.isRateLimited || this.#isAffected(asked)
     if (!this.#isAffected(asked) || asked.state === 'unserved') return false
     if (asked.state === 'hangs' && before?.state === 'hangs') return false
-    if (isCheckLimited({ last: asked, afterwards })) return true
     const latest = this.#samples.conclusive(asked.id).slice(-settlingResults)
     return latest.some(isFailure) || hasLostCertificate(asked, before, this.#reach)
   }
@@ -280,7 +280,7 @@ export class EntryGate implements Disposable {
       unverified: [
         ...unverifiedRoutes(explained),
         ...courses.flatMap((course) => unverifiedOutage(course, reach)),
-        ...courses.filter(isCheckLimited).map(unverifiedLimitedCheck),
+        ...courses.filter(isUndecided).map(unverifiedUndecided),
         ...unverifiedHiddenEntries(before, plan.rendered.resources),
       ],
     }

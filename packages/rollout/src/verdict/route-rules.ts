@@ -101,13 +101,21 @@ export function unverifiedRoutes(routes: readonly AskedRoute[]): readonly Unveri
   })
 }
 
-/** Whether a rate limit has kept a user's check from passing or failing since the plan has completed. */
-export function isCheckLimited({ last, afterwards }: Pick<RouteCourse, 'last' | 'afterwards'>): boolean {
-  return last.isRateLimited === true && last.checkId !== undefined && afterwards.length === 0
+/** Whether a user's check has got only 429 since the plan has completed, or a route that worked has been out of reach. */
+export function isUndecided({
+  before,
+  last,
+  afterwards,
+}: Pick<RouteCourse, 'before' | 'last' | 'afterwards'>): boolean {
+  if (afterwards.length > 0) return false
+  if (last.isRateLimited) return last.checkId !== undefined
+  return last.state === 'unseen' && last.route !== undefined && before !== undefined && works(before)
 }
 
-export function unverifiedLimitedCheck({ last }: RouteCourse): Unverified {
-  const what = `the check of ${last.name} got only 429, so it has neither passed nor failed`
+export function unverifiedUndecided({ last }: RouteCourse): Unverified {
+  const what = last.isRateLimited
+    ? `the check of ${last.name} got only 429, so it has neither passed nor failed`
+    : `${last.facts}, although it answered before this change`
   return { what, command: 'windlass verify', kind: 'unobserved' }
 }
 

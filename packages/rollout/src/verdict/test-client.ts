@@ -83,7 +83,7 @@ export class TestClient {
     if (isFailure(asked) && !this.#isRefreshing) await this.#refresh()
   }
 
-  /** The change may have given a route another address or backend. */
+  /** The change may have given a route another address or backend. If it has lost its address, clients still use the old one. */
   async #refresh(): Promise<void> {
     const { target, signal, description } = this.#options
     this.#isRefreshing = true
@@ -93,7 +93,7 @@ export class TestClient {
         await target.observe({ isQuick: true, signal }),
         description,
       )
-      this.#tests = this.#tests.map((test) => current.find(({ id }) => id === test.id) ?? test)
+      this.#tests = this.#tests.map((test) => current.find(({ id, route }) => id === test.id && route?.address) ?? test)
     } finally {
       this.#isRefreshing = false
     }

@@ -1,3 +1,4 @@
+import { usualCapabilities } from '../load/render-charts.ts'
 import { existsSync, statSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve } from 'node:path'
 import { runProgram } from '@windlass/local/run-program'
@@ -105,7 +106,16 @@ async function chartOf(chart: string, choice: SourceChoice & { readonly namespac
   const helm = (...args: readonly string[]) =>
     runProgram({ program: 'helm', args, purpose: 'read the chart', input: '', signal })
   const name = choice.release ?? String(valueAt(parseKubernetesYaml(await helm('show', 'chart', chart)), [0, 'name']))
-  const text = await helm('template', name, chart, '--namespace', namespace, ...values.flatMap((file) => ['-f', file]))
+  const text = await helm(
+    'template',
+    name,
+    chart,
+    '--namespace',
+    namespace,
+    '--kube-version',
+    usualCapabilities.version,
+    ...values.flatMap((file) => ['-f', file]),
+  )
   const path = near(resolve(chart))
   const component = {
     kind: 'chart',

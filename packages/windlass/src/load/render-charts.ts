@@ -23,7 +23,7 @@ import { recordAt, valueAt } from '@windlass/stack/path'
 import type { Stack } from '@windlass/stack/stack'
 
 /** Without a cluster, charts are rendered for the newest version that Windlass was tested with. */
-const usualCapabilities: Capabilities = { version: 'v1.35.0', apiVersions: [] }
+export const usualCapabilities: Capabilities = { version: 'v1.35.0', apiVersions: [] }
 
 type Chart = ComponentOf<'chart'>
 type ChartWithObjects = Chart & { objects: ChartObject[] }

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { applyRule } from '../../../testing/apply-rule.ts'
 import { noConsents } from '../../store/consent.ts'
 import { applyRules } from '../apply-rules.ts'
-import { entryClassRule, kindRule, permissionRule } from './cluster-rules.ts'
+import { entryClassRule, gatewayRule, kindRule, permissionRule } from './cluster-rules.ts'
 import type { ReleaseFacts } from './release-facts.ts'
 
 const signal = new AbortController().signal
@@ -93,4 +93,21 @@ test('a missing class is refused, and one that the account may not read gets a w
     unverified: [],
     warnings: [expect.stringContaining('forbidden')],
   })
+})
+
+test.each([
+  [['misspelt'], 'WINDLASS_GATEWAY_MISSING'],
+  [['misspelt', 'shared'], undefined],
+  [['own'], undefined],
+  [['former'], undefined],
+])('an HTTPRoute that moves to the Gateways %j gets the error %s', async (names, code) => {
+  const withParents = (parents: readonly string[]) => {
+    const body = { metadata: { namespace: 'shop' }, spec: { parentRefs: parents.map((name) => ({ name })) } }
+    return { rendered: { resources: [{ id: 'v1/HTTPRoute/shop', component: 'shop', body }, { id: 'v1/Gateway/own' }] } }
+  }
+  const lacksGateway = async ({ name }: { name: string }) => ({ state: name === 'shared' ? 'no' : 'yes' })
+  const risk = await gatewayRule.riskOf(
+    on({ lacksGateway }, { ...withParents(names), current: withParents(['former']) }),
+  )
+  expect(Object(risk).code).toBe(code)
 })

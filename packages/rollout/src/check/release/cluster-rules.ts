@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { PlannedChange } from '@windlass/target/release-queries'
 import type { Resource } from '@windlass/target/resource'
@@ -50,6 +51,40 @@ export const entryClassRule: ReleaseRule = {
     // The gate of the entry settles what is unknown here.
     return { unverified: [], warnings: [...new Set(warnings)] }
   },
+}
+
+/** Refuses to move an HTTPRoute to Gateways of which none exists, because no controller would serve it or report on it. */
+export const gatewayRule: ReleaseRule = {
+  warnsInDryRun: true,
+  async riskOf({ rendered, current, changeContext: { target, signal } }) {
+    const isInRelease = (name: string) => rendered.resources.some(({ id }) => id.endsWith(`/Gateway/${name}`))
+    for (const route of rendered.resources.filter(({ id }) => id.includes('/HTTPRoute/'))) {
+      const former = current?.rendered.resources.find(({ id }) => id === route.id)
+      const parents = parentsOf(route)
+      if (former === undefined || parents.length === 0 || isDeepStrictEqual(parents, parentsOf(former))) continue
+      const ownNamespace = Object(route.body).metadata.namespace
+      const answers = parents.map(({ kind = 'Gateway', name, namespace = ownNamespace }) =>
+        kind !== 'Gateway' || (namespace === ownNamespace && isInRelease(name))
+          ? undefined
+          : target.lacksGateway?.({ name, namespace }, signal),
+      )
+      // The gate of the entry settles what is unknown here.
+      if (!(await Promise.all(answers)).every((answer) => answer?.state === 'yes')) continue
+      const names = parents.map(({ name, namespace = ownNamespace }) => `${namespace}/${name}`).join(' or ')
+      return new CodedError(
+        'WINDLASS_GATEWAY_MISSING',
+        `${route.component} would go offline, because the cluster has no Gateway ${names}.`,
+        {
+          hint: 'Nothing was changed. In `parentRefs`, name one of `kubectl get gateways --all-namespaces`.',
+        },
+      )
+    }
+    return undefined
+  },
+}
+
+function parentsOf({ body }: Resource): readonly { kind?: string; name: string; namespace?: string }[] {
+  return Object(body).spec?.parentRefs ?? []
 }
 
 const entriesOf = (resources: readonly Resource[]) => resources.filter(({ id }) => /\/(Ingress|Gateway)\//.test(id))

@@ -6,7 +6,7 @@ import { addressRule } from './address-rule.ts'
 import { backedUpDataExists, backupsCanRun } from './backup-rule.ts'
 import { buildsExist } from './build-rule.ts'
 import { cacheModeRule, cachePasswordRule } from './cache-rules.ts'
-import { entryClassRule, kindRule, permissionRule } from './cluster-rules.ts'
+import { entryClassRule, gatewayRule, kindRule, permissionRule } from './cluster-rules.ts'
 import { consensusRule } from './consensus-rule.ts'
 import { networkRule, passwordRule, recipientRule } from './ethereum-rules.ts'
 import { gatesCanLogIn, referencesAgree } from './gate-rules.ts'
@@ -54,6 +54,7 @@ const targetRules: readonly ReleaseRule[] = [
   targetHasServed,
   kindRule,
   entryClassRule,
+  gatewayRule,
   permissionRule,
   gatesCanLogIn,
   referencesAgree,
