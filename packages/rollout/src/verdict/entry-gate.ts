@@ -25,9 +25,9 @@ import {
   patienceMs,
   prevailingResult,
   type RouteCourse,
-  unverifiedUndecided,
   unverifiedOutage,
   unverifiedRoutes,
+  unverifiedUndecided,
 } from './route-rules.ts'
 import { leastRoundMs, roundMs, TestClient } from './test-client.ts'
 

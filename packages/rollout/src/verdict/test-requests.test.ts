@@ -35,10 +35,10 @@ test.each([
   expect(await health()).toMatchObject({ state })
 })
 
-test('a lost connection to a cluster proves nothing', async () => {
+test('a lost connection to a cluster proves neither a fault nor a success', async () => {
   const lost = becomes({ kind: 'unreachable', detail: 'no connection' })
   const { deploy } = await simulatedSite(lost, { route: { isLocal: false } })
-  expect(await deploy(2)).toMatchObject({ verdict: { outcome: 'verified', testRequests: { failed: 0 } } })
+  expect(await deploy(2)).toMatchObject({ verdict: { outcome: 'not-verified', testRequests: { failed: 0 } } })
 })
 
 test.each([

@@ -1,4 +1,3 @@
-import { usualCapabilities } from '../load/render-charts.ts'
 import { existsSync, statSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve } from 'node:path'
 import { runProgram } from '@windlass/local/run-program'
@@ -13,6 +12,7 @@ import { invalidStack } from '@windlass/stack/problem'
 import { Document, visit } from 'yaml'
 import { isDatabaseImage, migrationHints } from '../compose/migration-hints.ts'
 import { readManifestFiles } from '../load/manifest-files.ts'
+import { usualCapabilities } from '../load/render-charts.ts'
 
 /** A description for files that exist already. */
 export interface DescribedSource {
