@@ -6,7 +6,7 @@ const backend = { service: { name: 'shop', port: { name: 'http' } } }
 const rule = (host?: string, path = '/') => ({ host, http: { paths: [{ path, backend }] } })
 
 test.each([
-  [{ rules: [rule()] }, ['http://192.0.2.1/']],
+  [{ rules: [rule()], tls: [{}] }, ['http://192.0.2.1/']],
   [{ defaultBackend: backend }, ['http://192.0.2.1/']],
   [{ rules: [rule('a.test', '/api(/|$)(.*)'), rule('b.test', '/*')] }, ['http://a.test/api', 'http://b.test/']],
   [{ rules: [rule('a.test', '/v1.2/.*')] }, ['http://a.test/v1.2/']],

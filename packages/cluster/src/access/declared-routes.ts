@@ -1,3 +1,4 @@
+import { isIP } from 'node:net'
 import type { EntryRoute } from '@windlass/target/entry-route'
 import type { IIngress } from 'kubernetes-models/networking.k8s.io/v1'
 import type { Live, LiveObject } from '../api/live/live-object.ts'
@@ -95,7 +96,9 @@ function entryAt(host: string | undefined, isSecure: boolean): Pick<DeclaredRout
   return { isSecure, address: host === undefined ? undefined : { host, port: isSecure ? 443 : 80 } }
 }
 
+/** An address is requested without TLS, because a handshake can only ask for a name. */
 function coversHost(name: string, host: string): boolean {
+  if (isIP(host)) return false
   return name === host || (name.startsWith('*.') && host.endsWith(name.slice(1)))
 }
 

@@ -36,7 +36,7 @@ export async function entryRoutes(
   const hasIssuer = ({ resource, tlsSecret }: FoundRoute) =>
     found.some((one) => one.namesIssuer && one.tlsSecret === tlsSecret) ||
     ofKind('Certificate').some(({ component }) => componentsOf(resource).includes(component))
-  return withoutTwins(found).map((one) => {
+  return withoutPlainTwins(found).map((one) => {
     const { backend, tlsSecret, namesIssuer: _, ...route } = one
     return {
       ...route,
@@ -56,10 +56,12 @@ export async function entryRoutes(
   })
 }
 
-/** Keeps one route for each host and path. The plain twin of a secure route usually only redirects. */
-function withoutTwins(routes: readonly FoundRoute[]): readonly FoundRoute[] {
-  const twins = Map.groupBy(routes, ({ host, path }) => host + path)
-  return [...twins.values()].flatMap((all) => all.find(({ isSecure }) => isSecure) ?? all.slice(0, 1))
+/** The plain twin of a secure route usually only redirects. */
+function withoutPlainTwins(routes: readonly FoundRoute[]): readonly FoundRoute[] {
+  return routes.filter(
+    ({ isSecure, host, path }) =>
+      isSecure || !routes.some((one) => one.isSecure && one.host === host && one.path === path),
+  )
 }
 
 /** Asks whether the cluster lacks the class of an Ingress or a Gateway. */
