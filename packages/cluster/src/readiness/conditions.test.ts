@@ -17,6 +17,20 @@ test('a route is ready once every gateway has accepted it and resolved its refer
   ).toMatchObject({ state: 'progressing', reason: 'BackendNotFound', detail: 'no Service api' })
 })
 
+test('a route that every gateway rejects has failed, unless it has just been applied', () => {
+  const rejecting = { conditions: [{ type: 'Accepted', status: 'False', reason: 'NoMatchingParent' }] }
+  expect(judged({ parents: [rejecting] })).toMatchObject({
+    state: 'failed',
+    detail: expect.stringContaining('sectionName'),
+  })
+  expect(judged({ parents: [rejecting, { conditions: [accepted] }] })).toMatchObject({ state: 'progressing' })
+  const fresh = {
+    metadata: { ...metadata, creationTimestamp: '2026-01-01T00:59:50Z' },
+    status: { parents: [rejecting] },
+  }
+  expect(judgeConditions(Object(fresh), index)).toMatchObject({ state: 'progressing' })
+})
+
 test('a gateway is ready once its listeners have their certificates', () => {
   const conditions = [accepted, { type: 'Programmed', status: 'True' }]
   expect(judged({ conditions, listeners: [{ conditions: [resolved] }] })).toMatchObject({ state: 'ready' })

@@ -77,6 +77,10 @@ export const judgeConditions: Judge<Conditioned> = (object, index) => {
   }
   if (readyToUse === true) return ready('can be used', appliedMs)
   if (readyToUse === false) return progressing('NotReady', error?.message ?? 'is being created', appliedMs)
+  const rejection = rejectionBy(parents)
+  // The Gateway may get its listener in the same release.
+  if (rejection && index.seen.nowMs - appliedMs >= refusalMs)
+    return failed(rejection.reason, rejection.detail, appliedMs)
   // A controller accepts a route or a listener whose Service or certificate is missing, and serves errors.
   const references = [...conditions, ...conditionsOf(listeners)]
   const unresolved = references.find(({ type, status }) => type === 'ResolvedRefs' && status === 'False')
@@ -93,6 +97,21 @@ export const judgeConditions: Judge<Conditioned> = (object, index) => {
   const detail = 'no controller has reported its state'
   if (index.seen.nowMs - appliedMs < controllerMs) return progressing('Pending', detail, appliedMs)
   return ready(detail, appliedMs)
+}
+
+/** The reasons of the Gateway API for which waiting does not help. Some controllers send them without a message. */
+const rejections: Readonly<Record<string, string>> = {
+  NoMatchingParent: 'its Gateway has no listener with the `sectionName` or `port` in `parentRefs`',
+  NoMatchingListenerHostname: 'no listener of its Gateway serves its `hostnames`',
+  NotAllowedByListeners: 'no listener of its Gateway allows routes from this namespace',
+}
+
+/** Says why a route is rejected, if none of its Gateways has accepted it. */
+function rejectionBy(parents: readonly Report[]): { readonly reason: string; readonly detail: string } | undefined {
+  const reasons = conditionsOf(parents).flatMap(({ type, reason = '' }) => (type === 'Accepted' ? reason : []))
+  const [reason = ''] = reasons
+  const detail = rejections[reason]
+  return detail && reasons.every((one) => one in rejections) ? { reason, detail } : undefined
 }
 
 /** How long an object may be refused: the Secret that it names may be created at the same time. */

@@ -22,6 +22,13 @@ export function changedStatusNotes(before: readonly AskedRoute[], after: readonl
   return changed.length > 0 ? [changed.join(', ')] : []
 }
 
+/** Returns a note that names each adopted route that worked, and whose backend now has no replicas. */
+export function unservedRouteNotes(before: readonly AskedRoute[], after: readonly AskedRoute[]): readonly string[] {
+  const hasWorked = (id: string) => before.some((one) => one.id === id && works(one))
+  const unserved = after.filter(({ id, route, state }) => route?.isAdopted && state === 'unserved' && hasWorked(id))
+  return unserved.length > 0 ? [`no longer served by any replica: ${unserved.map(({ name }) => name).join(', ')}`] : []
+}
+
 /** Whether a route has the address of an old one, or includes that address and leads to the same backend. */
 function replaces(route: EntryRoute, old: EntryRoute): boolean {
   if (route.host !== old.host || !prefixOf(old).startsWith(prefixOf(route))) return false

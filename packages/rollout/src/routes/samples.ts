@@ -14,8 +14,11 @@ const leastOutage = { failures: 3, ms: 3_500 }
 export class Samples {
   readonly #byId = new Map<string, Sample[]>()
 
-  add(asked: AskedRoute, sentAtMs: number): void {
-    const samples = this.#byId.get(asked.id) ?? []
+  add(result: AskedRoute, sentAtMs: number): void {
+    const samples = this.#byId.get(result.id) ?? []
+    // Clients of a route that has worked get an error once its certificate is gone.
+    const hasLostCertificate = result.state === 'certificate-missing' && samples.some((one) => works(one.asked))
+    const asked: AskedRoute = hasLostCertificate ? { ...result, state: 'fails' } : result
     // A slow response arrives after those to later requests.
     samples.splice(samples.findLastIndex((one) => one.sentAtMs <= sentAtMs) + 1, 0, { asked, sentAtMs })
     this.#byId.set(asked.id, samples)

@@ -222,3 +222,20 @@ test('an adopted route that worked without TLS is not verified until it has its 
   expect(await upgrade()).toMatchObject({ verdict: { outcome: 'not-verified' } })
   expect(await health()).toMatchObject({ state: 'unhealthy' })
 })
+
+test('a release says that an adopted route is offline if it scales the backend to zero', async () => {
+  const { upgrade } = await behindEntry((version) => answer(version === 1 ? 200 : 503), {
+    isAdopted: true,
+    backendState: async () => ({ kind: 'scaled-to-zero' }),
+  })
+  const testRequests = { notes: ['no longer served by any replica: https://shop.test/'] }
+  expect(await upgrade()).toMatchObject({ verdict: { outcome: 'verified', testRequests } })
+})
+
+test('the time without a certificate counts as an outage of a route that worked', async () => {
+  const { upgrade } = await behindEntry((version) => (version === 1 ? answer(200) : noCertificate), {
+    certificateSecret: 'misspelt',
+  })
+  const testRequests = { outages: [{ route: 'https://shop.test/' }] }
+  expect(await upgrade('changed')).toMatchObject({ state: 'rolled-back', verdict: { testRequests } })
+})

@@ -9,7 +9,7 @@ import { unverifiedHiddenEntries } from '../plan/resource/hidden-resources.ts'
 import { askOnce, askWithRetries } from '../routes/ask-routes.ts'
 import { failsOften, furtherSamplingMs } from '../routes/frequent-failures.ts'
 import type { Measurement } from '../routes/measurement.ts'
-import { changedStatusNotes, removedRouteNotes } from '../routes/route-changes.ts'
+import { changedStatusNotes, removedRouteNotes, unservedRouteNotes } from '../routes/route-changes.ts'
 import { historyOf, isFailure, type RouteHistory, remember, works } from '../routes/route-history.ts'
 import { Samples } from '../routes/samples.ts'
 import type { AskedRoute } from '../routes/send-request.ts'
@@ -291,7 +291,7 @@ export class EntryGate implements Disposable {
     if (stage === 'rollback') return
     const before = [...this.#before.values()]
     const removed = stage === 'release' ? removedRouteNotes(before, after) : []
-    this.#changeNotes = [...removed, ...changedStatusNotes(before, after)]
+    this.#changeNotes = [...removed, ...unservedRouteNotes(before, after), ...changedStatusNotes(before, after)]
   }
 
   /** Records what `health` and the watcher compare with. No workflow may undo the release for a `kept` regression either. */
