@@ -1,4 +1,3 @@
-import { isIP } from 'node:net'
 import type { EntryRoute } from '@windlass/target/entry-route'
 import type { IIngress } from 'kubernetes-models/networking.k8s.io/v1'
 import type { Live, LiveObject } from '../api/live/live-object.ts'
@@ -98,7 +97,7 @@ function entryAt(host: string | undefined, isSecure: boolean): Pick<DeclaredRout
 
 /** An address is requested without TLS, because a handshake can only ask for a name. */
 function coversHost(name: string, host: string): boolean {
-  if (isIP(host)) return false
+  if (/^[\d.]+$|:/.test(host)) return false
   return name === host || (name.startsWith('*.') && host.endsWith(name.slice(1)))
 }
 
