@@ -205,8 +205,8 @@ test('reads a short chain from its first block if the cursor belongs to another 
   await using old = (await FakeNode.start()).mine(20)
   await using setting = await setUp([old.url])
   await take(setting.follow().iterator, 1)
-  await using anew = (await FakeNode.start({ genesis: 'anew' })).mine(4)
-  expect(heights(await take(setting.follow([anew.url]).iterator, 1))).toEqual([0])
+  await using reset = (await FakeNode.start({ genesis: 'reset' })).mine(4)
+  expect(heights(await take(setting.follow([reset.url]).iterator, 1))).toEqual([0])
 })
 
 test('rejects a second node that serves another chain', async () => {
@@ -245,8 +245,8 @@ test('an invalid block pauses the source with the reason and is not skipped', as
 
 test('switches to another node if one is too far behind', async () => {
   await using node = (await FakeNode.start()).mine(rememberedBlocks + 20)
-  await using anew = (await FakeNode.start()).mine(3)
-  await using setting = await setUp([node.url, anew.url])
+  await using reset = (await FakeNode.start()).mine(3)
+  await using setting = await setUp([node.url, reset.url])
   const { iterator } = setting.follow()
   await take(iterator, 1)
   node.failWith = 500
@@ -303,8 +303,8 @@ test('reads logs, but also works with a node that returns no receipts', async ()
 
 test.each([
   ['main', 5, 0, []],
-  ['anew', 5, 0, []],
-  ['anew', rememberedBlocks + 1, rememberedBlocks + 1, [expect.stringContaining('raise no alert')]],
+  ['reset', 5, 0, []],
+  ['reset', rememberedBlocks + 1, rememberedBlocks + 1, [expect.stringContaining('raise no alert')]],
 ])(
   'follows a chain that was recreated with genesis %s and %i blocks from block %i',
   async (genesis, length, first, gaps) => {
@@ -312,7 +312,7 @@ test.each([
     await using setting = await setUp([node.url])
     const { iterator } = setting.follow()
     await take(iterator, 1)
-    node.recreate(genesis).mine(length, 'anew')
+    node.recreate(genesis).mine(length, 'reset')
     expect(await take(iterator, 1)).toMatchObject([{ block: { number: BigInt(first) }, isOfNewChain: true }])
     expect(setting.gaps).toEqual(gaps)
   },
