@@ -21,10 +21,11 @@ export interface Backend {
 
 /** Asks one ready pod behind a Service. Throws if that cannot be reached. */
 export async function askBackend(
-  scope: NamespaceScope,
+  stackScope: NamespaceScope,
   { backend, request }: { readonly backend: Backend; readonly request: CallRequest },
   signal: AbortSignal,
 ): Promise<readonly CallReply[]> {
+  const scope = scopeOf(backend, stackScope)
   const { connection, namespace } = scope
   const [service, slices] = await Promise.all([
     readService(scope, backend, signal),
@@ -49,10 +50,11 @@ export async function askBackend(
 
 /** Finds out whether the Service of a route exists, and is meant to have pods. */
 export async function backendState(
-  scope: NamespaceScope,
+  stackScope: NamespaceScope,
   backend: Backend,
   signal: AbortSignal,
 ): Promise<BackendState> {
+  const scope = scopeOf(backend, stackScope)
   const { connection, namespace } = scope
   const service = await readService(scope, backend, signal)
   if (service === undefined) return { kind: 'missing', reason: `there is no Service ${backend.name}` }
@@ -75,9 +77,13 @@ export async function backendState(
   }
 }
 
-function readService(scope: NamespaceScope, { name, namespace = scope.namespace }: Backend, signal: AbortSignal) {
-  const path = `/api/v1/namespaces/${namespace}/services/${name}`
-  return readObject<Live<IService>>({ connection: scope.connection, path, signal })
+/** An HTTPRoute may lead to a Service in another namespace. */
+function scopeOf(backend: Backend, stackScope: NamespaceScope): NamespaceScope {
+  return { ...stackScope, namespace: backend.namespace ?? stackScope.namespace }
+}
+
+function readService({ connection, namespace }: NamespaceScope, { name }: Backend, signal: AbortSignal) {
+  return readObject<Live<IService>>({ connection, path: `/api/v1/namespaces/${namespace}/services/${name}`, signal })
 }
 
 function portOf(service: Live<IService> | undefined, backend: Backend) {
