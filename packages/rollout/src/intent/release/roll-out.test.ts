@@ -46,9 +46,21 @@ describe('deploying', () => {
     const warningsOf = async (description: unknown) =>
       (await deploy(chainRelease({}), { description, isDryRun: true })).plan.warnings
     expect(await warningsOf(web('web:1', 'blue'))).toEqual([
-      'This takes back what release 2 changed (deploy, by windlass deploy by sam on ci): components.web.image.',
+      'This takes back what release 2 changed (deploy, by sam on ci): components.web.image.',
     ])
     expect(await warningsOf(web('web:3', 'blue'))).toEqual([])
+  })
+
+  it('names the object of a chart whose change is taken back', async () => {
+    const { deploy } = simulate()
+    const scaled = (replicas: number) => {
+      const objects = [{ kind: 'Deployment', metadata: { name: 'web' }, spec: { replicas } }]
+      return { description: { components: { shop: { objects } } } }
+    }
+    await deploy(chainRelease({}), scaled(1))
+    await deploy(chainRelease({}), scaled(2))
+    const { plan } = await deploy(chainRelease({}), { ...scaled(1), isDryRun: true })
+    expect(plan.warnings).toContainEqual(expect.stringContaining('): spec.replicas of the Deployment web.'))
   })
 
   it('does not take a third value of a mount for the first one', async () => {

@@ -52,9 +52,19 @@ export async function takenBackWarnings(options: {
     for (const path of fields) changes.delete(path)
     if (fields.length === 0 || options.kinds?.includes(release.intent.kind) === false) return []
     const more = fields.length > shownFields ? ` and ${fields.length - shownFields} more` : ''
-    const by = release.by.replace(/ \(process \d+\)$/, '')
-    return `This takes back what release ${release.number} changed (${intentText(release)}, by ${by}): ${fields.slice(0, shownFields).join(', ')}${more}.`
+    const by = release.by.replace(/^windlass .+? by | \(process \d+\)$/g, '')
+    const names = fields.slice(0, shownFields).map((path) => fieldName(path, release.description))
+    return `This takes back what release ${release.number} changed (${intentText(release)}, by ${by}): ${names.join(', ')}${more}.`
   })
+}
+
+/** Names a field of a chart or of manifests by its object, because the stack file has no list of these objects. */
+function fieldName(path: string, description: unknown): string {
+  const [, component = '', index = '', field] = /^components\.([^.]+)\.objects\[(\d+)\](?:\.(.+))?$/.exec(path) ?? []
+  const { kind, metadata } = Object(description).components?.[component]?.objects?.[index] ?? {}
+  if (kind === undefined) return path
+  const object = `the ${kind} ${metadata?.name}`
+  return field === undefined ? object : `${field} of ${object}`
 }
 
 /** Whether a field belongs to an item of a list, such as a mount, that does not return to its earlier value as a whole. */
