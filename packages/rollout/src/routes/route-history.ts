@@ -17,6 +17,11 @@ export function isFailure({ state }: AskedRoute): boolean {
   return ['fails', 'check-fails', 'regressed', 'hangs'].includes(state)
 }
 
+/** Judges the result of a route that has just worked: its clients get an error once its certificate is gone. */
+export function afterSuccess(asked: AskedRoute): AskedRoute {
+  return asked.state === 'certificate-missing' ? { ...asked, state: 'fails' } : asked
+}
+
 /** Whether clients have lost an address in a way that may be intended, so that the user can accept it. */
 export function isWithdrawn({ state, status = 0, hasLostRoute }: AskedRoute): boolean {
   return hasLostRoute === true || (state === 'regressed' && refusals.includes(status))

@@ -1,5 +1,5 @@
 import type { Measurement } from './measurement.ts'
-import { isFailure, works } from './route-history.ts'
+import { afterSuccess, isFailure, works } from './route-history.ts'
 import type { AskedRoute } from './send-request.ts'
 
 export interface Sample {
@@ -16,9 +16,7 @@ export class Samples {
 
   add(result: AskedRoute, sentAtMs: number): void {
     const samples = this.#byId.get(result.id) ?? []
-    // Clients of a route that has worked get an error once its certificate is gone.
-    const hasLostCertificate = result.state === 'certificate-missing' && samples.some((one) => works(one.asked))
-    const asked: AskedRoute = hasLostCertificate ? { ...result, state: 'fails' } : result
+    const asked = samples.some((one) => works(one.asked)) ? afterSuccess(result) : result
     // A slow response arrives after those to later requests.
     samples.splice(samples.findLastIndex((one) => one.sentAtMs <= sentAtMs) + 1, 0, { asked, sentAtMs })
     this.#byId.set(asked.id, samples)
