@@ -151,7 +151,7 @@ function valueText(schema: JsonSchema): string {
     case 'number':
       return `number${boundsText(schema)}`
     case 'boolean':
-      return 'true, false'
+      return String(schema.const ?? 'true, false')
     case 'array':
       return schema.items?.type === 'string' ? 'list of texts' : 'list'
     case 'object':
