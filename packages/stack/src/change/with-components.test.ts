@@ -96,3 +96,16 @@ describe('a pinned image', () => {
     expect(pinImages({ stack, references: [] })).toEqual(stack)
   })
 })
+
+test.each([
+  ['watcher', { kind: 'watcher', repairs: { revert: ['admin'] } }],
+  ['job', { kind: 'job', run: ['migrate'], before: ['web', 'admin'] }],
+])('a stack can be changed although its %s names a disabled component', async (_, other) => {
+  const web = { kind: 'service', run: ['serve'], ports: { http: 3000 } }
+  const text = JSON.stringify({ name: 'shop', components: { web, admin: { ...web, enabled: false }, other } })
+  const loaded = await loadStack({ path: 'windlass.yaml', environment: 'local', readFile: async () => text })
+  if (!loaded.ok) throw invalidStack(loaded.problems)
+  const { stack } = loaded
+  expect(scaled(stack, 'web', 2).components['other']).toEqual(stack.components['other'])
+  expect(takeComponents(undefined, stack, ['web', 'other']).components).toEqual(stack.components)
+})

@@ -21,8 +21,9 @@ export function withComponents(options: {
   /** Whether a file exists, such as a new program. By default, all files are assumed to exist. */
   readonly exists?: ((path: string) => boolean) | undefined
 }): Stack {
-  const { stack, images = {}, directory = '.', exists = () => true } = options
-  const present = new Set([...imagesIn(stack), ...imagesIn(options.beside ?? stack)])
+  const { stack, beside = stack, images = {}, directory = '.', exists = () => true } = options
+  const present = new Set([...imagesIn(stack), ...imagesIn(beside)])
+  const known = new Set(Object.keys({ ...beside.components, ...options.components }))
   const { components, findings } = resolveComponents({
     ...stack,
     stack: stack.name,
@@ -31,6 +32,7 @@ export function withComponents(options: {
     mayLackDigest: (image) => present.has(image),
     exists: (path) => present.has(path) || exists(path),
     components: options.components,
+    omitted: [stack, beside].flatMap(omittedFrom).filter((name) => !known.has(name)),
     directory,
   })
   const errors = findings.filter(({ severity }) => severity !== 'warning')
@@ -109,6 +111,18 @@ function partOfProject(name: string, { components }: Stack): CodedError | undefi
     })
   }
   return undefined
+}
+
+/** Lists the disabled components that the jobs and the watcher of a valid stack still name. */
+function omittedFrom({ components }: Stack): readonly string[] {
+  const named = Object.values(components).flatMap((component) => {
+    if (component.kind === 'job') return [...component.before, ...component.after]
+    if (component.kind !== 'watcher') return []
+    const { alerts = [], withdraw = [], upgrades = [], repairs } = component
+    const { restart = [], revert = [], grow = {} } = repairs ?? {}
+    return [alerts.map((one) => one.component), withdraw, upgrades, restart, revert, Object.keys(grow)].flat()
+  })
+  return named.filter((name) => !Object.hasOwn(components, name))
 }
 
 function imagesIn({ components }: Stack): ReadonlySet<string> {

@@ -41,6 +41,8 @@ interface UnresolvedSystem extends Omit<System, 'elsewhere' | 'names' | 'disable
   /** Whether backups without an image get one that a deploy builds. */
   readonly buildsBackupImage?: boolean
   readonly components: Readonly<Record<string, unknown>>
+  /** Disabled components that an earlier resolution has already removed. */
+  readonly omitted?: readonly string[]
   /** Base directory of relative paths. */
   readonly directory: string
 }
@@ -57,7 +59,7 @@ export function resolveComponents(unresolved: UnresolvedSystem): Resolution {
   const exists = (path: string) => unresolved.exists(resolve(directory, path))
   const findings: StackFinding[] = []
   const drafts = new Map<string, Draft>()
-  const disabled = new Set<string>()
+  const disabled = new Set(unresolved.omitted)
   for (const [name, written] of Object.entries(unresolved.components)) {
     const path = ['components', name]
     const kind = isRecord(written) ? written['kind'] : undefined
@@ -76,7 +78,7 @@ export function resolveComponents(unresolved: UnresolvedSystem): Resolution {
     const jobs = jobsUsedBy(draft, (job) => drafts.get(job)).filter((job) => !draft.needs?.includes(job))
     if (jobs.length > 0) drafts.set(name, { ...draft, needs: [...(draft.needs ?? []), ...jobs] })
   }
-  const names = new Set(Object.keys(unresolved.components))
+  const names = new Set([...Object.keys(unresolved.components), ...disabled])
   const system: System = { ...unresolved, elsewhere, exists, names, disabled, drafts }
   findings.push(...checkSystem(system))
   const complete = findings.every(({ severity }) => severity === 'warning') ? [...drafts] : []
