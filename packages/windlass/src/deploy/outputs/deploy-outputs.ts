@@ -15,13 +15,13 @@ import { componentSchema } from '@windlass/stack/component'
 import { nameIn } from '@windlass/stack/former-name'
 import { jobsUsedBy, outputNamesOf, usedOutputs, withOutputs } from '@windlass/stack/job-outputs'
 import { parseStack, type Stack } from '@windlass/stack/stack'
-import { takeComponents } from '@windlass/stack/with-components'
 import { hasSecretVariables } from '../../load/compose-flags.ts'
 import { runningStack } from '../../load/wanted-stack.ts'
 import { delayReporter, procedureOf } from '../../operate/procedure.ts'
 import { type DeployOptions, deployCommand, deployStack } from '../deploy-stack.ts'
 import { sayWarningLines } from '../loss-warnings.ts'
 import { deployAroundUpgrade, type UpgradingResult } from '../upgrade/deploy-upgrade.ts'
+import { stageOfJobs } from './job-stage.ts'
 import {
   type Outputs,
   outputsOfRelease,
@@ -164,17 +164,13 @@ async function deployInStages(options: DeployOptions, announce?: (plan: Plan) =>
       const observation = await target.observe({ isQuick: true, signal })
       refuseMissingPrograms({ target, plan: planned.plan, stack, observation, releases })
     }
-    const held = withTheirJobs(wanted, [...users, ...open.flatMap((job) => waitingFor(wanted, job))], open)
-    const first = Object.keys(components).filter((name) => !held.has(name))
-    const stage = {
-      ...takeComponents(running, wanted, first),
-      outputs: { ...outputs, ...running?.outputs, ...pick(outputs, done) },
-    }
+    const { first, taken } = stageOfJobs({ running, wanted, open }, users)
+    const stage = { ...taken, outputs: { ...outputs, ...running?.outputs, ...pick(outputs, done) } }
     const component = first.filter((name) => flags.component?.includes(name) ?? true)
     const result = await deployNext({ stack: stage, flags: { ...flags, component, wait: true } })
     if (result.state !== 'deployed' && result.state !== 'unchanged') return result
     if (result.state === 'deployed') stages.push(result)
-    const ran = open.filter((job) => !held.has(job))
+    const ran = open.filter((job) => first.includes(job))
     outputs = await withWrittenOutputs(options, ran, outputs)
     for (const job of ran) done.add(job)
     refuseExpanded({ ...stack, outputs: pick(outputs, done) })
@@ -219,37 +215,6 @@ function lastChange(result: DeployResult, stages: readonly Deployed[]): DeployRe
 
 function pick(outputs: Outputs, jobs: ReadonlySet<string>): Outputs {
   return Object.fromEntries(Object.entries(outputs).filter(([job]) => jobs.has(job)))
-}
-
-/**
- * The components that stay out of the release of a job: if one of them failed there, the rollback would discard the outputs. A job
- * that runs `before` others runs with each change of them, so they have to share its release.
- */
-function waitingFor(stack: Stack, job: string): readonly string[] {
-  const settings = stack.components[job]
-  if (settings?.kind === 'job' && settings.before.length > 0) return []
-  return [...withDependants(stack, [job])].filter((name) => name !== job)
-}
-
-/** Components that wait for the `open` jobs take their migrations and smoke tests along, unless an open job needs one of those. */
-function withTheirJobs(stack: Stack, names: readonly string[], open: readonly string[]): ReadonlySet<string> {
-  const held = withDependants(stack, names)
-  const jobs = Object.entries(stack.components).flatMap(([name, job]) => {
-    if (job.kind !== 'job' || held.has(name) || ![...job.before, ...job.after].some((one) => held.has(one))) return []
-    return open.some((one) => withDependants(stack, [name]).has(one)) ? [] : name
-  })
-  return jobs.length === 0 ? held : withTheirJobs(stack, [...held, ...jobs], open)
-}
-
-/** These components, and all that wait for one of them. */
-function withDependants({ components }: Stack, names: readonly string[]): ReadonlySet<string> {
-  const found = new Set(names)
-  for (const name of found)
-    for (const [other, component] of Object.entries(components)) {
-      const isAfter = components[name]?.kind === 'job' && components[name].before.includes(other)
-      if (isAfter || component.needs.includes(name)) found.add(other)
-    }
-  return found
 }
 
 /** The outputs with those that these jobs have written last, where the target still has them. */
