@@ -1,6 +1,9 @@
 import { readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { shop, stranger } from '../../packages/detect/testing/small-chain.ts'
+import { VaultChain } from '../../packages/detect/testing/vault-chain.ts'
+import { FaultyProvider } from '../support/chains/faulty-provider.ts'
 import { needsProgram } from '../support/harness/needs-program.ts'
 import { Place } from '../support/harness/place.ts'
 
@@ -237,4 +240,32 @@ test('deploying a job whose outputs stay the same leaves the ingress alone, and 
   const { stdout } = await place.done(['deploy', '--json'])
   expect.soft(JSON.parse(stdout)).toMatchObject({ state: 'deployed', release: { number: 3 } })
   expect((await place.done(['history'])).stdout).not.toContain('healthChecks')
+})
+
+test('a watched detector whose monitor uses an output starts from nothing, and a scan uses that output', async () => {
+  const chain = new VaultChain()
+  await using provider = await FaultyProvider.start(chain)
+  await using place = await Place.make()
+  const components = {
+    contracts: { kind: 'job', run: [process.execPath, 'deploy.cjs'], outputs: ['address'] },
+    detector: {
+      kind: 'detector',
+      sources: [
+        { kind: 'blocks', path: 'mainnet-sample' },
+        { kind: 'external-node', urls: [provider.url] },
+      ],
+      ports: { api: place.ports.api },
+      config: { forest: { trees: 2 }, monitors: [{ name: 'vault', address: '$(contracts.address)' }] },
+    },
+    watcher: { kind: 'watcher', ports: { api: place.ports.metrics }, alerts: [{ component: 'detector' }] },
+  }
+  place.write('windlass.yaml', JSON.stringify({ name: 'token', components }))
+  place.write('deploy.cjs', writing({ address: shop }))
+  const scan = ['scan', '--last', '3', '--monitor', 'vault', '--json']
+  const refused = await place.run(scan)
+  expect(refused.stdout + refused.stderr).toContain('get their addresses from a job')
+
+  await place.done(['up', '--detach'])
+  const hash = chain.pay(shop, stranger('5'), 0.9)
+  expect(JSON.parse((await place.run(scan)).stdout)).toMatchObject({ alerts: [{ hash }], isComplete: true })
 })

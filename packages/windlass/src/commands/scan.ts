@@ -7,7 +7,7 @@ import { isAtLeast } from '@windlass/interfaces/alert-choice'
 import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
 import { type Alert, follow as followAlerts, type Note, type Progress, scan as scanAlerts } from '../library/detect.ts'
 import type { DetectorFlags } from '../operate/call-detector.ts'
-import { nodeOfDetector, scannedDetector } from '../operate/scanned-detector.ts'
+import { nodeOfDetector, scannedDetector, withRunningOutputs } from '../operate/scanned-detector.ts'
 import { ScanReporter, scanVerdict } from '../reporters/scan-reporter.ts'
 
 interface ScanFlags extends DetectorFlags {
@@ -30,7 +30,10 @@ const inputHint =
 /** Prints the alerts that the detector raises on transactions, blocks or a file. */
 export async function scan(flags: ScanFlags, context: CommandContext): Promise<CommandResult> {
   const input = withFileFlags(inputOf(flags, context.directory), flags)
-  const scanned = await scannedDetector(flags, context)
+  const written = await scannedDetector(flags, context)
+  // On another chain, the contracts have other addresses.
+  const isOwnChain = input.kind !== 'file' && flags.node === undefined
+  const scanned = written && isOwnChain ? await withRunningOutputs(written, context) : written
   const given = flags.node === undefined ? undefined : { urls: [flags.node], chainId: undefined }
   const node = input.kind === 'file' ? undefined : (given ?? (await nodeOfDetector(scanned, context)))
   using reporter = new ScanReporter(context)
@@ -42,8 +45,13 @@ export async function scan(flags: ScanFlags, context: CommandContext): Promise<C
     else notes.push(text)
   }
   const described = [...(scanned?.detector.config.monitors ?? []), ...(flags.address ?? []).map(monitorAt)]
-  const monitors = chosenMonitors(described, flags).flatMap((monitor) => withoutOutputs(monitor, onNote))
+  const chosen = chosenMonitors(described, flags)
+  const monitors = chosen.flatMap((monitor) => withoutOutputs(monitor, onNote))
   const monitorsOnly = Boolean(flags.monitorsOnly || flags.monitor)
+  if (monitorsOnly && chosen.length > 0 && monitors.length === 0)
+    throw new CodedError('DETECT_SCAN_INPUT', 'The chosen monitors get their addresses from a job.', {
+      hint: 'Scan without --node while the stack runs on this machine, or write the addresses into a copy of the stack file.',
+    })
   let progress: Progress = { blocks: 0, transactions: 0 }
   const onProgress = (next: Progress) => {
     progress = next

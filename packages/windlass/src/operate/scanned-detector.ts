@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs'
 import type { ScanOptions } from '@windlass/detect/scan'
 import type { ComponentOf } from '@windlass/stack/component'
 import { defaultEnvironment } from '@windlass/stack/description'
+import { usedOutputs, withOutputs } from '@windlass/stack/job-outputs'
 import { loadStack } from '@windlass/stack/load-stack'
 import { invalidStack, unknownComponent } from '@windlass/stack/problem'
 import { localPort } from '@windlass/stack/replicas'
@@ -15,6 +16,7 @@ import type { DetectorFlags } from './call-detector.ts'
 
 interface ScannedDetector {
   readonly stack: Stack
+  readonly name: string
   readonly detector: ComponentOf<'detector'>
 }
 
@@ -41,7 +43,7 @@ export async function scannedDetector(
   const [chosen, another] = detectors.filter(({ name, detector }) =>
     component === undefined ? names.length === 1 || detector.role !== 'api' : name === component,
   )
-  if (chosen !== undefined && another === undefined) return { stack, detector: chosen.detector }
+  if (chosen !== undefined && another === undefined) return { stack, ...chosen }
   if (component !== undefined) throw unknownComponent(component, names)
   throw usageError(`${path} has several detectors.`, `Choose one with --component: ${names.join(', ')}.`)
 }
@@ -53,6 +55,19 @@ async function readStack(path: string, environment: string | undefined, signal: 
   const loaded = local.ok ? local : await loadStack({ ...options, unnamed: 'first' })
   if (!loaded.ok) throw invalidStack(loaded.problems)
   return loaded.stack
+}
+
+/** Fills in the outputs of jobs that a detector uses, if its stack runs on this machine. */
+export async function withRunningOutputs(scanned: ScannedDetector, context: CommandContext): Promise<ScannedDetector> {
+  const { stack, name, detector } = scanned
+  if (stack.target !== 'local' || usedOutputs(detector).length === 0 || !existsSync(context.home)) return scanned
+  const { openLocalTarget } = await import('../target/open-target.ts')
+  const { runningStack } = await import('../load/wanted-stack.ts')
+  await using target = await openLocalTarget(context)
+  const running = await runningStack(target.records, context.interruption.drain)
+  if (running?.name !== stack.name) return scanned
+  const { components } = withOutputs({ ...stack, outputs: running.outputs })
+  return { ...scanned, detector: components[name] as ComponentOf<'detector'> }
 }
 
 /** Returns how this machine reaches the node that a detector follows. Throws `WINDLASS_USAGE` if it cannot. */
