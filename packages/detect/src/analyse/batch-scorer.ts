@@ -113,10 +113,7 @@ export class BatchScorer {
     if (dropped.size + found.length > 0) this.#unstored.push({ dropped, found, isFromNode: source.kind === 'node' })
     // An alert is delivered even while the list of anomalies is not available.
     const alerts = found.filter(({ detector }) => detector !== undefined)
-    // After a crash, a node source does not remember its last blocks, but it delivers others at their heights.
-    const { height, hash } = (source.kind === 'node' && batch.block) || {}
-    const isUndone = ({ source: name, blockHash, blockNumber }: ScoredTransactionJson) =>
-      name === source.name && (dropped.has(blockHash ?? '') || (Number(blockNumber) === height && blockHash !== hash))
+    const isUndone = undoneBy(source, batch, alerts)
     await retryUntilDone({ action: () => publish({ scored: results, alerts, isUndone }), onFailure, signal })
     const ofMonitors = summaries.map((summary) => replayed.mark(summary, batch))
     await this.publishSummaries([...ofMonitors, ...recoveries, ...replayed.takeDue(batch, this.#options.now())], signal)
@@ -198,5 +195,17 @@ export class BatchScorer {
     metric.transactionsProcessed.inc({ source: source.name }, scored)
     for (const { severity, replay } of found) if (replay === undefined) metric.anomaliesDetected.inc({ severity })
     if (source.kind === 'node' && position.height !== undefined) metric.sourceHeight.set(position.height)
+  }
+}
+
+/** Returns a test of whether the block of an earlier alert has left the chain with a batch, which has raised `alerts`. */
+function undoneBy(source: Source, batch: SourcedBatch, alerts: readonly Anomaly[]) {
+  const block = source.kind === 'node' ? batch.block : undefined
+  return ({ source: name, hash, blockHash, blockNumber }: ScoredTransactionJson): boolean => {
+    if (name !== source.name) return false
+    if (batch.dropped.includes(blockHash ?? '')) return true
+    if (block === undefined || blockHash === block.hash) return false
+    // After a crash or a reset of the chain, a node source drops no blocks. It delivers their heights or transactions again.
+    return Number(blockNumber) === block.height || alerts.some(({ transaction }) => transaction.hash === hash)
   }
 }
