@@ -18,7 +18,10 @@ export function releaseEvent(
   verdict = migratedVerdict(release),
 ): Omit<WatchEvent, 'id' | 'atMs'> {
   const { number, status, by, paragraph } = release
-  const ending = `Release ${number} (${intentText(release)}) ${statusInWords[status]}`
+  const ending =
+    status === 'removed'
+      ? `The stack was removed by release ${number}`
+      : `Release ${number} (${intentText(release)}) ${statusInWords[status]}`
   const unverified = verdict?.unverified.filter(isRisk) ?? []
   const details = verdict ? verdictLines({ ...verdict, unverified }, words.windlass) : []
   if (hasFailed(release) || status === 'interrupted') {

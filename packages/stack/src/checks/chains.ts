@@ -57,7 +57,8 @@ export const checkCustomChains = eachComponent(({ draft, system }): Findings => 
   if (draft.kind === 'detector')
     return (draft.sources ?? []).map((source, index): Findings => {
       if (!('component' in source) || !isCustom(source.component)) return []
-      const hint = 'If it has the JSON-RPC of Ethereum, name the address of a node instead.'
+      const hint =
+        'If it has the JSON-RPC of Ethereum, write `{ kind: external-node, urls: [URL] }` with the address of a node.'
       return {
         path: ['sources', index, 'component'],
         message: 'is a custom chain, which a detector cannot follow',
