@@ -1,7 +1,7 @@
 import { expect, inject, test } from 'vitest'
 import { createRandom } from '../../packages/chain/src/traffic/seeded-random.ts'
 import { testSeed } from '../../packages/interfaces/testing/generated-inputs.ts'
-import { clique, proofOfWork } from './harness/chains.ts'
+import { clique, type LoadedChain, proofOfWork } from './harness/chains.ts'
 import { everyFault } from './harness/faults.ts'
 import { followReports, readChain } from './harness/final-blocks.ts'
 import { type LoadedNetwork, startLoadedNetwork } from './harness/loaded-network.ts'
@@ -18,7 +18,7 @@ const loadMs = inject('loadSeconds') * 1_000
 const seed = testSeed()
 
 /** Returns what the nodes went through. */
-async function failAndRecover(network: LoadedNetwork): Promise<string> {
+async function failAndRecover(network: LoadedNetwork, { finalizedDepthBlocks }: LoadedChain): Promise<string> {
   const { nodes } = network
   const random = createRandom(seed)
   await using reports = followReports(network)
@@ -36,6 +36,9 @@ async function failAndRecover(network: LoadedNetwork): Promise<string> {
 
   // The last blocks may still be replaced.
   const last = reports.highestHead
+  // Each block has its own time limit, because a busy machine mines slowly.
+  for (let height = last; height < last + finalizedDepthBlocks; height++)
+    await reports.untilAll(`all nodes pass block ${height}`, ({ head }) => head > height)
   await reports.untilAll(`block ${last} is final everywhere`, ({ final }) => final >= last)
   const [chain = [], ...others] = await Promise.all(nodes.map((node) => readChain(node, last)))
   for (const other of others) expect(other).toEqual(chain)
@@ -56,7 +59,7 @@ test.for([
     // Also after a test that ran out of time.
     onTestFinished(() => network[Symbol.asyncDispose]())
     try {
-      await annotate(await failAndRecover(network))
+      await annotate(await failAndRecover(network, chain))
     } catch (error) {
       const { message } = error instanceof Error ? error : new Error(String(error))
       throw new Error(`${message}\nrepeat with SEED=${seed}\n${network.lastLines}`, { cause: error })

@@ -16,8 +16,15 @@ async function watchQuorum(place: RolloutPlace, signal: AbortSignal): Promise<re
   return lapses
 }
 
-test('a deploy that is killed at any point keeps the quorum serving; after one more command, a single release runs', async () => {
-  await using place = await RolloutPlace.make()
+/** Forty deploys take more than ten minutes on a busy machine. */
+const timeoutMs = 1_800_000
+
+test('a deploy that is killed at any point keeps the quorum serving; after one more command, a single release runs', {
+  timeout: timeoutMs,
+}, async ({ onTestFinished }) => {
+  const place = await RolloutPlace.make()
+  // This also ends the processes of a test that ran out of time.
+  onTestFinished(() => place[Symbol.asyncDispose]())
   expect((await place.deploy(place.render({ version: 1 }))).at(-1)).toBe('result deployed')
   const watching = new AbortController()
   const lapses = watchQuorum(place, watching.signal)
