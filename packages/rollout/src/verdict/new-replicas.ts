@@ -1,4 +1,4 @@
-import { hasCondition } from '@windlass/target/condition'
+import { crashOf, hasCondition } from '@windlass/target/condition'
 import type { Observation, ObservedReplica } from '@windlass/target/observation'
 import { isJobWorkload, type Rendered } from '@windlass/target/resource'
 import type { AnyOperation } from '../plan/action-operation.ts'
@@ -138,6 +138,9 @@ export class NewReplicas {
 
 function failureOf({ gate, first }: NewReplica, replica: ObservedReplica, atMs: number): Failure {
   const { name, ordinal, restarts, readiness, lastEnd } = replica
+  // A restart is counted only once the next run has begun. A lack of memory has a cause of its own.
+  const crash = crashOf(replica)
+  const hasEnded = hasCondition(replica, 'exited') || (crash !== undefined && !crash.isOutOfMemory)
   const what =
     restarts > first.restarts
       ? `it ${lastEnd?.detail ?? 'was started again'}`
@@ -148,7 +151,7 @@ function failureOf({ gate, first }: NewReplica, replica: ObservedReplica, atMs: 
     resource: gate.resource,
     ordinals: [ordinal],
     cause: 'gate-failed',
-    condition: restarts > first.restarts || hasCondition(replica, 'exited') ? crashCondition : undefined,
+    condition: restarts > first.restarts || hasEnded ? crashCondition : undefined,
     detail: `${name} did not stay up: ${what}`,
     hint: 'It was ready at first, but a new version must stay up for `timeouts.observeSeconds`.',
     atMs,

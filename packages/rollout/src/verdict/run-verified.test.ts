@@ -57,11 +57,23 @@ const stateBetween =
       ? undefined
       : { readiness: withCondition({ ...readiness, state, reason: 'NotReady' }) }
 
+/** Kubernetes counts a restart only once the next container runs, which then has to pass its probe. */
+function crashBeforeItsRestart(): Fault {
+  let looks = 0
+  return ({ readiness }, readyMs) => {
+    if (readyMs < 4_000) return undefined
+    const restarts = Math.min(1, looks++)
+    const [reason, detail] = restarts === 0 ? ['Restarting', 'exited with code 2'] : ['NotReady', '/ passes now']
+    return { restarts, readiness: withCondition({ ...readiness, state: 'progressing', reason, detail }) }
+  }
+}
+
 const paragraphOf = (result: DeployResult) => ('release' in result ? result.release.paragraph : undefined)
 
 describe('a new version', () => {
   test.each([
     ['crashes and is ready again at once', crashAfter(19_000), 'did not stay up: it exited with code 7'],
+    ['crashes and is seen before its restart', crashBeforeItsRestart(), 'exited with code 2'],
     ['fails its probe for a moment', stateBetween('progressing', 4_000, 6_000), 'its probe does not pass'],
   ])('is rolled back if it %s', async (_, fault, reason) => {
     const simulation = await running(services(1))
