@@ -325,7 +325,7 @@ test('transactions that a recreated chain repeats raise their alerts again', asy
   await once(receiver, 'listening')
   const secretFile = join(directory.path, 'secret')
   await writeFile(secretFile, 'a secret of the receiver')
-  const webhooks = [{ url: `http://127.0.0.1:${receiver.address().port}`, secretFile, withdrawals: true }]
+  const webhooks = [{ url: `http://127.0.0.1:${Object(receiver.address()).port}`, secretFile, withdrawals: true }]
   const monitors = [{ name: 'moves', address, event: 'Moved()' }]
   const settings = { sources: [follow(node)], training, monitors, webhooks }
   await using detector = await runDetector({ dataDir: directory.path, settings })

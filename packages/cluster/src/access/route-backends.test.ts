@@ -38,9 +38,9 @@ test('queries a pod in the namespace of the backend', async ({ signal }) => {
   api.create('/apis/discovery.k8s.io/v1/namespaces/shared/endpointslices', {
     metadata: { name: 'web-1', labels: { 'kubernetes.io/service-name': 'web' } },
     endpoints: [{ addresses: ['127.0.0.1'], targetRef: { name: 'web-0', uid: 'one' } }],
-    ports: [{ port: pod.address().port }],
+    ports: [{ port: Object(pod.address()).port }],
   })
-  const request = { method: 'GET', path: '/' }
+  const request = { method: 'GET', path: '/' } as const
   expect(await askBackend(scope, { backend: foreign, request }, signal)).toMatchObject([{ status: 204 }])
   expect(await askBackend(scope, { backend: own, request }, signal)).toEqual([])
 })

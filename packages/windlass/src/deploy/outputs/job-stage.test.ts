@@ -1,5 +1,6 @@
 import { loadStack } from '@windlass/stack/load-stack'
 import { invalidStack } from '@windlass/stack/problem'
+import type { Stack } from '@windlass/stack/stack'
 import { expect, test } from 'vitest'
 import { stageOfJobs } from './job-stage.ts'
 
@@ -27,7 +28,7 @@ const open = ['contracts']
 
 test('a watcher waits for a detector or a monitor that it names, unless that runs already', async () => {
   const wanted = await stackOf(watched('mint'))
-  const firstAfter = (running) => stageOfJobs({ running, wanted, open }, ['detector']).first
+  const firstAfter = (running: Stack | undefined) => stageOfJobs({ running, wanted, open }, ['detector']).first
   expect(firstAfter(undefined)).toEqual(['contracts'])
   expect(firstAfter(await stackOf(watched('burn')))).toEqual(['contracts'])
   expect(firstAfter(wanted)).toEqual(['contracts', 'watcher'])
