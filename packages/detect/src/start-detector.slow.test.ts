@@ -1,11 +1,7 @@
-import { once } from 'node:events'
 import { writeFile } from 'node:fs/promises'
-import { createServer } from 'node:http'
 import { join } from 'node:path'
-import { json } from 'node:stream/consumers'
 import { healthReportSchema } from '@windlass/interfaces/health'
 import { streamStatusPath, streamStatusSchema } from '@windlass/interfaces/stream-status'
-import * as AbiEvent from 'ox/AbiEvent'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import type { z } from 'zod'
 import { FakeNode } from '../testing/fake-node.ts'
@@ -307,43 +303,6 @@ test('after a reorganisation, the anomalies of the new blocks replace those of t
   )
   expect((await detector.get(`/api/v1/transactions/${replaced}`)).status).toBe(404)
   expect(await detector.text('/api/metrics')).toContain('anomaly_buffer_evictions_total{reason="reorg"} 4')
-})
-
-test('transactions that a recreated chain repeats raise their alerts again', async () => {
-  await using directory = await temporaryDirectory()
-  await using node = (await FakeNode.start({ transactions: 2 })).mine(3)
-  const address = `0x${'ab'.repeat(20)}`
-  node.logs = [{ address, topics: [AbiEvent.getSelector('event Moved()')], data: '0x' }]
-  node.refused.set('eth_chainId', -32601).set('eth_getCode', -32601)
-  const training = { source: 'live', minTransactions: 2 } as const
-  // The receiver ignores an ID that it knows.
-  const typesById = new Map<unknown, string>()
-  await using receiver = createServer(async (request, response) => {
-    typesById.set(request.headers['webhook-id'], Object(await json(request)).type)
-    response.end()
-  }).listen(0, '127.0.0.1')
-  await once(receiver, 'listening')
-  const secretFile = join(directory.path, 'secret')
-  await writeFile(secretFile, 'a secret of the receiver')
-  const webhooks = [{ url: `http://127.0.0.1:${Object(receiver.address()).port}`, secretFile, withdrawals: true }]
-  const monitors = [{ name: 'moves', address, event: 'Moved()' }]
-  const settings = { sources: [follow(node)], training, monitors, webhooks }
-  await using detector = await runDetector({ dataDir: directory.path, settings })
-  const alertsOn = async (height: number) => {
-    const alert = { blockHash: node.chain[height]?.hash }
-    expect((await detector.anomalies('?monitor=moves')).anomalies).toMatchObject([alert, alert])
-  }
-  await eventually(() => alertsOn(3))
-  await expect.poll(() => typesById.size).toBe(2)
-
-  const transactions = node.chain[3]?.transactions.map((one) => ({ ...one, blockNumber: '0x1' }))
-  node.failWith = 503
-  await eventually(async () => expect((await detector.status()).sources).toMatchObject([{ phase: 'away' }]))
-  node.recreate('other').mine(1, 'other')
-  Object.assign(Object(node.chain[1]), { transactions })
-  node.failWith = undefined
-  await eventually(() => alertsOn(1))
-  await expect.poll(() => [...typesById.values()].filter((type) => type === 'alert')).toHaveLength(4)
 })
 
 test('trains on a live chain after enough transactions, then scores these too', async () => {

@@ -16,6 +16,7 @@ export class FakeNode implements AsyncDisposable {
   /** If set, the HTTP status of all responses. */
   failWith: number | undefined
   url = ''
+  chainId: number | undefined
   /** Blocks below have been deleted, apart from their headers. */
   firstFullHeight = 0
   /** Methods that return an error, with its code: -32601 is that of unknown methods. */
@@ -83,6 +84,7 @@ export class FakeNode implements AsyncDisposable {
 
   #answer({ method, params }: Call): unknown {
     this.calls.push([method, ...params.slice(0, 1)].join(' '))
+    if (method === 'eth_chainId' && this.chainId) return `0x${this.chainId.toString(16)}`
     if (method === 'eth_blockNumber') return `0x${this.height.toString(16)}`
     if (method === 'eth_getBlockReceipts') {
       const block = this.#chain.find(({ hash }) => hash === params[0])

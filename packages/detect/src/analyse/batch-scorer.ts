@@ -16,6 +16,7 @@ import {
 import type { Withheld } from './alert.ts'
 import type { MonitorSight } from './monitors/monitor-sight.ts'
 import { type BatchToScore, type ScoreSettings, scoreBatch } from './score-batch.ts'
+import { UndoneAlerts } from './undone-alerts.ts'
 
 export type DetectorMetrics = Metrics<typeof detectorMetrics>
 
@@ -61,12 +62,8 @@ export class BatchScorer {
   /** The latest transactions that were only scored. The history recognises the other duplicates. */
   readonly #recent = new RecentEntries<true>({ minKept: 10_000 })
   readonly #storeInOrder = oneByOne()
-  /** Anomalies to store, and blocks whose anomalies must be dropped first. */
-  #unstored: {
-    readonly dropped: ReadonlySet<string>
-    readonly found: readonly Anomaly[]
-    readonly isFromNode?: boolean
-  }[] = []
+  /** Anomalies to store, and those that must be dropped first. */
+  #unstored: { readonly found: readonly Anomaly[]; readonly undone?: UndoneAlerts }[] = []
 
   constructor(options: BatchScorerOptions) {
     this.#options = options
@@ -93,7 +90,7 @@ export class BatchScorer {
     if (batch.isScoreOnly) return this.#scoreOnly(options)
     const { metrics, onFailure, publish } = this.#options
     const startedMs = performance.now()
-    const dropped = new Set(batch.dropped)
+    if (batch.newChain) this.#options.sight?.forgetChain(source.name)
     this.droppedBlocks.add(batch.dropped)
     this.droppedBlocks.restore(batch.block?.hash ?? batch.subjects.at(-1)?.blockHash ?? '')
     const raisesAlerts = this.#options.isForTraining?.(source) !== true
@@ -110,10 +107,11 @@ export class BatchScorer {
     this.#options.sight?.observe(source.name, batch.subjects, [...found, ...folded])
     if (batch.block !== undefined || batch.subjects.length > 0)
       metrics.metric.streamProcessingDuration.observe((performance.now() - startedMs) / 1000)
-    if (dropped.size + found.length > 0) this.#unstored.push({ dropped, found, isFromNode: source.kind === 'node' })
-    // An alert is delivered even while the list of anomalies is not available.
     const alerts = found.filter(({ detector }) => detector !== undefined)
-    const isUndone = undoneBy(source, batch, alerts)
+    const undone = new UndoneAlerts(source, batch, alerts)
+    if (batch.newChain || batch.dropped.length + found.length > 0) this.#unstored.push({ found, undone })
+    // An alert is delivered even while the list of anomalies is not available.
+    const isUndone = (alert: ScoredTransactionJson) => undone.has(alert)
     await retryUntilDone({ action: () => publish({ scored: results, alerts, isUndone }), onFailure, signal })
     const ofMonitors = summaries.map((summary) => replayed.mark(summary, batch))
     await this.publishSummaries([...ofMonitors, ...recoveries, ...replayed.takeDue(batch, this.#options.now())], signal)
@@ -136,7 +134,7 @@ export class BatchScorer {
     metrics.metric.streamProcessingDuration.observe((performance.now() - startedMs) / 1000)
     await retryUntilDone({ action: async () => storeScores?.(scored), onFailure, signal })
     const found = await this.droppedBlocks.remaining(scored.filter(isAnomaly))
-    if (found.length > 0) this.#unstored.push({ dropped: new Set(), found })
+    if (found.length > 0) this.#unstored.push({ found })
     this.#count(source, batch, scored.length, found)
   }
 
@@ -151,7 +149,7 @@ export class BatchScorer {
   async publishSummaries(alerts: readonly Anomaly[], signal: AbortSignal): Promise<void> {
     if (alerts.length === 0) return
     const { onFailure, publish } = this.#options
-    this.#unstored.push({ dropped: new Set(), found: alerts })
+    this.#unstored.push({ found: alerts })
     await retryUntilDone({ action: () => publish({ scored: [], alerts, isUndone: () => false }), onFailure, signal })
   }
 
@@ -164,22 +162,18 @@ export class BatchScorer {
   storeAnomalies(): Promise<void> {
     return this.#storeInOrder(async () => {
       for (let next = this.#unstored[0]; next !== undefined; next = this.#unstored[0]) {
-        const dropped = new Set([...next.dropped, ...(next.isFromNode ? await this.#formerBlocksOf(next.found) : [])])
-        if (dropped.size > 0) await this.anomalies.dropBlocks(dropped)
+        if (next.undone) await this.#drop(next.undone)
         if (next.found.length > 0) await this.anomalies.add(next.found)
         this.#unstored.shift()
       }
     })
   }
 
-  /** Returns the other blocks in which the transactions of alerts are still listed, as after the reset of a dev chain. */
-  async #formerBlocksOf(found: readonly Anomaly[]): Promise<readonly string[]> {
-    const alerts = found.filter(({ detector }) => detector !== undefined)
-    const blocks = alerts.map(async ({ transaction, source, blockHash }) => {
-      const listed = await this.anomalies.find(transaction.hash)
-      return listed?.source === source && listed.blockHash && listed.blockHash !== blockHash ? [listed.blockHash] : []
-    })
-    return (await Promise.all(blocks)).flat()
+  async #drop(undone: UndoneAlerts): Promise<void> {
+    const others = await undone.findOtherBlocks(this.anomalies)
+    this.droppedBlocks.add(others)
+    const blocks = new Set([...undone.dropped, ...others])
+    if (blocks.size > 0) await this.anomalies.dropBlocks(blocks)
   }
 
   #countWithheld({ name }: Source, withheld: Withheld): void {
@@ -195,17 +189,5 @@ export class BatchScorer {
     metric.transactionsProcessed.inc({ source: source.name }, scored)
     for (const { severity, replay } of found) if (replay === undefined) metric.anomaliesDetected.inc({ severity })
     if (source.kind === 'node' && position.height !== undefined) metric.sourceHeight.set(position.height)
-  }
-}
-
-/** Returns a test of whether the block of an earlier alert has left the chain with a batch, which has raised `alerts`. */
-function undoneBy(source: Source, batch: SourcedBatch, alerts: readonly Anomaly[]) {
-  const block = source.kind === 'node' ? batch.block : undefined
-  return ({ source: name, hash, blockHash, blockNumber }: ScoredTransactionJson): boolean => {
-    if (name !== source.name) return false
-    if (batch.dropped.includes(blockHash ?? '')) return true
-    if (block === undefined || blockHash === block.hash) return false
-    // After a crash or a reset of the chain, a node source drops no blocks. It delivers their heights or transactions again.
-    return Number(blockNumber) === block.height || alerts.some(({ transaction }) => transaction.hash === hash)
   }
 }

@@ -77,6 +77,7 @@ export class ChainAnalysis {
 
   /** Analyses a batch like {@link Pipeline.analyze}, after undoing the blocks that it replaces. */
   analyze(batch: SourcedBatch, models: readonly Model[]): ReturnType<Pipeline['analyze']> {
+    if (batch.newChain) this.#forgetChain()
     this.#pipeline ??= this.#create(models)
     const height = batch.position?.height
     if (height !== undefined && this.#height !== undefined && height <= this.#height) this.#revertTo(height - 1)
@@ -113,6 +114,14 @@ export class ChainAnalysis {
     const leastMs = Math.min(maxIntervalMs, intervalFactor * (endedMs - startedMs))
     const pauseMs = Math.max(leastMs, snapshot.length / maxBytesPerMs)
     this.#dueAtMs = endedMs + (kind === 'node' ? nodeIntervalMs : pauseMs)
+  }
+
+  #forgetChain(): void {
+    const { source, logger } = this.#options
+    logger?.info({ source }, 'the source serves a new chain; starting with an empty history')
+    this.summaries.revertTo(-1)
+    this.#pipeline = undefined
+    this.#height = undefined
   }
 
   #revertTo(height: number): void {

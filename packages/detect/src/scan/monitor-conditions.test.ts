@@ -126,6 +126,21 @@ test('the status has one entry for each address, and names missing traces and a 
   ])
 })
 
+test('the status names a contract that a reset of the chain has removed', async () => {
+  const chain = new VaultChain()
+  chain.withdraw(shop, stranger('5'))
+  const sight = new MonitorSight(await loadWatches([{ name: 'vault', address: shop, event: withdrawn }]), ['node'], {})
+  using node = await openNode(chain.access, signal)
+  await sight.check('node', node, signal)
+  expect(sight.statuses).toMatchObject([{ hasCode: true, problem: undefined }])
+
+  const emptyResults: Record<string, object> = { eth_getCode: { result: '0x' }, eth_getLogs: { result: [] } }
+  chain.fault = ({ method }) => emptyResults[method]
+  sight.forgetChain('node')
+  await sight.check('node', node, signal)
+  expect(sight.statuses).toMatchObject([{ hasCode: false, problem: expect.stringContaining('has no code') }])
+})
+
 const setFee = 'setFee(uint256 fee)'
 const calldata = (signature: string, ...values: unknown[]) =>
   AbiFunction.encodeData(AbiFunction.from(`function ${signature}` as string) as AbiFunction.AbiFunction, values)

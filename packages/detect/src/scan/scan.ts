@@ -159,6 +159,7 @@ async function* analyse(source: ScanSource, sight: MonitorSight, task: ScanTask)
       notes.remark(
         historyNote(asked === undefined ? `before block ${height}` : 'outside the blocks of these transactions'),
       )
+    if (batch.newChain) notes.event('the node serves a new chain: earlier alerts belong to the previous one')
     if (batch.dropped.length > 0)
       notes.event(`the chain was reorganised: earlier alerts from block ${height} on are void`)
     const { scored, withheld, folded, summaries } = await scoreBatch(

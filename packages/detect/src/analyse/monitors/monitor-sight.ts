@@ -156,6 +156,16 @@ export class MonitorSight {
       }
   }
 
+  /** Forgets that the contracts of a source were seen to work, and has them checked again soon. A new chain may lack them. */
+  forgetChain(source: string): void {
+    for (const view of this.#sources.get(source)?.views ?? []) {
+      view.hasMatched = false
+      view.hasEvent = false
+      view.otherEvent = undefined
+      view.checkAtMs = 0
+    }
+  }
+
   /** Asks the nodes of a source about the contracts, now and then again from time to time, until `signal` aborts. */
   async keepChecking(source: string, access: NodeAccess, signal: AbortSignal): Promise<void> {
     const sight = this.#sources.get(source)

@@ -313,8 +313,23 @@ test.each([
     const { iterator } = setting.follow()
     await take(iterator, 1)
     node.recreate(genesis).mine(length, 'reset')
-    expect(await take(iterator, 1)).toMatchObject([{ block: { number: BigInt(first) }, isOfNewChain: true }])
+    expect(await take(iterator, 1)).toMatchObject([
+      { block: { number: BigInt(first) }, newChain: { genesisHash: node.chain[0]?.hash } },
+    ])
     expect(setting.gaps).toEqual(gaps)
+  },
+)
+
+test.each([2, 20, 25])(
+  'notices a reset to %i blocks with old timestamps, during which no request fails',
+  async (length) => {
+    await using node = (await FakeNode.start()).mine(20)
+    await using setting = await setUp([node.url])
+    const { iterator } = setting.follow()
+    await take(iterator, 1)
+    node.recreate('reset').mine(length, 'reset')
+    expect(heights(await take(iterator, 3))).toEqual([0, 1, 2])
+    expect(setting.failures).toEqual([])
   },
 )
 

@@ -4,7 +4,7 @@ import { publicChains } from '../transactions/public-chains.ts'
 import { readBlock } from '../transactions/read-block.ts'
 import type { ChainBlock } from '../transactions/transaction.ts'
 import { pause } from '../waiting/wait.ts'
-import { blockCall, hashIn, headCall, headHeightIn, heightSchema, linkedBlocks, timestampIn } from './block-answers.ts'
+import { blockCall, hashIn, headCall, headHeightIn, linkedBlocks, timestampIn } from './block-answers.ts'
 import { BlockReader, type ReadBlock } from './block-reader.ts'
 import { BlockRetries } from './block-retries.ts'
 import {
@@ -19,6 +19,7 @@ import { Coverage } from './coverage.ts'
 import { type Cursor, FollowedChain, readCursor, rememberedBlocks, writeCursor } from './cursor.ts'
 import type { NodeFollowerOptions } from './follower-options.ts'
 import { GapFiller } from './gap-filler.ts'
+import { HeadChecks } from './head-checks.ts'
 import { HeadProgress } from './head-progress.ts'
 import { JsonRpcClient, type RpcCall, requestTimeoutMs } from './json-rpc-client.ts'
 import { Lateness } from './lateness.ts'
@@ -29,9 +30,6 @@ import type { BlockSource, SourcedBlock, SourceState } from './source.ts'
 const maxBackOffMs = 5_000
 /** A node that still receives older blocks has an older head. */
 const freshHeadSeconds = 15
-/** How often the other nodes are asked whether they are ahead, and how long they may take. */
-const comparisonIntervalMs = 3_000
-const comparisonTimeoutMs = 2_000
 /** Monitors count as blind if reading has failed for longer than a restart of a node takes. */
 const toleratedMs = 10_000
 
@@ -60,8 +58,7 @@ export class NodeFollower implements BlockSource {
   readonly #coverage: Coverage
   readonly #retries = new BlockRetries()
   readonly #head = new HeadProgress()
-  #comparedAtMs = 0
-  #confirmedAtMs = 0
+  readonly #headChecks: HeadChecks
   /** The trouble lasts from a failure until reading works again. */
   #trouble: { readonly sinceMs: number; readonly reason: string; readonly fromHeight: number | undefined } | undefined
   #isLastUnread = false
@@ -87,6 +84,7 @@ export class NodeFollower implements BlockSource {
     const { urls, connect, wait, cursorPath, monitors, callTraces, suspects } = options
     const onFailure = (error: unknown) => this.#reportFailure(error)
     this.#client = new JsonRpcClient({ urls, timeoutMs: requestTimeoutMs, connect, onFailure, wait })
+    this.#headChecks = new HeadChecks({ client: this.#client, head: this.#head, now: options.now })
     this.#coverage = new Coverage(cursorPath && `${cursorPath}.coverage`, urls)
     const onGap = (message: string) => this.#reportGap(message)
     this.#reader = new BlockReader({
@@ -147,7 +145,8 @@ export class NodeFollower implements BlockSource {
         const headHeight = await this.#readHead(signal)
         isHeadRead = true
         yield* this.#readBlocks(headHeight, signal)
-        if ((this.#chain.nextHeight ?? 0) <= headHeight || (await this.#leaveIfBehind(headHeight, signal))) continue
+        if ((this.#chain.nextHeight ?? 0) <= headHeight) continue
+        if (await this.#headChecks.leaveIfBehind(headHeight, signal)) continue
       } catch (error) {
         if (signal.aborted) return
         this.#noteFailure(error)
@@ -176,36 +175,15 @@ export class NodeFollower implements BlockSource {
     const { last } = this.#chain
     const [head, lastNow] = await this.#ask(last ? [headCall, blockCall(last.height, false)] : [headCall], signal)
     const headHeight = headHeightIn(this.#client.node, head)
+    const hasFallen = headHeight < (this.#head.height ?? 0)
     this.#head.note(headHeight, this.#options.now())
-    if (last !== undefined && (lastNow === null || hashIn(this.#client.node, lastNow, last.height) !== last.hash))
-      await this.#returnToChain(headHeight, signal)
-    return this.#confirmHead(headHeight, signal)
-  }
-
-  /** A cache, or one stuck node behind a balancer, can repeat an old height. So a head that stands is also asked in another way. */
-  async #confirmHead(headHeight: number, signal: AbortSignal): Promise<number> {
-    const { now, monitors } = this.#options
-    const quietMs = now() - Math.max(this.#head.advancedAtMs, this.#confirmedAtMs)
-    if (monitors === undefined || quietMs < comparisonIntervalMs) return headHeight
-    this.#confirmedAtMs = now()
-    const [answer] = await this.#client.answers([{ method: 'eth_getBlockByNumber', params: ['latest', false] }], signal)
-    const height = Math.max(headHeight, heightSchema.safeParse(Object(answer?.result).number).data ?? 0)
-    this.#head.note(height, now())
-    return height
-  }
-
-  /** Switches to a node that is ahead of the present one, which may be frozen. Returns whether there is one. */
-  async #leaveIfBehind(headHeight: number, signal: AbortSignal): Promise<boolean> {
-    const { now } = this.#options
-    if (now() - this.#comparedAtMs < comparisonIntervalMs) return false
-    // A node that is one block ahead of one that advances has only received that block sooner.
-    const isStill = now() - this.#head.advancedAtMs >= comparisonIntervalMs
-    const isAhead = (result: unknown) =>
-      (heightSchema.safeParse(result).data ?? 0) > headHeight + (isStill ? 0 : batchBlocks)
-    const limited = AbortSignal.any([signal, AbortSignal.timeout(comparisonTimeoutMs)])
-    const hasSwitched = await this.#client.switchIf(headCall, isAhead, limited)
-    this.#comparedAtMs = now()
-    return hasSwitched
+    if (last !== undefined && (lastNow === null || hashIn(this.#client.node, lastNow, last.height) !== last.hash)) {
+      // A dev node can replace its chain without closing a connection.
+      if (hasFallen || lastNow !== null) this.#checkedNode = undefined
+      await this.#checkChain(signal)
+      if (!this.#isChainNew) await this.#returnToChain(headHeight, signal)
+    }
+    return this.#options.monitors === undefined ? headHeight : this.#headChecks.confirm(headHeight, signal)
   }
 
   /** Yields the next blocks, at most one batch. */
@@ -351,9 +329,9 @@ export class NodeFollower implements BlockSource {
       await this.#coverage.save()
       if (this.#options.cursorPath !== undefined) await writeCursor(this.#options.cursorPath, position)
     }
-    const isOfNewChain = this.#isChainNew
+    const newChain = this.#isChainNew ? this.#identity : undefined
     this.#isChainNew = false
-    return { block, subjects, blockSubject, dropped, isOfNewChain, commit }
+    return { block, subjects, blockSubject, dropped, newChain, commit }
   }
 
   #noteBlock(height: number, { unread, isEstimated }: Pick<ReadBlock, 'unread' | 'isEstimated'>): void {

@@ -3,6 +3,7 @@ import { type BlockSubject, type FeatureSubject, subjectsOf } from '../features/
 import type { Block } from '../transactions/transaction.ts'
 import type { OnFailure } from '../waiting/wait.ts'
 import type { SkippedFile } from './block-paths.ts'
+import type { ChainIdentity } from './chain-identity.ts'
 
 /** What a consumer group does with a topic. With `parallelScoring`, scoring and the rules each have their own. */
 export type TopicWork = 'scoring' | 'rules' | 'both'
@@ -73,8 +74,8 @@ export interface SourcedBlock {
   readonly blockSubject?: BlockSubject | undefined
   /** Hashes of earlier blocks that are no longer part of the chain. Their results must be dropped. */
   readonly dropped: readonly string[]
-  /** Whether this is the first block that is read of a recreated chain, so that the history so far is void. */
-  readonly isOfNewChain?: boolean
+  /** Present for the first block that is read of a recreated or different chain. The history so far is void. */
+  readonly newChain?: ChainIdentity | undefined
   /** Must be called in block order once the results are stored. The source will not deliver this block again. */
   commit(): Promise<void>
 }
@@ -123,6 +124,8 @@ export interface SourcedBatch {
   readonly block?: { readonly height: number; readonly hash: string | null; readonly atSeconds?: number }
   /** See {@link SourcedBlock.dropped}. */
   readonly dropped: readonly string[]
+  /** See {@link SourcedBlock.newChain}. */
+  readonly newChain?: ChainIdentity | undefined
   /** If present, the batch replaces all blocks above this height. */
   readonly replacesAbove?: number | undefined
   /** Position after this batch. */
@@ -174,7 +177,7 @@ export function batchOf(sourced: SourcedBlock): SourcedBatch {
     blockSubject,
     block: { height, hash: block.hash, atSeconds },
     dropped,
-    replacesAbove: sourced.isOfNewChain ? -1 : undefined,
+    newChain: sourced.newChain,
     position: { height },
     commit,
   }
