@@ -53,12 +53,17 @@ export function inFileOrder(problems: readonly Problem[]): readonly Problem[] {
 }
 
 /** The error for a component name that is not among `names`. */
-export function unknownComponent(name: string, names: readonly string[]): CodedError {
+export function unknownComponent(
+  name: string,
+  names: readonly string[],
+  owner: 'stack' | 'release' = 'stack',
+): CodedError {
   const { nearest, allowed } = alternatives(name, names)
   const meant = nearest === undefined ? '' : ` Did you mean \`${nearest}\`?`
-  return new CodedError('STACK_COMPONENT_UNKNOWN', `The stack has no component named \`${name}\`.${meant}`, {
-    hint:
-      allowed === undefined ? 'Use the name of a component in the stack file.' : `Use one of: ${allowed.join(', ')}.`,
+  const hint =
+    allowed === undefined ? 'Use the name of a component in the stack file.' : `Use one of: ${allowed.join(', ')}.`
+  return new CodedError('STACK_COMPONENT_UNKNOWN', `The ${owner} has no component named \`${name}\`.${meant}`, {
+    hint: owner === 'release' ? `${hint} If it is disabled or new, enable and deploy it first.` : hint,
     details: { name, names: allowed },
   })
 }

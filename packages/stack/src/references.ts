@@ -19,7 +19,7 @@ export interface Reference {
 
 /**
  * Every component that `draft` refers to: in `needs` and `talksTo`, as a source, a cache or the target of a route, or
- * from a job.
+ * from a job or the watcher.
  */
 export function referencesOf(name: string, draft: Draft): readonly Reference[] {
   const path = ['components', name]
@@ -46,6 +46,7 @@ function implied(path: Path, draft: Draft): readonly Reference[] {
   }
   if (draft.kind === 'detector')
     return [...sourceReferences(path, draft.sources ?? []), ...cacheReference(path, draft.cache)]
+  if (draft.kind === 'watcher') return watcherReferences(path, draft)
   if (draft.kind === 'ingress')
     return (draft.routes ?? []).map((route, index) => ({
       name: route.component,
@@ -54,6 +55,25 @@ function implied(path: Path, draft: Draft): readonly Reference[] {
       waits: 'it',
     }))
   return []
+}
+
+function watcherReferences(path: Path, draft: Extract<Draft, { kind: 'watcher' }>): readonly Reference[] {
+  const { alerts = [], withdraw, upgrades, repairs } = draft
+  const at = (place: Path, name: string): Reference => ({
+    name,
+    path: [...path, ...place],
+    optional: true,
+    waits: 'neither',
+  })
+  const listed = (place: Path, names: readonly string[] = []) => names.map((name, index) => at([...place, index], name))
+  return [
+    ...alerts.map(({ component }, index) => at(['alerts', index, 'component'], component)),
+    ...listed(['withdraw'], withdraw),
+    ...listed(['upgrades'], upgrades),
+    ...listed(['repairs', 'restart'], repairs?.restart),
+    ...listed(['repairs', 'revert'], repairs?.revert),
+    ...Object.keys(repairs?.grow ?? {}).map((name) => at(['repairs', 'grow', name], name)),
+  ]
 }
 
 function sourceReferences(path: Path, sources: ComponentOf<'detector'>['sources']): readonly Reference[] {

@@ -62,6 +62,7 @@ describe('a change to a stored stack', () => {
     const error = await refusal({ kind: 'replicas', component: 'detectr', replicas: 2 })
     expect(error?.code).toBe('STACK_COMPONENT_UNKNOWN')
     expect(error?.message).toContain('`detector`')
+    expect(error?.hint).toContain('If it is disabled or new')
   })
 
   it.each(['consensus', 'consensus.blockTimeSeconds', 'consensus.alloc'])(

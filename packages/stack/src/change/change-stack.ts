@@ -26,7 +26,7 @@ export function changeStack(options: {
   const { change, directory, exists } = options
   const stack = parseStack(options.description)
   const component = stack.components[change.component]
-  if (component === undefined) throw unknownComponent(change.component, Object.keys(stack.components))
+  if (component === undefined) throw unknownComponent(change.component, Object.keys(stack.components), 'release')
   if (change.kind === 'replicas') checkReplicas(change.component, component, change.replicas)
   if (change.kind === 'image' && (component.kind === 'chart' || component.kind === 'manifests'))
     throw new CodedError('STACK_INVALID', `${change.component} has no \`image\` of its own.`, {

@@ -5,7 +5,7 @@ import { nameIn } from '../former-name.ts'
 import { resolveComponents } from '../load/resolve.ts'
 import { formatPath } from '../path.ts'
 import { invalidStack, unknownComponent } from '../problem.ts'
-import { adoptedImageHint, imageRepository, imagesOf } from '../references.ts'
+import { adoptedImageHint, imageRepository, imagesOf, referencesOf } from '../references.ts'
 import type { Stack } from '../stack.ts'
 
 /** Replaces the components of a stack and checks the result like a file. Throws `STACK_INVALID` if it is invalid. */
@@ -115,14 +115,8 @@ function partOfProject(name: string, { components }: Stack): CodedError | undefi
 
 /** Lists the disabled components that the jobs and the watcher of a valid stack still name. */
 function omittedFrom({ components }: Stack): readonly string[] {
-  const named = Object.values(components).flatMap((component) => {
-    if (component.kind === 'job') return [...component.before, ...component.after]
-    if (component.kind !== 'watcher') return []
-    const { alerts = [], withdraw = [], upgrades = [], repairs } = component
-    const { restart = [], revert = [], grow = {} } = repairs ?? {}
-    return [alerts.map((one) => one.component), withdraw, upgrades, restart, revert, Object.keys(grow)].flat()
-  })
-  return named.filter((name) => !Object.hasOwn(components, name))
+  const references = Object.entries(components).flatMap(([name, component]) => referencesOf(name, component))
+  return references.map(({ name }) => name).filter((name) => !Object.hasOwn(components, name))
 }
 
 function imagesIn({ components }: Stack): ReadonlySet<string> {

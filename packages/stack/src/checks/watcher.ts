@@ -1,6 +1,5 @@
 import { maySign, signingOf } from '@windlass/interfaces/signing'
 import type { Draft } from '../draft.ts'
-import { alternatives } from '../finding.ts'
 import type { Path } from '../path.ts'
 import { bytes } from '../quantity.ts'
 import { eachComponent, type Findings, type System } from './system.ts'
@@ -74,11 +73,7 @@ function checkRepairs({ repairs, volumeUsage }: WatcherDraft, system: System): F
         kind === 'chain' ? undefined : ['is not a chain', 'Other programs are restarted by their live probe.'],
       ),
     ),
-    revert.map((name, index) =>
-      repaired(['revert', index], name, ({ kind }) =>
-        kind === 'watcher' ? ['is the watcher itself', 'Remove it from `repairs`.'] : undefined,
-      ),
-    ),
+    revert.map((name, index) => repaired(['revert', index], name, () => undefined)),
     Object.entries(system.target === 'local' ? {} : grow).map(([name, limit]) =>
       repaired(['grow', name], name, (other) => {
         const size = 'storage' in other ? other.storage?.size : undefined
@@ -94,13 +89,9 @@ function checkRepairs({ repairs, volumeUsage }: WatcherDraft, system: System): F
 /** The fault of a component, as words that follow its name, and the hint. */
 type Refusal = readonly [message: string, hint: string]
 
-/** A component that this environment omits is left out silently. */
+/** Checks a component that the watcher names. `checkReferences` handles one that is unknown, disabled or the watcher itself. */
 function named(system: System, path: Path, name: string, refuse: (other: Draft) => Refusal | undefined): Findings {
-  if (!system.names.has(name)) {
-    const known = alternatives(name, [...system.names])
-    return { path, message: `there is no component \`${name}\``, hint: 'Name one of this stack.', ...known }
-  }
   const other = system.drafts.get(name)
-  const refusal = other && refuse(other)
+  const refusal = other && other.kind !== 'watcher' && refuse(other)
   return refusal ? { path, message: `\`${name}\` ${refusal[0]}`, hint: refusal[1] } : []
 }

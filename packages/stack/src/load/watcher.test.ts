@@ -22,7 +22,7 @@ test.each([
   [{ repairs: { restart: ['theirs'] } }, 'repairs.restart[0]', 'signs'],
   [{ repairs: { revert: ['theirs'] } }, 'repairs.revert[0]', 'signs'],
   [{ repairs: { restart: ['api'] } }, 'repairs.restart[0]', 'is not a chain'],
-  [{ repairs: { revert: ['watcher'] } }, 'repairs.revert[0]', 'is the watcher itself'],
+  [{ repairs: { revert: ['watcher'] } }, 'repairs.revert[0]', 'cannot refer to itself'],
   [{ repairs: { revert: ['ap'] } }, 'repairs.revert[0]', 'there is no component'],
   [{ alerts: [{ component: 'api' }] }, 'alerts[0].component', 'is no detector'],
 ])('refuses the watcher %j at its key', async (watcher, key, message) => {

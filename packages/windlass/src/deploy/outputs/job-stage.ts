@@ -31,7 +31,8 @@ export function stageOfJobs(deploy: StagedDeploy, waiting: readonly string[]): J
     const problems: readonly Problem[] = Object(error.details).problems
     const invalid = first.filter((name) => problems.some(({ path }) => path.split('.')[1] === name))
     const more = [...waiting, ...invalid]
-    if (invalid.length === 0 || open.every((job) => heldWith(deploy, more).has(job))) throw error
+    const heldThen = heldWith(deploy, more)
+    if (invalid.length === 0 || open.every((job) => heldThen.has(job))) throw error
     return stageOfJobs(deploy, more)
   }
 }
