@@ -264,3 +264,15 @@ describe('an object blocked by a finalizer', () => {
     })
   })
 })
+
+it('the first deploy after a removal warns if it takes back a `scale`', async () => {
+  const simulation = simulate()
+  const scaled = (replicas: number) => ({ description: { components: { node: { replicas } } } })
+  await simulation.deploy(chainRelease({}), scaled(3))
+  await simulation.deploy(chainRelease({ replicas: 4 }), { ...scaled(4), intent: { kind: 'set', change: 'replicas' } })
+  await remove(simulation)
+  const warningsAt = async (replicas: number) =>
+    (await simulation.deploy(chainRelease({ replicas }), { ...scaled(replicas), isDryRun: true })).plan.warnings
+  expect(await warningsAt(3)).toContainEqual(expect.stringContaining('takes back what release 2 changed'))
+  expect(await warningsAt(4)).not.toContainEqual(expect.stringContaining('takes back'))
+})

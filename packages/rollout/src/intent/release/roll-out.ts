@@ -312,15 +312,15 @@ async function planFromState(
     },
   })
   const kept = keepUnverified(withOutputJobs(planned, outputJobs, releases), recovered ?? current, observation)
-  const isReplaced = current !== undefined && intent.kind === 'deploy'
-  const takenBack = isReplaced
+  const replaced = intent.kind === 'deploy' ? (current ?? lastDeployed(releases)) : undefined
+  const takenBack = replaced
     ? await takenBackWarnings({
         records,
         signal,
-        running: current,
+        running: replaced,
         description,
         intent,
-        kinds: wanted.followsRunning ? ['set'] : undefined,
+        kinds: wanted.followsRunning || current === undefined ? ['set'] : undefined,
       })
     : []
   const returned = await returnWarnings({ records, signal }, releases)
