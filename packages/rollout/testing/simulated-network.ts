@@ -15,6 +15,8 @@ export class SimulatedNetwork {
   readonly #beginningMs: number
   /** No block is produced from this time on. */
   stalledFromMs = Number.POSITIVE_INFINITY
+  /** How far the timestamps of blocks are behind the time at which they are made. */
+  timestampLagMs = 0
 
   constructor(clock: SimulatedClock) {
     this.#clock = clock
@@ -70,7 +72,7 @@ export class SimulatedNetwork {
       genesisHash: hashAt(replica, 0),
       height,
       headHash: hashAt(replica, height),
-      headTimestampSeconds: Math.floor((this.#beginningMs + height * blockTimeMs) / 1000),
+      headTimestampSeconds: Math.floor((this.#beginningMs + height * blockTimeMs - this.timestampLagMs) / 1000),
       totalDifficulty: String(height),
       addresses: [],
       peers: others.map((other) => ({

@@ -2,6 +2,7 @@ import { type AnsweringNode, answeringNodes } from '../judge/chain-facts.ts'
 import { chainSpanMs } from '../judge/chain-times.ts'
 import { syncStepMs } from '../judge/follow-chain.ts'
 import { networkHeightOf, phaseOf } from '../judge/node-phase.ts'
+import { isBlockOverdue } from '../judge/voting-power.ts'
 import { askChains, type ChainQuery, type ObservedChain } from './ask-chains.ts'
 import { stallFindings } from './chain-findings.ts'
 
@@ -23,9 +24,10 @@ export async function observeRunningChains(
     const watchedMs = chain.facts.atMs - sameChain(first, chain).facts.atMs
     return isUndecided ? Math.min(syncMs, chainSpanMs('standstill', chain.spec)) - watchedMs : 0
   }
-  const doubtful = first.filter(
-    (chain) => stallFindings(chain).length > 0 || idleNodes(chain).length > 0 || syncWaitMs(chain) > 0,
-  )
+  // A second look says something about an overdue block only if the next one can arrive before it.
+  const seemsStalled = (chain: ObservedChain) =>
+    stallFindings(chain).length > 0 || (isBlockOverdue(chain) && chain.spec.blockTimeSeconds * 1_000 <= callMs)
+  const doubtful = first.filter((chain) => seemsStalled(chain) || idleNodes(chain).length > 0 || syncWaitMs(chain) > 0)
   if (doubtful.length === 0) return first
   const threeBlocksMs = 3_000 * Math.max(...doubtful.map(({ spec }) => spec.blockTimeSeconds))
   let pauseMs = Math.min(threeBlocksMs, callMs)

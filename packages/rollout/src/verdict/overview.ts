@@ -76,6 +76,7 @@ function haltOf(chain: ObservedChain, findings: readonly Finding[]): Halt | unde
   const height = Math.max(0, ...answeringNodes(facts).map(({ status }) => status.height))
   // The time of the first block is part of the rules.
   const forMs = height > 0 && (headAgeMs(facts) ?? 0) > 0 ? headAgeMs(facts) : undefined
-  const isOverdue = height > 0 && isBlockOverdue(chain) && !own.some((one) => hasTrait(one, 'explains-lag'))
+  const isExplained = chain.isAdvancing || own.some((one) => hasTrait(one, 'explains-lag'))
+  const isOverdue = height > 0 && isBlockOverdue(chain) && !isExplained
   return isCertain || isOverdue ? { component, height, forMs, isCertain } : undefined
 }
