@@ -98,6 +98,20 @@ test('an invalid monitor is refused with its name and the remedy', async () => {
   })
 })
 
+test('a pool that redeems its shares is judged by what it pays for them', async () => {
+  const returned = use(transferLog(shop, thief, shop, 10))
+  const burn = transferLog(shop, shop, stranger('0'), 10)
+  const pay = (amount: number) => transferLog(token, shop, thief, amount)
+  const explanations = async (monitor: Partial<Monitor>, ...logs: TransactionLog[]) =>
+    (await alerts(monitor, deposit, returned, use(...logs))).map(({ explanation }) => explanation).join()
+
+  expect(await explanations({}, burn, pay(1))).toBe('')
+  expect(await explanations({}, burn, pay(900))).toContain('lost 900 units')
+  expect(await explanations({}, burn)).toContain('by burning')
+  expect(await explanations({ tokens: [shop] }, burn, pay(1))).toContain('by burning')
+  expect(await explanations({}, transferLog(shop, shop, thief, 10), pay(1))).toContain('lost 10 units')
+})
+
 test('an outflow names its recipient, even if that burns the tokens', async () => {
   const burnt = use(transferLog(token, shop, thief, 900), transferLog(token, thief, stranger('0'), 900))
   expect(await alerts({}, deposit, burnt)).toMatchObject([{ explanation: expect.stringContaining('to 0x5555…5555') }])

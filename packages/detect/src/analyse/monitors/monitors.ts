@@ -215,12 +215,16 @@ export class Monitors {
     if (party === undefined && unseenLoss === 0) return []
     const coins = { token: undefined, amount: netOf(party, undefined) - unseenLoss }
     const changes: readonly Amount[] = [coins, ...(party?.changes.filter(({ token }) => token !== undefined) ?? [])]
+    const lostAssets = changes.filter(({ amount }) => amount < 0).length
     const isExpected = (other: Address) => watch.expectedRecipients?.includes(fullAddress(other)) === true
     return changes.flatMap(({ token, amount: net }): Seen[] => {
       const paid = event.movements.filter((one) => isSameAddress(one.from, contract) && isSameAddress(one.token, token))
       const expected = paid.reduce((sum, one) => sum + (isExpected(one.to) ? one.amount : 0), 0)
       const amount = net < 0 ? Math.min(0, net + expected) : net
       if (amount === 0 || (token !== undefined && tokens?.includes(fullAddress(token)) === false)) return []
+      // A pool burns the shares that it redeems. What it pays for them is judged by itself.
+      const burnsShares = amount < 0 && isSameAddress(token, contract) && paid.every(({ to }) => isVoid(to))
+      if (burnsShares && lostAssets > 1 && tokens === undefined) return []
       const rule = token?.tail ?? 0
       const key: RuleKey = [watch.key, rule]
       if (amount > 0) {
