@@ -69,9 +69,11 @@ export interface LostSetup {
   readonly atMs: number
   /** Whether the data may still exist, on a disk that is not mounted. */
   readonly isUnmounted: boolean
+  /** Whether the target runs the job again as soon as the resource is applied, whatever a plan says. */
+  readonly runsAgain?: boolean
 }
 
-export interface RepeatedSetup extends Omit<LostSetup, 'isUnmounted'> {
+export interface RepeatedSetup extends Omit<LostSetup, 'isUnmounted' | 'runsAgain'> {
   /** The text of the outputs of each run since the loss. */
   readonly outputs: readonly string[]
 }

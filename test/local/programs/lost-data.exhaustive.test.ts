@@ -73,6 +73,26 @@ test('a rollback to outputs from before a loss is not verified, and one to later
   expect(await windlass('rollback')).toMatch(/^0 .*is verified/s)
 })
 
+test('after data was deleted while the stack was down, no program starts with the old outputs', async () => {
+  await using place = await Place.make()
+  const { describe, windlass } = programProject(place)
+  const script = 'echo >>runs.log; echo address=$(wc -l <runs.log) >$WINDLASS_OUTPUTS_FILE'
+  const contracts = { kind: 'job', run: ['sh', '-c', script], files: [], needs: ['api'], outputs: ['address'] }
+  const recording = { files: [], env: { ADDRESS: '$(contracts.address)' } }
+  const seed = { ...recording, kind: 'job', run: ['sh', '-c', 'echo $ADDRESS >>seed.log'] }
+  const user = { ...recording, kind: 'service', run: ['sh', '-c', 'echo $ADDRESS >>user.log; exec sleep 600'] }
+  place.write('api/main.js', serverAnswering('1', "fs.writeFileSync(process.env.WINDLASS_DATA_DIR + '/rows', '')"))
+  describe({}, { contracts, seed, user })
+  await windlass('deploy')
+  await windlass('down --yes')
+  expect(await windlass('plan')).not.toContain('runs again')
+  rmSync(join(place.home, 'data', 'api-0'), { recursive: true })
+
+  expect(await windlass('plan')).toContain('contracts runs again')
+  expect(await windlass('deploy')).toMatch(/^0 .*address: 2/s)
+  expect([place.read('seed.log'), place.read('user.log')]).toEqual(['1\n2\n', '1\n2\n'])
+})
+
 test('no job runs again for an unmounted disk', async () => {
   await using place = await Place.make()
   const { windlass, runs, deleteData } = await deployed(place)

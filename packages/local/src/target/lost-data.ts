@@ -6,7 +6,7 @@ import type { Resource } from '@windlass/target/resource'
 import type { Home } from '../files/home.ts'
 import { isRunning } from '../processes/process-identity.ts'
 import { recordLostData } from '../state/backup-times.ts'
-import type { DesiredReplica } from '../state/desired-set.ts'
+import { type DesiredReplica, readDesiredSet } from '../state/desired-set.ts'
 import { finishedJobsNeeding, forgetJobsNeeding } from '../state/finished-jobs.ts'
 import { leaveOutputsToRelease, readOutputsSince } from '../state/job-outputs.ts'
 import { readRepeatedLosses, readSetupLosses, type SetupLoss } from '../state/lost-setups.ts'
@@ -26,7 +26,7 @@ export async function lostDataWarnings(home: Home, wanted: readonly Resource[]):
       const lost = await lostPlacesOf(home, owner)
       if (lost.length > 0)
         warnings.push(
-          `The data of ${owner.name} in ${lost.join(', ')} has vanished, and a deploy does not bring it back. Check that its disk is mounted.`,
+          `The data of ${owner.name} in ${lost.join(', ')} has vanished, and a deploy does not bring it back. Unless you have deleted it, check that its disk is mounted.`,
         )
     }
   return warnings
@@ -42,7 +42,17 @@ export async function findLostSetups(home: Home, resources: readonly Resource[])
     if (!hasProcess && !owners.every(({ name }) => isStopped(home, name)))
       losses.push(...(await findTotalLoss(home, resource.id, owners)))
   }
-  return losses.map(({ job, store, atMs, unmounted }) => ({ job, store, atMs, isUnmounted: unmounted.length > 0 }))
+  return losses.map(({ job, store, atMs, unmounted }) => {
+    const isUnmounted = unmounted.length > 0
+    const runsAgain = !isUnmounted && resources.some((resource) => resource.id === store && startsAsNew(home, resource))
+    return { job, store, atMs, isUnmounted, runsAgain }
+  })
+}
+
+/** Whether a set has yet to be applied and has no data directory, so that {@link acceptLossesOfApplied} will forget its jobs. */
+function startsAsNew(home: Home, resource: Resource): boolean {
+  const hasDirectory = ownersIn(resource).some(({ name }) => existsSync(join(home.data, name)))
+  return !hasDirectory && readDesiredSet(home, resource.id) === undefined
 }
 
 /** Finds the losses after which a job has run again, with the outputs that it has written since. */

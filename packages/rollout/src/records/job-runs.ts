@@ -55,13 +55,18 @@ export function recordingOutputs<T extends Target>(target: T, workloads: readonl
   }
 }
 
-/** Whether a plan runs a job. An unchanged one stays finished when it is renamed, and on this machine also after `down`. */
-export function runsJob({ operations, rendered }: Plan, job: string, releases: readonly Release[]): boolean {
+/** Whether a plan runs a job. Unless it is forced to, an unchanged one does not run when it is renamed, or on this machine after `down`. */
+export function runsJob(
+  { operations, rendered, rerunJobs = [] }: Plan,
+  job: string,
+  releases: readonly Release[],
+): boolean {
   const id = rendered.workloads.find(({ component }) => component === job)?.resource
   const [wanted, last] = [rendered, latestRelease(releases)?.rendered].map((one) =>
     one?.resources.find((resource) => resource.id === id),
   )
   const isStoppedOrRenamed = expectedRelease(releases) === undefined || last?.component !== job
-  if (id?.startsWith('processes/') && last?.digest === wanted?.digest && isStoppedOrRenamed) return false
+  const mayStayFinished = id?.startsWith('processes/') && last?.digest === wanted?.digest && !rerunJobs.includes(id)
+  if (mayStayFinished && isStoppedOrRenamed) return false
   return operations.some((one) => one.kind === 'apply' && one.resource === id && !one.hasRun)
 }

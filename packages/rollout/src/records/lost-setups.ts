@@ -14,11 +14,10 @@ import { readHistory } from './history.ts'
 
 type Context = Pick<TargetContext, 'target' | 'signal'>
 
-interface Loss {
+interface Loss extends Pick<LostSetup, 'isUnmounted' | 'runsAgain'> {
   readonly job: Resource
   /** The component that has lost its data on all replicas. */
   readonly store: string
-  readonly isUnmounted: boolean
 }
 
 /** Returns the losses for which a deploy runs a job again, one for each job. */
@@ -32,6 +31,7 @@ export async function repeatableSetups(context: Context, release: DescribedRelea
     // New outputs are passed on by the next release of the same deploy, so the jobs that follow wait for that.
     const isBlocked = needed.some((need) => !mayRepeat(need) || stack?.outputs?.[need.component] !== undefined)
     if (isBlocked || own.some(({ isUnmounted }) => isUnmounted)) return false
+    if (own.some(({ runsAgain }) => runsAgain)) return true
     if (outputNamesOf(stack?.components[job.component]).length === 0) return true
     const chains = stack?.components[job.component]?.needs.filter((name) => stack.components[name]?.kind === 'chain')
     const reset = own.map(({ store }) => store).filter((store) => isClosedChain(store, stack))
@@ -132,7 +132,7 @@ async function findLosses(
     const job = resources.find(({ id }) => id === lost.job && isJobWorkload(rendered, id))
     const store = resources.find(({ id }) => id === lost.store)?.component
     if (job === undefined || store === undefined) continue
-    if (!(await isRestored(context, store, lost))) losses.push({ job, store, isUnmounted: lost.isUnmounted })
+    if (!(await isRestored(context, store, lost))) losses.push({ ...lost, job, store })
   }
   return losses
 }
