@@ -86,10 +86,10 @@ test('the Ingress of adopted manifests is tested, and a release that breaks it i
       components: { api, entry, edge: { kind: 'manifests', path: 'edge.yaml', needs: ['api'], phase: 'edge' } },
     },
   })
-  const routeTo = (port: string, secretName = 'certificate') => {
+  const routeTo = (port: string, secretName: string | null = 'certificate') => {
     const backend = { service: { name: 'tested-api', port: { name: port } } }
     const rules = [{ host, http: { paths: [{ path: '/', pathType: 'Prefix', backend }] } }]
-    const spec = { ingressClassName: 'traefik', rules, tls: [{ hosts: [host], secretName }] }
+    const spec = { ingressClassName: 'traefik', rules, tls: secretName ? [{ hosts: [host], secretName }] : undefined }
     const ingress = { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', metadata: { name: 'edge' }, spec }
     writeFileSync(join(place.directory, 'edge.yaml'), JSON.stringify(ingress))
   }
@@ -107,4 +107,10 @@ test('the Ingress of adopted manifests is tested, and a release that breaks it i
 
   routeTo('http', 'misspelt')
   expect(await deploy(place)).toMatchObject({ left: 'rolled-back', cause: { component: 'edge' } })
+
+  routeTo('http', null)
+  const lost = { what: expect.stringContaining(`https://${host}/ no longer works`) }
+  expect(await deploy(place)).toMatchObject({ outcome: 'not-verified', unverified: [lost] })
+  routeTo('http')
+  expect(await deploy(place)).toMatchObject({ outcome: 'verified' })
 })

@@ -79,8 +79,12 @@ export const judgeConditions: Judge<Conditioned> = (object, index) => {
   if (readyToUse === false) return progressing('NotReady', error?.message ?? 'is being created', appliedMs)
   const rejection = rejectionBy(parents)
   // The Gateway may get its listener in the same release.
-  if (rejection && index.seen.nowMs - appliedMs >= refusalMs)
-    return failed(rejection.reason, rejection.detail, appliedMs)
+  if (rejection)
+    return (index.seen.nowMs - appliedMs < refusalMs ? progressing : failed)(
+      rejection.reason,
+      rejection.detail,
+      appliedMs,
+    )
   // A controller accepts a route or a listener whose Service or certificate is missing, and serves errors.
   const references = [...conditions, ...conditionsOf(listeners)]
   const unresolved = references.find(({ type, status }) => type === 'ResolvedRefs' && status === 'False')

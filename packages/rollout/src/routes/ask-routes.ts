@@ -1,6 +1,7 @@
 import type { Observation } from '@windlass/target/observation'
 import { readBaseline } from '../gates/baseline-record.ts'
 import { serves } from '../plan/replica-state.ts'
+import { withLostTls } from './lost-tls.ts'
 import { isFailure, type RouteHistory, withHistory, works } from './route-history.ts'
 import { type AskedRoute, type RouteContext, sendRequest } from './send-request.ts'
 import { listTestRequests, type TestRequest } from './test-request.ts'
@@ -53,12 +54,13 @@ export async function askOnce(
   test: TestRequest,
   { observation, history }: RouteFacts,
 ): Promise<AskedRoute> {
-  const { request: _, ...subject } = test
+  const { request, ...subject } = test
   const { resources } = observation
   const entry = resources.find(({ id }) => id === test.route?.resource)
   const isEntryDown = entry !== undefined && (entry.readiness.state !== 'ready' || entry.stopped)
   const isServing = (name: string) => resources.some((one) => one.component === name && one.replicas.some(serves))
   if (isEntryDown || !test.backends.every(isServing))
     return { ...subject, state: 'unserved', facts: `nothing serves ${test.name}` }
-  return withHistory(await sendRequest(context, test, observation), history)
+  const asked = withHistory(await sendRequest(context, test, observation), history)
+  return 'whySkipped' in request ? asked : withLostTls(context, asked, { request, history })
 }

@@ -37,7 +37,7 @@ export interface Judgement {
   /** Whether a request hangs only on its way through the entry. */
   readonly isHeldByEntry?: true
   readonly isRateLimited?: true
-  /** Whether a check passes only at the replicas, because the route that it used to take is gone. */
+  /** Whether the way that clients used to take is gone: the route of a check, or HTTPS. */
   readonly hasLostRoute?: true
 }
 

@@ -50,6 +50,11 @@ function idsOf({ id, route }: Pick<AskedRoute, 'id' | 'route'>): readonly string
   return route?.isAdopted ? [id, id.replace(/^https:/, 'http:')] : [id]
 }
 
+/** Returns the id that a test request has if its route has TLS. */
+export function secureIdOf({ id }: Pick<AskedRoute, 'id'>): string {
+  return id.replace(/^http:/, 'https:')
+}
+
 /** Adds results to a history. */
 export function remember(history: RouteHistory, results: readonly AskedRoute[]): RouteHistory {
   const answered = results.filter(({ state }) => state === 'answers').map(({ id }) => id)
@@ -67,7 +72,7 @@ export function historyOf(
   { answeredRoutes = [], workingRoutes = {}, checkUrls = {} }: RouteHistory,
   tests: readonly Pick<AskedRoute, 'id' | 'checkId' | 'route'>[],
 ): RouteHistory {
-  const ids = new Set(tests.flatMap(idsOf))
+  const ids = new Set([...tests.flatMap(idsOf), ...tests.map(secureIdOf)])
   return {
     checkUrls: Object.fromEntries(Object.entries(checkUrls).filter(([id]) => tests.some((one) => one.checkId === id))),
     answeredRoutes: answeredRoutes.filter((id) => ids.has(id)),
@@ -76,9 +81,13 @@ export function historyOf(
 }
 
 /** Makes these results the usual ones, with which later results are compared. */
-export function accept({ workingRoutes, checkUrls = {} }: RouteHistory, results: readonly AskedRoute[]): RouteHistory {
+export function accept(
+  { workingRoutes = {}, checkUrls = {} }: RouteHistory,
+  results: readonly AskedRoute[],
+): RouteHistory {
+  const kept = Object.entries(workingRoutes).filter(([id]) => !results.some((one) => secureIdOf(one) === id))
   return {
-    workingRoutes: { ...workingRoutes, ...Object.fromEntries(results.map(({ id, status = 0 }) => [id, status])) },
+    workingRoutes: Object.fromEntries([...kept, ...results.map(({ id, status = 0 }) => [id, status])]),
     checkUrls: Object.fromEntries(
       Object.entries(checkUrls).filter(([id]) => !results.some((one) => one.checkId === id)),
     ),

@@ -19,7 +19,7 @@ export interface AskedRoute extends TestSubject, Judgement {}
 type DirectRequest = TestSubject & { readonly request: RouteRequest }
 type RoutedRequest = DirectRequest & { readonly route: EntryRoute }
 
-const defaultCallMs = 4_000
+export const defaultCallMs = 4_000
 const orderMs = 10 * 60_000
 const keptErrorLength = 400
 const mostQueriedReplicas = 3

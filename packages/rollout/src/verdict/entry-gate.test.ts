@@ -1,9 +1,11 @@
 import type { EntryRoute, RouteReply } from '@windlass/target/entry-route'
+import type { Observation } from '@windlass/target/observation'
 import { expect, test } from 'vitest'
 import { goodBody } from '../../testing/simulated-body.ts'
 import { chainRelease } from '../../testing/simulated-release.ts'
 import { simulate } from '../../testing/simulation.ts'
 import { healthOf, stateWithoutExternal } from '../findings/health.ts'
+import { verifyRelease } from '../intent/release/verify-release.ts'
 
 const ingress = 'networking.k8s.io/v1/Ingress/entry'
 const answer = (status: number): RouteReply => ({ kind: 'answer', status, body: '' })
@@ -238,4 +240,77 @@ test('the time without a certificate counts as an outage of a route that worked'
   })
   const testRequests = { outages: [{ route: 'https://shop.test/' }] }
   expect(await upgrade('changed')).toMatchObject({ state: 'rolled-back', verdict: { testRequests } })
+})
+
+/** Deploys a route whose next version has no TLS. Five seconds after that is first seen, HTTPS gets `secure`. */
+async function beforeDroppingTls(
+  { plain, secure }: Record<'plain' | 'secure', RouteReply>,
+  differences: Partial<EntryRoute>,
+) {
+  const site = await behindEntry(() => answer(200), differences)
+  const { target, clock, route } = site
+  let droppedAtMs = Number.POSITIVE_INFINITY
+  Object.assign(target, {
+    async entryRoutes({ resources }: Observation) {
+      const isSecure = resources.find(({ id }) => id === ingress)?.digest === 'entry'
+      droppedAtMs = isSecure ? Number.POSITIVE_INFINITY : Math.min(droppedAtMs, clock.nowMs())
+      return [{ ...route, isSecure }]
+    },
+    async callRoute({ isSecure }: EntryRoute) {
+      if (!isSecure) return plain
+      return clock.nowMs() - droppedAtMs < 5_000 ? answer(200) : secure
+    },
+  })
+  return site
+}
+
+const notVerifiedTls = {
+  verdict: {
+    outcome: 'not-verified',
+    unverified: [{ what: expect.stringContaining('https://shop.test/ no longer works') }],
+  },
+}
+
+test.each<[string, RouteReply, RouteReply, Partial<EntryRoute>]>([
+  ['no certificate', answer(200), noCertificate, { isAdopted: true }],
+  ['no certificate, nor a route for HTTP', answer(404), noCertificate, { isAdopted: true }],
+  ['a 404', answer(200), answer(404), {}],
+  ['a closed port', answer(200), { kind: 'unreachable', detail: 'refused' }, {}],
+  ['no listener of Caddy', answer(200), answer(200), { isLocal: true }],
+])(
+  'a route that drops its TLS and leaves clients with %s is not verified until it is back',
+  async (_, plain, secure, route) => {
+    const { upgrade, health } = await beforeDroppingTls({ plain, secure }, route)
+    expect(await upgrade('plain')).toMatchObject(notVerifiedTls)
+    expect(await upgrade('still plain')).toMatchObject(notVerifiedTls)
+    expect(await health()).toMatchObject({ state: 'degraded' })
+    expect(await upgrade()).toMatchObject({ verdict: { outcome: 'verified' } })
+    expect(await health()).toMatchObject({ state: 'healthy' })
+  },
+)
+
+test('the loss of TLS can be accepted', async () => {
+  const { upgrade, health, target, clock } = await beforeDroppingTls({ plain: answer(200), secure: noCertificate }, {})
+  expect(await upgrade('plain')).toMatchObject(notVerifiedTls)
+  const { signal } = new AbortController()
+  await verifyRelease({
+    target,
+    clock,
+    signal,
+    emit: () => {},
+    holder: 'a test',
+    environment: 'test',
+    checked: ['app'],
+  })
+  expect(await health()).toMatchObject({ state: 'healthy' })
+  expect(await upgrade('still plain')).toMatchObject({ verdict: { outcome: 'verified' } })
+})
+
+test.each([200, 308, 404])('a route may leave TLS to the default certificate, while HTTP gets %i', async (status) => {
+  const { upgrade, health } = await beforeDroppingTls(
+    { plain: answer(status), secure: answer(200) },
+    { isAdopted: true },
+  )
+  expect(await upgrade('plain')).toMatchObject({ verdict: { outcome: 'verified' } })
+  expect(await health()).toMatchObject({ state: 'healthy' })
 })

@@ -10,7 +10,7 @@ import { askOnce, askWithRetries } from '../routes/ask-routes.ts'
 import { failsOften, furtherSamplingMs } from '../routes/frequent-failures.ts'
 import type { Measurement } from '../routes/measurement.ts'
 import { changedStatusNotes, removedRouteNotes, unservedRouteNotes } from '../routes/route-changes.ts'
-import { historyOf, isFailure, type RouteHistory, remember, works } from '../routes/route-history.ts'
+import { historyOf, isFailure, type RouteHistory, remember, secureIdOf, works } from '../routes/route-history.ts'
 import { Samples } from '../routes/samples.ts'
 import type { AskedRoute } from '../routes/send-request.ts'
 import { hasTestRequests, listTestRequests, type TestRequest, type TestSubject } from '../routes/test-request.ts'
@@ -51,6 +51,8 @@ const hurriedMs = 1_000
 const settlingResults = 3
 /** The first repetitions follow quickly, so that a stray error costs a good release little time. */
 const quickRounds = { count: 8, ms: 100 }
+/** A controller may serve a certificate for this long after its route has dropped it. */
+const droppedTlsMs = 10_000
 
 /** Tests the routes and checks of a stack as a client: before a plan, while it runs, and afterwards. */
 export class EntryGate implements Disposable {
@@ -196,7 +198,8 @@ export class EntryGate implements Disposable {
         const downSeconds = this.#samples.downSeconds(last.id)
         const isUnsettled = isOpen && !hasTime
         courses.set(last.id, { before, last, afterwards, downSeconds, isUnsettled, failsOften: failsOften(sampled) })
-        const needsSamples = elapsedMs + leastRoundMs(results, description) < furtherSamplingMs(sampled)
+        const samplingMs = Math.max(furtherSamplingMs(sampled), this.#mayStillLoseTls(last) ? droppedTlsMs : 0)
+        const needsSamples = elapsedMs + leastRoundMs(results, description) < samplingMs
         if (needsSamples && !last.isRateLimited && this.#isAffected(last) && mayWait()) doubtful.push(last)
         else if (isOpen && hasTime && (last.state === 'fails' || mayWait())) failing.push(last)
       }
@@ -209,6 +212,10 @@ export class EntryGate implements Disposable {
     }
     this.#samples.keepOnly([...courses.keys()])
     return [...courses.values()]
+  }
+
+  #mayStillLoseTls(asked: AskedRoute): boolean {
+    return asked.route?.isSecure === false && !asked.hasLostRoute && this.#before.has(secureIdOf(asked))
   }
 
   #reportWait(asked: AskedRoute): void {

@@ -18,6 +18,7 @@ export function routeFindings({ routes = [], baseline, endpoints }: ReleaseSnaps
 function findingOf(asked: AskedRoute, baseline: Baseline | undefined): Finding | undefined {
   const { state, facts, component, id, route, backends, check, detour } = asked
   const ofHost = { component, subject: route?.host, facts, suspects: [] }
+  if (asked.hasLostRoute) return applicationFinding(asked, baseline)
   switch (state) {
     case 'fails': {
       const suspects = baseline?.excusedRoutes?.includes(id) ? [] : [component, ...backends]
@@ -45,7 +46,6 @@ function findingOf(asked: AskedRoute, baseline: Baseline | undefined): Finding |
     case 'unseen':
       return check?.isBuiltIn && !route ? undefined : findingFor('not-seen', ofHost)
     case 'answers':
-      if (asked.hasLostRoute) return applicationFinding(asked, baseline)
       return detour === undefined
         ? undefined
         : findingFor('not-seen', { ...ofHost, facts: `${route?.host}: ${detour}` })
@@ -64,9 +64,15 @@ function applicationFinding(asked: AskedRoute, baseline: Baseline | undefined): 
     state: isOutage ? 'unhealthy' : 'degraded',
     subject: id,
     facts,
-    likely: check?.isBuiltIn
-      ? 'It cannot reach its cache. If the password has changed, restart the detector too.'
-      : undefined,
+    likely: likelyCauseOf(asked),
     suspects: [],
   })
+}
+
+function likelyCauseOf({ check, hasLostRoute }: AskedRoute): string | undefined {
+  if (hasLostRoute)
+    return 'A release has changed the route. Restore it, or accept the change as `windlass verify` advises.'
+  return check?.isBuiltIn
+    ? 'It cannot reach its cache. If the password has changed, restart the detector too.'
+    : undefined
 }
