@@ -64,12 +64,14 @@ test('a rollback to outputs from before a loss is not verified, and one to later
   expect(await windlass('deploy')).toMatch(/^0 .*address: 2.*is verified/s)
 
   const outdated = /not verified: the outputs of contracts .* from before api lost its data.* deploy`/
+  expect(await windlass('rollback 2 --dry-run')).toContain('from before a reset or loss of data')
   expect(await windlass('rollback 2')).toMatch(outdated)
   expect(await windlass('status')).toMatch(outdated)
   expect(await windlass('deploy')).toMatch(/^0 .*address: 2.*is verified/s)
 
   await windlass('restart contracts')
   expect(await windlass('deploy')).toMatch(/^0 .*address: 3.*is verified/s)
+  expect(await windlass('rollback --dry-run')).not.toContain('from before a reset')
   expect(await windlass('rollback')).toMatch(/^0 .*is verified/s)
 })
 

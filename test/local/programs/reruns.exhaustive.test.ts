@@ -130,3 +130,30 @@ test.each([{ prepare: [] }, {}])('a job with %j that returns to the contract in 
   expect([await deploy('good'), await get()]).toEqual([expect.stringMatching(/^0 /), '1'])
   expect([await deploy('good'), await get()]).toEqual([expect.stringContaining('nothing to do'), '1'])
 })
+
+test('a rollback warns before it repeats a job on earlier outputs, and its advice prevents that', async () => {
+  await using place = await Place.make()
+  const { describe, windlass } = programProject(place)
+  const job = (script: string) => ({ kind: 'job', run: ['sh', '-c', script], files: [] })
+  const contracts = (address: number) => ({
+    ...job(`echo address=${address} >$WINDLASS_OUTPUTS_FILE`),
+    outputs: ['address'],
+  })
+  const env = { ADDRESS: '$(contracts.address)' }
+  const seed = { ...job('echo $ADDRESS >>seed.log'), env }
+  const smoke = { ...job('true'), env, after: ['api'] }
+  place.write('api/main.js', serverAnswering('1'))
+  for (const address of [1, 2]) {
+    describe({}, { contracts: contracts(address), seed, smoke })
+    expect(await windlass('deploy --yes')).toMatch(/^0 /)
+  }
+  const planned = await windlass('rollback --dry-run')
+  expect(planned).toMatch(/seed runs a second time.*`migrates: true`/)
+  expect(planned).not.toContain('smoke runs a second time')
+
+  describe({}, { contracts: contracts(2), seed: { ...seed, migrates: true }, smoke })
+  const output = await windlass('rollback')
+  expect(output).toMatch(/^0 .*skipped contracts and seed/s)
+  expect(output).not.toContain('a second time')
+  expect(place.read('seed.log')).toBe('1\n2\n')
+})

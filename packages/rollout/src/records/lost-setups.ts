@@ -60,7 +60,7 @@ export async function unverifiedSetups(
 }
 
 /** Lists the jobs that have run again after a loss, while the release still uses their outputs from before it. */
-async function outdatedOutputs(
+export async function outdatedOutputs(
   context: Context,
   rendered: Rendered,
   open: readonly Loss[],

@@ -16,6 +16,7 @@ import { readPresentSecrets, withPresentSecrets } from '../deploy/kept-secrets.t
 import { sayWarningLines } from '../deploy/loss-warnings.ts'
 import { keepingOutputs } from '../deploy/outputs/kept-outputs.ts'
 import { rollbackReplacements, settleOutputs, withReplacements } from '../deploy/outputs/present-outputs.ts'
+import { confirmReturningOutputs } from '../deploy/outputs/returning-outputs.ts'
 import { releaseOn, withTargetNotes } from '../deploy/release-on.ts'
 import { confirmRepeatedMigrations } from '../deploy/repeated-migrations.ts'
 import { interruptUpgrade } from '../deploy/upgrade/cancel-upgrade.ts'
@@ -103,7 +104,10 @@ export async function rollBackTarget(options: RollbackFlags, context: CommandCon
   )
   // A rollback that has replaced data or deleted the workloads must not be cut off.
   const timeoutMs = restore || emergency || options.timeout === undefined ? undefined : options.timeout * 1_000
-  const confirmations = restore ? [] : [confirmRepeatedMigrations(emergency || options.yes === true, context)]
+  const yes = emergency || options.yes === true
+  const confirmations = restore
+    ? []
+    : [confirmRepeatedMigrations(yes, context), confirmReturningOutputs(replaced, yes, context)]
   const programs = (restored?: readonly string[]) =>
     release({ command, confirmations, recreate: emergency, restored, timeoutMs })
   const changeContext = procedureOf('rollback', keepingOutputs(target, wanted.rendered.workloads), context, reporter)

@@ -41,9 +41,11 @@ export function rollbackJobs(rollback: Rollback, { observation, undone = [], rer
     .filter((job) => servicesAfter(rendered, job).length > 0 && isExempt(job))
   const repeated = assumedMigrations(rollback).filter(({ component }) => reruns.includes(component))
   const dueJobs = new Set([...undone, ...idsOf(builds), ...idsOf(repeated)])
-  const spared = migratingJobs(destination)
-    .map(({ resource }) => resource)
-    .filter((job) => !dueJobs.has(job.id) && !isExempt(job))
+  const declared = rendered.resources.filter(
+    (one) => isJobWorkload(rendered, one.id) && effectiveDeclaration(one, destination, current) === true,
+  )
+  const migrations = [...migratingJobs(destination).map(({ resource }) => resource), ...declared]
+  const spared = migrations.filter((job) => !dueJobs.has(job.id) && !isExempt(job))
   return {
     dueJobs,
     sparedJobs: new Set(idsOf(spared)),

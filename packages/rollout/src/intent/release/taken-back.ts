@@ -47,6 +47,8 @@ export async function takenBackWarnings(options: {
       .filter(({ path, from }) => !(from?.includes(masked) && differing.has(path)))
       .filter((field) => !isInOtherItem(field, differing))
       .map(({ path }) => path)
+      // Jobs write their outputs, which say nothing about the age of the stack file.
+      .filter((path) => !/^outputs\b/.test(path))
       // An upgrade is meant to be removed once it is done.
       .filter((path) => !/^components\.[^.]+\.upgrade\b/.test(path))
     for (const path of fields) changes.delete(path)
