@@ -14,6 +14,11 @@ export function unverifiedLine({ what, command }: Pick<Unverified, 'what' | 'com
   return `not verified: ${what.replaceAll(/\s+/g, ' ')}; run \`${command}\``
 }
 
+/** Completes the commands that a text quotes. Without its file and its environment, a command would act on another release. */
+export function withCommandWords(text: string, windlass: (command: string) => string): string {
+  return text.replaceAll(/`windlass ([^`]+)`/g, (_, command: string) => `\`${windlass(command)}\``)
+}
+
 const linePattern = /^not verified: (.*); run `([^`]+)`$/
 
 /**

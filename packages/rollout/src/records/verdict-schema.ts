@@ -1,6 +1,6 @@
 import { type Unverified, unverifiedKinds } from '@windlass/facts/gate-state'
 import { z } from 'zod'
-import { unverifiedLine, withoutRepeats } from '../plan/unverified.ts'
+import { unverifiedLine, withCommandWords, withoutRepeats } from '../plan/unverified.ts'
 import { measurementSchema } from '../routes/measurement.ts'
 import { commandSchema, commandText } from '../store/command.ts'
 
@@ -103,11 +103,10 @@ export function verdictLines(
   { stays, notes = [], unverified, next }: Verdict,
   windlass: (command: string) => string,
 ): readonly string[] {
-  const located = (command: string) => command.replace(/^windlass (.*)/, (_, rest: string) => windlass(rest))
   return [
     ...stays.map(({ what }) => what),
     ...notes.map((note) => `note: ${note}`),
-    ...unverified.map(({ what, command }) => unverifiedLine({ what, command: located(command) })),
+    ...unverified.map((check) => withCommandWords(unverifiedLine(check), windlass)),
     ...next.map((step) => nextStepLine(step, windlass)),
   ]
 }

@@ -1,14 +1,16 @@
 import { describeError } from '@windlass/errors/describe-error'
 import { systemClock } from '@windlass/facts/clock'
+import type { CommandWords } from '@windlass/rollout/advice'
 import { bytesText, cpuText } from '@windlass/rollout/container-advice'
 import { healthOf, type ReleaseHealth, stateWithoutExternal, unseenHealth } from '@windlass/rollout/health'
 import { openRestores } from '@windlass/rollout/restore-record'
 import { checksBesideProblems, openChecksIn } from '@windlass/rollout/shown-checks'
-import { unverifiedLine } from '@windlass/rollout/unverified'
+import { unverifiedLine, withCommandWords } from '@windlass/rollout/unverified'
 import { isStandby } from '@windlass/stack/failover'
 import { drillText, readDrills } from '../backups/drills.ts'
 import { type CommandContext, type CommandResult, exitCode } from '../command.ts'
 import { exitCodeOf } from '../error-report.ts'
+import { commandWords } from '../load/command-words.ts'
 import { openRunningTarget, type RunningFlags, stackOfRunning } from '../load/running-release.ts'
 import { healthLines } from '../reporters/status-lines.ts'
 import { tableLines } from '../reporters/text-layout.ts'
@@ -37,7 +39,7 @@ export async function health(options: HealthFlags, context: CommandContext): Pro
     // A usage error or an interruption says nothing about the release.
     if (context.interruption.drain.aborted || exitCodeOf(error) !== exitCode.failed) throw error
     const why = `cannot reach the release: ${describeError(error).message}`
-    return judgement(unseenHealth(systemClock.nowMs(), why), options)
+    return judgement(unseenHealth(systemClock.nowMs(), why), options, context)
   }
   await using opened = target
   const signal = context.interruption.drain
@@ -60,7 +62,7 @@ export async function health(options: HealthFlags, context: CommandContext): Pro
       (drill) => `${drill.component}: ${drillText(drill)}, on ${new Date(drill.atMs).toISOString().slice(0, 10)}`,
     ),
   ]
-  return judgement({ target: opened.description, ...report, notes }, options)
+  return judgement({ target: opened.description, ...report, notes }, options, context)
 }
 
 /** Names the unfinished restores and resyncs, which hold up deploys, backups and prepared upgrades. */
@@ -70,8 +72,13 @@ export async function restoreNotes(target: OpenedTarget, { state, openChange }: 
   return open.map(({ message, hint }) => `${message} ${hint}`)
 }
 
-function judgement(report: ReleaseHealth & { readonly target?: string }, flags: HealthFlags): CommandResult {
-  return { exitCode: healthExitCode(report, flags), data: report, lines: reportLines(report, flags.verbose) }
+function judgement(
+  report: ReleaseHealth & { readonly target?: string },
+  flags: HealthFlags,
+  context: CommandContext,
+): CommandResult {
+  const lines = reportLines(report, flags.verbose, commandWords(flags, undefined, context))
+  return { exitCode: healthExitCode(report, flags), data: report, lines }
 }
 
 export function healthExitCode(
@@ -82,12 +89,12 @@ export function healthExitCode(
 }
 
 /** The health of the release with every reason and note; `verbose` adds each part and the usage per component. */
-function reportLines(report: ReleaseHealth, verbose: boolean): readonly string[] {
+function reportLines(report: ReleaseHealth, verbose: boolean, { windlass }: CommandWords): readonly string[] {
   const areas = report.areas.map(({ area, state, detail }) => [area, state, detail])
   return [
     ...healthLines(report),
     ...report.notes.map((note) => `  note: ${note}`),
-    ...checksBesideProblems(report).map((check) => `  ${unverifiedLine(check)}`),
+    ...checksBesideProblems(report).map((check) => `  ${withCommandWords(unverifiedLine(check), windlass)}`),
     ...(verbose ? ['', ...tableLines([['PART', 'STATE', 'FOUND'], ...areas]), ...useLines(report)] : []),
   ]
 }

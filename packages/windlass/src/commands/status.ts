@@ -4,7 +4,7 @@ import type { ReleaseHealth } from '@windlass/rollout/health'
 import { overviewOf } from '@windlass/rollout/overview'
 import { checksBesideProblems, openChecksIn } from '@windlass/rollout/shown-checks'
 import { statusOf } from '@windlass/rollout/status'
-import { unverifiedLine } from '@windlass/rollout/unverified'
+import { unverifiedLine, withCommandWords } from '@windlass/rollout/unverified'
 import { withoutCondition } from '@windlass/target/observation'
 import { replacedDataNotes } from '../backups/replaced-data-notes.ts'
 import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
@@ -87,7 +87,7 @@ async function fullStatus(options: RunningFlags, context: CommandContext) {
   const lines = [
     ...statusLines(report),
     ...(report.deploy ? [`note: ${report.deploy.summary}`, ...buildLines(report.deploy.build)] : []),
-    ...checksBesideProblems(report.health).map(unverifiedLine),
+    ...checksBesideProblems(report.health).map((check) => withCommandWords(unverifiedLine(check), words.windlass)),
     ...outputLines(data.outputs),
   ]
   if (notes.length === 0) return done(data, lines)

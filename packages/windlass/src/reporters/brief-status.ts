@@ -4,6 +4,7 @@ import { partsOfFinding } from '@windlass/rollout/paragraph'
 import { checksBesideProblems } from '@windlass/rollout/shown-checks'
 import { idleStateOf, type ReplicaStatus, stateOf } from '@windlass/rollout/status'
 import { isRemark } from '@windlass/rollout/stored-checks'
+import { withCommandWords } from '@windlass/rollout/unverified'
 import { verdictLines, verified, versionLines } from '@windlass/rollout/verdict-schema'
 import type { Condition } from '@windlass/target/condition'
 import { startLine } from './brief-result.ts'
@@ -41,7 +42,7 @@ export function briefStatusLines(overview: Overview, words: CommandWords): reado
     ...keyLines(health.keys),
     ...monitorLines(monitors),
     ...(overview.topics ?? []),
-    ...health.notes.map((note) => `note: ${withCommandWords(note, words)}`),
+    ...health.notes.map((note) => `note: ${withCommandWords(note, words.windlass)}`),
     ...verdictLines({ ...verified, unverified }, words.windlass),
     ...(rolledBack
       ? [`Release ${rolledBack} failed and was rolled back: ${words.windlass(`history ${rolledBack}`)}`]
@@ -139,9 +140,4 @@ function problemLines(problem: Overview['problems'][number], words: CommandWords
     `problem: ${component === undefined || what.includes(component) ? '' : `${component}: `}${what}`,
     `  → ${next ?? words.windlass('diagnose')}`,
   ]
-}
-
-/** Without its file and its environment, a quoted command would act on another release. */
-function withCommandWords(note: string, words: CommandWords): string {
-  return note.replaceAll(/`windlass ([^`]+)`/g, (_, command: string) => `\`${words.windlass(command)}\``)
 }
