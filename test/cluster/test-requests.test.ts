@@ -114,3 +114,28 @@ test('the Ingress of adopted manifests is tested, and a release that breaks it i
   routeTo('http')
   expect(await deploy(place)).toMatchObject({ outcome: 'verified' })
 })
+
+test('a release that deletes the Ingress with the certificate of another one is not verified', async () => {
+  const host = 'shared.requests.test'
+  const entry = { ...gatewayTo('other.requests.test'), form: 'ingress' }
+  const edge = { kind: 'manifests', path: 'edge.yaml', needs: ['api'], phase: 'edge' }
+  await using place = await CommandPlace.make({ stack: { components: { api, entry, edge } } })
+  const ingress = (name: string, path: string, secretName?: string) => {
+    const backend = { service: { name: 'tested-api', port: { name: 'http' } } }
+    const rules = [{ host, http: { paths: [{ path, pathType: 'Prefix', backend }] } }]
+    const spec = { ingressClassName: 'traefik', rules, tls: secretName && [{ hosts: [host], secretName }] }
+    return JSON.stringify({ apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', metadata: { name }, spec })
+  }
+  const deployEdge = (...objects: string[]) => {
+    writeFileSync(join(place.directory, 'edge.yaml'), objects.join('\n---\n'))
+    return deploy(place)
+  }
+  await createCertificateSecret(place, host)
+  const other = ingress('other', '/other', 'certificate')
+  await deployEdge(other, ingress('shop', '/', 'certificate'))
+  await expect.poll(shopClient(`http://${await traefikAddress()}`, host).status).toBe(200)
+
+  expect(await deployEdge(other, ingress('shop', '/'))).toMatchObject({ outcome: 'verified' })
+  const lost = { what: expect.stringContaining(`https://${host}/ no longer works`) }
+  expect(await deployEdge(ingress('shop', '/'))).toMatchObject({ outcome: 'not-verified', unverified: [lost] })
+})

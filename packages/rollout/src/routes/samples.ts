@@ -68,7 +68,7 @@ export class Samples {
     })
     return {
       total: counted.length,
-      failed: counted.filter(isFailure).length,
+      failed: counted.filter((asked) => isFailure(asked) || (asked.route && asked.hasLostRoute)).length,
       outages: latest
         .map(({ id, name }) => ({
           route: name,

@@ -2,10 +2,11 @@ import type { EntryRoute, RouteReply } from '@windlass/target/entry-route'
 import type { Observation } from '@windlass/target/observation'
 import { expect, test } from 'vitest'
 import { goodBody } from '../../testing/simulated-body.ts'
-import { chainRelease } from '../../testing/simulated-release.ts'
+import { chainRelease, stackOf } from '../../testing/simulated-release.ts'
 import { simulate } from '../../testing/simulation.ts'
 import { healthOf, stateWithoutExternal } from '../findings/health.ts'
 import { verifyRelease } from '../intent/release/verify-release.ts'
+import { verdictLines } from '../records/verdict-schema.ts'
 
 const ingress = 'networking.k8s.io/v1/Ingress/entry'
 const answer = (status: number): RouteReply => ({ kind: 'answer', status, body: '' })
@@ -47,6 +48,8 @@ async function behindEntry(replyOf: (version: number) => RouteReply, differences
   return {
     first: await deploy(releaseOf(1)),
     upgrade: (entryDigest?: string) => deploy(releaseOf(2, entryDigest)),
+    deploy,
+    releaseOf,
     health,
     route,
     clock,
@@ -291,7 +294,7 @@ test.each<[string, RouteReply, RouteReply, Partial<EntryRoute>]>([
 
 test('the loss of TLS can be accepted', async () => {
   const { upgrade, health, target, clock } = await beforeDroppingTls({ plain: answer(200), secure: noCertificate }, {})
-  expect(await upgrade('plain')).toMatchObject(notVerifiedTls)
+  expect(await upgrade('plain')).toMatchObject({ verdict: { ...notVerifiedTls.verdict, testRequests: { failed: 1 } } })
   const { signal } = new AbortController()
   await verifyRelease({
     target,
@@ -299,7 +302,6 @@ test('the loss of TLS can be accepted', async () => {
     signal,
     emit: () => {},
     holder: 'a test',
-    environment: 'test',
     checked: ['app'],
   })
   expect(await health()).toMatchObject({ state: 'healthy' })
@@ -313,4 +315,43 @@ test.each([200, 308, 404])('a route may leave TLS to the default certificate, wh
   )
   expect(await upgrade('plain')).toMatchObject({ verdict: { outcome: 'verified' } })
   expect(await health()).toMatchObject({ state: 'healthy' })
+})
+
+test.each([
+  ['needed', [{ what: expect.stringContaining('has no valid certificate') }]],
+  ['unused', []],
+])('routes are tested again after a release has deleted a Secret that was %s', async (use, unverified) => {
+  let goneAtMs = Number.POSITIVE_INFINITY
+  const isLost = (): boolean => Number.isFinite(goneAtMs) && use === 'needed' && clock.nowMs() - goneAtMs >= 3_000
+  const route = { isAdopted: true, certificateSecret: 'tls' }
+  const { deploy, releaseOf, target, clock } = await behindEntry(
+    (): RouteReply => (isLost() ? noCertificate : answer(200)),
+    route,
+  )
+  const remove = target.remove.bind(target)
+  target.remove = (request) => {
+    goneAtMs = clock.nowMs()
+    return remove(request)
+  }
+  const without = releaseOf(1)
+  const secret = {
+    id: 'v1/Secret/tls',
+    component: 'entry',
+    phase: 'edge',
+    needs: [],
+    digest: 'tls',
+    body: goodBody,
+  } as const
+  const description = stackOf({ entry: { kind: 'manifests', path: 'edge.yaml' } })
+  await deploy({ ...without, resources: [...without.resources, secret] }, { description })
+  expect(await deploy(without, { description })).toMatchObject({ state: 'deployed', verdict: { unverified } })
+})
+
+test('every command in the advice on a lost route names the environment', async () => {
+  const { upgrade } = await beforeDroppingTls({ plain: answer(200), secure: noCertificate }, {})
+  const lines = verdictLines(Object(await upgrade('plain')).verdict, (command) => `windlass ${command} --env live`)
+  expect(lines.join().match(/`.*?`/g)).toEqual([
+    '`windlass rollback --env live`',
+    '`windlass verify --checked app --env live`',
+  ])
 })

@@ -1,4 +1,5 @@
 import type { Unverified } from '@windlass/facts/gate-state'
+import { isRouteObject } from '@windlass/target/object-traits'
 import type { AnyOperation } from '../plan/action-operation.ts'
 import type { Release } from '../records/release.ts'
 import { askRoutes } from '../routes/ask-routes.ts'
@@ -7,8 +8,11 @@ import type { TargetContext } from '../store/target-context.ts'
 import { unknownState } from './open-checks/open-checks.ts'
 import { unverifiedRoutes } from './route-rules.ts'
 
+/** The controller of a cluster goes on serving a deleted route, Service or certificate for a few seconds. */
+const controllerDelayMs = 5_000
+
 /**
- * Lists the routes that fail once a release has deleted the components that it drops, except those that are `known` to fail. The
+ * Lists the routes that fail once a release has deleted what it drops, except those that are `known` to fail. The
  * release is recorded by then, so it is no longer rolled back.
  */
 export async function routesAfterRemovals(
@@ -16,13 +20,22 @@ export async function routesAfterRemovals(
   removals: readonly AnyOperation[],
   known: readonly Unverified[],
 ): Promise<readonly Unverified[]> {
-  const { target, signal, release } = run
-  const stays = ({ component }: AnyOperation) => release.rendered.resources.some((one) => one.component === component)
-  if (removals.every(stays) || !hasTestRequests(release.rendered, release.description)) return []
+  const { target, clock, signal, release } = run
+  const { rendered, description } = release
+  if (!removals.some((one) => mayBeNeeded(one, release)) || !hasTestRequests(rendered, description)) return []
   try {
+    if (rendered.resources.some(({ id }) => isRouteObject(id))) await clock.sleep({ ms: controllerDelayMs, signal })
     const routes = await askRoutes(run, await target.observe({ isQuick: true, signal }), release)
     return unverifiedRoutes(routes.filter(({ facts }) => !known.some(({ what }) => what.startsWith(facts))))
   } catch (error) {
     return unknownState(error)
   }
+}
+
+/** Whether a remaining route may have needed a deleted resource: a whole component, or an object of a chart or of manifests. */
+function mayBeNeeded({ component, resource }: AnyOperation, { rendered, description }: Release): boolean {
+  if (!rendered.resources.some((one) => one.component === component)) return true
+  const { kind } = Object(description).components?.[component] ?? {}
+  // Jobs and generated ConfigMaps get new names in many releases.
+  return (kind === 'chart' || kind === 'manifests') && !/\/(Job|ConfigMap)\//.test(resource)
 }
