@@ -63,6 +63,20 @@ describe('deploying', () => {
     expect(plan.warnings).toContainEqual(expect.stringContaining('): spec.replicas of the Deployment web.'))
   })
 
+  it('does not take the deletion of one object of a chart for that of another', async () => {
+    const { deploy } = simulate()
+    const having = (...kinds: string[]) => {
+      const objects = kinds.map((kind) => ({ kind, metadata: { name: 'api-token' } }))
+      return { description: { components: { shop: { objects } } } }
+    }
+    await deploy(chainRelease({}), having('Service', 'Deployment'))
+    await deploy(chainRelease({}), having('Ingress', 'Service', 'Deployment'))
+    const warningsWith = async (...kinds: string[]) =>
+      (await deploy(chainRelease({}), { ...having(...kinds), isDryRun: true })).plan.warnings.join()
+    expect(await warningsWith('Ingress', 'Deployment')).not.toContain('takes back')
+    expect(await warningsWith('Service', 'Deployment')).toContain('): the Ingress api-token.')
+  })
+
   it('does not take a third value of a mount for the first one', async () => {
     const { deploy } = simulate()
     const mounting = (mount: object) => ({ description: { components: { db: { mounts: [mount] } } } })

@@ -55,18 +55,17 @@ export async function takenBackWarnings(options: {
     if (fields.length === 0 || options.kinds?.includes(release.intent.kind) === false) return []
     const more = fields.length > shownFields ? ` and ${fields.length - shownFields} more` : ''
     const by = release.by.replace(/^windlass .+? by | \(process \d+\)$/g, '')
-    const names = fields.slice(0, shownFields).map((path) => fieldName(path, release.description))
+    const names = fields.slice(0, shownFields).map(fieldName)
     return `This takes back what release ${release.number} changed (${intentText(release)}, by ${by}): ${names.join(', ')}${more}.`
   })
 }
 
 /** Names a field of a chart or of manifests by its object, because the stack file has no list of these objects. */
-function fieldName(path: string, description: unknown): string {
-  const [, component = '', index = '', field] = /^components\.([^.]+)\.objects\[(\d+)\](?:\.(.+))?$/.exec(path) ?? []
-  const { kind, metadata } = Object(description).components?.[component]?.objects?.[index] ?? {}
-  if (kind === undefined) return path
-  const object = `the ${kind} ${metadata?.name}`
-  return field === undefined ? object : `${field} of ${object}`
+function fieldName(path: string): string {
+  const [, encoded, field] = /^components\.[^.]+\.objects\[0x(\w+)\](?:\.(.+))?$/.exec(path) ?? []
+  if (encoded === undefined) return path
+  const object = Buffer.from(encoded, 'hex').toString()
+  return field === undefined ? `the ${object}` : `${field} of the ${object}`
 }
 
 /** Whether a field belongs to an item of a list, such as a mount, that does not return to its earlier value as a whole. */
@@ -83,5 +82,20 @@ function isHidden(value = ''): boolean {
 }
 
 function settingChanges({ from, to }: { readonly from: unknown; readonly to: unknown }): readonly FieldChange[] {
-  return fieldDifference({ from: comparableDescription(from), to: comparableDescription(to) })
+  return fieldDifference({
+    from: withNamedObjects(comparableDescription(from)),
+    to: withNamedObjects(comparableDescription(to)),
+  })
+}
+
+/**
+ * Gives each object of a chart or of manifests a `name`, so that it is compared with itself when others come or go. The name is
+ * encoded, because one like `api-token` would mask all fields of its object.
+ */
+function withNamedObjects(description: unknown): unknown {
+  const copy = structuredClone(description)
+  for (const component of Object.values(Object(copy).components ?? {}))
+    for (const object of Object(component).objects ?? [])
+      object.name = `0x${Buffer.from(`${object.kind} ${object.metadata?.name}`).toString('hex')}`
+  return copy
 }
