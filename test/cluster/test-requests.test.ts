@@ -132,10 +132,11 @@ test('a release that deletes the Ingress with the certificate of another one is 
   }
   await createCertificateSecret(place, host)
   const other = ingress('other', '/other', 'certificate')
-  await deployEdge(other, ingress('shop', '/', 'certificate'))
+  await deployEdge(other, ingress('shop', '/'))
   await expect.poll(shopClient(`http://${await traefikAddress()}`, host).status).toBe(200)
 
-  expect(await deployEdge(other, ingress('shop', '/'))).toMatchObject({ outcome: 'verified' })
   const lost = { what: expect.stringContaining(`https://${host}/ no longer works`) }
   expect(await deployEdge(ingress('shop', '/'))).toMatchObject({ outcome: 'not-verified', unverified: [lost] })
+  expect(await deployEdge(ingress('shop', '/', 'certificate'))).toMatchObject({ outcome: 'verified' })
+  expect(await deployEdge(other, ingress('shop', '/'))).toMatchObject({ outcome: 'verified' })
 })

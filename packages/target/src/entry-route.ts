@@ -7,6 +7,8 @@ export interface EntryRoute {
   readonly host: string
   readonly path: string
   readonly isSecure: boolean
+  /** Whether the route has no TLS while another one of its host has. Many controllers then serve both over HTTPS. */
+  readonly mayShareTls?: boolean | undefined
   /** The components that the route leads to. */
   readonly backends: readonly string[]
   /** The entry listens here. There is no address until a controller has reported one. */

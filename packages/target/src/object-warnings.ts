@@ -98,8 +98,42 @@ function guardedPath(resource: Resource): string | undefined {
 export function droppedRoutes(running: readonly Resource[], wanted: readonly Resource[]): readonly string[] {
   return running
     .filter(({ id, body }) => isRouteObject(id) && !isMadeByWindlass(body) && !wanted.some((one) => one.id === id))
-    .map(
-      ({ id }) =>
-        `${id.split('/').slice(-2).join(' ')} is no longer part of the release, so clients may lose its routes.`,
+    .map(({ id }) => `${kindAndName(id)} is no longer part of the release, so clients may lose its routes.`)
+}
+
+/** Warns of each Service and Secret that a release deletes although one of its Ingresses still names it. */
+export function danglingIngresses(removed: readonly Resource[], wanted: readonly Resource[]): readonly string[] {
+  return wanted
+    .filter(({ id }) => id.includes('/Ingress/'))
+    .flatMap((ingress) =>
+      removed
+        .filter(({ id }) => idsNamedBy(Object(ingress.body).spec ?? {}).includes(id))
+        .map(
+          ({ id }) =>
+            `${kindAndName(id)} will be deleted although ${kindAndName(ingress.id)} still uses it, so its clients may fail.`,
+        ),
     )
+}
+
+interface IngressBackend {
+  readonly service?: { readonly name: string }
+}
+
+interface IngressSpec {
+  readonly tls?: readonly { readonly secretName?: string }[] | null
+  readonly rules?:
+    | readonly { readonly http?: { readonly paths?: readonly { readonly backend?: IngressBackend }[] } }[]
+    | null
+  readonly defaultBackend?: IngressBackend
+}
+
+function idsNamedBy({ tls, rules, defaultBackend }: IngressSpec): readonly string[] {
+  const paths = (rules ?? []).flatMap(({ http }) => http?.paths ?? [])
+  const services = [defaultBackend, ...paths.map(({ backend }) => backend)].flatMap((one) => one?.service?.name ?? [])
+  const secrets = (tls ?? []).flatMap(({ secretName }) => secretName ?? [])
+  return [...services.map((name) => `v1/Service/${name}`), ...secrets.map((name) => `v1/Secret/${name}`)]
+}
+
+function kindAndName(id: string): string {
+  return id.split('/').slice(-2).join(' ')
 }

@@ -42,6 +42,7 @@ export async function entryRoutes(
       ...route,
       backends: componentsOf(`v1/Service/${backend.name}`),
       certificateSecret: hasIssuer(one) ? undefined : tlsSecret,
+      mayShareTls: !route.isSecure && found.some(({ host, isSecure }) => isSecure && host === route.host),
       isLocal: false,
       resemblesOwnError,
       askReplicas: (request, limited) =>

@@ -39,6 +39,8 @@ export interface Judgement {
   readonly isRateLimited?: true
   /** Whether the way that clients used to take is gone: the route of a check, or HTTPS. */
   readonly hasLostRoute?: true
+  /** The status of the same request over HTTPS, if that works although its route has no TLS. */
+  readonly secureStatus?: number
 }
 
 /** Judges a response of the application, without regard to its earlier ones. */

@@ -3,25 +3,42 @@ import { type RouteHistory, secureIdOf } from './route-history.ts'
 import { type AskedRoute, defaultCallMs, type RouteContext } from './send-request.ts'
 
 /**
- * Repeats a plain request over HTTPS if that used to work, and marks its result if it no longer does. Clients keep their URL
- * when a route drops its TLS settings. They may still be served, for example with the controller's default certificate.
+ * Repeats a plain request over HTTPS if clients may use that, and marks its result if that has stopped working. A route without
+ * TLS settings may be served with the certificate of another route, or with the controller's default one.
  */
 export async function withLostTls(
   context: RouteContext,
   asked: AskedRoute,
   { request, history }: { readonly request: RouteRequest; readonly history: RouteHistory },
 ): Promise<AskedRoute> {
-  const { route, state, status, name } = asked
+  const { route, state, name } = asked
+  if (route?.isSecure !== false || !['answers', 'unseen'].includes(state)) return asked
   const earlierStatus = history.workingRoutes?.[secureIdOf(asked)]
-  if (route?.isSecure !== false || earlierStatus === undefined || !['answers', 'unseen'].includes(state)) return asked
+  if (earlierStatus === undefined && !route.mayShareTls) return asked
 
   const reply = await callSecurely(context, route, request)
-  const isServed =
-    reply?.kind === 'answer' ? [earlierStatus, status, 429].includes(reply.status) : reply?.kind === 'untrusted'
-  const isOutOfReach = state === 'unseen' && (reply === undefined || ['unreachable', 'silent'].includes(reply.kind))
-  if (isServed || isOutOfReach) return asked
-  const facts = `${name.replace(/^http:/, 'https:')} no longer works, because its route has no TLS any more`
+  if (reply?.kind === 'answer' && reply.status < 500 && !route.resemblesOwnError(reply))
+    return { ...asked, secureStatus: reply.status }
+  if (earlierStatus === undefined || !isLost(reply, asked, earlierStatus)) return asked
+  const facts = `${name.replace(/^http:/, 'https:')} no longer works, and its route has no TLS settings`
   return { ...asked, hasLostRoute: true, facts }
+}
+
+/** Whether a reply shows that the entry has stopped serving a route over HTTPS. An error of the application does not. */
+function isLost(reply: RouteReply | undefined, plain: AskedRoute, earlierStatus: number): boolean {
+  switch (reply?.kind) {
+    case 'no-certificate':
+    case 'expired-certificate':
+      return true
+    case 'answer':
+      return reply.status === 404 && earlierStatus !== 404
+    case 'silent':
+    case 'untrusted':
+      return false
+    default:
+      // If the host has a secure route, that one reports a closed port.
+      return plain.state === 'answers' && !plain.route?.mayShareTls
+  }
 }
 
 async function callSecurely(

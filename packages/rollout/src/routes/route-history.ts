@@ -38,6 +38,8 @@ export function withHistory(asked: AskedRoute, history: RouteHistory): AskedRout
   const isUnproven = asked.route?.isAdopted && idsOf(asked).every((one) => workingRoutes[one] === undefined)
   if (isUnproven && !['answers', 'unserved', 'unseen', 'skipped'].includes(state))
     return { ...asked, state: 'unseen', status: undefined, facts: `${asked.facts}; the route was never seen to work` }
+  if (state === 'certificate-ordered' && asked.route?.isAdopted && earlier !== undefined)
+    return { ...asked, state: 'certificate-missing', facts: `${asked.route.host} has lost its certificate` }
   if (state === 'silent' && answeredRoutes.includes(id)) return { ...asked, state: 'hangs' }
   if (state !== 'answers' || check !== undefined || earlier === undefined) return asked
   if (asked.defect) return { ...asked, state: 'regressed' }
@@ -59,11 +61,12 @@ export function secureIdOf({ id }: Pick<AskedRoute, 'id'>): string {
 export function remember(history: RouteHistory, results: readonly AskedRoute[]): RouteHistory {
   const answered = results.filter(({ state }) => state === 'answers').map(({ id }) => id)
   const working = results.filter((one) => works(withHistory(one, history))).map(({ id, status }) => [id, status])
+  const secure = results.flatMap((one) => (one.secureStatus ? [[secureIdOf(one), one.secureStatus]] : []))
   const routed = results.filter((one) => one.checkId && one.route && works(one)).map((one) => [one.checkId, one.name])
   return {
     checkUrls: { ...history.checkUrls, ...Object.fromEntries(routed) },
     answeredRoutes: [...new Set([...(history.answeredRoutes ?? []), ...answered])],
-    workingRoutes: { ...history.workingRoutes, ...Object.fromEntries(working) },
+    workingRoutes: { ...history.workingRoutes, ...Object.fromEntries([...secure, ...working]) },
   }
 }
 

@@ -355,3 +355,33 @@ test('every command in the advice on a lost route names the environment', async 
     '`windlass verify --checked app --env live`',
   ])
 })
+
+test.each([
+  [200, notVerifiedTls],
+  [404, { verdict: { outcome: 'verified' } }],
+])(
+  'a plain route that got %i with the certificate of its host is judged by that once it is gone',
+  async (status, result) => {
+    const { upgrade, target, route } = await behindEntry(() => answer(200), { isAdopted: true, isSecure: false })
+    Object.assign(route, { mayShareTls: true })
+    let secure = answer(status)
+    Object.assign(target, { callRoute: async ({ isSecure }: EntryRoute) => (isSecure ? secure : answer(200)) })
+    expect(await upgrade()).toMatchObject({ verdict: { outcome: 'verified' } })
+    secure = answer(502)
+    expect(await upgrade('stray error')).toMatchObject({ verdict: { outcome: 'verified' } })
+    secure = noCertificate
+    expect(await upgrade('changed')).toMatchObject(result)
+  },
+)
+
+test('an adopted route that has lost its certificate is not said to wait for one', async () => {
+  const { upgrade, health } = await behindEntry((version) => (version === 1 ? answer(200) : noCertificate), {
+    isAdopted: true,
+  })
+  expect(await upgrade('changed')).toMatchObject({
+    verdict: {
+      unverified: expect.arrayContaining([expect.objectContaining({ what: 'shop.test has lost its certificate' })]),
+    },
+  })
+  expect(await health()).toMatchObject({ state: 'unhealthy' })
+})

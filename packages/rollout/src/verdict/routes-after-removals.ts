@@ -3,6 +3,8 @@ import { isRouteObject } from '@windlass/target/object-traits'
 import type { AnyOperation } from '../plan/action-operation.ts'
 import type { Release } from '../records/release.ts'
 import { askRoutes } from '../routes/ask-routes.ts'
+import { isWithdrawn } from '../routes/route-history.ts'
+import type { AskedRoute } from '../routes/send-request.ts'
 import { hasTestRequests } from '../routes/test-request.ts'
 import type { TargetContext } from '../store/target-context.ts'
 import { unknownState } from './open-checks/open-checks.ts'
@@ -26,7 +28,8 @@ export async function routesAfterRemovals(
   try {
     if (rendered.resources.some(({ id }) => isRouteObject(id))) await clock.sleep({ ms: controllerDelayMs, signal })
     const routes = await askRoutes(run, await target.observe({ isQuick: true, signal }), release)
-    return unverifiedRoutes(routes.filter(({ facts }) => !known.some(({ what }) => what.startsWith(facts))))
+    const isNew = ({ facts }: AskedRoute) => !known.some(({ what }) => what.startsWith(facts))
+    return unverifiedRoutes(routes.filter(isNew).map(withRemedy))
   } catch (error) {
     return unknownState(error)
   }
@@ -38,4 +41,9 @@ function mayBeNeeded({ component, resource }: AnyOperation, { rendered, descript
   const { kind } = Object(description).components?.[component] ?? {}
   // Jobs and generated ConfigMaps get new names in many releases.
   return (kind === 'chart' || kind === 'manifests') && !/\/(Job|ConfigMap)\//.test(resource)
+}
+
+function withRemedy(asked: AskedRoute): AskedRoute {
+  const facts = `${asked.facts}. If it needs what this release has deleted, use \`windlass rollback\``
+  return isWithdrawn(asked) ? asked : { ...asked, facts }
 }

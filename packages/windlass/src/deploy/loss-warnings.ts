@@ -4,6 +4,7 @@ import type { Preparation } from '@windlass/rollout/release-context'
 import { backupWarnings, forgottenAlerts } from '@windlass/stack/loss-warnings'
 import { type Stack, stackSchema } from '@windlass/stack/stack'
 import {
+  danglingIngresses,
   droppedRoutes,
   operatorVolumes,
   outdatedGuards,
@@ -47,6 +48,7 @@ export function lossWarnings(stack: Stack, warn: (text: string) => void): Prepar
       ...unguardedVotes(running, rendered.resources),
       ...uncheckedVotes(running, rendered.resources),
       ...droppedRoutes(running, rendered.resources),
+      ...danglingIngresses(removed, plan.rendered.resources),
       ...operatorVolumes(removed),
       ...outdatedGuards(plan.rendered.resources),
       ...forgottenAlerts(
