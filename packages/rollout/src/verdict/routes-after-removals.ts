@@ -14,8 +14,8 @@ import { unverifiedRoutes } from './route-rules.ts'
 const controllerDelayMs = 5_000
 
 /**
- * Lists the routes that fail once a release has deleted what it drops, except those that are `known` to fail. The
- * release is recorded by then, so it is no longer rolled back.
+ * Lists the routes that fail once a release has deleted what it drops, except those that are `known` to fail.
+ * The release is recorded by then, so it is no longer rolled back.
  */
 export async function routesAfterRemovals(
   run: TargetContext & { readonly release: Release },

@@ -41,9 +41,10 @@ export function rollbackJobs(rollback: Rollback, { observation, undone = [], rer
     .filter((job) => servicesAfter(rendered, job).length > 0 && isExempt(job))
   const repeated = assumedMigrations(rollback).filter(({ component }) => reruns.includes(component))
   const dueJobs = new Set([...undone, ...idsOf(builds), ...idsOf(repeated)])
-  const declared = rendered.resources.filter(
-    (one) => isJobWorkload(rendered, one.id) && effectiveDeclaration(one, destination, current) === true,
-  )
+  const isScheduled = ({ component }: Resource) => Object(destination.description).components?.[component]?.schedule
+  const declared = rendered.resources
+    .filter((one) => isJobWorkload(rendered, one.id) && !isScheduled(one))
+    .filter((job) => effectiveDeclaration(job, destination, current) === true)
   const migrations = [...migratingJobs(destination).map(({ resource }) => resource), ...declared]
   const spared = migrations.filter((job) => !dueJobs.has(job.id) && !isExempt(job))
   return {
