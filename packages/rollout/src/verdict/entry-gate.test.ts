@@ -294,7 +294,9 @@ test.each<[string, RouteReply, RouteReply, Partial<EntryRoute>]>([
 
 test('the loss of TLS can be accepted', async () => {
   const { upgrade, health, target, clock } = await beforeDroppingTls({ plain: answer(200), secure: noCertificate }, {})
-  expect(await upgrade('plain')).toMatchObject({ verdict: { ...notVerifiedTls.verdict, testRequests: { failed: 1 } } })
+  expect(await upgrade('plain')).toMatchObject({
+    verdict: { ...notVerifiedTls.verdict, testRequests: { failed: expect.toSatisfy((count: number) => count > 0) } },
+  })
   const { signal } = new AbortController()
   await verifyRelease({
     target,
@@ -384,4 +386,19 @@ test('an adopted route that has lost its certificate is not said to wait for one
     },
   })
   expect(await health()).toMatchObject({ state: 'unhealthy' })
+})
+
+test('a release that repairs a certificate waits until the controller has loaded it', async () => {
+  const { upgrade, target, clock } = await behindEntry(() => noCertificate, { certificateSecret: 'tls' })
+  let loadedAtMs = Number.POSITIVE_INFINITY
+  const { apply } = target
+  Object.assign(target, {
+    apply(request: Parameters<typeof apply>[0]) {
+      if (request.resource.digest === 'repaired') loadedAtMs = clock.nowMs() + 8_000
+      return apply.call(target, request)
+    },
+    callRoute: async () => (clock.nowMs() < loadedAtMs ? noCertificate : answer(200)),
+  })
+  await upgrade()
+  expect(await upgrade('repaired')).toMatchObject({ verdict: { outcome: 'verified' } })
 })

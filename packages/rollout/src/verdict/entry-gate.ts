@@ -51,8 +51,8 @@ const hurriedMs = 1_000
 const settlingResults = 3
 /** The first repetitions follow quickly, so that a stray error costs a good release little time. */
 const quickRounds = { count: 8, ms: 100 }
-/** A controller may serve a certificate for this long after its route has dropped it. */
-const droppedTlsMs = 10_000
+/** A controller may take this long to load a certificate, or to stop serving one. */
+const tlsDelayMs = 10_000
 
 /** Tests the routes and checks of a stack as a client: before a plan, while it runs, and afterwards. */
 export class EntryGate implements Disposable {
@@ -198,7 +198,7 @@ export class EntryGate implements Disposable {
         const downSeconds = this.#samples.downSeconds(last.id)
         const isUnsettled = isOpen && !hasTime
         courses.set(last.id, { before, last, afterwards, downSeconds, isUnsettled, failsOften: failsOften(sampled) })
-        const samplingMs = Math.max(furtherSamplingMs(sampled), this.#mayStillLoseTls(last) ? droppedTlsMs : 0)
+        const samplingMs = Math.max(furtherSamplingMs(sampled), this.#mayTlsChange(last) ? tlsDelayMs : 0)
         const needsSamples = elapsedMs + leastRoundMs(results, description) < samplingMs
         if (needsSamples && !last.isRateLimited && this.#isAffected(last) && mayWait()) doubtful.push(last)
         else if (isOpen && hasTime && (last.state === 'fails' || mayWait())) failing.push(last)
@@ -214,8 +214,13 @@ export class EntryGate implements Disposable {
     return [...courses.values()]
   }
 
-  #mayStillLoseTls(asked: AskedRoute): boolean {
-    return asked.route?.isSecure === false && !asked.hasLostRoute && this.#before.has(secureIdOf(asked))
+  /** Whether the plan may have given a route its certificate, or taken that away, without the controller having noticed yet. */
+  #mayTlsChange(asked: AskedRoute): boolean {
+    const { id, route, component, state, hasLostRoute = false } = asked
+    if (route?.isLocal !== false || !this.#reach.changes(component)) return false
+    if (!route.isSecure) return hasLostRoute || this.#before.has(secureIdOf(asked))
+    const lacksSecret = state === 'certificate-missing' && route.certificateSecret !== undefined
+    return lacksSecret && this.#before.get(id)?.state !== 'answers'
   }
 
   #reportWait(asked: AskedRoute): void {
