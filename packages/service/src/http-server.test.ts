@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { Agent, request } from 'node:http'
 import { connect } from 'node:net'
 import { CodedError } from '@windlass/errors/coded-error'
-import { afterEach, expect, test } from 'vitest'
+import { afterEach, expect, onTestFinished, test, vi } from 'vitest'
 import { createHttpServer, type HttpServerOptions } from './http-server.ts'
 import { createLogger } from './logger.ts'
 
@@ -131,6 +131,8 @@ test('closing again, or before listening, is no error', async () => {
 })
 
 test('a client above the rate limit learns when to retry, and others are not affected', async () => {
+  vi.useFakeTimers({ toFake: ['Date', 'performance'] })
+  onTestFinished(() => void vi.useRealTimers())
   const { app, listen } = makeServer({ rateLimitPerSecond: 2, trustedProxies: ['127.0.0.0/8'] })
   app.get('/', async () => 'ok')
   app.get('/probe', { config: { unlimited: true } }, async () => 'ok')
@@ -138,7 +140,7 @@ test('a client above the rate limit learns when to retry, and others are not aff
   const from = (client: string, path = '/') => fetch(url + path, { headers: { 'x-forwarded-for': client } })
   const replies = await Promise.all(Array.from({ length: 12 }, () => from('203.0.113.1')))
   const refused = replies.filter((reply) => reply.status === 429)
-  expect(refused.length).toBeGreaterThanOrEqual(8)
+  expect(refused).toHaveLength(10)
   expect(refused[0]?.headers.get('retry-after')).toBe('1')
   expect(await refused[0]?.json()).toMatchObject({ code: 'SERVICE_RATE_LIMITED', hint: expect.any(String) })
   expect((await from('203.0.113.2')).status).toBe(200)
