@@ -98,7 +98,7 @@ function guardedPath(resource: Resource): string | undefined {
 export function droppedRoutes(running: readonly Resource[], wanted: readonly Resource[]): readonly string[] {
   return running
     .filter(({ id, body }) => isRouteObject(id) && !isMadeByWindlass(body) && !wanted.some((one) => one.id === id))
-    .map(({ id }) => `${kindAndName(id)} is no longer part of the release, so clients may lose its routes.`)
+    .map((route) => `${nameOf(route)} is no longer part of the release, so clients may lose its routes.`)
 }
 
 /** Warns of each Service and Secret that a release deletes although one of its Ingresses still names it. */
@@ -109,8 +109,7 @@ export function danglingIngresses(removed: readonly Resource[], wanted: readonly
       removed
         .filter(({ id }) => idsNamedBy(Object(ingress.body).spec ?? {}).includes(id))
         .map(
-          ({ id }) =>
-            `${kindAndName(id)} will be deleted although ${kindAndName(ingress.id)} still uses it, so its clients may fail.`,
+          (one) => `${nameOf(one)} will be deleted although ${nameOf(ingress)} still uses it, so its clients may fail.`,
         ),
     )
 }
@@ -132,8 +131,4 @@ function idsNamedBy({ tls, rules, defaultBackend }: IngressSpec): readonly strin
   const services = [defaultBackend, ...paths.map(({ backend }) => backend)].flatMap((one) => one?.service?.name ?? [])
   const secrets = (tls ?? []).flatMap(({ secretName }) => secretName ?? [])
   return [...services.map((name) => `v1/Service/${name}`), ...secrets.map((name) => `v1/Secret/${name}`)]
-}
-
-function kindAndName(id: string): string {
-  return id.split('/').slice(-2).join(' ')
 }
