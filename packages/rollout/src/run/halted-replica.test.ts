@@ -29,3 +29,34 @@ test.each([
   const waits = untilReplicaHalts({ resource: node.id, component: 'node', ordinal: 0 }, { target, clock, signal, plan })
   expect((await waits.next()).value).toEqual(isReplaced || expect.objectContaining({ state: 'waiting' }))
 })
+
+test.each([
+  ['is stuck while all upgraded nodes crash', ['failed', 'failed'], 0, 'fail'],
+  ['gets blocks while all upgraded nodes crash', ['failed', 'failed'], 1, 'waiting'],
+  ['is stuck while one upgraded node migrates', ['failed', 'progressing'], 0, 'waiting'],
+])('the wait for a node that %s', async (_, states, blocksPerPoll, expected) => {
+  const upgraded = states.map((state, at) => ({
+    name: `node-${at + 1}`,
+    ordinal: at + 1,
+    digest: node.digest,
+    readiness: { state, detail: 'panic: no upgrade handler' },
+  }))
+  const replicas = [{ name: 'node-0', ordinal: 0, digest: 'old', readiness: { state: 'ready' } }, ...upgraded]
+  let polls = 0
+  const status = () => ({ hash: 'ab', result: { sync_info: { latest_block_height: 30 + polls * blocksPerPoll } } })
+  const target = {
+    observe: async () => ({ resources: [{ id: node.id, replicas }] }),
+    call: async () => ({ status: 200, body: JSON.stringify(status()) }),
+  } as unknown as Target
+  const context = {
+    target,
+    clock: { ...clock, nowMs: () => polls * 600_000, sleep: async () => {} },
+    signal: new AbortController().signal,
+    plan: { rendered, halted: new Map([[node.id, 'old']]) },
+  }
+  const waits = untilReplicaHalts({ resource: node.id, component: 'node', ordinal: 0 }, context)
+  const reason = expect.stringMatching(/node-0 is at height 3.*node-1: panic: no upgrade handler/)
+  expect((await waits.next()).value).toEqual({ state: 'waiting', reason })
+  polls++
+  expect((await waits.next()).value).toEqual({ state: expected, reason })
+})

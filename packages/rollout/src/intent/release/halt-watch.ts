@@ -5,7 +5,7 @@ import { sourceOf } from '@windlass/facts/node-source'
 import type { ChainGateSpec } from '@windlass/interfaces/gate-spec'
 import type { Observation } from '@windlass/target/observation'
 import type { Workload } from '@windlass/target/resource'
-import { hasLoggedHalt } from '../../gates/logged-height.ts'
+import { hasLoggedHalt, loggedHeight } from '../../gates/logged-height.ts'
 import { chainGateOf } from '../../plan/chain-gate.ts'
 import type { TargetContext } from '../../store/target-context.ts'
 
@@ -58,7 +58,7 @@ export class HaltWatch {
     }
     if ((this.bestHeight ?? 0) > height) return { state: 'fail', reason: `it is at height ${this.bestHeight}` }
     for (const node of nodes.filter((one) => one.height === undefined && isCometBft(one.spec)))
-      if (await hasLoggedHalt(node, height)) return { state: 'pass', reason: `halted at height ${height}` }
+      if (await hasExitedAt(height, node)) return { state: 'pass', reason: `halted at height ${height}` }
     if (best === undefined || this.bestHeight === undefined) return { state: 'unknown', reason: 'no node answers' }
     if (best.height === undefined && nodes.some(({ isUnseen }) => isUnseen))
       return { state: 'waiting', reason: 'its nodes cannot be asked' }
@@ -99,6 +99,11 @@ export class HaltWatch {
     if (!isCometBft(spec)) return answering === 0 ? 2 : 1
     return !this.isPlanned && answering < nodes.length / 2 ? 2 : 0
   }
+}
+
+/** Whether the log of a silent node shows that it has stopped at this height. Polls easily miss the last block of a node that exits. */
+async function hasExitedAt(height: number, node: AskedNodes[number]): Promise<boolean> {
+  return (await hasLoggedHalt(node, height)) || (node.hasFailed && (await loggedHeight(node)) === height)
 }
 
 function askHeads({ target, clock, signal }: TargetContext, workloads: readonly Workload[], seen: Observation) {
