@@ -100,6 +100,11 @@ test('a second checkout changes nothing, plans without secrets, and is warned wh
   expect(status).toContain('(two) is ahead of this checkout. Before you deploy, run: git pull')
   expect(status).not.toContain('Not deployed')
   expect(await inClone('plan')).toMatch(/undoes its changes, and runs this checkout's migrate.*windlass rollback/)
+
+  git('-C', 'clone', 'commit', '--allow-empty', '--message', 'three')
+  expect(await inClone('status')).toContain('(two) is not in the history of this checkout')
+  git('-C', 'clone', 'cherry-pick', 'origin/HEAD')
+  expect(await inClone('status')).not.toContain('git pull')
 })
 
 test('a single routed replica restarts without a failed request, and in place if there is no room', async () => {

@@ -51,5 +51,8 @@ export async function relationOfCommit(
   const base = head === hash ? hash : await ask('merge-base', head, hash)
   if (base === undefined) return 'unknown'
   if (base === hash) return 'included'
-  return base === head ? 'ahead' : 'diverged'
+  if (base === head) return 'ahead'
+  // A rebase gives commits new hashes. Git marks those whose changes this checkout has with a minus.
+  const isRebased = (await ask('cherry', head, hash))?.split('\n').every((line) => line.startsWith('-'))
+  return isRebased ? 'included' : 'diverged'
 }
