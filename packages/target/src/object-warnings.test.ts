@@ -24,3 +24,12 @@ test('a deleted Service or Secret gets a warning only if an Ingress still names 
   ])
   expect(warningsWith({ rules: null, tls: null })).toEqual([])
 })
+
+test('a renamed Ingress gets a warning only if its rules change too', () => {
+  const [ingress] = chart(1)
+  const named = (suffix: string, host: string) => [
+    { ...ingress, id: ingress.id + suffix, body: { spec: { rules: [{ host }] } } },
+  ]
+  expect(droppedRoutes(named('', 'shop.test'), named('-new', 'shop.test'))).toEqual([])
+  expect(droppedRoutes(named('', 'shop.test'), named('-new', 'other.test'))).toHaveLength(1)
+})

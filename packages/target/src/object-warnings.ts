@@ -96,8 +96,12 @@ function guardedPath(resource: Resource): string | undefined {
 
 /** Warns of each Ingress or HTTPRoute that a chart or manifests no longer have, as when a value that enabled it is lost. */
 export function droppedRoutes(running: readonly Resource[], wanted: readonly Resource[]): readonly string[] {
+  const stays = ({ id, body }: Resource) =>
+    wanted.some(
+      (one) => one.id === id || (isRouteObject(one.id) && isDeepStrictEqual(Object(one.body).spec, Object(body).spec)),
+    )
   return running
-    .filter(({ id, body }) => isRouteObject(id) && !isMadeByWindlass(body) && !wanted.some((one) => one.id === id))
+    .filter((one) => isRouteObject(one.id) && !isMadeByWindlass(one.body) && !stays(one))
     .map((route) => `${nameOf(route)} is no longer part of the release, so clients may lose its routes.`)
 }
 
@@ -105,13 +109,14 @@ export function droppedRoutes(running: readonly Resource[], wanted: readonly Res
 export function danglingIngresses(removed: readonly Resource[], wanted: readonly Resource[]): readonly string[] {
   return wanted
     .filter(({ id }) => id.includes('/Ingress/'))
-    .flatMap((ingress) =>
-      removed
-        .filter(({ id }) => idsNamedBy(Object(ingress.body).spec ?? {}).includes(id))
+    .flatMap((ingress) => {
+      const named = idsNamedBy(Object(ingress.body).spec ?? {})
+      return removed
+        .filter(({ id }) => named.includes(id))
         .map(
           (one) => `${nameOf(one)} will be deleted although ${nameOf(ingress)} still uses it, so its clients may fail.`,
-        ),
-    )
+        )
+    })
 }
 
 interface IngressBackend {
