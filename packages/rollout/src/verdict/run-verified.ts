@@ -206,12 +206,19 @@ function unobserved(options: VerifiedRunOptions, after: Observation): readonly U
   const observeMs = observeMsOf(options)
   const replicas = new NewReplicas(plan.rendered, before, observeMs)
   for (const operation of plan.operations) if (operation.kind === 'gate') replicas.add(operation, after, clock.nowMs())
+  // Adopted pods are missing from the earlier observation, although they may have run for days.
+  const isAdopted = (id: string) =>
+    plan.operations.some((one) => one.kind === 'apply' && one.joins && one.resource === id)
+  const started = replicas.all.filter(
+    ({ gate, first: { readiness } }) =>
+      !isAdopted(gate.resource) || readiness.state !== 'ready' || clock.nowMs() - readiness.sinceMs < observeMs,
+  )
   const skipped = `${urgent} does not wait to see that its replicas stay up for ${observeMs / 1000} s`
   // Without a probe, a program that always crashes is ready for a moment after each start.
-  const restarted = replicas.all.filter(({ first }) => first.restarts > 0).map(({ first }) => first.name)
+  const restarted = started.filter(({ first }) => first.restarts > 0).map(({ first }) => first.name)
   const what = restarted.length > 0 ? `${restarted.join(', ')} had to restart, and ${skipped}` : skipped
   const kind = options.observe?.urgent === undefined && restarted.length === 0 ? 'first-start' : 'unobserved'
-  return replicas.all.length > 0 ? [{ what, command: 'windlass verify', kind }] : []
+  return started.length > 0 ? [{ what, command: 'windlass verify', kind }] : []
 }
 
 /** Lists the changes of a release that no replica runs. A verification checks the changes of the running release. */
