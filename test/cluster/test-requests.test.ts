@@ -140,3 +140,34 @@ test('a release that deletes the Ingress with the certificate of another one is 
   expect(await deployEdge(ingress('shop', '/', 'certificate'))).toMatchObject({ outcome: 'verified' })
   expect(await deployEdge(other, ingress('shop', '/'))).toMatchObject({ outcome: 'verified' })
 })
+
+test('a deleted Service is noticed although a broader route answers in its place', async () => {
+  const host = 'misrouted.requests.test'
+  const entry = { ...gatewayTo(host), form: 'ingress' }
+  const edge = { kind: 'manifests', path: 'edge.yaml', needs: ['api'], phase: 'edge' }
+  await using place = await CommandPlace.make({ stack: { components: { api, entry, edge } } })
+  const metadata = { name: 'count' }
+  const backend = { service: { name: 'count', port: { number: 80 } } }
+  const rules = [{ host, http: { paths: [{ path: '/count', pathType: 'Prefix', backend }] } }]
+  const ingress = {
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'Ingress',
+    metadata,
+    spec: { ingressClassName: 'traefik', rules },
+  }
+  const spec = { selector: { 'app.kubernetes.io/name': 'api' }, ports: [{ port: 80, targetPort: 'http' }] }
+  const service = { apiVersion: 'v1', kind: 'Service', metadata, spec }
+  const deployEdge = (...objects: object[]) => {
+    writeFileSync(join(place.directory, 'edge.yaml'), objects.map((one) => JSON.stringify(one)).join('\n---\n'))
+    return deploy(place)
+  }
+  await deployEdge(ingress, service)
+  await expect.poll(shopClient(`http://${await traefikAddress()}`, host).status).toBe(200)
+
+  const lost = {
+    what: expect.stringContaining('answers 200, but not from its backend, because there is no Service count'),
+  }
+  expect(await deployEdge(ingress)).toMatchObject({ outcome: 'not-verified', unverified: [lost] })
+  await place.ends(1, 'health')
+  expect(await deployEdge(ingress, service)).toMatchObject({ outcome: 'verified' })
+})

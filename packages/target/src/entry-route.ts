@@ -35,7 +35,8 @@ export interface EntryRoute {
 
 export type BackendState =
   | { readonly kind: 'present' | 'scaled-to-zero' }
-  | { readonly kind: 'missing'; readonly reason: string }
+  /** The Service or its port is `missing`. An `empty` one should have pods, but none is ready. */
+  | { readonly kind: 'missing' | 'empty'; readonly reason: string }
 
 export interface IssuerError {
   readonly text: string

@@ -28,7 +28,15 @@ const foreign = { ...own, namespace: 'shared' }
 test('does not judge a backend in another namespace by the workloads of the stack', async ({ signal }) => {
   const { scope } = twoServices()
   expect(await backendState(scope, own, signal)).toEqual({ kind: 'scaled-to-zero' })
-  expect(await backendState(scope, foreign, signal)).toEqual({ kind: 'present' })
+  expect(await backendState(scope, foreign, signal)).toMatchObject({ kind: 'empty' })
+})
+
+test.for([
+  [{ name: 'absent', port: 80 }, 'missing'],
+  [{ name: 'ssl-redirect', port: 'use-annotation' }, 'present'],
+  [{ name: 'remote', port: 80, kind: 'ServiceImport' }, 'present'],
+] as const)('without a Service, the backend %j is %s', async ([backend, kind], { signal }) => {
+  expect(await backendState(twoServices().scope, backend, signal)).toMatchObject({ kind })
 })
 
 test('queries a pod in the namespace of the backend', async ({ signal }) => {
@@ -40,6 +48,7 @@ test('queries a pod in the namespace of the backend', async ({ signal }) => {
     endpoints: [{ addresses: ['127.0.0.1'], targetRef: { name: 'web-0', uid: 'one' } }],
     ports: [{ port: Object(pod.address()).port }],
   })
+  expect(await backendState(scope, foreign, signal)).toEqual({ kind: 'present' })
   const request = { method: 'GET', path: '/' } as const
   expect(await askBackend(scope, { backend: foreign, request }, signal)).toMatchObject([{ status: 204 }])
   expect(await askBackend(scope, { backend: own, request }, signal)).toEqual([])

@@ -26,16 +26,7 @@ export async function askBackend(
   signal: AbortSignal,
 ): Promise<readonly CallReply[]> {
   const scope = scopeOf(backend, stackScope)
-  const { connection, namespace } = scope
-  const [service, slices] = await Promise.all([
-    readService(scope, backend, signal),
-    listObjects<Live<IEndpointSlice>>({
-      connection,
-      path: `/apis/discovery.k8s.io/v1/namespaces/${namespace}/endpointslices`,
-      labelSelector: `kubernetes.io/service-name=${backend.name}`,
-      signal,
-    }),
-  ])
+  const [service, slices] = await Promise.all([readService(scope, backend, signal), listSlices(scope, backend, signal)])
   const servicePort = portOf(service, backend)
   if (servicePort === undefined) return []
   for (const { endpoints, ports } of slices) {
@@ -48,19 +39,27 @@ export async function askBackend(
   return []
 }
 
-/** Finds out whether the Service of a route exists, and is meant to have pods. */
+/** Finds out whether the Service of a route exists, and whether it has ready pods or is meant to have none. */
 export async function backendState(
   stackScope: NamespaceScope,
   backend: Backend,
   signal: AbortSignal,
 ): Promise<BackendState> {
+  // With this port, the name stands for an action of the AWS Load Balancer Controller.
+  if (backend.port === 'use-annotation' || (backend.kind ?? 'Service') !== 'Service') return { kind: 'present' }
   const scope = scopeOf(backend, stackScope)
   const { connection, namespace } = scope
   const service = await readService(scope, backend, signal)
   if (service === undefined) return { kind: 'missing', reason: `there is no Service ${backend.name}` }
   const { selector, type } = service.spec ?? {}
-  if (type !== 'ExternalName' && portOf(service, backend) === undefined)
+  if (type === 'ExternalName') return { kind: 'present' }
+  if (portOf(service, backend) === undefined)
     return { kind: 'missing', reason: `the Service ${backend.name} has no port ${backend.port}` }
+  if (selector === undefined) return { kind: 'present' }
+  // A slice has no ports if its pods lack the `targetPort` that the Service names.
+  const slices = (await listSlices(scope, backend, signal)).filter(({ ports }) => ports?.length)
+  const endpoints = slices.flatMap((slice) => slice.endpoints ?? [])
+  if (endpoints.some(({ conditions }) => conditions?.ready !== false)) return { kind: 'present' }
   const lists = ['deployments', 'statefulsets'].map((plural) =>
     listObjects<Live<IDeployment>>({
       connection,
@@ -71,10 +70,10 @@ export async function backendState(
     }),
   )
   const workloads = (await Promise.all(lists)).flat()
-  const selected = selector ? workloads.filter((one) => selects({ matchLabels: selector }, podLabelsOf(one))) : []
-  return {
-    kind: selected.length > 0 && selected.every(({ spec }) => spec?.replicas === 0) ? 'scaled-to-zero' : 'present',
-  }
+  const selected = workloads.filter((one) => selects({ matchLabels: selector }, podLabelsOf(one)))
+  return selected.length > 0 && selected.every(({ spec }) => spec?.replicas === 0)
+    ? { kind: 'scaled-to-zero' }
+    : { kind: 'empty', reason: `the Service ${backend.name} has no ready endpoint` }
 }
 
 /** An HTTPRoute may lead to a Service in another namespace. */
@@ -84,6 +83,16 @@ function scopeOf(backend: Backend, stackScope: NamespaceScope): NamespaceScope {
 
 function readService({ connection, namespace }: NamespaceScope, { name }: Backend, signal: AbortSignal) {
   return readObject<Live<IService>>({ connection, path: `/api/v1/namespaces/${namespace}/services/${name}`, signal })
+}
+
+function listSlices({ connection, namespace }: NamespaceScope, { name }: Backend, signal: AbortSignal) {
+  const path = `/apis/discovery.k8s.io/v1/namespaces/${namespace}/endpointslices`
+  return listObjects<Live<IEndpointSlice>>({
+    connection,
+    path,
+    labelSelector: `kubernetes.io/service-name=${name}`,
+    signal,
+  })
 }
 
 function portOf(service: Live<IService> | undefined, backend: Backend) {

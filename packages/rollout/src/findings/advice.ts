@@ -27,7 +27,7 @@ export function nextSteps(finding: Finding): readonly Step[] {
       { what: `Read the log of the node, and repair it with the tool that deploys ${component}.` },
       { what: 'Then compare it with the other nodes.', command: commandOf('status') },
     ]
-  const steps = causes[cause].next(finding).map((step) => {
+  const steps = (finding.remedy ?? causes[cause].next(finding)).map((step) => {
     const isPlainDeploy = step.command?.name === 'deploy' && step.command.arguments.length === 0
     return isPlainDeploy && continuedBy ? { what: 'Continue the unfinished change.', command: continuedBy } : step
   })

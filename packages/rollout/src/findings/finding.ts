@@ -1,12 +1,15 @@
 import type { Detected, FindingOf } from '@windlass/facts/node-finding'
 import type { ReleaseWorkload } from '../plan/workloads.ts'
 import type { Command } from '../store/command.ts'
+import type { Step } from './cause-row.ts'
 import { type Cause, causes } from './causes.ts'
 
 /** One problem of a release. Each is detected once; `health`, `diagnose` and failed deploys all report these. */
 export interface Finding extends FindingOf<Cause> {
   /** This command continues an unfinished change, and is advised instead of a deploy: `rollback 2 --restore`. */
   readonly continuedBy?: Command
+  /** These steps are advised instead of the usual ones for its cause. */
+  readonly remedy?: readonly Step[] | undefined
   /** The replica needs this workload, which a user has stopped. */
   readonly stoppedNeed?: string
   /** The replica has crashed, and its compose service has no restart policy. */

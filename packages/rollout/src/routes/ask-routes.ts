@@ -2,6 +2,7 @@ import type { Observation } from '@windlass/target/observation'
 import { readBaseline } from '../gates/baseline-record.ts'
 import { serves } from '../plan/replica-state.ts'
 import { withLostTls } from './lost-tls.ts'
+import { rejectMisrouted } from './misrouted.ts'
 import { isFailure, type RouteHistory, withHistory, works } from './route-history.ts'
 import { type AskedRoute, type RouteContext, sendRequest } from './send-request.ts'
 import { listTestRequests, type TestRequest } from './test-request.ts'
@@ -61,6 +62,7 @@ export async function askOnce(
   const isServing = (name: string) => resources.some((one) => one.component === name && one.replicas.some(serves))
   if (isEntryDown || !test.backends.every(isServing))
     return { ...subject, state: 'unserved', facts: `nothing serves ${test.name}` }
-  const asked = withHistory(await sendRequest(context, test, observation), history)
+  const sent = await sendRequest(context, test, observation)
+  const asked = withHistory(await rejectMisrouted(context, sent), history)
   return 'whySkipped' in request ? asked : withLostTls(context, asked, { request, history })
 }

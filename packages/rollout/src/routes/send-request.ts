@@ -164,7 +164,7 @@ async function judgeCertificate(
 }
 
 /** Returns `undefined` if a further question fails or takes too long. */
-async function ifAnswered<Answer>(
+export async function ifAnswered<Answer>(
   { clock, signal, callMs = defaultCallMs }: RouteContext,
   task: (signal: AbortSignal) => Promise<Answer>,
 ): Promise<Answer | undefined> {

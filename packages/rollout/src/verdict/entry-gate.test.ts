@@ -190,6 +190,7 @@ test.each<[string, RouteReply, Partial<EntryRoute>]>([
   ['an absent class', answer(404), { absentClass: 'nobody' }],
   ['a backend that speaks no HTTP', answer(502), {}],
   ['the default certificate', noCertificate, {}],
+  ['a fixed response instead of a backend', answer(200), { backendState: missingPort }],
 ])('an adopted route that never worked, with %s, is reported and raises no alarm', async (_, reply, differences) => {
   const { upgrade, health } = await behindEntry(() => reply, { isAdopted: true, ...differences })
   const testRequests = { notes: [expect.stringContaining('never seen to work')] }
@@ -197,14 +198,36 @@ test.each<[string, RouteReply, Partial<EntryRoute>]>([
   expect(await health()).toMatchObject({ state: 'healthy' })
 })
 
+/** Deploys a working adopted route, whose next version has this status and this state of its backend. */
+function beforeLosingBackend(status: number, { backendState, ...differences }: Partial<EntryRoute>) {
+  let isUpgraded = false
+  const replyOf = (version: number) => {
+    isUpgraded = version === 2
+    return answer(isUpgraded ? status : 200)
+  }
+  return behindEntry(replyOf, {
+    ...differences,
+    isAdopted: true,
+    backendState: async (signal) => (isUpgraded && backendState ? backendState(signal) : { kind: 'present' }),
+  })
+}
+
 test.each<[string, string, number, Partial<EntryRoute>]>([
   ['an error of the entry', 'rolled-back', 502, {}],
   ['an error of the application', 'rolled-back', 500, {}],
   ['a missing port', 'rolled-back', 404, { backendState: missingPort, askReplicas: async () => [] }],
+  ['the response of a broader route', 'rolled-back', 200, { backendState: missingPort }],
+  [
+    'no endpoints behind a broader route',
+    'rolled-back',
+    200,
+    { backendState: async () => ({ kind: 'empty', reason: 'no pod' }) },
+  ],
+  ['a redirect that needs no backend', 'deployed', 301, { backendState: missingPort }],
+  ['a Service that may not be read', 'deployed', 200, { backendState: () => Promise.reject(new Error('forbidden')) }],
   ['a backend that is scaled to zero', 'deployed', 503, { backendState: async () => ({ kind: 'scaled-to-zero' }) }],
 ])('a release that leaves a working adopted route with %s is %s', async (_, state, status, differences) => {
-  const route = { isAdopted: true, ...differences }
-  const { upgrade, health } = await behindEntry((version) => answer(version === 1 ? 200 : status), route)
+  const { upgrade, health } = await beforeLosingBackend(status, differences)
   expect(await upgrade()).toMatchObject({ state })
   expect(await health()).toMatchObject({ state: 'healthy' })
 })
@@ -228,14 +251,16 @@ test('an adopted route that worked without TLS is not verified until it has its 
   expect(await health()).toMatchObject({ state: 'unhealthy' })
 })
 
-test('a release says that an adopted route is offline if it scales the backend to zero', async () => {
-  const { upgrade } = await behindEntry((version) => answer(version === 1 ? 200 : 503), {
-    isAdopted: true,
-    backendState: async () => ({ kind: 'scaled-to-zero' }),
-  })
-  const testRequests = { notes: ['no longer served by any replica: https://shop.test/'] }
-  expect(await upgrade()).toMatchObject({ verdict: { outcome: 'verified', testRequests } })
-})
+test.each([503, 200])(
+  'a release says that an adopted route is offline if it scales the backend to zero (%i)',
+  async (status) => {
+    const { upgrade } = await beforeLosingBackend(status, {
+      backendState: async () => ({ kind: 'scaled-to-zero' }),
+    })
+    const testRequests = { notes: ['no longer served by any replica: https://shop.test/'] }
+    expect(await upgrade()).toMatchObject({ verdict: { outcome: 'verified', testRequests } })
+  },
+)
 
 test('the time without a certificate counts as an outage of a route that worked', async () => {
   const { upgrade } = await behindEntry((version) => (version === 1 ? answer(200) : noCertificate), {
@@ -346,7 +371,10 @@ test.each([
   } as const
   const description = stackOf({ entry: { kind: 'manifests', path: 'edge.yaml' } })
   await deploy({ ...without, resources: [...without.resources, secret] }, { description })
-  expect(await deploy(without, { description })).toMatchObject({ state: 'deployed', verdict: { unverified } })
+  expect(await deploy(without, { description })).toMatchObject({
+    state: 'deployed',
+    verdict: { unverified, testRequests: { failed: unverified.length } },
+  })
 })
 
 test('every command in the advice on a lost route names the environment', async () => {

@@ -3,7 +3,9 @@ import { isRouteObject } from '@windlass/target/object-traits'
 import type { AnyOperation } from '../plan/action-operation.ts'
 import type { Release } from '../records/release.ts'
 import { askRoutes } from '../routes/ask-routes.ts'
-import { isWithdrawn } from '../routes/route-history.ts'
+import type { Measurement } from '../routes/measurement.ts'
+import { afterSuccess, isWithdrawn } from '../routes/route-history.ts'
+import { Samples } from '../routes/samples.ts'
 import type { AskedRoute } from '../routes/send-request.ts'
 import { hasTestRequests } from '../routes/test-request.ts'
 import type { TargetContext } from '../store/target-context.ts'
@@ -21,17 +23,20 @@ export async function routesAfterRemovals(
   run: TargetContext & { readonly release: Release },
   removals: readonly AnyOperation[],
   known: readonly Unverified[],
-): Promise<readonly Unverified[]> {
+): Promise<{ readonly unverified: readonly Unverified[]; readonly testRequests?: Measurement | undefined }> {
   const { target, clock, signal, release } = run
   const { rendered, description } = release
-  if (!removals.some((one) => mayBeNeeded(one, release)) || !hasTestRequests(rendered, description)) return []
+  if (!removals.some((one) => mayBeNeeded(one, release)) || !hasTestRequests(rendered, description))
+    return { unverified: [] }
   try {
     if (rendered.resources.some(({ id }) => isRouteObject(id))) await clock.sleep({ ms: controllerDelayMs, signal })
     const routes = await askRoutes(run, await target.observe({ isQuick: true, signal }), release)
     const isNew = ({ facts }: AskedRoute) => !known.some(({ what }) => what.startsWith(facts))
-    return unverifiedRoutes(routes.filter(isNew).map(withRemedy))
+    const samples = new Samples()
+    for (const asked of routes) samples.add(afterSuccess(asked), clock.nowMs())
+    return { unverified: unverifiedRoutes(routes.filter(isNew).map(withRemedy)), testRequests: samples.measurement([]) }
   } catch (error) {
-    return unknownState(error)
+    return { unverified: unknownState(error) }
   }
 }
 

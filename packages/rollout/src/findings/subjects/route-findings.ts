@@ -1,8 +1,18 @@
 import type { Baseline } from '../../gates/baseline-record.ts'
 import { isWithdrawn } from '../../routes/route-history.ts'
 import type { AskedRoute } from '../../routes/send-request.ts'
+import { commandOf } from '../../store/command.ts'
+import type { Step } from '../cause-row.ts'
 import { type Finding, findingFor } from '../finding.ts'
 import type { ReleaseSnapshot } from '../snapshot.ts'
+
+const adoptedRouteSteps: readonly Step[] = [
+  {
+    what: 'Compare the Service and port of the route with those that exist.',
+    kubectl: 'get services,endpointslices -o wide',
+  },
+  { what: 'Or roll back to the previous release.', command: commandOf('rollback') },
+]
 
 /** Returns what clients find wrong with the entries of a release. The routes of a host share the finding about its certificate. */
 export function routeFindings({ routes = [], baseline, endpoints }: ReleaseSnapshot): readonly Finding[] {
@@ -22,7 +32,13 @@ function findingOf(asked: AskedRoute, baseline: Baseline | undefined): Finding |
   switch (state) {
     case 'fails': {
       const suspects = baseline?.excusedRoutes?.includes(id) ? [] : [component, ...backends]
-      return findingFor('route-fails', { component, subject: id, facts, suspects })
+      return findingFor('route-fails', {
+        component,
+        subject: id,
+        facts,
+        suspects,
+        remedy: route?.isAdopted ? adoptedRouteSteps : undefined,
+      })
     }
     case 'hangs': {
       const suspects = baseline?.silencedRoutes?.includes(id) ? [component, ...backends] : []
@@ -37,7 +53,7 @@ function findingOf(asked: AskedRoute, baseline: Baseline | undefined): Finding |
     case 'certificate-ordered':
       return { ...ofHost, cause: 'certificate-missing', state: 'unknown', likely: 'It is still being ordered.' }
     case 'certificate-missing':
-      return findingFor('certificate-missing', ofHost)
+      return findingFor('certificate-missing', { ...ofHost, ...adviceOnSecret(route?.certificateSecret) })
     case 'untaken':
       // Some controllers serve an entry without ever reporting an address.
       return route?.absentClass ? findingFor('entry-untaken', ofHost) : findingFor('not-seen', ofHost)
@@ -65,14 +81,32 @@ function applicationFinding(asked: AskedRoute, baseline: Baseline | undefined): 
     subject: id,
     facts,
     likely: likelyCauseOf(asked),
+    remedy: asked.hasLostRoute && lostRouteSteps(backends[0] ?? component),
     suspects: [],
   })
 }
 
 function likelyCauseOf({ check, hasLostRoute }: AskedRoute): string | undefined {
-  if (hasLostRoute)
-    return 'A release has changed the route. Restore it, or accept the change as `windlass verify` advises.'
+  if (hasLostRoute) return 'A release has changed the route.'
   return check?.isBuiltIn
     ? 'It cannot reach its cache. If the password has changed, restart the detector too.'
     : undefined
+}
+
+function lostRouteSteps(component: string): readonly Step[] {
+  return [
+    { what: 'Restore the route and its TLS settings, and deploy.', command: commandOf('deploy') },
+    { what: 'Or accept the change if it is intended.', command: commandOf('verify', '--checked', component) },
+  ]
+}
+
+/** No issuer orders a certificate that the user keeps in a Secret. */
+function adviceOnSecret(secret: string | undefined): Pick<Finding, 'likely' | 'remedy'> {
+  if (secret === undefined) return {}
+  return {
+    likely: `The Secret ${secret} is missing, or its certificate has expired or is for another host.`,
+    remedy: [
+      { what: `Put a valid certificate into the Secret ${secret}, and check again.`, command: commandOf('verify') },
+    ],
+  }
 }

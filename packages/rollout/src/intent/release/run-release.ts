@@ -102,15 +102,15 @@ async function succeeded(
     })
   const remark = (await removeLast(removals)).paragraph ?? seen.paragraph
   lost.throwIfAborted()
-  const unverified =
-    status === 'deployed' ? await routesAfterRemovals(run, removals.plan.operations, seen.unverified) : []
+  const removed = status === 'deployed' ? removals.plan.operations : []
+  const { unverified, testRequests } = await routesAfterRemovals(run, removed, seen.unverified)
   const entry = await finishRelease(run, ended(remark, unverified))
   // The adoption is completed last, because the release must be able to restore adopted objects until its success is
   // recorded.
   const incomplete = status === 'deployed' ? await completeAdoption(target, entry, lost) : undefined
   const remarks = [remark ?? [], incomplete ?? []].flat()
   const stays = plan.intent.kind === 'rollback' ? await lastingEffects(run, plan.intent.to) : []
-  return { result: { state: status, release: entry, remarks }, entry, stays, unverified }
+  return { result: { state: status, release: entry, remarks }, entry, stays, unverified, testRequests }
 }
 
 /** Removes what is no longer wanted. What remains is only a remark, because the next release tries again. */
