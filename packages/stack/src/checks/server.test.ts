@@ -32,3 +32,12 @@ test('a cluster and a chain refuse a dump', async () => {
     'is for databases, not for the nodes of a chain',
   )
 })
+
+test.each([
+  [{ replicas: 2, signs: false }, false],
+  [{ replicas: 1, signs: false }, true],
+  [{ replicas: 2 }, true],
+])('a backup that stops one node of CometBFT with %j is refused: %s', async (nodes, isRefused) => {
+  const component = { kind: 'chain', client: 'custom', facts: 'cometbft', run: ['./start'], ...nodes }
+  expect(await errorsOf({}, { component })).toEqual(isRefused ? [expect.stringContaining('would stop a node')] : [])
+})

@@ -1,6 +1,7 @@
 import { leastQuorum } from '@windlass/interfaces/chain-requests'
 import { maySign, signingOf } from '@windlass/interfaces/signing'
 import { backupsIn, copiesIn, type DescribedBackup, dumpSettingsIn } from '../backups.ts'
+import { requestsOf } from '../components/custom-chain.ts'
 import type { Backup } from '../components/settings/backup.ts'
 import { hasPassword } from '../copies-address.ts'
 import type { Draft } from '../draft.ts'
@@ -80,7 +81,9 @@ function checkConsistency(
   if (draft.kind !== 'chain') return refusal(path, 'would copy files while they are written', hint)
   if (draft.client === 'windlass') return []
   const { replicas = 1, quorum = 'majority' } = draft
-  if (replicas - 1 < Math.max(1, leastQuorum(quorum, replicas)))
+  // Where the quorum is a share of voting power, nodes without a key do not count for it.
+  const isPowerless = draft.signs === false && draft.facts !== undefined && requestsOf(draft.facts).power !== undefined
+  if (replicas - 1 < Math.max(1, isPowerless ? 0 : leastQuorum(quorum, replicas)))
     return refusal(path, 'would stop a node without which too few others serve', hint)
   // One node may have any share of the voting power.
   return quorum === 'two-thirds' && maySign(signingOf(draft))
