@@ -64,7 +64,9 @@ test('what kubectl made is adopted, changed, rolled back without its files and l
   await team.kubectl('apply', '--filename', team.folder)
   await team.ready('node')
   const uids = await team.uids()
-  expect((await place.ends(0, 'deploy')).stdout).toContain('adopts 3 objects, restarts 0 pods')
+  const adoption = await place.start(['deploy'], { environment: { WINDLASS_OBSERVE_SECONDS: '1' } }).ended
+  expect(adoption).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('adopts 3 objects, restarts 0 pods') })
+  await place.ends(0, 'deploy', '--strict')
 
   team.write(node, secret('second-password'), settings({ kept: '1' }))
   const deployed = await place.ends(0, 'deploy', '--json')
