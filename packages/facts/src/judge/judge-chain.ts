@@ -57,7 +57,10 @@ function viewOf(node: AnsweringNode, { progress, spec, earlier }: ChainJudgement
   return { facts: progress.latest, spec, motion: motionOf(node, progress, spec), hadBlocks }
 }
 
-/** Names what nodes have lost. A rollback would not help a validator that its chain has jailed. */
+/**
+ * Names what nodes have lost. A rollback would not help a validator that its chain has jailed. The result is stored, so it may
+ * be shown after the validator is back.
+ */
 function lossesOf(options: ChainJudgement): readonly string[] {
   const { progress, earlier, recorded, spec } = options
   return answeringNodes(progress.latest).flatMap((node) => {
@@ -66,7 +69,9 @@ function lossesOf(options: ChainJudgement): readonly string[] {
     // A full node that returns to its recorded key loses only the power of a key that was not its own.
     const { id } = node.status.custom ?? {}
     const hasOwnKeyAgain = spec.custom?.signs === false && voter?.id !== id && recorded?.[node.name]?.id === id
-    const loss = hasOwnKeyAgain ? undefined : whyPowerLost(node, voter, viewOf(node, options))
+    const loss = hasOwnKeyAgain
+      ? undefined
+      : whyPowerLost(node, voter, viewOf(node, options), 'had none when it was last checked')
     return loss ?? whyAlone(node, options) ?? []
   })
 }

@@ -29,11 +29,12 @@ export function whyPowerLost(
   node: AnsweringNode,
   before: NodeBaseline | undefined,
   view: NodeView,
+  loss = 'has none now',
 ): string | undefined {
   const { id, power } = node.status.custom ?? {}
   if (!before?.power || power !== 0 || (id === before.id && phaseOf(node, view) !== 'following')) return undefined
   const key = id === before.id ? '' : `: its key is ${id} instead of ${before.id}`
-  return `${node.name} had voting power ${before.power} and has none now${key}`
+  return `${node.name} had voting power ${before.power} and ${loss}${key}`
 }
 
 /** Maps the name of each node to its earlier state. */

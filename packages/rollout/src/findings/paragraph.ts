@@ -143,10 +143,13 @@ const blocklessMs = 5_000
 
 function whyNoBlocks(chain: ObservedChain): string | undefined {
   const lack = chain.facts.voters && lackOfPower(chain, [])?.split('; ', 1)[0]
-  if (lack !== undefined) return `no block is made: ${lack}`
   const ageMs = headAgeMs(chain.facts) ?? 0
+  const isBlockless = ageMs >= blocklessMs + 5_000 * chain.spec.blockTimeSeconds
+  // The count takes a silent node for the strongest validator, so only missing blocks can confirm it.
+  const isCertain = chain.facts.nodes.every(({ state }) => state === 'answers')
+  if (lack !== undefined && (isCertain || isBlockless)) return `no block is made: ${lack}`
+  if (!isBlockless) return undefined
   const hasBlocks = chain.facts.nodes.some((node) => node.state === 'answers' && node.status.height > 0)
-  if (ageMs < blocklessMs + 5_000 * chain.spec.blockTimeSeconds) return undefined
   return hasBlocks ? `no block was made for ${Math.round(ageMs / 1000)} s` : 'no block was made yet'
 }
 

@@ -4,6 +4,7 @@ import { watched } from '../../testing/watched-release.ts'
 import { change } from '../change/change.ts'
 import { actionIntent } from '../intent/action-intent.ts'
 import { planRestart } from '../intent/plan-restart.ts'
+import { removeRelease } from '../intent/release/remove-release.ts'
 import { readActions } from '../records/action-history.ts'
 import { addFigures, figuresBetween } from './figures.ts'
 import { StuckNodes, volumeRepairs } from './repairs.ts'
@@ -153,6 +154,15 @@ describe('messages', () => {
     const { deploy, watchFor, messages } = await watched()
     await Promise.all([deploy(chainRelease({ node })), watchFor(30 * minuteMs)])
     expect(messages.map(({ title }) => title)).toEqual([`Release 2 (deploy) ${outcome}.`])
+  })
+
+  it('do not announce a removal while the stack starts again', async () => {
+    const { deploy, target, clock, watchFor, messages } = await watched()
+    await removeRelease({ target, clock, signal, holder: 'a test', emit() {}, volumes: 'keep' })
+    const started = deploy(chainRelease({ node: { readyAfterMs: 50_000 } }))
+    await clock.sleep({ ms: 10_000, signal })
+    await Promise.all([started, watchFor(5 * minuteMs)])
+    expect(messages.map(({ title }) => title)).toEqual(['Release 3 (deploy) is deployed.'])
   })
 
   it('say what a release has not verified', async () => {

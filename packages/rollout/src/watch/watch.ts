@@ -266,8 +266,10 @@ export class Watch {
     // The release that continues after a power loss is part of the message about that.
     const isBoot =
       atMs < this.#bootedByMs && this.state.events.findLast(({ type }) => type === 'watcher')?.severity === 'warning'
+    // A watcher that `down` has stopped learns of that only when the stack starts again.
+    const isOutdated = newest.status === 'removed' && newest !== releases.at(-1)
     // A failure may be mended before it has lasted long enough for an incident.
-    if (hasFailed(newest) || (event.severity === 'info' && !isBoot)) this.announce(event)
+    if (hasFailed(newest) || (event.severity === 'info' && !isBoot && !isOutdated)) this.announce(event)
     else this.record(event)
   }
 

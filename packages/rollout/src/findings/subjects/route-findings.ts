@@ -76,7 +76,7 @@ function applicationFinding(asked: AskedRoute, baseline: Baseline | undefined): 
   const hasWorked = baseline?.workingRoutes?.[id] !== undefined
   const isOutage = !isWithdrawn(asked) && !check?.isBuiltIn && (state === 'regressed' || hasWorked)
   return findingFor('requests-fail', {
-    component: backends[0] ?? component,
+    component: asked.hasLostRoute ? component : (backends[0] ?? component),
     state: isOutage ? 'unhealthy' : 'degraded',
     subject: id,
     facts,

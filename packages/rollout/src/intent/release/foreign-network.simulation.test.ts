@@ -183,7 +183,9 @@ test.each([
 test('a jailed validator can be updated, which does not hide that it is jailed', async () => {
   const validators = await running()
   validators.jailed.add('node-0')
-  expect(await validators.deploy({ node: { image: 'new' } })).toMatchObject(ended('deployed', /had voting power/))
+  expect(await validators.deploy({ node: { image: 'new' } })).toMatchObject(
+    ended('deployed', /had none when it was last checked/),
+  )
   expect(await healthOf({ ...validators.simulation, signal })).toMatchObject({ state: 'unhealthy' })
 })
 
