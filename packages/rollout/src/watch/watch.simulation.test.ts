@@ -158,7 +158,7 @@ describe('messages', () => {
 
   it('do not announce a removal while the stack starts again', async () => {
     const { deploy, target, clock, watchFor, messages } = await watched()
-    await removeRelease({ target, clock, signal, holder: 'a test', emit() {}, volumes: 'keep' })
+    await removeRelease({ target, clock, signal, holder: 'a test', emit() {}, environment: 'test', volumes: 'keep' })
     const started = deploy(chainRelease({ node: { readyAfterMs: 50_000 } }))
     await clock.sleep({ ms: 10_000, signal })
     await Promise.all([started, watchFor(5 * minuteMs)])
