@@ -171,3 +171,49 @@ test('a deleted Service is noticed although a broader route answers in its place
   await place.ends(1, 'health')
   expect(await deployEdge(ingress, service)).toMatchObject({ outcome: 'verified' })
 })
+
+test('a release whose route the controller drops is rolled back, although a broader route answers', async () => {
+  const host = 'dropped.requests.test'
+  const routes = [
+    { path: '/', component: 'web' },
+    { path: '/api', component: 'api' },
+  ]
+  const entry = { ...gatewayTo('both.requests.test'), form: 'ingress', routes }
+  const web = { ...api, args: ['node', '--eval', shopProgram.replace("end('shop')", "end('frontend')")] }
+  const edge = { kind: 'manifests', path: 'edge.yaml', needs: ['api', 'web'], phase: 'edge' }
+  await using place = await CommandPlace.make({ stack: { components: { api, web, entry, edge } } })
+  const ingress = (name: string, path: string, annotations = {}) => {
+    const backend = { service: { name: `tested-${name}`, port: { name: 'http' } } }
+    const spec = {
+      ingressClassName: 'traefik',
+      rules: [{ host, http: { paths: [{ path, pathType: 'Prefix', backend }] } }],
+    }
+    return JSON.stringify({
+      apiVersion: 'networking.k8s.io/v1',
+      kind: 'Ingress',
+      metadata: { name, annotations },
+      spec,
+    })
+  }
+  const deployApi = (path: string, annotations = {}) => {
+    writeFileSync(
+      join(place.directory, 'edge.yaml'),
+      `${ingress('web', '/')}\n---\n${ingress('api', path, annotations)}`,
+    )
+    return deploy(place)
+  }
+  const askApi = async () => askVersion(`http://${await traefikAddress()}/api`, { host })
+  await deployApi('/api')
+  await expect.poll(askApi).toMatchObject({ version: 'shop' })
+
+  const verdict = await deployApi('/api', {
+    'traefik.ingress.kubernetes.io/router.middlewares': 'absent@kubernetescrd',
+  })
+  expect(verdict).toMatchObject({
+    left: 'rolled-back',
+    cause: { what: expect.stringContaining('answers in its place') },
+  })
+  expect(await askApi()).toMatchObject({ version: 'shop' })
+
+  expect((await deployApi('/apii')).testRequests.notes).toContain(`no longer routed: http://${host}/api`)
+})

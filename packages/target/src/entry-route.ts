@@ -11,6 +11,10 @@ export interface EntryRoute {
   readonly mayShareTls?: boolean | undefined
   /** The components that the route leads to. */
   readonly backends: readonly string[]
+  /** The Service that an adopted route leads to. One chart may have several. */
+  readonly service?: string | undefined
+  /** The adopted route to another Service that gets these requests if the controller drops this route. */
+  readonly broaderRoute?: Pick<EntryRoute, 'path' | 'askReplicas'> | undefined
   /** The entry listens here. There is no address until a controller has reported one. */
   readonly address: { readonly host: string; readonly port: number } | undefined
   /** Whether the entry runs on this machine, so that neither a network nor a slow controller can be to blame. */
@@ -72,4 +76,10 @@ export type RouteReply =
 /** Returns a host name that a route serves. A wildcard stands for any name. */
 export function servedName(host: string): string {
   return host.replace(/^\*/, 'www')
+}
+
+/** Whether a route with this prefix gets the requests for a path. */
+export function coversPath(prefix: string, path: string): boolean {
+  const asDirectory = (one: string) => one.replace(/\/?$/, '/')
+  return asDirectory(path).startsWith(asDirectory(prefix))
 }

@@ -147,3 +147,8 @@ const secretFields: ReadonlySet<string> = new Set(['data', 'stringData'])
 export function holdsSecrets(object: unknown, field: string): boolean {
   return isSecretObject(object) && secretFields.has(field)
 }
+
+/** Returns the kind and name of the object with this id: `Deployment web`. */
+export function objectName(id: string): string {
+  return id.split('/').slice(-2).join(' ')
+}

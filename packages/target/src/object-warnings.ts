@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import { guardsVote, isMadeByWindlass, isRouteObject } from './object-traits.ts'
+import { guardsVote, objectName } from './object-traits.ts'
 import { generatedAnnotation, type Resource, storedValuesAnnotation } from './resource.ts'
 
 /* Warnings of losses that follow from Kubernetes objects, and that the steps of a plan do not show. */
@@ -10,7 +10,6 @@ interface ComponentKinds {
 }
 
 const isSecret = ({ id }: Resource) => id.startsWith('v1/Secret/')
-const nameOf = ({ id }: Resource) => id.split('/').slice(-2).join(' ')
 const annotationsOf = ({ body }: Resource): Readonly<Record<string, unknown>> =>
   Object(body).metadata?.annotations ?? {}
 const isKept = (resource: Resource) => annotationsOf(resource)['helm.sh/resource-policy'] === 'keep'
@@ -29,9 +28,9 @@ export function replacedSecrets(
     // The API server reports no conflict for these keys.
     const written = Object.keys(Object(secret.body).stringData ?? {})
     if (written.length > 0)
-      return `${nameOf(secret)} gets ${written.join(', ')} from its \`stringData\`, which overwrites a value that was set by hand.`
+      return `${objectName(secret.id)} gets ${written.join(', ')} from its \`stringData\`, which overwrites a value that was set by hand.`
     if (kind !== 'chart' || isDeepStrictEqual(valuesOf(before), valuesOf(secret))) return []
-    return `The values of ${nameOf(secret)} change. If you have not changed them, the chart makes one from the time: set it in the values.`
+    return `The values of ${objectName(secret.id)} change. If you have not changed them, the chart makes one from the time: set it in the values.`
   })
 }
 
@@ -43,7 +42,7 @@ export function operatorVolumes(removed: readonly Resource[]): readonly string[]
     const isCustom = group.includes('.') && !group.endsWith('.k8s.io')
     const hasStorage = /"(\w*storage\w*|\w*volumeClaim\w*|persistence|volume)":/i.test(spec)
     if (!isCustom || !hasStorage || isKept(resource) || spec.includes('"deleteClaim":false')) return []
-    return `Removing ${nameOf(resource)} may make its operator delete its volumes. The annotation helm.sh/resource-policy: keep leaves such an object in place.`
+    return `Removing ${objectName(resource.id)} may make its operator delete its volumes. The annotation helm.sh/resource-policy: keep leaves such an object in place.`
   })
 }
 
@@ -55,7 +54,7 @@ export function unmarkedSecrets({ components }: ComponentKinds, removed: readonl
     .filter((ofChart) => ofChart.every((one) => annotationsOf(one)[generatedAnnotation] === undefined))
     .map(
       (ofChart) =>
-        `A password that a chart has generated in ${ofChart.map(nameOf).join(', ')} may be left only in the history, from which the next deploy restores it.`,
+        `A password that a chart has generated in ${ofChart.map(({ id }) => objectName(id)).join(', ')} may be left only in the history, from which the next deploy restores it.`,
     )
 }
 
@@ -82,7 +81,7 @@ export function uncheckedVotes(running: readonly Resource[], wanted: readonly Re
   return wanted.flatMap((next) => {
     const path = guardedPath(next)
     if (path === undefined || running.some((before) => before.id === next.id && guardedPath(before) === path)) return []
-    return `In a cluster, Windlass does not check that ${nameOf(next)} writes its votes to ${path}. Read that file with \`windlass exec\` once it votes, because a wrong \`lastVote\` guards nothing.`
+    return `In a cluster, Windlass does not check that ${objectName(next.id)} writes its votes to ${path}. Read that file with \`windlass exec\` once it votes, because a wrong \`lastVote\` guards nothing.`
   })
 }
 
@@ -92,48 +91,4 @@ function guardedPath(resource: Resource): string | undefined {
   const containers: { command?: string[] }[] = Object(resource.body).spec?.template?.spec?.containers ?? []
   const words = containers.flatMap(({ command = [] }) => command)
   return words.find((_, index) => words[index - 1] === 'guard-last-vote')
-}
-
-/** Warns of each Ingress or HTTPRoute that a chart or manifests no longer have, as when a value that enabled it is lost. */
-export function droppedRoutes(running: readonly Resource[], wanted: readonly Resource[]): readonly string[] {
-  const stays = ({ id, body }: Resource) =>
-    wanted.some(
-      (one) => one.id === id || (isRouteObject(one.id) && isDeepStrictEqual(Object(one.body).spec, Object(body).spec)),
-    )
-  return running
-    .filter((one) => isRouteObject(one.id) && !isMadeByWindlass(one.body) && !stays(one))
-    .map((route) => `${nameOf(route)} is no longer part of the release, so clients may lose its routes.`)
-}
-
-/** Warns of each Service and Secret that a release deletes although one of its Ingresses still names it. */
-export function danglingIngresses(removed: readonly Resource[], wanted: readonly Resource[]): readonly string[] {
-  return wanted
-    .filter(({ id }) => id.includes('/Ingress/'))
-    .flatMap((ingress) => {
-      const named = idsNamedBy(Object(ingress.body).spec ?? {})
-      return removed
-        .filter(({ id }) => named.includes(id))
-        .map(
-          (one) => `${nameOf(one)} will be deleted although ${nameOf(ingress)} still uses it, so its clients may fail.`,
-        )
-    })
-}
-
-interface IngressBackend {
-  readonly service?: { readonly name: string }
-}
-
-interface IngressSpec {
-  readonly tls?: readonly { readonly secretName?: string }[] | null
-  readonly rules?:
-    | readonly { readonly http?: { readonly paths?: readonly { readonly backend?: IngressBackend }[] } }[]
-    | null
-  readonly defaultBackend?: IngressBackend
-}
-
-function idsNamedBy({ tls, rules, defaultBackend }: IngressSpec): readonly string[] {
-  const paths = (rules ?? []).flatMap(({ http }) => http?.paths ?? [])
-  const services = [defaultBackend, ...paths.map(({ backend }) => backend)].flatMap((one) => one?.service?.name ?? [])
-  const secrets = (tls ?? []).flatMap(({ secretName }) => secretName ?? [])
-  return [...services.map((name) => `v1/Service/${name}`), ...secrets.map((name) => `v1/Secret/${name}`)]
 }

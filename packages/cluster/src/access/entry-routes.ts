@@ -1,5 +1,11 @@
 import type { SafetyAnswer } from '@windlass/interfaces/safety-answer'
-import { type EntryRoute, type IssuerError, type RouteAnswer, servedName } from '@windlass/target/entry-route'
+import {
+  coversPath,
+  type EntryRoute,
+  type IssuerError,
+  type RouteAnswer,
+  servedName,
+} from '@windlass/target/entry-route'
 import { isMadeByWindlass } from '@windlass/target/object-traits'
 import type { Observation } from '@windlass/target/observation'
 import type { IIngress } from 'kubernetes-models/networking.k8s.io/v1'
@@ -36,11 +42,12 @@ export async function entryRoutes(
   const hasIssuer = ({ resource, tlsSecret }: FoundRoute) =>
     found.some((one) => one.namesIssuer && one.tlsSecret === tlsSecret) ||
     ofKind('Certificate').some(({ component }) => componentsOf(resource).includes(component))
-  return withoutPlainTwins(found).map((one) => {
+  const routes = withoutPlainTwins(found).map((one): EntryRoute => {
     const { backend, tlsSecret, namesIssuer: _, ...route } = one
     return {
       ...route,
       backends: componentsOf(`v1/Service/${backend.name}`),
+      service: route.isAdopted ? backend.name : undefined,
       certificateSecret: hasIssuer(one) ? undefined : tlsSecret,
       mayShareTls: !route.isSecure && found.some(({ host, isSecure }) => isSecure && host === route.host),
       isLocal: false,
@@ -55,6 +62,14 @@ export async function entryRoutes(
       issuerError: (limited) => issuerError(scope, route.host, limited),
     }
   })
+  return routes.map((route) => ({ ...route, broaderRoute: broaderRouteOf(route, routes) }))
+}
+
+function broaderRouteOf(route: EntryRoute, routes: readonly EntryRoute[]): EntryRoute | undefined {
+  const [closest] = routes
+    .filter(({ host, path }) => host === route.host && coversPath(path, route.path) && !coversPath(route.path, path))
+    .toSorted((one, other) => other.path.length - one.path.length)
+  return route.isAdopted && closest?.isAdopted && closest.service !== route.service ? closest : undefined
 }
 
 /** The plain twin of a secure route usually only redirects. */

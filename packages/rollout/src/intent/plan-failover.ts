@@ -1,8 +1,9 @@
+import { objectName } from '@windlass/target/object-traits'
 import type { ObservedResource } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
 import type { BackedUpComponent } from '@windlass/target/volumes'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
-import { objectName, operationOn } from '../plan/plan-context.ts'
+import { operationOn } from '../plan/plan-context.ts'
 import { inSequence, operationOnVolumes } from './plan-restore.ts'
 
 /** The release of a cluster as it is, or would be, while that is the active one. */

@@ -1,4 +1,5 @@
 import type { ResourceDifference } from '@windlass/target/difference'
+import { objectName } from '@windlass/target/object-traits'
 import type { Observation, ObservedResource } from '@windlass/target/observation'
 import type { Rendered, Resource, Workload } from '@windlass/target/resource'
 import { type Consents, noConsents } from '../store/consent.ts'
@@ -147,11 +148,6 @@ function subjectsOf({ resources, workloads }: Rendered): ReadonlyMap<string, str
       return [id, workloadIds.has(id) || isAlone ? component : objectName(id)]
     }),
   )
-}
-
-/** `Deployment web` */
-export function objectName(id: string): string {
-  return id.split('/').slice(-2).join(' ')
 }
 
 /** The name of a resource in messages. */

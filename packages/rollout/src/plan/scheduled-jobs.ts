@@ -1,8 +1,8 @@
 import { nextRunMs } from '@windlass/stack/schedule'
+import { objectName } from '@windlass/target/object-traits'
 import type { ObservedReplica, ObservedResource } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
 import { z } from 'zod'
-import { objectName } from './plan-context.ts'
 import { workloadsOf } from './workloads.ts'
 
 const scheduleSchema = z.object({

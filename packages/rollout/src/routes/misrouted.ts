@@ -1,8 +1,13 @@
+import type { CallReply } from '@windlass/interfaces/caller'
+import type { EntryRoute } from '@windlass/target/entry-route'
 import { type AskedRoute, ifAnswered, type RouteContext } from './send-request.ts'
 
+/** A stream never ends, and cannot be compared. */
+const bodyMs = 1_500
+
 /**
- * Rejects a response that the route's backend cannot have sent. A controller may drop a route without endpoints, and a broader
- * route then answers in its place. The route must be up to date, because a release may change its Service or port.
+ * Rejects a response that did not come from the route's backend. A controller may drop a faulty route, and a broader one then
+ * answers in its place. The route must be up to date, because a release may change its Service or port.
  */
 export async function rejectMisrouted(context: RouteContext, asked: AskedRoute): Promise<AskedRoute> {
   const { route, state, status = 0, name } = asked
@@ -10,17 +15,37 @@ export async function rejectMisrouted(context: RouteContext, asked: AskedRoute):
   const isRedirect = status >= 300 && status < 400
   if (route?.backendState === undefined || state !== 'answers' || isRedirect) return asked
   const backend = await ifAnswered(context, route.backendState)
-  switch (backend?.kind) {
-    case 'scaled-to-zero':
-      return { ...asked, state: 'unserved', status: undefined, facts: `nothing serves ${name}` }
-    case 'missing':
-    case 'empty':
-      return {
-        ...asked,
-        state: 'fails',
-        facts: `${name} answers ${status}, but not from its backend, because ${backend.reason}`,
-      }
-    default:
-      return asked
-  }
+  if (backend?.kind === 'scaled-to-zero')
+    return { ...asked, state: 'unserved', status: undefined, facts: `nothing serves ${name}` }
+  const reason = backend && 'reason' in backend ? backend.reason : await whyOfBroaderRoute(context, route, status)
+  if (reason === undefined) return asked
+  return { ...asked, state: 'fails', facts: `${name} answers ${status}, but not from its backend, because ${reason}` }
+}
+
+/** Says that clients get the response of the broader route's backend, and that the route's own backend gives another. */
+async function whyOfBroaderRoute(
+  context: RouteContext,
+  route: EntryRoute,
+  status: number,
+): Promise<string | undefined> {
+  const { target, signal } = context
+  const { broaderRoute, path } = route
+  if (broaderRoute === undefined) return undefined
+  const ofBroader = await queryReplica(context, broaderRoute, path)
+  if (ofBroader?.status !== status || ofBroader.body === '') return undefined
+  const isSame = (response: CallReply) => response.status === status && response.body === ofBroader.body
+  const reply = await target.callRoute?.(route, { method: 'GET', path, needsBody: true }, { timeoutMs: bodyMs, signal })
+  if (reply?.kind !== 'answer' || !isSame(reply)) return undefined
+  // The entry may strip the prefix.
+  const own = await Promise.all([path, '/'].map((one) => queryReplica(context, route, one)))
+  if (own.some((response) => response === undefined || isSame(response))) return undefined
+  return `the route of ${broaderRoute.path} answers in its place; check its annotations and the log of the controller`
+}
+
+async function queryReplica(
+  context: RouteContext,
+  route: Pick<EntryRoute, 'askReplicas'>,
+  path: string,
+): Promise<CallReply | undefined> {
+  return (await ifAnswered(context, (signal) => route.askReplicas({ method: 'GET', path }, signal)))?.[0]
 }

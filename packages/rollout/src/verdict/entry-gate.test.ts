@@ -430,3 +430,23 @@ test('a release that repairs a certificate waits until the controller has loaded
   await upgrade()
   expect(await upgrade('repaired')).toMatchObject({ verdict: { outcome: 'verified' } })
 })
+
+test.each<[string, string, string, Record<string, string>]>([
+  ['the page of the frontend', 'rolled-back', 'frontend', { '/api': 'api', '/': 'api' }],
+  ['a new response of its backend', 'deployed', 'api 2', { '/api': 'api 3', '/': 'api 3' }],
+  ['a response that both backends give', 'deployed', 'frontend', { '/api': 'frontend', '/': 'api' }],
+  ['one that its backend gives without the prefix', 'deployed', 'frontend', { '/api': 'api', '/': 'frontend' }],
+  ['a backend that cannot be queried', 'deployed', 'frontend', {}],
+])('a release that leaves a route below another with %s is %s', async (_, state, body, direct) => {
+  const { upgrade } = await behindEntry(
+    (version) => ({ kind: 'answer', status: 200, body: version === 1 ? 'api' : body }),
+    {
+      path: '/api',
+      isAdopted: true,
+      backendState: async () => ({ kind: 'present' }),
+      askReplicas: async ({ path }) => (direct[path] ? [{ status: 200, body: direct[path] }] : []),
+      broaderRoute: { path: '/', askReplicas: async () => [{ status: 200, body: 'frontend' }] },
+    },
+  )
+  expect(await upgrade('changed')).toMatchObject({ state })
+})

@@ -18,6 +18,7 @@ import type { Failure, RolloutEvent } from '../run/rollout-event.ts'
 import type { RunPlanOptions } from '../run/run-plan.ts'
 import { ChangeReach } from './change-reach.ts'
 import {
+  controllerDelayMs,
   hasBrokenEntry,
   hasLastingRegression,
   hasLostCertificate,
@@ -51,8 +52,6 @@ const hurriedMs = 1_000
 const settlingResults = 3
 /** The first repetitions follow quickly, so that a stray error costs a good release little time. */
 const quickRounds = { count: 8, ms: 100 }
-/** A controller may take this long to load a certificate, or to stop serving one. */
-const tlsDelayMs = 10_000
 
 /** Tests the routes and checks of a stack as a client: before a plan, while it runs, and afterwards. */
 export class EntryGate implements Disposable {
@@ -198,7 +197,7 @@ export class EntryGate implements Disposable {
         const downSeconds = this.#samples.downSeconds(last.id)
         const isUnsettled = isOpen && !hasTime
         courses.set(last.id, { before, last, afterwards, downSeconds, isUnsettled, failsOften: failsOften(sampled) })
-        const samplingMs = Math.max(furtherSamplingMs(sampled), this.#mayTlsChange(last) ? tlsDelayMs : 0)
+        const samplingMs = Math.max(furtherSamplingMs(sampled), this.#controllerDelayMs(last))
         const needsSamples = elapsedMs + leastRoundMs(results, description) < samplingMs
         if (needsSamples && !last.isRateLimited && this.#isAffected(last) && mayWait()) doubtful.push(last)
         else if (isOpen && hasTime && (last.state === 'fails' || mayWait())) failing.push(last)
@@ -212,6 +211,16 @@ export class EntryGate implements Disposable {
     }
     this.#samples.keepOnly([...courses.keys()])
     return [...courses.values()]
+  }
+
+  /** Returns for how long a result may still be that of the route before the plan. */
+  #controllerDelayMs(asked: AskedRoute): number {
+    if (this.#mayTlsChange(asked)) return controllerDelayMs.certificate
+    const { route } = asked
+    const isApplied = this.#run.plan.operations.some(
+      ({ kind, resource }) => kind === 'apply' && resource === route?.resource,
+    )
+    return route?.broaderRoute && isApplied ? controllerDelayMs.route : 0
   }
 
   /** Whether the plan may have given a route its certificate, or taken that away, without the controller having noticed yet. */

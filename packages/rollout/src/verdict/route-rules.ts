@@ -16,6 +16,9 @@ export interface RouteCourse {
   readonly failsOften: boolean
 }
 
+/** The controller of a cluster may take this long to apply the change of a route, or of its certificate. */
+export const controllerDelayMs = { route: 5_000, certificate: 10_000 } as const
+
 /** A 503 is missing here, because it may be a maintenance page. */
 const faultStatuses = [500, 502, 504]
 const leastLastingFailures = 3

@@ -10,10 +10,7 @@ import type { AskedRoute } from '../routes/send-request.ts'
 import { hasTestRequests } from '../routes/test-request.ts'
 import type { TargetContext } from '../store/target-context.ts'
 import { unknownState } from './open-checks/open-checks.ts'
-import { unverifiedRoutes } from './route-rules.ts'
-
-/** The controller of a cluster goes on serving a deleted route, Service or certificate for a few seconds. */
-const controllerDelayMs = 5_000
+import { controllerDelayMs, unverifiedRoutes } from './route-rules.ts'
 
 /**
  * Lists the routes that fail once a release has deleted what it drops, except those that are `known` to fail.
@@ -29,7 +26,8 @@ export async function routesAfterRemovals(
   if (!removals.some((one) => mayBeNeeded(one, release)) || !hasTestRequests(rendered, description))
     return { unverified: [] }
   try {
-    if (rendered.resources.some(({ id }) => isRouteObject(id))) await clock.sleep({ ms: controllerDelayMs, signal })
+    if (rendered.resources.some(({ id }) => isRouteObject(id)))
+      await clock.sleep({ ms: controllerDelayMs.route, signal })
     const routes = await askRoutes(run, await target.observe({ isQuick: true, signal }), release)
     const isNew = ({ facts }: AskedRoute) => !known.some(({ what }) => what.startsWith(facts))
     const samples = new Samples()

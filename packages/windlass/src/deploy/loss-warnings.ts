@@ -4,14 +4,13 @@ import type { Preparation } from '@windlass/rollout/release-context'
 import { backupWarnings, forgottenAlerts } from '@windlass/stack/loss-warnings'
 import { type Stack, stackSchema } from '@windlass/stack/stack'
 import {
-  danglingIngresses,
-  droppedRoutes,
   operatorVolumes,
   outdatedGuards,
   replacedSecrets,
   uncheckedVotes,
   unguardedVotes,
 } from '@windlass/target/object-warnings'
+import { changedRoutes, danglingIngresses, droppedRoutes } from '@windlass/target/route-warnings'
 import type { CommandContext } from '../command.ts'
 import { sayLines } from '../compose/compose-takeover.ts'
 import { keepSecretsAdvice } from './kept-secrets.ts'
@@ -48,6 +47,7 @@ export function lossWarnings(stack: Stack, warn: (text: string) => void): Prepar
       ...unguardedVotes(running, rendered.resources),
       ...uncheckedVotes(running, rendered.resources),
       ...droppedRoutes(running, rendered.resources),
+      ...changedRoutes(running, rendered.resources),
       ...danglingIngresses(removed, plan.rendered.resources),
       ...operatorVolumes(removed),
       ...outdatedGuards(plan.rendered.resources),

@@ -8,7 +8,7 @@ import type { ReleaseSnapshot } from '../snapshot.ts'
 
 const adoptedRouteSteps: readonly Step[] = [
   {
-    what: 'Compare the Service and port of the route with those that exist.',
+    what: 'Check the annotations of the route, and that its Service has that port and ready pods.',
     kubectl: 'get services,endpointslices -o wide',
   },
   { what: 'Or roll back to the previous release.', command: commandOf('rollback') },

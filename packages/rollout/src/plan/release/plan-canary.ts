@@ -1,7 +1,7 @@
-import { needsEndpoints } from '@windlass/target/object-traits'
+import { needsEndpoints, objectName } from '@windlass/target/object-traits'
 import type { Canary, Resource, Workload } from '@windlass/target/resource'
 import type { CanaryGate, Effect, Operation } from '../plan.ts'
-import { objectName, operationOn, type PlanContext } from '../plan-context.ts'
+import { operationOn, type PlanContext } from '../plan-context.ts'
 import { planResource } from '../resource/plan-resource.ts'
 
 interface PlannedCanary {

@@ -1,7 +1,7 @@
+import { objectName } from '@windlass/target/object-traits'
 import type { Observation } from '@windlass/target/observation'
 import { phases, type Resource } from '@windlass/target/resource'
 import type { Operation, Plan } from '../plan.ts'
-import { objectName } from '../plan-context.ts'
 
 /** Phase of removals in events and descriptions. They follow all phases. */
 export const removalPhase = 'removal'

@@ -1,7 +1,8 @@
 import type { Unverified } from '@windlass/facts/gate-state'
+import { objectName } from '@windlass/target/object-traits'
 import type { Observation } from '@windlass/target/observation'
 import type { Resource } from '@windlass/target/resource'
-import { objectName, type PlanContext } from '../plan-context.ts'
+import type { PlanContext } from '../plan-context.ts'
 
 /** Whether the user may not list the kind of this resource, so that its state is unknown. */
 export function isHidden({ hidden = [] }: Observation, id: string): boolean {

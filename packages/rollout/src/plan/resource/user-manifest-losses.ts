@@ -1,7 +1,7 @@
 import type { ResourceDifference } from '@windlass/target/difference'
-import { scalingOf } from '@windlass/target/object-traits'
+import { objectName, scalingOf } from '@windlass/target/object-traits'
 import type { Resource } from '@windlass/target/resource'
-import { objectName, type PlanContext } from '../plan-context.ts'
+import type { PlanContext } from '../plan-context.ts'
 
 /**
  * Reviews a StatefulSet that loses replicas whose volumes Kubernetes then deletes: a rollback would bring them back empty. The

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { danglingIngresses, droppedRoutes } from './object-warnings.ts'
+import { changedRoutes, danglingIngresses, droppedRoutes } from './route-warnings.ts'
 
 function chart(version: number) {
   const body = { kind: 'Ingress', metadata: { labels: { version } } }
@@ -32,4 +32,34 @@ test('a renamed Ingress gets a warning only if its rules change too', () => {
   ]
   expect(droppedRoutes(named('', 'shop.test'), named('-new', 'shop.test'))).toEqual([])
   expect(droppedRoutes(named('', 'shop.test'), named('-new', 'other.test'))).toHaveLength(1)
+})
+
+/** Returns a frontend at `/`, and an API with this route. */
+function site({ host = 'shop.test', path = '/api', pathType = 'Prefix', name = 'api', number = 80 }) {
+  const [ingress] = chart(1)
+  const frontend = { path: '/', backend: { service: { name: 'web', port: { number: 80 } } } }
+  const rules = [
+    { host: 'shop.test', http: { paths: [frontend] } },
+    { host, http: { paths: [{ path, pathType, backend: { service: { name, port: { number } } } }] } },
+  ]
+  const services = ['web', name].map((one) => ({
+    ...ingress,
+    id: `v1/Service/${one}`,
+    body: { spec: { ports: [{ port: 80 }] } },
+  }))
+  return [{ ...ingress, body: { spec: { rules } } }, ...services]
+}
+
+test.each([
+  [{ path: '/apii' }, ['sends shop.test/api to the Service api any more']],
+  [{ host: 'shopp.test' }, ['sends shop.test/api to the Service api any more']],
+  [{ pathType: 'Exact' }, ['The paths below shop.test/api']],
+  [{ name: 'renamed' }, ['may fail']],
+  [{ number: 90 }, ['may fail']],
+  [{}, []],
+  [{ name: 'web' }, []],
+  [{ host: '*.test' }, []],
+  [{ pathType: 'ImplementationSpecific' }, []],
+])('a route that changes by %j gets the warnings %j', (change, warnings) => {
+  expect(changedRoutes(site({}), site(change))).toEqual(warnings.map((text) => expect.stringContaining(text)))
 })

@@ -1,0 +1,110 @@
+import { isDeepStrictEqual } from 'node:util'
+import { coversPath } from './entry-route.ts'
+import { isMadeByWindlass, isRouteObject, objectName } from './object-traits.ts'
+import type { Resource } from './resource.ts'
+
+/* Warnings of what clients may lose when the routes of a chart or of manifests change. */
+
+interface IngressBackend {
+  readonly service?: { readonly name: string; readonly port?: { readonly name?: string; readonly number?: number } }
+}
+
+interface IngressPath {
+  readonly path?: string | null
+  readonly pathType?: string
+  readonly backend?: IngressBackend
+}
+
+interface IngressSpec {
+  readonly tls?: readonly { readonly secretName?: string }[] | null
+  readonly rules?:
+    | readonly { readonly host?: string | null; readonly http?: { readonly paths?: readonly IngressPath[] } }[]
+    | null
+  readonly defaultBackend?: IngressBackend
+}
+
+interface Route {
+  /** It is empty if the route serves every host. */
+  readonly host: string
+  readonly path: string
+  readonly isExact: boolean
+  readonly service: IngressBackend['service']
+}
+
+const isIngress = ({ id }: Resource) => id.includes('/Ingress/')
+const isAdopted = ({ body }: Resource) => !isMadeByWindlass(body)
+const specOf = ({ body }: Resource): IngressSpec => Object(body).spec ?? {}
+
+/** Warns of each Ingress or HTTPRoute that a chart or manifests no longer have, as when a value that enabled it is lost. */
+export function droppedRoutes(running: readonly Resource[], wanted: readonly Resource[]): readonly string[] {
+  const stays = (old: Resource) =>
+    wanted.some((one) => one.id === old.id || (isRouteObject(one.id) && isDeepStrictEqual(specOf(one), specOf(old))))
+  return running
+    .filter((one) => isRouteObject(one.id) && isAdopted(one) && !stays(one))
+    .map(({ id }) => `${objectName(id)} is no longer part of the release, so clients may lose its routes.`)
+}
+
+/** Warns of each address that the Ingresses stop sending to its Service, or send to a Service or port that does not exist yet. */
+export function changedRoutes(running: readonly Resource[], wanted: readonly Resource[]): readonly string[] {
+  const next = wanted.filter(isIngress).flatMap(routesOf)
+  const warnings = running
+    .filter(isIngress)
+    .filter(isAdopted)
+    .flatMap(routesOf)
+    .flatMap((old) => {
+      const { host, path, service } = old
+      if (service === undefined) return []
+      const successors = next.filter((route) => replaces(route, old))
+      if (successors.length === 0)
+        return `No Ingress of the release sends ${host}${path} to the Service ${service.name} any more.`
+      if (!old.isExact && successors.every(({ isExact }) => isExact))
+        return `The paths below ${host}${path} no longer reach the Service ${service.name}, because its pathType becomes Exact.`
+      return hasBackend(running, old) && !successors.some((route) => hasBackend(running, route))
+        ? `Requests to ${host}${path} may fail while it moves to another Service or port. To avoid that, create those in an earlier release.`
+        : []
+    })
+  return [...new Set(warnings)]
+}
+
+/** Warns of each Service and Secret that a release deletes although one of its Ingresses still names it. */
+export function danglingIngresses(removed: readonly Resource[], wanted: readonly Resource[]): readonly string[] {
+  return wanted.filter(isIngress).flatMap((ingress) => {
+    const services = routesOf(ingress).flatMap(({ service }) => (service ? `v1/Service/${service.name}` : []))
+    const secrets = (specOf(ingress).tls ?? []).flatMap(({ secretName }) =>
+      secretName ? `v1/Secret/${secretName}` : [],
+    )
+    return removed
+      .filter(({ id }) => services.includes(id) || secrets.includes(id))
+      .map(
+        ({ id }) =>
+          `${objectName(id)} will be deleted although ${objectName(ingress.id)} still uses it, so its clients may fail.`,
+      )
+  })
+}
+
+function routesOf(ingress: Resource): readonly Route[] {
+  const { rules, defaultBackend } = specOf(ingress)
+  const routes = (rules ?? []).flatMap(({ host, http }) =>
+    (http?.paths ?? []).map(({ path, pathType, backend }) => ({
+      host: host ?? '',
+      path: path ?? '/',
+      isExact: pathType === 'Exact',
+      service: backend?.service,
+    })),
+  )
+  return defaultBackend ? [...routes, { host: '', path: '/', isExact: false, service: defaultBackend.service }] : routes
+}
+
+/** Whether a route has the address of an old one, or includes that address and leads to the same Service. */
+function replaces(route: Route, old: Route): boolean {
+  if (!coversPath(route.path, old.path)) return false
+  if (route.host === old.host && coversPath(old.path, route.path)) return true
+  const coversHost = ['', old.host, old.host.replace(/^[^.]+/, '*')].includes(route.host)
+  return coversHost && !route.isExact && route.service?.name === old.service?.name
+}
+
+function hasBackend(resources: readonly Resource[], { service }: Route): boolean {
+  const { body } = resources.find(({ id }) => id === `v1/Service/${service?.name}`) ?? {}
+  const ports: readonly { readonly name?: string; readonly port: number }[] = Object(body).spec?.ports ?? []
+  return ports.some(({ name, port }) => [name, port].includes(service?.port?.number ?? service?.port?.name))
+}
