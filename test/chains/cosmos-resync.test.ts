@@ -63,3 +63,33 @@ test('a validator that a patch has led off the chain is repaired from a sentry, 
   await place.done(['start', 'validator'])
   expect([keys(), await network.doubleVotes()]).toEqual([ownKeys, []])
 })
+
+test('a validator is never cut off while its two sentries are backed up', async (context) => {
+  needsProgram(context, 'minid')
+  needsProgram(context, 'restic')
+  await using network = await CosmosNetwork.start()
+  await using place = await Place.make()
+  const { sentry, validator } = network.components(place)
+  place.write('password', 'for the copies')
+  const watcher = { kind: 'watcher', ports: { api: place.ports.api } }
+  const backup = {
+    method: 'copy',
+    copies: { to: join(place.directory, 'copies'), password: { from: 'file', path: 'password' } },
+  }
+  place.write(
+    'windlass.yaml',
+    JSON.stringify({ name: 'cosmos', components: { sentry: { ...sentry, backup }, validator, watcher } }),
+  )
+  await place.done(['up', '--detach'])
+  const peers = async () => {
+    const response = await fetch(`http://127.0.0.1:${validator.ports.rpc}/net_info`)
+    return Number(Object(await response.json()).result.n_peers)
+  }
+  await expect.poll(peers).toBe(2)
+
+  // Votes would be a flaky measure, because a busy machine loses some anyway.
+  const counts: Promise<number>[] = []
+  const sampling = setInterval(() => counts.push(peers()), 100)
+  await place.done(['backup', 'sentry']).finally(() => clearInterval(sampling))
+  expect(Math.min(...(await Promise.all(counts)))).toBe(1)
+})

@@ -87,6 +87,8 @@ export interface BackupRequest extends VolumeRequest {
   readonly isQuick?: boolean
   /** Whether the chain stands at a halt height, where its old program does not become ready again. */
   readonly isHalted?: boolean
+  /** Runs the `copy` that stops and starts one replica, and returns when the next replica may stop. */
+  readonly inTurn?: ((replica: string, copy: () => Promise<void>) => Promise<void>) | undefined
   /** Receives why a new copy may be corrupt. By default that is reported as a warning. */
   readonly onInconsistent?: ((reason: string) => void) | undefined
 }

@@ -18,12 +18,13 @@ test.each([
     { ordinal: 1, name: 'node-1', state: 'answers', status, notReady: [], hashes: { 9: 'head' } },
   ]
   const voters = [90, 10].map((power) => ({ id: `key-${power}`, power, isSigning: true }))
-  const replicas = [{ name: 'node-1', readiness: { state: 'ready', condition: { kind: 'ready' } } }]
+  // node-0 hangs, and still counts as ready.
+  const replicas = nodes.map(({ name }) => ({ name, readiness: { state: 'ready', condition: { kind: 'ready' } } }))
   const input = {
     failure: { resource: 'sim/node' },
     rendered: { workloads: [] },
     observation: { resources: [{ id: 'sim/node', replicas }] },
     chains: [{ resource: 'sim/node', spec: votersGate, facts: { atMs: ageSeconds * 1_000, nodes, voters } }],
   }
-  expect(servingSentence({ replica: 'node-0' } as never, input as never, true)).toEqual(expected)
+  expect(servingSentence({ replica: 'node-2' } as never, input as never, true)).toEqual(expected)
 })

@@ -125,14 +125,17 @@ export function servingSentence(
   if (workload?.rolling.kind === 'once') return ''
   const observed = observation?.resources.find((resource) => resource.id === failure.resource)
   if (!observed || observed.replicas.length === 0 || failure.excuse === 'stalled-network') return ''
+  const chain = chains.find(({ resource }) => resource === failure.resource)
+  // A hung node still passes a probe of its port.
+  const isSilent = (name: string) =>
+    chain?.facts.nodes.some((one) => one.name === name && one.state === 'silent' && !one.isUnseen)
   const serving = observed.replicas
-    .filter((replica) => serves(replica) && replica.name !== diagnosis.replica)
+    .filter((replica) => serves(replica) && !isSilent(replica.name) && replica.name !== diagnosis.replica)
     .map((replica) => replica.name)
   // Manifests and charts have several workloads in one component.
   const siblings = observation?.resources.filter((one) => one !== observed && one.component === observed.component)
   if (serving.length === 0 && siblings?.some(({ replicas }) => replicas.some(serves))) return ''
   if (serving.length === 0) return `No replica of ${observed.component} ${isOver ? 'was serving' : 'serves'}.`
-  const chain = chains.find(({ resource }) => resource === failure.resource)
   const halt = chain && whyNoBlocks(chain)
   if (halt !== undefined) return `${listed(serving)} ${serving.length === 1 ? 'runs' : 'run'}, but ${halt}.`
   return `${listed(serving)} ${serving.length === 1 ? 'keeps' : 'keep'} serving.`

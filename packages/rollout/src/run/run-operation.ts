@@ -14,6 +14,7 @@ import { membersOf } from '../plan/members.ts'
 import type { OperationOf } from '../plan/plan.ts'
 import { holdClient, releaseClient } from '../store/held-clients.ts'
 import { type ReleaseNumbers, runAnyGate } from '../traffic/canary-gates.ts'
+import { backUpNodes } from './back-up-nodes.ts'
 import { volumesOf } from './choose-backups.ts'
 import { drillBackup } from './drill-backup.ts'
 import { fetchSource } from './fetch-source.ts'
@@ -22,7 +23,7 @@ import type { Migrations } from './migrations.ts'
 import { awaitController, awaitDrainedPods } from './network-waits.ts'
 import { type ChangeOperation, changeWaits } from './operation-waits.ts'
 import { awaitQuorum, replacementDecisions } from './replacement-decision.ts'
-import { discardVolumes, exchangeVolumes, fillVolumes, takeBackup } from './volume-operations.ts'
+import { discardVolumes, exchangeVolumes, fillVolumes } from './volume-operations.ts'
 
 export interface OperationContext {
   readonly plan: RunnablePlan
@@ -99,7 +100,7 @@ async function runOnVolumes(operation: VolumeOperation, context: OperationContex
   const work = { target, rendered: plan.rendered, component: operation.component, report, signal: stopSignal }
   switch (operation.kind) {
     case 'back-up':
-      return takeBackup(work, plan.beforeRelease)
+      return backUpNodes({ ...work, clock }, operation.resource, plan.beforeRelease)
     case 'fill-volumes':
       if (operation.restore.source?.kind === 'sibling') await untilSpared(operation, context)
       return operation.restore.source
