@@ -35,7 +35,7 @@ test('a renamed Ingress gets a warning only if its rules change too', () => {
 })
 
 /** Returns a frontend at `/`, and an API with this route. */
-function site({ host = 'shop.test', path = '/api', pathType = 'Prefix', name = 'api', number = 80 }) {
+function site({ host = 'shop.test', path = '/api', pathType = 'Prefix', name = 'api', number = 80, ports = [80] }) {
   const [ingress] = chart(1)
   const frontend = { path: '/', backend: { service: { name: 'web', port: { number: 80 } } } }
   const rules = [
@@ -45,7 +45,7 @@ function site({ host = 'shop.test', path = '/api', pathType = 'Prefix', name = '
   const services = ['web', name].map((one) => ({
     ...ingress,
     id: `v1/Service/${one}`,
-    body: { spec: { ports: [{ port: 80 }] } },
+    body: { spec: { ports: (one === 'web' ? [80] : ports).map((port) => ({ port })) } },
   }))
   return [{ ...ingress, body: { spec: { rules } } }, ...services]
 }
@@ -62,4 +62,10 @@ test.each([
   [{ pathType: 'ImplementationSpecific' }, []],
 ])('a route that changes by %j gets the warnings %j', (change, warnings) => {
   expect(changedRoutes(site({}), site(change))).toEqual(warnings.map((text) => expect.stringContaining(text)))
+})
+
+test('a route may move to a port that exists, unless the same release removes the old one', () => {
+  const before = site({ ports: [80, 90] })
+  expect(changedRoutes(before, site({ ports: [80, 90], number: 90 }))).toEqual([])
+  expect(changedRoutes(before, site({ ports: [90], number: 90 }))).toEqual([expect.stringContaining('may fail')])
 })

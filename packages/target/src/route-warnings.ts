@@ -44,7 +44,7 @@ export function droppedRoutes(running: readonly Resource[], wanted: readonly Res
     .map(({ id }) => `${objectName(id)} is no longer part of the release, so clients may lose its routes.`)
 }
 
-/** Warns of each address that the Ingresses stop sending to its Service, or send to a Service or port that does not exist yet. */
+/** Warns of each address that the Ingresses stop sending to its Service, or whose backend may be missing for a moment. */
 export function changedRoutes(running: readonly Resource[], wanted: readonly Resource[]): readonly string[] {
   const next = wanted.filter(isIngress).flatMap(routesOf)
   const warnings = running
@@ -59,8 +59,10 @@ export function changedRoutes(running: readonly Resource[], wanted: readonly Res
         return `No Ingress of the release sends ${host}${path} to the Service ${service.name} any more.`
       if (!old.isExact && successors.every(({ isExact }) => isExact))
         return `The paths below ${host}${path} no longer reach the Service ${service.name}, because its pathType becomes Exact.`
-      return hasBackend(running, old) && !successors.some((route) => hasBackend(running, route))
-        ? `Requests to ${host}${path} may fail while it moves to another Service or port. To avoid that, create those in an earlier release.`
+      // A whole Service is deleted only at the end of a release, but one of its ports at once.
+      const losesPort = wanted.some(({ id }) => id === `v1/Service/${service.name}`) && !hasBackend(wanted, old)
+      return hasBackend(running, old) && (losesPort || !successors.some((route) => hasBackend(running, route)))
+        ? `Requests to ${host}${path} may fail while its Service or port changes. To avoid that, add the new one, move the route and remove the old one in separate releases.`
         : []
     })
   return [...new Set(warnings)]

@@ -39,7 +39,7 @@ async function whyOfBroaderRoute(
   // The entry may strip the prefix.
   const own = await Promise.all([path, '/'].map((one) => queryReplica(context, route, one)))
   if (own.some((response) => response === undefined || isSame(response))) return undefined
-  return `the route of ${broaderRoute.path} answers in its place; check its annotations and the log of the controller`
+  return `the route of ${broaderRoute.path} answers in its place; check its annotations, its pathType and the log of the controller`
 }
 
 async function queryReplica(
