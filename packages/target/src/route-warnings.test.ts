@@ -35,7 +35,15 @@ test('a renamed Ingress gets a warning only if its rules change too', () => {
 })
 
 /** Returns a frontend at `/`, and an API with this route. */
-function site({ host = 'shop.test', path = '/api', pathType = 'Prefix', name = 'api', number = 80, ports = [80] }) {
+function site({
+  host = 'shop.test',
+  path = '/api',
+  pathType = 'Prefix',
+  name = 'api',
+  number = 80,
+  ports = [80],
+  portName = 'http',
+}) {
   const [ingress] = chart(1)
   const frontend = { path: '/', backend: { service: { name: 'web', port: { number: 80 } } } }
   const rules = [
@@ -45,7 +53,7 @@ function site({ host = 'shop.test', path = '/api', pathType = 'Prefix', name = '
   const services = ['web', name].map((one) => ({
     ...ingress,
     id: `v1/Service/${one}`,
-    body: { spec: { ports: (one === 'web' ? [80] : ports).map((port) => ({ port })) } },
+    body: { spec: { ports: one === 'web' ? [{ port: 80 }] : ports.map((port) => ({ port, name: portName + port })) } },
   }))
   return [{ ...ingress, body: { spec: { rules } } }, ...services]
 }
@@ -56,6 +64,7 @@ test.each([
   [{ pathType: 'Exact' }, ['The paths below shop.test/api']],
   [{ name: 'renamed' }, ['may fail']],
   [{ number: 90 }, ['may fail']],
+  [{ portName: 'web' }, ['may fail']],
   [{}, []],
   [{ name: 'web' }, []],
   [{ host: '*.test' }, []],

@@ -59,9 +59,10 @@ export function changedRoutes(running: readonly Resource[], wanted: readonly Res
         return `No Ingress of the release sends ${host}${path} to the Service ${service.name} any more.`
       if (!old.isExact && successors.every(({ isExact }) => isExact))
         return `The paths below ${host}${path} no longer reach the Service ${service.name}, because its pathType becomes Exact.`
-      // A whole Service is deleted only at the end of a release, but one of its ports at once.
-      const losesPort = wanted.some(({ id }) => id === `v1/Service/${service.name}`) && !hasBackend(wanted, old)
-      return hasBackend(running, old) && (losesPort || !successors.some((route) => hasBackend(running, route)))
+      const port = portNameOf(running, old)
+      // A whole Service is deleted only at the end of a release, but a port at once. Endpoints belong to a port by its name.
+      const losesPort = wanted.some(({ id }) => id === `v1/Service/${service.name}`) && portNameOf(wanted, old) !== port
+      return port !== undefined && (losesPort || successors.every((route) => portNameOf(running, route) === undefined))
         ? `Requests to ${host}${path} may fail while its Service or port changes. To avoid that, add the new one, move the route and remove the old one in separate releases.`
         : []
     })
@@ -105,8 +106,10 @@ function replaces(route: Route, old: Route): boolean {
   return coversHost && !route.isExact && route.service?.name === old.service?.name
 }
 
-function hasBackend(resources: readonly Resource[], { service }: Route): boolean {
+/** Returns the name of the Service's port that a route uses. It is empty for an unnamed port, and `undefined` for a missing one. */
+function portNameOf(resources: readonly Resource[], { service }: Route): string | undefined {
   const { body } = resources.find(({ id }) => id === `v1/Service/${service?.name}`) ?? {}
   const ports: readonly { readonly name?: string; readonly port: number }[] = Object(body).spec?.ports ?? []
-  return ports.some(({ name, port }) => [name, port].includes(service?.port?.number ?? service?.port?.name))
+  const used = ports.find(({ name, port }) => [name, port].includes(service?.port?.number ?? service?.port?.name))
+  return used && (used.name ?? '')
 }

@@ -1,4 +1,5 @@
 import type { AnyNodeStatus } from '@windlass/interfaces/node-status'
+import { isCometBft } from '../ask/cosmos-upgrade.ts'
 import type { AskedNode } from '../ask/node-report.ts'
 import { sourceOf } from '../ask/node-source.ts'
 
@@ -114,6 +115,8 @@ async function askOpinion(
   if (nodes.some((node) => !theirs.hashes[heightOf(node)])) return { head, whyUnusable: 'it lacks the compared blocks' }
   const blocks = nodes.map(async (node) => {
     const height = heightOf(node)
+    // CometBFT takes the height 0 for its latest block.
+    if (height === 0 && isCometBft(spec)) return []
     const own = await source.hashesAt({ ...chain, ordinal: node.ordinal }, [height])
     const hash = own.state === 'silent' ? undefined : own.hashes[height]
     return hash ? [[node.ordinal, { height, isSame: hash === theirs.hashes[height] }] as const] : []

@@ -10,6 +10,8 @@ export async function replacedDataNotes(target: OpenedTarget, context: CommandCo
   const signal = context.interruption.drain
   // An unfinished restore still needs both versions.
   if ((await target.lock.inspect({ signal })) || (await openRestores(target, signal)).length > 0) return []
+  // A drill deletes its restored copy when it ends.
+  if (await target.volumes?.drillLock.inspect({ signal })) return []
   return found.map(
     ({ replica, paths, bytes }) =>
       `Replaced data of ${replica} takes ${bytes === undefined ? 'space' : bytesText(bytes)}. Delete it once you need no \`--undo\`: ${paths.join(' ')}`,
