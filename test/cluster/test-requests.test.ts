@@ -161,7 +161,7 @@ test('a deleted Service is noticed although a broader route answers in its place
     writeFileSync(join(place.directory, 'edge.yaml'), objects.map((one) => JSON.stringify(one)).join('\n---\n'))
     return deploy(place)
   }
-  await deployEdge(ingress, service)
+  expect(await deployEdge(ingress, service)).toMatchObject({ outcome: 'verified' })
   await expect.poll(shopClient(`http://${await traefikAddress()}`, host).status).toBe(200)
 
   const lost = {
@@ -175,8 +175,8 @@ test('a deleted Service is noticed although a broader route answers in its place
 test('a release whose route the controller drops is rolled back, although a broader route answers', async () => {
   const host = 'dropped.requests.test'
   const routes = [
-    { path: '/', component: 'web' },
-    { path: '/api', component: 'api' },
+    { path: '/', component: 'web', port: 'http' },
+    { path: '/api', component: 'api', port: 'http' },
   ]
   const entry = { ...gatewayTo('both.requests.test'), form: 'ingress', routes }
   const web = { ...api, args: ['node', '--eval', shopProgram.replace("end('shop')", "end('frontend')")] }
@@ -203,7 +203,7 @@ test('a release whose route the controller drops is rolled back, although a broa
     return deploy(place)
   }
   const askApi = async () => askVersion(`http://${await traefikAddress()}/api`, { host })
-  await deployApi('/api')
+  expect(await deployApi('/api')).toMatchObject({ outcome: 'verified' })
   await expect.poll(askApi).toMatchObject({ version: 'shop' })
 
   const verdict = await deployApi('/api', {

@@ -60,7 +60,11 @@ export async function askOnce(
   const entry = resources.find(({ id }) => id === test.route?.resource)
   const isEntryDown = entry !== undefined && (entry.readiness.state !== 'ready' || entry.stopped)
   const isServing = (name: string) => resources.some((one) => one.component === name && one.replicas.some(serves))
-  if (isEntryDown || !test.backends.every(isServing))
+  // Manifests may have only a Service, for the pods of another component.
+  const hasPods = (name: string) =>
+    resources.some((one) => one.component === name && (one.replicas.length > 0 || one.id.startsWith('apps/')))
+  const backends = test.route?.isAdopted ? test.backends.filter(hasPods) : test.backends
+  if (isEntryDown || !backends.every(isServing))
     return { ...subject, state: 'unserved', facts: `nothing serves ${test.name}` }
   const sent = await sendRequest(context, test, observation)
   const asked = withHistory(await rejectMisrouted(context, sent), history)
