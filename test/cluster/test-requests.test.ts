@@ -168,7 +168,7 @@ test('a deleted Service is noticed although a broader route answers in its place
     what: expect.stringContaining('answers 200, but not from its backend, because there is no Service count'),
   }
   expect(await deployEdge(ingress)).toMatchObject({ outcome: 'not-verified', unverified: [lost] })
-  await place.ends(1, 'health')
+  await place.ends(2, 'health')
   expect(await deployEdge(ingress, service)).toMatchObject({ outcome: 'verified' })
 })
 
