@@ -3,6 +3,7 @@ import type { Target } from '@windlass/target/target'
 import { expect, test } from 'vitest'
 import { goodBody, simulatedResource } from '../../testing/simulated-body.ts'
 import { chainGate, workload } from '../../testing/simulated-release.ts'
+import { simulate } from '../../testing/simulation.ts'
 import { untilReplicaHalts } from './halted-replica.ts'
 
 const head = { get: '/status', height: 'result.sync_info.latest_block_height' }
@@ -50,7 +51,7 @@ test.each([
   } as unknown as Target
   const context = {
     target,
-    clock: { ...clock, nowMs: () => polls * 600_000, sleep: async () => {} },
+    clock: simulate().clock,
     signal: new AbortController().signal,
     plan: { rendered, halted: new Map([[node.id, 'old']]) },
   }
@@ -58,5 +59,6 @@ test.each([
   const reason = expect.stringMatching(/node-0 is at height 3.*node-1: panic: no upgrade handler/)
   expect((await waits.next()).value).toEqual({ state: 'waiting', reason })
   polls++
+  await context.clock.sleep({ ms: 600_000, signal: context.signal })
   expect((await waits.next()).value).toEqual({ state: expected, reason })
 })
