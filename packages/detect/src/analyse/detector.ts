@@ -1,16 +1,29 @@
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { describeError } from '@windlass/errors/describe-error'
 import type { Forecast } from '@windlass/interfaces/stream-status'
 import type { Logger } from '@windlass/service/logger'
 import type { ActiveModel } from '../models/active-model.ts'
+import type { Model } from '../models/model.ts'
 import type { Trainer } from '../models/trainer.ts'
-import { batchesOf, type Source, type SourcedBatch, workOf } from '../read/sources/source.ts'
+import {
+  type BlockSource,
+  batchesOf,
+  type Source,
+  type SourcedBatch,
+  type SourcedBlock,
+  workOf,
+} from '../read/sources/source.ts'
 import { publicChains } from '../read/transactions/public-chains.ts'
 import { type OnFailure, retryDelayMs, retryUntilDone, withPauses } from '../read/waiting/wait.ts'
 import type { BatchScorer, DetectorMetrics } from './batch-scorer.ts'
 import type { ChainAnalysis } from './chain-analysis.ts'
+import { interimModel, SharedBlocks } from './first-training.ts'
 import type { ChainReadings } from './monitors/chain-readings.ts'
 import type { MonitorSight } from './monitors/monitor-sight.ts'
 import { summaryCheckMs } from './monitors/summaries.ts'
+
+/** Restoring a history and reaching a node may take this long without counting as blindness. */
+const toleratedStartMs = 5_000
 
 export interface DetectorOptions {
   readonly sources: readonly Source[]
@@ -52,8 +65,11 @@ export class Detector {
   readonly #finished = new Set<Source>()
   readonly #analyses = new Map<Source, ChainAnalysis>()
   readonly #chainIds = new Map<string, number | undefined>()
+  readonly #startedAtMs: number
+  #interimModel: Promise<Model> | undefined
 
   constructor(options: DetectorOptions) {
+    this.#startedAtMs = options.now()
     this.#options = options
     this.sources = options.sources.filter(options.isRead)
     this.model = options.model
@@ -88,6 +104,9 @@ export class Detector {
   /** Returns why the monitors do not see the chain of a node, if so. */
   blindnessOf(source: Source): Source['state']['blind'] {
     const failure = this.failureOf(source)
+    const isWaiting = failure === undefined && source.kind === 'node' && source.state.phase === 'waiting'
+    if (isWaiting && this.#options.now() - this.#startedAtMs > toleratedStartMs)
+      return { sinceMs: this.#startedAtMs, reason: 'the detector has not read the node since its start' }
     if (failure === undefined || source.kind !== 'node' || !this.#options.readings?.length) return source.state.blind
     return { sinceMs: failure.atMs, reason: describeError(failure.error).message, fromHeight: source.state.height }
   }
@@ -112,35 +131,59 @@ export class Detector {
   }
 
   /**
-   * Runs until every source has ended or `signal` aborts. Reads finite sources first, one after the other, then all
-   * live sources concurrently.
+   * Runs until every source has ended or `signal` aborts. Reads all live sources at once, and beside them the files, one
+   * after the other. Monitors do not wait for the first training.
    *
    * @throws the errors of {@link ActiveModel.loadOrTrain}.
    */
   async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
-    const followed = this.sources.map((source) => (source.kind === 'node' ? source.noteStart?.(signal) : undefined))
+    const nodes = this.sources.filter((source): source is BlockSource => source.kind === 'node')
+    const starts = nodes.map((node) => node.noteStart?.(signal))
+    const shared = new Map<Source, SharedBlocks>(this.sight && nodes.map((node) => [node, new SharedBlocks(node)]))
     const trainable = this.#options.sources.filter((source) => source.kind !== 'kafka')
-    const trainedOn = await this.model.loadOrTrain({ sources: trainable, signal })
-    for (const source of this.sources) {
-      const analysis = this.#options.createAnalysis(source)
-      this.#analyses.set(source, analysis)
-      const onFailure = this.#reported('waiting for the history of the chain')
-      const resume = () => retryUntilDone({ action: () => analysis.resume(), onFailure, signal })
-      const isTrainedOn = source === trainedOn?.source
-      const batches =
-        source.kind === 'kafka'
-          ? source.batches({ signal, resume })
-          : batchesOf(isTrainedOn ? trainedOn.stream : source.blocks({ signal }))
-      if (source.kind === 'node') await resume()
-      const scored = this.#scoreAll(source, analysis, batches, signal)
-      if (source.kind === 'blocks') await scored
-      else followed.push(scored)
-      if (source.kind !== 'node' || source.gapFiller === undefined) continue
-      const ofGaps = this.#options.createGapAnalysis(source)
-      await retryUntilDone({ action: () => ofGaps.resume(), onFailure, signal })
-      followed.push(this.#scoreAll(source, ofGaps, source.gapFiller.batches(signal), signal))
+    const training = this.model.loadOrTrain({ sources: trainable.map((one) => shared.get(one)?.copy ?? one), signal })
+    const blocksOf = async (source: BlockSource) => {
+      const early = shared.get(source)?.blocks(() => this.model.current === undefined, signal)
+      if (early !== undefined) return early
+      const trainedOn = await training
+      return source === trainedOn?.source ? trainedOn.stream : source.blocks({ signal })
     }
-    await Promise.all(followed)
+    const readFiles = async () => {
+      await training
+      for (const source of this.sources) if (source.kind === 'blocks') await this.#read(source, blocksOf, signal)
+    }
+    const follow = async (source: Source) => {
+      if (this.sight === undefined) await training
+      await this.#read(source, blocksOf, signal).finally(() => shared.get(source)?.end())
+    }
+    const all = [readFiles(), ...this.sources.filter(({ kind }) => kind !== 'blocks').map(follow), ...starts]
+    // At a shutdown, each source still stores its results.
+    await Promise.all(all).finally(() => signal.aborted && Promise.allSettled(all))
+  }
+
+  /** Restores the history of a source, and scores its transactions and those of the blocks that it skips. */
+  async #read(
+    source: Source,
+    blocksOf: (source: BlockSource) => Promise<AsyncIterable<SourcedBlock>>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const analysis = this.#options.createAnalysis(source)
+    this.#analyses.set(source, analysis)
+    const onFailure = this.#reported('waiting for the history of the chain')
+    const resume = () => retryUntilDone({ action: () => analysis.resume(), onFailure, signal })
+    if (source.kind === 'kafka') return this.#scoreAll(source, analysis, source.batches({ signal, resume }), signal)
+    if (source.kind === 'node') await resume()
+    const scored = this.#scoreAll(source, analysis, batchesOf(await blocksOf(source)), signal)
+    if (source.gapFiller === undefined) return scored
+    const ofGaps = this.#options.createGapAnalysis(source)
+    await retryUntilDone({ action: () => ofGaps.resume(), onFailure, signal })
+    await Promise.all([scored, this.#scoreAll(source, ofGaps, source.gapFiller.batches(signal), signal)])
+  }
+
+  async #models(): Promise<readonly Model[]> {
+    if (this.model.current !== undefined) return this.model.all
+    this.#interimModel ??= interimModel(this.#options.now())
+    return [await this.#interimModel]
   }
 
   async #scoreAll(
@@ -170,7 +213,9 @@ export class Detector {
         const { subjects, block, dropped } = batch
         const chainId = subjects.find(({ transaction }) => transaction.chainId !== undefined)?.transaction.chainId
         if (subjects.length > 0) this.#chainIds.set(source.name, chainId ?? this.#chainIds.get(source.name))
-        await this.scorer.score({ source, analysis, batch, signal, models: this.model.all })
+        await this.scorer.score({ source, analysis, batch, signal, models: await this.#models() })
+        // A file that is in memory must not keep live sources and the API waiting.
+        if (source.kind === 'blocks') await nextTurn()
         if (workOf(source) !== 'scoring' || this.areRulesOff) trainer.observe(subjects)
         const facts = { source: source.name, height: block?.height, transactions: subjects.length }
         logger.debug(facts, 'batch scored')
