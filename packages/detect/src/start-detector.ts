@@ -164,6 +164,7 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
     const pipeline = {
       alertsPerDay: 0,
       accounts: gapAccounts,
+      ownAddresses: config.ownAddresses,
       tokens: config.assets,
       watches: searched,
       hasOnlyMonitors: true,

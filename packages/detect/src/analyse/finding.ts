@@ -6,6 +6,7 @@ import { detectors } from './detectors/detectors.ts'
 import { isSameAddress } from './history/address.ts'
 import type { ChainEvent } from './history/chain-event.ts'
 import type { History } from './history/history.ts'
+import type { Movement } from './history/movement.ts'
 import type { RankSketch } from './rank-sketch.ts'
 
 /** The strongest evidence for an alert in one transaction. */
@@ -18,6 +19,8 @@ export interface Finding extends Evidence {
   readonly isRepeat?: boolean
   /** Whether it is much worse than the earlier alerts, so that nothing may delay it. */
   readonly isWorse?: boolean
+  /** Who lost what to whom, if the finding is about a loss. */
+  readonly losses?: readonly Movement[]
   /** The finding that counts if this one is withheld. */
   readonly fallback?: Finding
 }
@@ -25,7 +28,7 @@ export interface Finding extends Evidence {
 /** Joins a payment of a confirmed attacker with what a rule found in the same transaction, so that neither hides the other. */
 export function withAttackerPayment(found: Finding | undefined, payment: Finding): Finding {
   if (found === undefined) return payment
-  if (payment.isRepeat) return found
+  if (payment.isRepeat) return { ...found, fallback: payment }
   const victim = found.roles?.['victim']
   // An attacker that has another wallet collect its tokens is no victim.
   if (victim !== undefined && isSameAddress(victim, payment.roles?.['attacker'])) return { ...payment, fallback: found }

@@ -65,7 +65,7 @@ test('an address whose alert was dismissed raises no other one of this kind', ()
   const dismissed = before.slice(0, 1).map(({ answer }) => answer('benign'))
   expect(run(chain, dismissed)).toEqual([])
   expect(lessonsOf(dismissed)).toEqual([
-    { hash: dismissed[0]?.hash, text: expect.stringMatching(/^0x5+5dc0 and its recipient raise no fan-out alerts\.$/) },
+    { hash: dismissed[0]?.hash, text: expect.stringMatching(/^0x5+5dc0 and its recipient raise no fan-out alerts\./) },
   ])
 })
 

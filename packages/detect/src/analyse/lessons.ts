@@ -1,13 +1,15 @@
 import { forecastSeriesSchema } from '@windlass/interfaces/stream-status'
 import type { Label } from '../store/label.ts'
-import { type Evidence, harmOfUsd, isSentByService, lossLevels } from './detectors/detector.ts'
+import { type Evidence, harmOfUsd, isSentByService, lossLevels, type Surroundings } from './detectors/detector.ts'
 import { isService } from './history/account.ts'
 import { type Address, fullAddress, isSameAddress, parseAddress, shortAddress } from './history/address.ts'
 import type { Assets } from './history/assets.ts'
 import { isTokenCall } from './history/calls.ts'
 import { type ChainEvent, isDust, mayTrade } from './history/chain-event.ts'
-import type { History } from './history/history.ts'
-import { largestOf, onlyGains, partyIn } from './history/ledger.ts'
+import { largestOf, onlyGains, type Party, partyIn } from './history/ledger.ts'
+import type { Movement } from './history/movement.ts'
+import { Allowances, allowanceFactor, labelledPayments } from './losses/allowances.ts'
+import { payerRoleOf } from './losses/payments.ts'
 
 /** An address with more payers is an exchange or a pool, which the money of a thief passes like that of others. */
 const maxPayers = 50
@@ -16,6 +18,7 @@ const minDismissed = 3
 const dismissedForConfirmed = 3
 
 const attackerRoles: ReadonlySet<string> = new Set(['thief', 'look-alike', 'attacker', 'borrower'])
+const sparedRoles: ReadonlySet<string> = new Set(['token', 'victim'])
 /** These name bots, mixers and their users, whose other payments are no thefts. Forecasts name no attacker. */
 const nuisances: ReadonlySet<string | undefined> = new Set([
   'sandwich',
@@ -30,7 +33,7 @@ const monitorsStay = 'A label never mutes a monitor: change its condition or its
 
 /** How labels change the alerts of one kind about one address. */
 interface Verdict {
-  /** Whether such an alert about this address was dismissed. */
+  /** Whether such an alert about this address was dismissed, and the label is not limited to a loss. */
   readonly isMuted: boolean
   /** Whether an alert of this kind was confirmed: the next one is raised whatever was spent. */
   readonly isConfirmed: boolean
@@ -47,6 +50,10 @@ const learned = new WeakMap<readonly Label[], Lessons>()
 /** What the detector learns from labels at once, without a training. */
 export class Lessons {
   readonly #muted = new Set<string>()
+  readonly #allowances = new Allowances()
+  readonly #attacks = new Set<string>()
+  /** Attackers whose tracking a dismissal has ended. The user's own payments to them are still reported. */
+  readonly #cleared = new Map<number, Address>()
   /** A known attacker is confirmed by its label. */
   readonly #kinds = new Map([['known-attacker', { confirmed: 1, dismissed: 0 }]])
   readonly #attackers = new Map<number, Address>()
@@ -70,12 +77,15 @@ export class Lessons {
       if (label === 'benign') {
         kind.dismissed++
         cleared.push(transaction)
+        for (const payment of labelledPayments(transaction)) this.#allowances.add(payment)
+        if (isLimitedToLoss(transaction)) continue
         // The address that acts may be neither the sender nor the recipient, as in a transfer of tokens.
         for (const address of [from, to, ...addresses.filter(isInFull).map((one) => one.address)])
           if (address !== null) this.#muted.add(keyOf(parseAddress(address), detector))
         continue
       }
       kind.confirmed++
+      this.#attacks.add(transaction.hash)
       const attackers = attackersOf(transaction).map((address) => parseAddress(address))
       for (const attacker of attackers) this.#attackers.set(attacker.tail, attacker)
       const { selector, calldata_bytes: length } = features
@@ -87,13 +97,28 @@ export class Lessons {
     for (const transaction of cleared) {
       this.#calls.delete(transaction.features?.['selector'] ?? Number.NaN)
       const attacker = clearedBy(transaction)
-      if (attacker) this.#attackers.delete(parseAddress(attacker).tail)
+      const address = attacker === undefined ? undefined : parseAddress(attacker)
+      if (address && this.#attackers.delete(address.tail)) this.#cleared.set(address.tail, address)
     }
   }
 
   /** Returns whether a label marks an address as an attacker, and no dismissal has cleared it. */
   tracks(address: Address): boolean {
     return isSameAddress(address, this.#attackers.get(address.tail))
+  }
+
+  isAttack(hash: string): boolean {
+    return this.#attacks.size > 0 && this.#attacks.has(hash)
+  }
+
+  /** Returns how much of an asset benign labels let a payer send to a recipient in a day. An attacker gets nothing. */
+  allowanceOf(payment: Omit<Movement, 'amount'>, assets: Assets): number {
+    return this.tracks(payment.to) ? 0 : allowanceFactor * this.#allowances.largest(payment, assets)
+  }
+
+  /** Returns the largest amount of an asset that a payer has sent to anyone in a transaction with a benign label. */
+  largestDismissed({ from, token }: Movement, assets: Assets): number {
+    return this.#allowances.largest({ from, token }, assets)
   }
 
   verdictOn(detector: string, actor: Address): Verdict {
@@ -106,24 +131,26 @@ export class Lessons {
   }
 
   /** Recognises a confirmed attacker, or a stranger who calls the same contract as a confirmed attack did. */
-  recognise(event: ChainEvent, history: History, assets: Assets): Recognised | undefined {
-    if (this.#attackers.size === 0) return undefined
+  recognise(event: ChainEvent, { history, assets, isOwn, isListed }: Surroundings): Recognised | undefined {
+    if (this.#attackers.size + this.#cleared.size === 0) return undefined
     const { sender, target, selector, subject, movements } = event
-    const isAttacker = (address: Address) => {
-      if (!this.tracks(address)) return false
+    const isAttacker = (address: Address, isLabelled = this.tracks(address)) => {
+      if (!isLabelled || isListed(address)) return false
       const account = history.accountOf(address)
       return account.senders <= maxPayers && !isService(account)
     }
+    const isToAttacker = ({ from, to }: Movement) =>
+      isAttacker(to) || (isOwn(from) && isAttacker(to, isSameAddress(to, this.#cleared.get(to.tail))))
     const payments = movements.filter((one) => {
       // Anyone can send dust, or log a transfer of a worthless token in the name of another address.
       const isPaidBy = isAttacker(one.from) && (isSameAddress(one.from, sender) || Boolean(assets.usdOf(one)))
-      const isInvolved = isAttacker(one.to) || isPaidBy
+      const isInvolved = isToAttacker(one) || isPaidBy
       return isInvolved && !isDust(one, event)
     })
     const movement = largestOf(payments, (one) => assets.usdOf(one) ?? lossLevels.theft)
     if (movement !== undefined) {
       const { from, to, token } = movement
-      const attacker = isAttacker(to) ? to : from
+      const attacker = isToAttacker(movement) ? to : from
       const usd = token && assets.usdOf(movement)
       return {
         detector: 'known-attacker',
@@ -158,15 +185,20 @@ export class Lessons {
   }
 }
 
-/** Returns what each of some labels changes among `all`, in words. Deleting the label undoes it. */
-export function lessonsOf(labels: readonly Label[], all = labels): { readonly hash: string; readonly text: string }[] {
+/** Returns what each of some labels changes among `all`, in words. `own` are the user's listed addresses, in lower case. */
+export function lessonsOf(
+  labels: readonly Label[],
+  all = labels,
+  own: readonly string[] = [],
+): { readonly hash: string; readonly text: string }[] {
   const lessons = Lessons.from(all)
   return labels.map(({ hash, label, transaction }) => {
     const { detector, from, isBlock, monitors } = transaction
     if (isBlock) return { hash, text: `The alert names no transaction, so no address is tracked. ${monitorsStay}` }
     const kind = detector === undefined ? undefined : lessons.verdictOn(detector, parseAddress(from))
     if (label === 'attack') {
-      const { tracked, cleared } = Object.groupBy(attackersOf(transaction), (address) =>
+      const attackers = attackersOf(transaction).filter((address) => !own.includes(address))
+      const { tracked, cleared } = Object.groupBy(attackers, (address) =>
         lessons.tracks(parseAddress(address)) ? 'tracked' : 'cleared',
       )
       const facts = [
@@ -180,16 +212,41 @@ export function lessonsOf(labels: readonly Label[], all = labels): { readonly ha
       ]
       return { hash, text: facts.filter(Boolean).join(' ') || 'An example of an attack for the next model.' }
     }
-    if (detector === undefined) return { hash, text: 'An example of an ordinary transaction for the next model.' }
-    if (detector === 'monitor') return { hash, text: `Only this alert is dismissed. ${monitorsStay}` }
     const attacker = clearedBy(transaction)
-    const untracked = attacker ? ` This ends all tracking of ${attacker}; remove the label to resume it.` : ''
-    const rarely = kind?.isOrdinary === true ? ` Alerts of this kind are raised only if others leave room.` : ''
-    return {
-      hash,
-      text: `${from} and its recipient raise no ${detector} alerts.${untracked}${rarely}${monitors ? ` ${monitorsStay}` : ''}`,
-    }
+    const facts = [
+      dismissalText(transaction),
+      attacker &&
+        `This ends all tracking of ${attacker}, except for your own payments to it; remove the label to resume it.`,
+      kind?.isOrdinary &&
+        detector !== 'monitor' &&
+        'Alerts of this kind about others are raised only if there is room.',
+      (monitors || detector === 'monitor') && monitorsStay,
+    ]
+    return { hash, text: facts.filter(Boolean).join(' ') }
   })
+}
+
+/** Says which alerts a benign label prevents. */
+function dismissalText(transaction: Label['transaction']): string {
+  const { detector, from } = transaction
+  const [first, ...others] = labelledPayments(transaction)
+  if (first && (detector === undefined || detector === 'monitor' || isLimitedToLoss(transaction))) {
+    const amount = (allowanceFactor * Number(first.amount)).toLocaleString('en', { maximumSignificantDigits: 6 })
+    const more = others.length > 0 ? ` Its other payments are covered in the same way.` : ''
+    return `No rule reports a loss if ${first.from} pays ${first.to} up to ${amount} ${first.name ?? `units of ${first.token}`} a day.${more}`
+  }
+  if (detector === undefined) return 'An example of an ordinary transaction for the next model.'
+  if (detector === 'monitor') return 'Only this alert is dismissed.'
+  return `${from} and its recipient raise no ${detector} alerts. This hides no loss of your own addresses.`
+}
+
+function isLoss({ detector, addresses = [] }: Label['transaction']): boolean {
+  return addresses.some(({ role }) => role === payerRoleOf(detector))
+}
+
+/** Returns whether a benign label covers only its payments. A collector is dismissed for all who pay it, except the user. */
+function isLimitedToLoss(transaction: Label['transaction']): boolean {
+  return transaction.detector !== 'collector' && isLoss(transaction) && labelledPayments(transaction).length > 0
 }
 
 /** Returns the attacker whose tracking ends if this alert is dismissed. */
@@ -200,7 +257,15 @@ function clearedBy({ detector, addresses = [] }: Label['transaction']): string |
 /** Returns the addresses that a confirmed attack puts under watch. The caller of a monitored contract may be its owner. */
 function attackersOf(transaction: Label['transaction']): string[] {
   const { detector, monitors, beneficiary, matches = [], addresses = [] } = transaction
-  if (monitors === undefined && detector !== 'monitor') return [attackerOf(transaction) ?? []].flat()
+  if (monitors === undefined && detector !== 'monitor') {
+    const hasThief = ['victim', 'thief'].every((wanted) => addresses.some(({ role }) => role === wanted))
+    // A thief may have the loot sent to another address.
+    const recipient = hasThief
+      ? (addresses.find(({ role }) => role === 'recipient')?.address ?? beneficiary)
+      : undefined
+    const isSpared = (one: string) => addresses.some(({ address, role }) => address === one && sparedRoles.has(role))
+    return [...new Set([attackerOf(transaction), recipient])].flatMap((one) => (one && !isSpared(one) ? one : []))
+  }
   const named = addresses.filter(isInFull).filter(({ role }) => role === 'recipient' || attackerRoles.has(role))
   const gainers = named.length > 0 ? named.map(({ address }) => address) : [beneficiary ?? []].flat()
   return [...new Set(gainers)].filter((gainer) => !matches.some(({ address }) => address === gainer))
@@ -208,22 +273,27 @@ function attackersOf(transaction: Label['transaction']): string[] {
 
 /** Victims pay a thief; a thief calls a contract. Returns `undefined` if the alert names a victim only. */
 function attackerOf(transaction: Label['transaction']): string | undefined {
-  const { detector, from, to, features, beneficiary, addresses = [] } = transaction
+  const { detector, from, to, value, features, beneficiary, addresses = [] } = transaction
   if (nuisances.has(detector)) return undefined
   const isAttacker = (role: string) => attackerRoles.has(role) || (detector === 'fan-out' && role === 'sender')
   const known = addresses.filter(isInFull).find(({ role }) => isAttacker(role))
   if (known !== undefined) return known.address
   if (addresses.some(({ role }) => role === 'victim')) return undefined
   if (beneficiary !== undefined) return beneficiary
-  if (to !== null && (features?.['calldata_bytes'] ?? 0) === 0) return to
+  // A row of a table of transfers has neither calldata nor a value, and is addressed to its token.
+  if (to !== null && (features?.['calldata_bytes'] ?? 0) === 0) return value === '0' ? undefined : to
   // Earlier versions did not store who got the tokens. Their sender is the victim.
   return isTokenCall(`0x${(features?.['selector'] ?? 0).toString(16).padStart(8, '0')}`) ? undefined : from
 }
 
 /** Returns who got most and gave nothing, or was given the right to take tokens; `undefined` for a plain payment. */
-export function beneficiaryOf({ ledger, approvals, sender, target, selector }: ChainEvent): string | undefined {
-  if (selector === '0x' && target !== undefined) return undefined
-  const winner = largestOf(ledger, (party) => (onlyGains(party) ? 1 + party.gainedUsd : 0))?.address
+export function beneficiaryOf(event: ChainEvent): string | undefined {
+  const { ledger, movements, approvals, sender, target, selector } = event
+  const isPlain = movements.every(({ from, token }) => token === undefined && isSameAddress(from, sender))
+  if (selector === '0x' && target !== undefined && isPlain && approvals.length === 0) return undefined
+  // Some tokens keep a fee for themselves.
+  const isToken = ({ address, changes }: Party) => changes.some(({ token }) => isSameAddress(token, address))
+  const winner = largestOf(ledger, (party) => (onlyGains(party) && !isToken(party) ? 1 + party.gainedUsd : 0))?.address
   const address = winner ?? approvals.find(({ owner }) => isSameAddress(owner, sender))?.spender
   return address && fullAddress(address)
 }

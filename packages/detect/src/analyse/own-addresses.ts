@@ -1,22 +1,45 @@
 import type { Evidence } from './detectors/detector.ts'
-import { type Address, isSameAddress, parseAddress } from './history/address.ts'
+import type { Finding } from './finding.ts'
+import { type Address, fullAddress, isSameAddress, parseAddress } from './history/address.ts'
 import type { ChainEvent } from './history/chain-event.ts'
+import type { Movement } from './history/movement.ts'
 
 export interface NamedAddress {
   readonly address: string
   readonly name: string
 }
 
-type AddressIndex = ReadonlyMap<number, readonly (Address & { readonly name: string })[]>
+interface MonitoredAddress extends NamedAddress {
+  /** In lower case. */
+  readonly expectedRecipients?: readonly string[] | undefined
+}
+
+type AddressIndex = ReadonlyMap<number, readonly (Address & Omit<MonitoredAddress, 'address'>)[]>
 
 /** The user's addresses: those listed under `ownAddresses`, and those that monitors watch. */
 export class OwnAddresses {
   readonly #listed: AddressIndex
   readonly #monitored: AddressIndex
 
-  constructor(listed: readonly NamedAddress[] = [], monitored: readonly NamedAddress[] = []) {
+  constructor(listed: readonly NamedAddress[] = [], monitored: readonly MonitoredAddress[] = []) {
     this.#listed = indexOf(listed)
     this.#monitored = indexOf(monitored)
+  }
+
+  /** Returns whether an address is listed or monitored. */
+  has(address: Address): boolean {
+    return isIn(this.#listed, address) || isIn(this.#monitored, address)
+  }
+
+  isListed(address: Address): boolean {
+    return isIn(this.#listed, address)
+  }
+
+  /** Returns whether funds stay with the user. A monitor alone does not show that, since it may watch anyone's address. */
+  isInternal({ from, to }: Pick<Movement, 'from' | 'to'>): boolean {
+    if (this.isListed(to)) return this.has(from)
+    const monitors = this.#monitored.get(from.tail) ?? []
+    return monitors.some((one) => isSameAddress(one, from) && one.expectedRecipients?.includes(fullAddress(to)))
   }
 
   /** Returns whether one of the addresses has a net loss of any asset in a transaction. */
@@ -34,15 +57,23 @@ export class OwnAddresses {
     return namesIn(this.#listed, [...Object.values(roles), ...movements.flatMap(({ from, to }) => [from, to])])
   }
 
-  /** Returns the name of a monitor that watches the victim of a finding, or else its contract. */
-  monitoredNames({ roles }: Evidence): string[] {
-    return namesIn(this.#monitored, [roles?.['victim'] ?? roles?.['contract']])
+  /** Returns the names of the monitors that watch the victims of a finding, or else its contract. */
+  monitoredNames({ roles, losses = [] }: Finding): string[] {
+    return namesIn(this.#monitored, [roles?.['victim'] ?? roles?.['contract'], ...losses.map(({ from }) => from)])
   }
 }
 
-function indexOf(addresses: readonly NamedAddress[]): AddressIndex {
-  const parsed = addresses.map(({ address, name }) => ({ ...parseAddress(address), name }))
+function indexOf(addresses: readonly MonitoredAddress[]): AddressIndex {
+  const parsed = addresses.map(({ address, name, expectedRecipients }) => ({
+    ...parseAddress(address),
+    name,
+    expectedRecipients,
+  }))
   return Map.groupBy(parsed, ({ tail }) => tail)
+}
+
+function isIn(index: AddressIndex, address: Address): boolean {
+  return index.size > 0 && index.get(address.tail)?.some((own) => isSameAddress(own, address)) === true
 }
 
 function namesIn(index: AddressIndex, addresses: readonly (Address | undefined)[]): string[] {

@@ -17,6 +17,8 @@ export const contributionSchema = z.object({
 
 export type Contribution = Readonly<z.output<typeof contributionSchema>>
 
+const amountSchema = z.object({ amount: z.string(), token: z.string().nullable(), name: z.string().nullable() })
+
 /** A scored transaction as the API returns it and stores keep it. */
 export const scoredTransactionSchema = z.object({
   hash: z.string(),
@@ -54,8 +56,10 @@ export const scoredTransactionSchema = z.object({
     .readonly()
     .optional(),
   /** The amounts that were moved, as decimal numbers; `token` is `null` for the coin of the chain. */
-  amounts: z
-    .array(z.object({ amount: z.string(), token: z.string().nullable(), name: z.string().nullable() }))
+  amounts: z.array(amountSchema).readonly().optional(),
+  /** Who paid what to whom in the end, which is what a benign label covers; absent up to 0.4.0. */
+  payments: z
+    .array(amountSchema.extend({ from: z.string(), to: z.string() }))
     .readonly()
     .optional(),
   nextStep: z.string().optional(),
@@ -98,7 +102,16 @@ export type ScoredTransactionJson = z.output<typeof scoredTransactionSchema>
 export type AlertDetails = Readonly<
   Pick<
     ScoredTransactionJson,
-    'addresses' | 'amounts' | 'nextStep' | 'own' | 'monitors' | 'matches' | 'omittedMatches' | 'isWorse' | 'conditions'
+    | 'addresses'
+    | 'amounts'
+    | 'payments'
+    | 'nextStep'
+    | 'own'
+    | 'monitors'
+    | 'matches'
+    | 'omittedMatches'
+    | 'isWorse'
+    | 'conditions'
   >
 >
 

@@ -1,6 +1,5 @@
 import { type Address, isSameAddress, shortAddress } from '../history/address.ts'
 import type { ChainEvent } from '../history/chain-event.ts'
-import type { History } from '../history/history.ts'
 import type { Movement } from '../history/movement.ts'
 import { type Detector, type Evidence, inspectEach, type Surroundings } from './detector.ts'
 import { findResemblance } from './resemblance.ts'
@@ -16,16 +15,24 @@ export const addressPoisoning: Detector = {
   inspect: (event, surroundings) => inspectEach(event, surroundings, inspectBothSides),
 }
 
-function inspectBothSides(movement: Movement, event: ChainEvent, { history }: Surroundings): Evidence | undefined {
-  return inspectWallet(movement.to, movement, event, history) ?? inspectWallet(movement.from, movement, event, history)
+function inspectBothSides(movement: Movement, event: ChainEvent, surroundings: Surroundings): Evidence | undefined {
+  return (
+    inspectWallet(movement.to, movement, event, surroundings) ??
+    inspectWallet(movement.from, movement, event, surroundings)
+  )
 }
 
-function inspectWallet(wallet: Address, movement: Movement, event: ChainEvent, history: History): Evidence | undefined {
+function inspectWallet(
+  wallet: Address,
+  movement: Movement,
+  event: ChainEvent,
+  surroundings: Surroundings,
+): Evidence | undefined {
   const { sender } = event
   // Contracts and address 0 copy no address, and know thousands of others.
-  if (isSameAddress(sender, wallet) || !history.accountOf(wallet).isWallet) return undefined
+  if (isSameAddress(sender, wallet) || !surroundings.history.accountOf(wallet).isWallet) return undefined
   const stranger = wallet === movement.to ? movement.from : movement.to
-  const found = findResemblance({ event, movement, history, wallet, stranger })
+  const found = findResemblance({ event, movement, surroundings, wallet, stranger })
   if (found === undefined) return undefined
   return {
     actor: sender,

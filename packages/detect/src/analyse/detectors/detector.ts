@@ -8,6 +8,7 @@ import type { Movement } from '../history/movement.ts'
 import type { Recipient } from '../history/recipients.ts'
 import type { Repetition } from '../history/repetitions.ts'
 import type { Thefts } from '../history/thefts.ts'
+import type { Trust } from '../history/trust.ts'
 
 /** Evidence of an attack. */
 export interface Evidence {
@@ -39,7 +40,11 @@ export interface Surroundings {
   readonly history: History
   readonly holdings: Holdings
   readonly thefts: Thefts
+  readonly trust: Trust
   readonly assets: Assets
+  /** Returns whether an address is monitored, or listed under `ownAddresses`. */
+  readonly isOwn: (address: Address) => boolean
+  readonly isListed: (address: Address) => boolean
   /** Returns whether an address of the user loses anything. Signs of ordinary business then excuse nothing. */
   readonly hasOwnLoss: (event: ChainEvent) => boolean
   /** Returns for how long the chain has been observed. */
@@ -68,6 +73,11 @@ export function inspectEach(
     if (evidence !== undefined) return evidence
   }
   return undefined
+}
+
+/** Returns whether the user pays an address that has not earned its trust, however well known that address looks. */
+export function isToStranger(payment: Movement, { isOwn, trust, assets }: Surroundings): boolean {
+  return isOwn(payment.from) && !trust.covers(payment, assets)
 }
 
 /** A loss of as many users is one level of damage worse. */

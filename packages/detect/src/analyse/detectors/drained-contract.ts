@@ -115,7 +115,9 @@ function inspectLoss(
   const isTreasury = !isShared && isLargestHolding(movement, event, holdings)
   if (!isShared && !isChanged && !isCalled && !isTreasury) return undefined
   const isTaker = isSameAddress(to, sender) || isSameAddress(to, target)
-  const isNewAddress = isChanged || isUnused(history.accountOf(to))
+  // Anyone can make an address look used, so the user's contract must know it.
+  const isOwnFirstPayout = surroundings.isOwn(contract) && history.relationOf(contract, to) === undefined
+  const isNewAddress = isChanged || isUnused(history.accountOf(to)) || isOwnFirstPayout
   if (!isTaker && !isNewAddress) return undefined
   const { balance, largestSent } =
     token === undefined

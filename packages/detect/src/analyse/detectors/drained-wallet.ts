@@ -10,6 +10,7 @@ import {
   type Evidence,
   harmOf,
   harmOfUsd,
+  isToStranger,
   lossLevels,
   manyVictims,
   type Surroundings,
@@ -17,6 +18,8 @@ import {
 } from './detector.ts'
 import { maxShareOfBalance } from './profit.ts'
 import { coinsText, shareText, unseenAddress } from './words.ts'
+
+const untrusted = 'an address that it has not trusted with such an amount'
 
 const passThroughSeconds = 86_400
 const minPauseSeconds = 300
@@ -75,14 +78,13 @@ function isBarelyKnownExchange({ earlierSent, payments }: Pick<Account, 'earlier
 }
 
 /** Detects an unusually large payment, or several that follow one another, to one or two new addresses. */
-function inspectCoins(
-  event: ChainEvent,
-  { to, amount: paid }: Movement,
-  { history, assets }: Surroundings,
-): Evidence | undefined {
+function inspectCoins(event: ChainEvent, movement: Movement, surroundings: Surroundings): Evidence | undefined {
+  const { to, amount: paid } = movement
+  const { history, assets } = surroundings
   const { sender, atSeconds, paymentFee } = event
   const wallet = walletOf(event, history)
-  if (!isUnused(history.accountOf(to))) return undefined
+  const isNew = isUnused(history.accountOf(to))
+  if (!isNew && !isToStranger(movement, surroundings)) return undefined
   const before = history.paidBefore(sender, to)
   const { previous } = before
   const held = realBalanceOf(event, sender, undefined) ?? wallet.balance
@@ -129,7 +131,7 @@ function inspectCoins(
       assumedNew: { address: to },
       movement: { amount, token: undefined },
       explain: () =>
-        `${shortAddress(sender)} sent ${coinsText(amount, assets)} to ${shortAddress(to)}, ${unseenAddress}, and was seen to pay at most ${coinsText(largest, assets)} before.`,
+        `${shortAddress(sender)} sent ${coinsText(amount, assets)} to ${shortAddress(to)}, ${isNew ? unseenAddress : untrusted}, and was seen to pay at most ${coinsText(largest, assets)} before.`,
     }
   }
   return undefined
@@ -194,11 +196,9 @@ function holdsForMany({ senders }: Account): boolean {
  * Detects that nearly all units of a token go to a new address, if this is far more than the wallet had sent before, or
  * if several tokens follow one another.
  */
-function inspectTokens(
-  event: ChainEvent,
-  { to, from, token, amount }: Movement,
-  { history, holdings, repeat, assets }: Surroundings,
-): Evidence | undefined {
+function inspectTokens(event: ChainEvent, movement: Movement, surroundings: Surroundings): Evidence | undefined {
+  const { to, from, token, amount } = movement
+  const { history, holdings, repeat, assets } = surroundings
   const { sender, movements, atSeconds } = event
   if (token === undefined || movements.length > 1 || !isSameAddress(from, sender)) return undefined
   const { balance: observed, largestSent, receivedAt } = holdings.holdingOf(sender, token)
@@ -214,7 +214,8 @@ function inspectTokens(
   const isPayout = payoutHarm > 0
   if (balance > 0 && !isAll && !isUnique && !isPayout) return undefined
   const isPassedOn = balance > 0 && atSeconds - receivedAt < minPauseSeconds
-  if (wallet.sent === 0 || !isUnused(history.accountOf(to))) return undefined
+  const isNew = isUnused(history.accountOf(to))
+  if (wallet.sent === 0 || !(isNew || isToStranger(movement, surroundings))) return undefined
   // Even an exchange does not pay one customer all that it was seen to hold, in one token after the other.
   const isSwept =
     isAll && largestSent > 0 && amount >= unusualPart * largestSent && (usd ?? Infinity) >= lossLevels.large
@@ -229,7 +230,7 @@ function inspectTokens(
   const count = isAnother ? repeat(to, sender.tail).count : 0
   const isLarge =
     isPayout || isEmptiedAgain || (isAll && !isPassedOn && largestSent > 0 && amount >= unusualLoss * largestSent)
-  if (!isLarge && count < (isAll && !isPassedOn ? 2 : 3) - 0.5) return undefined
+  if (!isLarge && (!isNew || count < (isAll && !isPassedOn ? 2 : 3) - 0.5)) return undefined
   // One large payment may be a deposit at an exchange. A thief with the key takes one token after the other.
   const isLooted = count >= 1.5 && !isService(wallet) && (usd ?? 0) >= lossLevels.fortune / 10
   const harm = Math.max(isLooted || isEmptiedAgain ? 2 : 1, payoutHarm)
@@ -242,7 +243,7 @@ function inspectTokens(
     assumedNew: { address: to },
     movement: { amount, token },
     explain: (amountText) =>
-      `${shortAddress(sender)} sent ${amountText({ amount, token })}${isAll ? `, ${shareText(amount / balance, realBalance)},` : ''} to ${shortAddress(to)}, ${unseenAddress}, ${isLarge ? `and was never seen to send ${amount >= unusualLoss * largestSent ? 'a fifth' : 'half'} as many before` : 'as it did with other tokens before'}.`,
+      `${shortAddress(sender)} sent ${amountText({ amount, token })}${isAll ? `, ${shareText(amount / balance, realBalance)},` : ''} to ${shortAddress(to)}, ${isNew ? unseenAddress : untrusted}, ${isLarge ? `and was never seen to send ${amount >= unusualLoss * largestSent ? 'a fifth' : 'half'} as many before` : 'as it did with other tokens before'}.`,
   }
 }
 

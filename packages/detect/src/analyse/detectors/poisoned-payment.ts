@@ -13,12 +13,13 @@ const minSuspicion = 3.5
 export const poisonedPayment: Detector = {
   name: 'poisoned-payment',
   nextStep: 'Tell the sender at once, and ask the exchanges that the money reaches to freeze it.',
-  inspect(event, { history, assets }) {
+  inspect(event, surroundings) {
+    const { history, assets } = surroundings
     const { sender, movements, subject } = event
     for (const movement of movements) {
       const { from, to, amount } = movement
       if (amount === 0 || !isSameAddress(from, sender)) continue
-      const found = findResemblance({ event, movement, history, wallet: from, stranger: to })
+      const found = findResemblance({ event, movement, surroundings, wallet: from, stranger: to })
       if (found === undefined || found.suspicion < minSuspicion) continue
       const isSimulated = isSimulatedLookAlike(subject.transaction.to ?? '')
       const lossUsd = movement.token && assets.usdOf(movement)

@@ -1,7 +1,8 @@
+import { isService } from '../history/account.ts'
 import { type Address, isSameAddress, shortAddresses } from '../history/address.ts'
 import { type ChainEvent, isDust } from '../history/chain-event.ts'
-import type { History } from '../history/history.ts'
 import type { Movement } from '../history/movement.ts'
+import type { Surroundings } from './detector.ts'
 import { agoText } from './words.ts'
 
 /** Suspicion for each common hex digit. */
@@ -21,27 +22,37 @@ export interface Resemblance {
 export function findResemblance(options: {
   readonly event: ChainEvent
   readonly movement: Movement
-  readonly history: History
+  readonly surroundings: Surroundings
   readonly wallet: Address
   readonly stranger: Address
 }): Resemblance | undefined {
-  const { event, movement, history, wallet, stranger } = options
+  const { event, movement, surroundings, wallet, stranger } = options
+  const { history, trust, assets, isOwn } = surroundings
   const { recipients, senders } = history.accountOf(wallet)
-  // Most recipients are new. This check is faster than the search.
-  if (recipients + senders === 0 || history.relationOf(wallet, stranger) !== undefined) return undefined
+  if (recipients + senders === 0) return undefined
+  const isPayment = isSameAddress(event.sender, wallet)
+  const relation = history.relationOf(wallet, stranger)
+  if (relation !== undefined && !isPayment) return undefined
   const known = history.lookAlikeOf(wallet, stranger)
-  // An imitation is younger than the original.
-  if (known === undefined || history.accountOf(stranger).earlierSent > history.accountOf(known.address).earlierSent)
-    return undefined
+  if (known === undefined) return undefined
+  if (relation !== undefined) {
+    // The wallet knows both. The original is the one that it trusts, or else the one that it paid first.
+    const isPaidFirst = known.relation.paid > 0 && known.relation.firstAt < relation.firstAt
+    const isOriginal = isPaidFirst || trust.covers({ ...movement, to: known.address }, assets)
+    if (!isOriginal || trust.covers(movement, assets)) return undefined
+  }
+  // An imitation is usually younger than the original, but a few transactions cost its owner little.
+  const account = history.accountOf(stranger)
+  const isConvincing = isPayment && known.relation.paid > 0 && (isOwn(wallet) || !isService(account))
+  if (account.earlierSent > history.accountOf(known.address).earlierSent && !isConvincing) return undefined
   // Dust from a stranger is unusual, and so are transfers that the owner did not send.
-  const isUsual =
-    isSameAddress(movement.from, event.sender) && (isSameAddress(event.sender, wallet) || !isDust(movement, event))
+  const isUsual = isSameAddress(movement.from, event.sender) && (isPayment || !isDust(movement, event))
   const suspicion = perDigit * known.digits - Math.log10(1 + recipients + senders) - (isUsual ? usualPayment : 0)
   if (suspicion < minSuspicion) return undefined
   const { paid, paidAt, firstAt } = known.relation
   const when = agoText({ from: paid > 0 ? paidAt : firstAt, to: event.atSeconds })
   const [like, original] = shortAddresses(stranger, known.address)
-  const relation = paid > 0 ? 'which this wallet paid' : 'which paid this wallet'
-  const text = `${like}, an address that resembles ${original}, ${relation} ${when}`
+  const dealings = paid > 0 ? 'which this wallet paid' : 'which paid this wallet'
+  const text = `${like}, an address that resembles ${original}, ${dealings} ${when}`
   return { suspicion, original: history.inFull(wallet, known.address), text }
 }

@@ -1,7 +1,7 @@
 import { isService } from '../history/account.ts'
 import { isSameAddress, shortAddress } from '../history/address.ts'
 import { isDust } from '../history/chain-event.ts'
-import { type Detector, manyVictims } from './detector.ts'
+import { type Detector, isToStranger, manyVictims } from './detector.ts'
 import { minutesText } from './words.ts'
 
 const minWallets = 4
@@ -14,13 +14,15 @@ const maxRecipients = 10
 export const sweeper: Detector = {
   name: 'sweeper',
   nextStep: 'Ask the owners of the wallets how their keys leaked, and move what is left.',
-  inspect(event, { history, holdings, repeat }) {
+  inspect(event, surroundings) {
+    const { history, holdings, repeat } = surroundings
     const { sender, movements, selector, atSeconds } = event
     const [movement] = movements
     if (movement === undefined || movements.length > 1 || !isSameAddress(movement.from, sender)) return undefined
     const { amount, to, token } = movement
     if (token === undefined && selector !== '0x') return undefined
-    if (isDust(movement, event) || history.relationOf(sender, to) !== undefined) return undefined
+    const isKnown = history.relationOf(sender, to) !== undefined && !isToStranger(movement, surroundings)
+    if (isDust(movement, event) || isKnown) return undefined
     const wallet = history.accountOf(sender)
     // An address without other payments may be a deposit address of an exchange, which is emptied regularly.
     if (wallet.sent === 0 || (wallet.earlierSent === 0 && atSeconds - wallet.firstSeenAt < minAgeSeconds))

@@ -4,7 +4,7 @@ import type { ChainEvent } from '../history/chain-event.ts'
 import type { History } from '../history/history.ts'
 import { isVoid, partyIn } from '../history/ledger.ts'
 import type { Movement } from '../history/movement.ts'
-import { type Detector, harmOfUsd, isSentByService, manyVictims } from './detector.ts'
+import { type Detector, harmOfUsd, isSentByService, isToStranger, manyVictims } from './detector.ts'
 import { agoText, dollarsText } from './words.ts'
 
 /** A contract with more calls is a service such as an exchange, which moves the tokens of its users. */
@@ -18,7 +18,8 @@ const minUnclear = 3
 export const tokenDrain: Detector = {
   name: 'token-drain',
   nextStep: 'Revoke the approvals of the thief and of the contract that it used, and warn others who gave them.',
-  inspect(event, { history, repeat, assets }) {
+  inspect(event, surroundings) {
+    const { history, repeat, assets } = surroundings
     const { sender, movements, ledger, atSeconds } = event
     // This rule compares the owner with the sender, so it needs the real one.
     if (event.subject.transaction.isSenderAssumed || isSentByService(event, history)) return undefined
@@ -29,7 +30,8 @@ export const tokenDrain: Detector = {
       const approvedAt = approvalOf(owner, event, history)
       const isClear = approvedAt !== undefined || isTakenForNothing(movement, event, history)
       if (!isClear && !mayBeTaken(movement, event, history)) continue
-      if (history.relationOf(sender, owner) !== undefined) continue
+      const isUntrusted = history.accountOf(owner).isWallet && isToStranger(movement, surroundings)
+      if (history.relationOf(sender, owner) !== undefined && !isUntrusted) continue
       // An owner that gets something has traded, and a router only passes tokens on.
       const changes = partyIn(ledger, owner)?.changes ?? []
       if (changes.length === 0 || changes.some((change) => change.amount > 0)) continue

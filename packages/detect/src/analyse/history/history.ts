@@ -210,13 +210,13 @@ export class History {
     return this.#amounts.tailOf(positionOfAmount(amount))
   }
 
-  /** Adds a transaction. Dust creates no relation. */
-  add(event: ChainEvent): void {
+  /** Adds a transaction. Dust, attacks and forged transfers create no relation. */
+  add(event: ChainEvent, doubts?: { readonly isAttack: boolean; readonly isForged: (one: Movement) => boolean }): void {
     const { target, movements, approvals } = event
     this.#cache.fill(undefined)
     if (target !== undefined) this.#addCall(event, target)
     for (const movement of movements) {
-      this.#addMovement(movement, event)
+      this.#addMovement(movement, event, doubts?.isAttack || doubts?.isForged(movement))
       if (movement.token === undefined) this.#amounts.add(positionOfAmount(movement.amount))
     }
     for (const approval of approvals) this.#addApproval(approval, event)
@@ -244,7 +244,7 @@ export class History {
     this.#pairs.numbers[pair + pairField.callsBefore] = increase(numbers, account + accountField.calls, 1)
   }
 
-  #addMovement(movement: Movement, event: ChainEvent): void {
+  #addMovement(movement: Movement, event: ChainEvent, isDoubted = false): void {
     const { atSeconds } = event
     const { from, to, token, amount } = movement
     const { numbers } = this.#accounts
@@ -256,14 +256,14 @@ export class History {
     if (token === undefined) {
       const { balance } = accountField
       numbers[sender + balance] = Math.max(0, (numbers[sender + balance] as number) - amount)
-      this.#addToRow(sender, movement, atSeconds)
+      if (!isDoubted) this.#addToRow(sender, movement, atSeconds)
     }
     // Open this record only after the last use of `sender`, because a new record may replace another.
     const recipient = this.#openAccount(to, atSeconds)
     increase(numbers, recipient + accountField.received, 1)
     if (isNewRecipient) increase(numbers, recipient + accountField.senders, 1)
     if (token === undefined) increase(numbers, recipient + accountField.balance, amount)
-    if (isDust(movement, event)) return
+    if (isDoubted || isDust(movement, event)) return
     const next = numbers[recipient + accountField.nextSource] as number
     const source = recipient + accountField.sources + next * sourceFields
     numbers[source] = from.head

@@ -47,7 +47,8 @@ export class Holdings {
     return this.holdingOf(owner, dollars).balance
   }
 
-  add({ movements, wraps, ledger, atSeconds }: ChainEvent): void {
+  /** Adds a transaction. The amounts of an attack do not become usual for its victim. */
+  add({ movements, wraps, ledger, atSeconds }: ChainEvent, isAttack = false): void {
     const { numbers } = this.#table
     for (const { address, changes } of ledger) {
       const usd = changes.reduce((sum, change) => sum + (change.token === undefined ? 0 : (change.usd ?? 0)), 0)
@@ -67,7 +68,7 @@ export class Holdings {
       if (held === 0 || held < largest) numbers[all + largestSent] = Math.max(largest, amount)
       const sent = this.#open(from, token, atSeconds)
       numbers[sent + balance] = Math.max(0, (numbers[sent + balance] as number) - amount)
-      numbers[sent + largestSent] = Math.max(numbers[sent + largestSent] as number, amount)
+      if (!isAttack) numbers[sent + largestSent] = Math.max(numbers[sent + largestSent] as number, amount)
       const received = this.#open(to, token, atSeconds)
       numbers[received + balance] = (numbers[received + balance] as number) + amount
       numbers[received + receivedAt] = atSeconds

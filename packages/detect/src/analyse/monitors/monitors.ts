@@ -61,7 +61,7 @@ interface Prepared extends Watch {
   readonly isAddressOnly: boolean
 }
 
-type Known = Pick<Surroundings, 'history' | 'holdings' | 'assets'>
+type Known = Pick<Surroundings, 'history' | 'holdings' | 'assets' | 'isListed'>
 
 /** Watches the user's own contracts. It knows no budget and no warm-up. */
 export class Monitors {
@@ -207,7 +207,7 @@ export class Monitors {
     }))
   }
 
-  #outflows(watch: Prepared, event: ChainEvent, { history, holdings, assets }: Known): Seen[] {
+  #outflows(watch: Prepared, event: ChainEvent, { history, holdings, assets, isListed }: Known): Seen[] {
     const { contract, address, outflowShare = defaultOutflowShare, tokens } = watch
     const { ledger, atSeconds, subject } = event
     const party = partyIn(ledger, contract)
@@ -216,7 +216,10 @@ export class Monitors {
     const coins = { token: undefined, amount: netOf(party, undefined) - unseenLoss }
     const changes: readonly Amount[] = [coins, ...(party?.changes.filter(({ token }) => token !== undefined) ?? [])]
     const lostAssets = changes.filter(({ amount }) => amount < 0).length
-    const isExpected = (other: Address) => watch.expectedRecipients?.includes(fullAddress(other)) === true
+    // An own address that pays anything in the same transaction may only pass the funds on.
+    const keepsFunds = (other: Address) =>
+      isListed(other) && !event.movements.some(({ from }) => isSameAddress(from, other))
+    const isExpected = (other: Address) => watch.expectedRecipients?.includes(fullAddress(other)) || keepsFunds(other)
     return changes.flatMap(({ token, amount: net }): Seen[] => {
       const paid = event.movements.filter((one) => isSameAddress(one.from, contract) && isSameAddress(one.token, token))
       const expected = paid.reduce((sum, one) => sum + (isExpected(one.to) ? one.amount : 0), 0)
