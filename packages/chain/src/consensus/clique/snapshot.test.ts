@@ -4,7 +4,7 @@ import { applyHeader, signingProblem } from './snapshot.ts'
 
 /**
  * Blocks in the notation `A`: signed by A without a vote; `A+C`: A votes to add C; `A-C`: A votes to remove C.
- * The expected result is the list of signers, or part of the error.
+ * The expected result is the list of signers, or the error.
  */
 const cases: readonly { rule: string; signers: string; blocks: string; result: string; epoch?: number }[] = [
   { rule: 'a single signer keeps signing', signers: 'A', blocks: 'A', result: 'A' },
@@ -77,19 +77,24 @@ const cases: readonly { rule: string; signers: string; blocks: string; result: s
     result: 'BCDEF',
   },
   { rule: 'a checkpoint ends all votes', signers: 'AB', blocks: 'A+C B A B+C', epoch: 3, result: 'AB' },
-  { rule: 'other accounts may not sign', signers: 'A', blocks: 'B', result: 'expected one of A, found B' },
+  {
+    rule: 'other accounts may not sign',
+    signers: 'A',
+    blocks: 'B',
+    result: 'signer at height 1: expected one of A, found B',
+  },
   {
     rule: 'a signer must wait before it signs again',
     signers: 'AB',
     blocks: 'A A',
-    result: 'A signed block 1 and may sign again from 3',
+    result: 'A signed block 1 and may sign again from 3, not 2',
   },
   {
     rule: 'a checkpoint does not shorten the wait',
     signers: 'ABC',
     blocks: 'A B A A',
     epoch: 3,
-    result: 'A signed block 3 and may sign again from 5',
+    result: 'A signed block 3 and may sign again from 5, not 4',
   },
 ]
 
@@ -106,5 +111,5 @@ function resultOf({ signers, blocks, epoch = 30_000 }: (typeof cases)[number]): 
 }
 
 describe('the signers of a Clique chain', () => {
-  test.for(cases)('$rule', (example) => expect(resultOf(example)).toContain(example.result))
+  test.for(cases)('$rule', (example) => expect(resultOf(example)).toBe(example.result))
 })
