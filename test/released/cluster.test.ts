@@ -22,6 +22,7 @@ const facts: Readonly<Record<string, Facts>> = {
   '0a25073f': { releases: 3, actions: 2, isWebStopped: true },
   '51450a3d': { releases: 3, actions: 2, isWebStopped: true },
   a0c2db26: { releases: 3, actions: 2, isWebStopped: true },
+  bf53fb6e: { releases: 3, actions: 2, isWebStopped: true },
 }
 
 interface StoredObject {

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, globSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createPublicClient, http } from 'viem'
 import { expect, onTestFinished, test } from 'vitest'
 import { parse } from 'yaml'
@@ -59,6 +59,7 @@ test('every stored release has a test here', () => {
     '51450a3d',
     'a0c2db26',
     'b642c439',
+    'bf53fb6e',
     'ffe54f8',
   ])
 })
@@ -218,4 +219,37 @@ test('a0c2db26: builds, secrets, a lost setup, waiting matches and a dump surviv
   expect(await project.run('rollback', '2', '--yes')).toMatchObject({ exitCode: 1 })
   await project.done('rollback', '7', '--yes')
   expect(await ask(8090)).toBe('hello 6, build 185035649, ticket 642482387, first-word, photo')
+})
+
+test('bf53fb6e: stops, open checks, an incident and builds outside the home survive a power cut and a move', async () => {
+  using webhook = await messageReceiver('127.0.0.1', webhookPort)
+  await using project = unpack('bf53fb6e')
+  const locations = globSync(project.path('.windlass/programs/releases/*/*/location.json'))
+  for (const file of [project.path('local.yaml'), ...locations])
+    writeFileSync(file, readFileSync(file, 'utf8').replaceAll('/srv/released', project.directory))
+  const outputOf = async (command: string) => (await project.run(command)).stdout.replaceAll(/\s+/g, ' ')
+  const askEntry = async () => (await fetch('http://localhost:8080', { headers: { connection: 'close' } })).text()
+  expect(JSON.stringify(await project.expectHistory({ releases: 3, actions: 9 }))).toContain('no such page')
+  expect(await outputOf('health')).toContain('store has the schema of release 1')
+
+  await upWithStoredModel(project)
+  for (const stoppedPort of [8092, 26_657]) await expect(ask(stoppedPort)).rejects.toThrow('fetch failed')
+  expect(await askEntry()).toMatch(/^hello 2, build \d+, contract 0xc0dedea4, shell-word/)
+  const health = await outputOf('health')
+  for (const finding of [/by root on released/, /had code/, /\/docs answers 404 instead of 200/, /nightly.*code 7/])
+    expect(health).toMatch(finding)
+  expect(await project.json('backup', 'list')).toMatchObject({
+    breaks: [
+      { kind: 'empty', atMs: Date.parse('2027-01-01T22:17:57.975Z') },
+      { kind: 'restore', atMs: Date.parse('2027-01-01T22:18:30.546Z') },
+    ],
+  })
+  expect(await ask(8091)).toBe('words: one two loaded')
+
+  const recovery = expect.objectContaining({ type: 'over', incident: 'mydjw5z0-5' })
+  expect(webhook.messages).not.toContainEqual(recovery)
+  await ask(8545, '/refill')
+  await expect.poll(() => webhook.messages).toContainEqual(recovery)
+  await project.done('rollback', '2', '--yes')
+  expect(await askEntry()).toMatch(/^hello 1, build 438405602,/)
 })

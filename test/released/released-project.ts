@@ -26,7 +26,8 @@ export class ReleasedProject implements AsyncDisposable {
   }
 
   run(...words: readonly string[]): Promise<CommandEnd> {
-    return new RunningCommand({ directory: this.directory, arguments: [...words, ...this.#flags] }).ended
+    const environment = { XDG_STATE_HOME: this.path('state') }
+    return new RunningCommand({ directory: this.directory, arguments: [...words, ...this.#flags], environment }).ended
   }
 
   /** Runs a command that must succeed, and returns its output. */

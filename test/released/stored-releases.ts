@@ -1,9 +1,7 @@
 import { readdirSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { join } from 'node:path'
 
-const variable = process.env['RELEASED_DATA']
-if (variable === undefined) throw new Error('Set RELEASED_DATA to the folder with the stored data of each release.')
-const folder = resolve(variable)
+const folder = join(import.meta.dirname, 'fixtures')
 
 /** Lists the commits of the releases whose stored data is kept for these tests. */
 export function storedReleases(): string[] {
