@@ -7,7 +7,7 @@ describe('services on a cluster', () => {
   let place: CommandPlace
 
   beforeAll(async () => {
-    place = await threeServices()
+    place = await threeServices({ timeouts: { observeSeconds: 10 } })
   })
 
   afterAll(() => place?.[Symbol.asyncDispose]())
@@ -25,6 +25,7 @@ describe('services on a cluster', () => {
     const { stderr } = await place.ends(0, 'deploy')
     const began = [...stderr.matchAll(/^(\w+) .* is created\b/gm)].map(([, phase]) => phase)
     expect([...new Set(began)]).toEqual(['infrastructure', 'core', 'application'])
+    expect(stderr).toContain('page must stay up')
     expect((await place.ends(0, 'health')).stdout).toContain('healthy: release 1 (test) is deployed')
     expect(
       (await place.rows()).map(({ component, readiness, release }) => [component, readiness.state, release]),

@@ -25,7 +25,7 @@ const versionRequests = 6
 export async function playEdits(
   { expect }: TestContext,
   project: Project,
-  isChosen: (edit: Edit, index: number) => boolean,
+  isChosen: (edit: Edit, index: number, edits: readonly Edit[]) => boolean,
 ): Promise<void> {
   const client = new Client(project.origin, project.host, { keepAlive: project.target === 'cluster' })
   const system = systemAt(project)

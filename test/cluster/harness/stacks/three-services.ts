@@ -1,4 +1,4 @@
-import { CommandPlace } from '../command-place.ts'
+import { CommandPlace, type PlaceOptions } from '../command-place.ts'
 import { standInImages, standInService, standInStore } from './stand-in-components.ts'
 
 /** A store with a volume, an API that needs it, and a page that needs the API, in three phases. */
@@ -9,6 +9,6 @@ const components = {
 }
 
 /** Nothing of them is deployed yet. */
-export async function threeServices(): Promise<CommandPlace> {
-  return CommandPlace.make({ stack: { components }, images: await standInImages() })
+export async function threeServices(settings: PlaceOptions['settings'] = {}): Promise<CommandPlace> {
+  return CommandPlace.make({ stack: { components }, settings, images: await standInImages() })
 }
