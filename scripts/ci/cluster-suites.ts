@@ -13,12 +13,21 @@ export const clusterSuites: readonly Suite[] = [
   },
   {
     name: 'cluster-edits',
-    minutes: 60,
+    minutes: 10,
     sources: ['packages/render/src/kubernetes/{ingress,network}', 'packages/rollout/src/plan', 'test/support/edits'],
     project: 'cluster',
     tests: ['test/cluster/exhaustive/edits', 'test/cluster/team'],
     needs: ['cluster'],
     place: 'cluster',
+  },
+  // A release of Windlass needs the whole table of edits, of which `cluster-edits` takes a sample.
+  {
+    name: 'cluster-edits-all',
+    minutes: 60,
+    repeats: ['test/cluster/exhaustive/edits'],
+    needs: ['cluster'],
+    place: 'cluster',
+    command: 'env EDITS=. npx vitest run',
   },
   {
     name: 'cluster-adoption',
@@ -61,11 +70,11 @@ export const clusterSuites: readonly Suite[] = [
     place: 'cluster',
   },
   {
-    name: 'cluster-test-requests',
-    minutes: 5,
-    sources: ['packages/rollout/src/routes', 'packages/cluster/src/access'],
+    name: 'target-contract',
+    minutes: 3,
+    sources: ['packages/{cluster,target}/src'],
     project: 'cluster',
-    tests: ['test/cluster/test-requests'],
+    tests: ['test/cluster/target-claims', 'test/cluster/exhaustive/target-conformance'],
     needs: ['cluster'],
     place: 'cluster',
   },

@@ -60,7 +60,6 @@ prepare_databases() {
 
 prepare_cases() { ls -d "$RPC_CONFORMANCE" "$STATE_TESTS"; }
 prepare_previous() { export PREVIOUS_RELEASE=$work/previous && script scripts/ci/build-previous.ts "$PREVIOUS_RELEASE"; }
-prepare_released() { ls -d "$RELEASED_DATA"; }
 
 # sshd is only unpacked, because its package would start a server.
 prepare_ansible() (
@@ -165,16 +164,17 @@ prepare_dapp() {
 
 # Without ../shared, these replace the preparations of the same name. They install nothing into the cluster of KUBECONFIG.
 given_cluster() {
-  "$servers/check-cluster" traefik gateway-api metrics-server snapshot-controller node:24-bookworm-slim &&
+  "$servers/check-cluster" traefik gateway-api metrics-server node:24-bookworm-slim &&
     REGISTRY=http://$REGISTRY npm run --silent images -- --push
 }
 given_addons() {
-  "$servers/check-cluster" cert-manager custom-metrics external-secrets prometheus-operator \
+  "$servers/check-cluster" cert-manager custom-metrics external-secrets prometheus-operator snapshot-controller \
     redis:7 prom/prometheus:v2.42.0 postgres:15 backup-tools:1 haproxy:3.2
 }
 given_templates() { prepare tutorial && "$servers/check-cluster" oliver006/redis_exporter:v1.80.0; }
 given_kafka() { "$servers/check-cluster" apache/kafka:4.1.0; }
 given_ethereum() {
-  "$servers/check-cluster" ethereum/client-go:v1.17.10 chainsafe/lodestar:v1.5.1 backup-tools:1 && export ETHEREUM_IMAGES=1
+  "$servers/check-cluster" snapshot-controller ethereum/client-go:v1.17.10 chainsafe/lodestar:v1.5.1 backup-tools:1 &&
+    export ETHEREUM_IMAGES=1
 }
 given_podman() { install_podman && on_podman podman pull --quiet docker.io/library/{node:24-bookworm-slim,postgres:15}; }

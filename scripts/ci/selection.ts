@@ -3,7 +3,7 @@ import type { Passes } from './passes.ts'
 import { preparationMinutes, type Suite, testPatterns } from './suite.ts'
 
 /** The estimate for the installation, the README's commands, the tests that they skip, the linter, the types and dead code. */
-export const checkMinutes = 11
+export const checkMinutes = 15
 
 /** Says whether one of the files is among the sources or tests of a suite. */
 export function isAffected(suite: Suite, files: readonly string[]): boolean {
@@ -21,11 +21,12 @@ export function estimateMinutes(suites: readonly Suite[]): number {
   return minutes.reduce((sum, each) => sum + each, 0)
 }
 
-/** Puts the suites that need the cluster first, so that it starts only once. */
+/** Starts with the suites that need no preparation. Those that need the cluster follow together, so that it starts only once. */
 function inRunningOrder(suites: readonly Suite[]): Suite[] {
   const stageOf = ({ place, needs }: Suite): number => {
-    if (place === 'cluster') return 0
-    return needs?.includes('cluster') ? 1 : 2
+    if (needs === undefined) return 0
+    if (place === 'cluster') return 1
+    return needs.includes('cluster') ? 2 : 3
   }
   return suites.toSorted((a, b) => stageOf(a) - stageOf(b))
 }

@@ -16,7 +16,6 @@ export const preparationMinutes = {
   minid: 6,
   podman: 2,
   previous: 1,
-  released: 0,
   score: 0,
   services: 1,
   templates: 0,
@@ -47,7 +46,7 @@ export type Project =
 /** A suite is a group of checks outside of `npm test`, which CI runs or leaves out as a whole. */
 export interface Suite {
   readonly name: string
-  /** The estimated duration on two cores, without preparations. */
+  /** The estimated duration on two slow cores, without preparations. A run kills the suite at three times this. */
   readonly minutes: number
   /** Every run of CI includes this suite. The others run in sweeps, or by name. */
   readonly required?: true

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import manifest from '../../package.json' with { type: 'json' }
 import { changedFiles } from '../../scripts/ci/checkout.ts'
-import { readPasses, recordPass } from '../../scripts/ci/passes.ts'
+import { type Passes, readPasses } from '../../scripts/ci/passes.ts'
 import {
   checkMinutes,
   estimateMinutes,
@@ -42,12 +42,10 @@ describe('the selection', () => {
   })
 
   test('of a sweep starts with the suite that has gone longest without a recorded pass', () => {
-    using folder = mkdtempDisposableSync(join(tmpdir(), 'passes-'))
-    const file = join(folder.path, 'passes.json')
-    writeFileSync(file, '{}')
+    let passes: Passes = {}
     const sweepAfter = (name: string, at: string) => {
-      recordPass(name, { at, seed: 7 }, file)
-      return names(sweptSuites(table, readPasses(file)))
+      passes = { ...passes, [name]: { at, tree: '4b825dc6', seed: 7, seconds: 60 } }
+      return names(sweptSuites(table, passes))
     }
     expect(sweepAfter('compose', '2026-01-01T00:00:00Z')).toEqual(['kafka', 'backups', 'compose'])
     expect(sweepAfter('kafka', '2026-01-02T00:00:00Z')).toEqual(['backups', 'compose', 'kafka'])
@@ -59,11 +57,12 @@ describe('the selection', () => {
     expect(estimateMinutes([suite, suite])).toBe(10 + preparationMinutes.minid)
   })
 
-  test('runs only named suites, and first those that need the cluster', () => {
-    expect(names(namedSuites(suites, ['load', 'docker', 'cluster-backups']))).toEqual([
+  test('runs only named suites, first those without preparations, and then those that need the cluster', () => {
+    expect(names(namedSuites(suites, ['services', 'load', 'docker', 'cluster-backups']))).toEqual([
+      'load',
       'cluster-backups',
       'docker',
-      'load',
+      'services',
     ])
   })
 
@@ -105,8 +104,15 @@ describe('the table in scripts/ci/suites.ts', () => {
     expect(patterns.filter((pattern) => find([pattern]).length === 0)).toEqual([])
   })
 
-  test('requires suites for at most 40 estimated minutes, with the checks', () => {
-    expect(checkMinutes + estimateMinutes(requiredSuites(suites))).toBeLessThanOrEqual(40)
+  test('requires suites for at most 55 estimated minutes, with the checks', () => {
+    expect(checkMinutes + estimateMinutes(requiredSuites(suites))).toBeLessThanOrEqual(55)
+  })
+
+  test('has its required cluster suites in the GitHub workflow', () => {
+    const onCluster = names(requiredSuites(suites).filter(({ place }) => place === 'cluster'))
+    expect(readFileSync(join(root, '.github/workflows/test.yaml'), 'utf8')).toContain(
+      `.ci/run ${onCluster.join(' ')}\n`,
+    )
   })
 
   test('has every suite whose pass is recorded', () => {

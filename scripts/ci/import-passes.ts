@@ -1,0 +1,16 @@
+/** import-passes.ts JOURNAL FILE: updates a passes.json with the passes of suites that `.ci/run` has written to its journal. */
+import { readFileSync, writeFileSync } from 'node:fs'
+import { readPasses } from './passes.ts'
+import { suites } from './suites.ts'
+
+const [journal = '', file = ''] = process.argv.slice(2)
+const passes = { ...readPasses(file) }
+for (const line of readFileSync(journal, 'utf8').split('\n')) {
+  const [name = '', result, tree = '', seed, _tests, seconds, at = '', commit] = line.split('\t')
+  if (result !== 'passed' || !suites.some((suite) => suite.name === name)) continue
+  if (at >= (passes[name]?.at ?? ''))
+    passes[name] = { at, tree, commit: commit || undefined, seed: Number(seed), seconds: Number(seconds) }
+}
+// The order lets Git merge the passes of several checkouts.
+const sorted = Object.entries(passes).toSorted(([a], [b]) => a.localeCompare(b, 'en'))
+writeFileSync(file, `${JSON.stringify(Object.fromEntries(sorted), undefined, 2)}\n`)
