@@ -12,7 +12,7 @@ import {
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { beforeEach, expect, onTestFinished, test } from 'vitest'
-import { deleteOwn, restrictToOwner } from './own-files.ts'
+import { deleteOwn, deleteOwnEntry, restrictToOwner } from './own-files.ts'
 
 let directory: string
 
@@ -54,4 +54,26 @@ test('a file becomes private', () => {
   writeFileSync(path, '', { mode: 0o644 })
   expect(restrictToOwner(path)).toBe(true)
   expect(statSync(path).mode & 0o777).toBe(0o600)
+  expect(restrictToOwner(path)).toBe(true)
+})
+
+test('a file or an empty directory stays unless it is recognised', () => {
+  writeFileSync(join(directory, 'file'), '')
+  mkdirSync(join(directory, 'empty'))
+  for (const isOurs of [false, true]) {
+    for (const name of ['empty', 'file']) deleteOwn(join(directory, name), () => isOurs)
+    expect(readdirSync(directory)).toEqual(isOurs ? [] : ['empty', 'file'])
+  }
+})
+
+test('deleting one entry never deletes what is in it or behind it', () => {
+  for (const name of ['empty', 'full']) mkdirSync(join(directory, name))
+  for (const name of ['file', 'full/file']) writeFileSync(join(directory, name), '')
+  symlinkSync(join(directory, 'full'), join(directory, 'link'))
+  for (const name of ['empty', 'full', 'file', 'link', 'missing']) deleteOwnEntry(join(directory, name))
+  expect(readdirSync(directory, { recursive: true })).toEqual(['full', 'full/file'])
+})
+
+test.each([deleteOwn, deleteOwnEntry])('an unexpected error of the system is not hidden (%#)', (remove) => {
+  expect(() => remove(`${directory}/.`)).toThrow('EINVAL')
 })

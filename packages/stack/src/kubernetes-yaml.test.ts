@@ -29,5 +29,5 @@ test.each([
 test('objects are read as by kubectl, which takes times and dates as text', () => {
   const text = '---\n# nothing\n---\nmode: 0400\nat: 12:30\nday: 2026-01-01\non: yes\ntext: "yes"\n'
   expect(parseKubernetesYaml(text)).toEqual([{ mode: 256, at: '12:30', day: '2026-01-01', true: true, text: 'yes' }])
-  expect(() => parseKubernetesYaml('a: [')).toThrow()
+  expect(() => parseKubernetesYaml('a: [')).toThrow('end with a ]')
 })

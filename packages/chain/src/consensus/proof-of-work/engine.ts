@@ -212,8 +212,8 @@ function retarget(difficulty: bigint, gapMs: bigint, blockTimeMs: bigint): bigin
   const factor =
     65_536n +
     ((cubic.linear * fraction + cubic.square * fraction ** 2n + cubic.cube * fraction ** 3n + 2n ** 47n) >> 48n)
-  const scaled = difficulty * factor
-  const next = whole >= 0n ? scaled << whole : scaled >> -whole
+  // A negative count shifts a bigint to the right.
+  const next = (difficulty * factor) << whole
   // Rounding up lets even the smallest difficulty rise.
   return exponent > 0n ? (next + 65_535n) >> 16n : next >> 16n
 }

@@ -1,9 +1,10 @@
-import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, globSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
+import { standInProgram } from '../../../testing/stored-home.ts'
 import { dataDirectoryOf, ensureHome, homeAt } from '../../files/home.ts'
-import { recordContainer } from '../../state/container-records.ts'
+import { recordContainer, sharedDirectoryOf } from '../../state/container-records.ts'
 import { claimVolumes } from '../../state/volumes.ts'
 import { deleteVolumes } from './delete-volumes.ts'
 
@@ -43,4 +44,28 @@ test("a program's own volume.json is data, not the record of a volume", () => {
   writeFileSync(join(directory, 'volume.json'), '{"traded": 12}')
   deleteVolumes(home, id)
   expect(existsSync(directory)).toBe(false)
+})
+
+test('only the logs and the last vote of its own replicas go with the data', () => {
+  const { home } = homeWithData()
+  const others = ['db-0.log.saved', 'db-01.log', 'old-db-0.log']
+  for (const name of ['db-0.log', 'db-0.log.12', 'db-0.log.1.2.times', 'db-0.log.copy', ...others])
+    writeFileSync(join(home.logs, name), '')
+  for (const name of ['db-0.vote', 'node-0.vote']) writeFileSync(join(home.volumes, name), '')
+  deleteVolumes(home, id)
+  expect([home.logs, home.volumes].map((cwd) => globSync('*', { cwd }).sort())).toEqual([others, ['node-0.vote']])
+})
+
+test.each([true, false])('a shared volume stays while another container uses it: %s', (isUsed) => {
+  const { home } = homeWithData()
+  const directory = sharedDirectoryOf(home, 'files')
+  claimVolumes(home, id, [directory])
+  recordContainer(directory, { runtime: 'docker', name: 'windlass-files' })
+  const calls = standInProgram(home, 'docker', isUsed ? 'echo another' : '')
+  deleteVolumes(home, id)
+  expect(existsSync(directory)).toBe(isUsed)
+  expect(calls()).toEqual([
+    'ps --all --quiet --filter volume=windlass-files',
+    ...(isUsed ? [] : ['volume rm --force windlass-files']),
+  ])
 })

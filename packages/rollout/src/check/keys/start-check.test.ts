@@ -173,3 +173,36 @@ test('health notes a stop that another tool has ended', async () => {
   chain.simulation.world.startStopped('sim/a', [0])
   expect((await healthOf(chain.changeContext)).notes.join()).toContain('another tool has started it')
 })
+
+test.each([
+  ['a-0', false, ['no']],
+  ['a-0', true, ['yes']],
+  ['sentry-0', true, []],
+  ['unknown-0', true, []],
+])('at boot, %s (spare: %s) gets the answers %j', async (replica, hasSpare, states) => {
+  const chain = await running({ sentrySyncMs: 1, hasVoteFile: true })
+  chain.crash()
+  const start = { replica, endedAtMs: chain.simulation.clock.nowMs(), isAtBoot: true }
+  chain.setSpare(hasSpare)
+  await passBlocks(chain, 5)
+  const answers = await Array.fromAsync(checkStart(chain.changeContext, start))
+  expect(answers.map(({ state }) => state)).toEqual(states)
+})
+
+test.each([
+  [1_000, ['yes']],
+  [20_000, ['unknown', 'yes']],
+  [40_000, ['unknown', 'unknown']],
+])('a network that comes up %i ms after the boot gives the answers %j', async (ms, states) => {
+  const chain = await running({ hasVoteFile: true })
+  const { clock, signal } = chain.changeContext
+  chain.crash()
+  const start = { replica: 'a-0', endedAtMs: clock.nowMs(), isAtBoot: true }
+  chain.setSpare(true)
+  await passBlocks(chain, 5)
+  Object.assign(chain.faults, { first: 'refuses', second: 'refuses' })
+  const answers = Array.fromAsync(checkStart(chain.changeContext, start))
+  await clock.sleep({ ms, signal })
+  delete chain.faults['first']
+  expect((await answers).map(({ state }) => state)).toEqual(states)
+})

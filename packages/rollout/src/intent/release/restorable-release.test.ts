@@ -181,6 +181,11 @@ test('nodes with the same new rules count together, and the chain keeps the rule
   expect(mended.kept).toEqual([{ component: 'node', fromHeight: 50, release: 3 }])
 })
 
+test('half of the nodes are no majority for new rules', async () => {
+  const { kept } = await standingWhere({ upgradeHeights: [[], [50]], nodesRun: [2, 2, 1, 1] })
+  expect(kept).toEqual([])
+})
+
 test('nodes of a release that reverted a rule change do not count for it', async () => {
   const { kept } = await standingWhere({ upgradeHeights: [[], [50], []], nodesRun: [3, 3, 2, 1] })
   expect(kept).toEqual([])
