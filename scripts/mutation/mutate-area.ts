@@ -40,11 +40,16 @@ const settings = {
   disableTypeChecks: false,
   concurrency: 1,
   dryRunTimeoutMinutes: 20,
-  timeoutMS: 60_000,
+  // A timeout counts as a kill, so a busy machine must not cause one.
+  timeoutMS: 180_000,
   reporters: ['json', 'progress-append-only'],
   jsonReporter: { fileName: 'mutants.json' },
 }
-writeFileSync(settings.vitest.configFile, `export default ${JSON.stringify({ cacheDir: '.vite', test })}`)
+writeFileSync(
+  settings.vitest.configFile,
+  `import { FastestFirst } from './scripts/mutation/fastest-first.ts'
+export default { cacheDir: '.vite', test: { ...${JSON.stringify(test)}, sequence: { sequencer: FastestFirst } } }`,
+)
 writeFileSync('stryker.config.json', JSON.stringify(settings))
 execFileSync(process.execPath, [`${stryker}/.bin/stryker`, 'run'], { stdio: ['ignore', process.stderr, 'inherit'] })
 

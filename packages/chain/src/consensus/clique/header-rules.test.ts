@@ -193,5 +193,7 @@ test.each([
 
 test('a checkpoint leaves no votes', () => {
   const votes = [{ signer: 'A', height: 3, candidate: 'C', authorize: true }]
-  expect(applyHeader({ signers: ['A', 'B'], recents: new Map(), votes }, { number: 4, signer: 'B' }, 4).votes).toEqual([])
+  expect(applyHeader({ signers: ['A', 'B'], recents: new Map(), votes }, { number: 4, signer: 'B' }, 4).votes).toEqual(
+    [],
+  )
 })

@@ -13,7 +13,10 @@ test('a seal needs a difficulty, and only a wrong proof counts as forged', () =>
   expect(check({ extraData: new Uint8Array(32) })).toBeUndefined()
   expect(check({ difficulty: 0n })).toEqual({ reason: 'difficulty', detail: 'difficulty is zero' })
   expect(check({ mixHash: new Uint8Array(32).fill(1) })).toMatchObject({ isForged: true })
-  expect(check({ difficulty: 2n ** 248n })).toMatchObject({ isForged: true, detail: expect.stringMatching(/ 0x0{62}ff /) })
+  expect(check({ difficulty: 2n ** 248n })).toMatchObject({
+    isForged: true,
+    detail: expect.stringMatching(/ 0x0{62}ff /),
+  })
   expect(maxHash(1n).toString(16)).toBe('f'.repeat(64))
 })
 
@@ -35,5 +38,12 @@ test('genesis funds the development accounts, unless `alloc` sets their balance'
 test('the difficulty is exactly that of the released versions', () => {
   const rules = testRules({ blockTimeSeconds: 2 })
   const after = (timestamp: bigint) => nextDifficulty(rules, { number: 2n, difficulty: 1_000_000_007n, timestamp }, 0n)
-  expect([0n, 1n, 2n, 3n, 7n, 20n].map(after)).toEqual([1_029_373_177n,1_014_587_410n,1_000_000_007n,985_702_521n,930_450_445n,771_087_651n])
+  expect([0n, 1n, 2n, 3n, 7n, 20n].map(after)).toEqual([
+    1_029_373_177n,
+    1_014_587_410n,
+    1_000_000_007n,
+    985_702_521n,
+    930_450_445n,
+    771_087_651n,
+  ])
 })

@@ -29,11 +29,11 @@ test('a start that needs no answer, or has a part of one, is not refused', () =>
 /** Reports on a deploy of two replicas, of which these run. */
 function reportOf(starts: readonly KeyStart[], running: readonly string[] = []) {
   const addresses = ['a-0', 'a-1'].map((name) => ({ kind: 'replica', name }))
-  const holder = { id: 'sim/a', resource: 'sim/a', name: 'a', keys: [], addresses } as unknown as Holder
+  const holder = { id: 'sim/a', resource: 'sim/a', name: 'a', keys: [], inputs: [], addresses } as unknown as Holder
   const replicas = running.map((name) => ({ name, restarts: 0, readiness: { condition: { kind: 'ready' } } }))
   const plan = { operations: [{ kind: 'apply', resource: 'sim/a' }], rendered: { resources: [], workloads: [] } }
   const situation = { present: [], observation: { resources: [{ id: 'sim/a', replicas }] } }
-  return reportOfStarts({ plan, situation } as unknown as ChangeFacts, holder, starts)
+  return reportOfStarts({ plan, situation, changeContext: { target: {} } } as unknown as ChangeFacts, holder, starts)
 }
 
 test('an answer clears a replica that does not run, and its holder only if nothing of it runs or is unchecked', () => {
