@@ -55,6 +55,20 @@ describe('a detector that requires API keys', () => {
     expect(await models()).toEqual([['model-000001', true]])
   })
 
+  test('imports past cases once, and none of a file with an unknown one', async () => {
+    const [hash, unknown] = ['c', 'd'].map((digit) => `0x${digit.repeat(64)}`)
+    const [payer, thief] = ['a', 'b'].map((digit) => `0x${digit.repeat(40)}`)
+    place.write(
+      'frauds.csv',
+      `hash,time,from,to,asset,token_value\n${hash},2026-03-01 10:15:00,${payer},${thief},USDC,9500`,
+    )
+    expect((await asked('labels', 'import', 'frauds.csv', '--label', 'attack')).stdout).toContain('1 added')
+    expect((await asked('labels', 'import', 'frauds.csv', '--label', 'attack')).stdout).toContain('1 unchanged')
+    place.write('hashes.csv', `hash,label\n${hash},benign\n${unknown},attack`)
+    expect((await ask('labels', 'import', 'hashes.csv')).stderr).toContain(`${unknown} was not scored`)
+    expect((await asked('labels', 'list')).stdout).toContain(`Payments from and to ${thief}`)
+  })
+
   test('suggests transactions, and learns what they are', async () => {
     const suggestions = async (): Promise<readonly { readonly hash: string }[]> =>
       JSON.parse((await asked('labels', 'suggest', '--json')).stdout).transactions
@@ -72,7 +86,7 @@ describe('a detector that requires API keys', () => {
       '--expires',
       '30',
     )
-    expect(added.stdout).toMatch(/raise no .* alerts|ordinary transaction/)
+    expect(added.stdout).toMatch(/raise no .* alerts|ordinary transaction|No rule reports a loss/)
     expect((await asked('labels', 'list')).stdout).toMatch(
       new RegExp(`^${hash} +benign +\\S+Z +\\S+Z +accounts.* payroll$`, 'm'),
     )

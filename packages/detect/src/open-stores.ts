@@ -8,6 +8,8 @@ import type { ConsumerReports } from './store/redis/consumer-reports.ts'
 import type { RedisState } from './store/redis/redis-connection.ts'
 import type { SharedCache } from './store/redis/shared-cache.ts'
 import { keepAcrossRestarts } from './store/saved-anomalies.ts'
+import type { Anomaly } from './store/scored-transaction.ts'
+import { seriousBounds, WithSeriousAlerts } from './store/serious-alerts.ts'
 import { type SnapshotStore, snapshotFiles } from './store/snapshot-store.ts'
 
 const hourSeconds = 60 * 60
@@ -22,7 +24,7 @@ export interface OpenStoresOptions {
 /** The stores of a detector. */
 interface Stores extends AsyncDisposable {
   readonly anomalies: AnomalyStore
-  /** Lets the alerts of monitors survive a crash. With Redis they do so anyway. */
+  /** Lets serious alerts and those of monitors survive a crash. With Redis they do so anyway. */
   readonly saveMatches?: () => Promise<void>
   /** History snapshots by kind of source. Those of topics are in Redis, if any, for other consumers to continue from. */
   readonly snapshots: { readonly kafka: SnapshotStore; readonly node: SnapshotStore; readonly blocks?: undefined }
@@ -41,18 +43,30 @@ interface Stores extends AsyncDisposable {
 export async function openStores({ config, logger, now, onEvicted }: OpenStoresOptions): Promise<Stores> {
   const { name, dataDir, redis } = config
   const bounds = { maxSize: config.buffer.maxSize, ttlMs: config.buffer.ttlSeconds * 1000, now, onEvicted }
+  const ofSerious = { ...seriousBounds, now }
   const files = snapshotFiles({ directory: join(dataDir, 'history') })
   if (redis === undefined) {
     const labels = await LabelStore.open({ directory: dataDir, now, logger })
-    const anomalies = new AnomalyBuffer(bounds)
-    const kept = await keepAcrossRestarts(anomalies, join(dataDir, 'history'), logger)
+    const recent = new AnomalyBuffer(bounds)
+    const [own, others] = [new AnomalyBuffer(ofSerious), new AnomalyBuffer(ofSerious)]
+    const keep = (store: AnomalyStore, file: string, survivesCrash: (anomaly: Anomaly) => boolean) =>
+      keepAcrossRestarts(store, { path: join(dataDir, 'history', file), survivesCrash, logger })
+    const kept = [
+      await keep(recent, 'alerts.json', ({ isLive }) => isLive === true),
+      await keep(own, 'serious-own-alerts.json', () => true),
+      await keep(others, 'serious-alerts.json', () => true),
+    ]
     return {
-      anomalies,
-      saveMatches: kept.saveMatches,
+      anomalies: new WithSeriousAlerts(recent, own, others),
+      async saveMatches() {
+        for (const list of kept) await list.saveMatches()
+      },
       snapshots: { kafka: files, node: files },
       labels,
       redisState: () => undefined,
-      [Symbol.asyncDispose]: () => kept[Symbol.asyncDispose](),
+      async [Symbol.asyncDispose]() {
+        for (const list of kept) await list[Symbol.asyncDispose]()
+      },
     }
   }
   // Import lazily: the Redis client is not always needed.
@@ -70,7 +84,11 @@ export async function openStores({ config, logger, now, onEvicted }: OpenStoresO
     onRecovery: () => logger.info('Redis answers'),
   })
   return {
-    anomalies: new RedisAnomalies({ ...bounds, connection }),
+    anomalies: new WithSeriousAlerts(
+      new RedisAnomalies({ ...bounds, connection }),
+      new RedisAnomalies({ ...ofSerious, connection, list: 'serious-own' }),
+      new RedisAnomalies({ ...ofSerious, connection, list: 'serious' }),
+    ),
     snapshots: { kafka: redisSnapshots(connection, files), node: files },
     labels: await LabelStore.open({ directory: dataDir, shared: redisLabels(connection), now, logger }),
     predictions: redisCache(connection, 'predictions', 2 * hourSeconds),

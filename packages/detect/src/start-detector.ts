@@ -183,7 +183,7 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
     createAnalysis,
     async beforeCommit() {
       await scoreLog?.flush()
-      if (sight !== undefined) await stores.saveMatches?.()
+      await stores.saveMatches?.()
     },
     metrics,
     logger,

@@ -75,6 +75,8 @@ const monitorStatusSchema = z.object({
   /** The chain in words. */
   chain: z.string().optional(),
   hasCode: z.boolean().optional(),
+  /** The controls that a monitor with only an address has recognised, in words. */
+  controls: z.array(z.string()).optional(),
   /** The coins and tokens of the address in words, at most ten minutes old. */
   balances: z.array(z.string()).optional(),
   /** How often its event matched in the latest blocks, also before the detector started. */

@@ -52,3 +52,14 @@ test.each([
   expect(detector).toMatchObject({ transactionsScored: 7, alerts: [] })
   expect(detector?.alertsProblem).toEqual(why)
 })
+
+test('older serious alerts follow the recent ones, each once', async () => {
+  const alert = (hash: string) => ({ hash, severity: 'high', score: 1, from: '', to: null, value: '0', scoredAtMs: 1 })
+  const reader = new DetectorReader(async (_, { path }) => {
+    const hashes = path.endsWith('list=serious') ? ['0x2', '0x1'] : ['0x3', '0x2']
+    if (path.includes('anomalies')) return { total: 2, anomalies: hashes.map(alert) }
+    return { model: null, sources: [], transactionsScored: 7, anomalies: 0, labels: [] }
+  })
+  const [detector] = await reader.read(release, new AbortController().signal)
+  expect(detector?.alerts.map(({ hash }) => hash)).toEqual(['0x3', '0x2', '0x1'])
+})

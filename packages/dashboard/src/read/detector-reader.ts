@@ -76,9 +76,7 @@ export class DetectorReader {
     try {
       const { model, sources, transactionsScored } = streamStatusSchema.parse(await get(streamStatusPath))
       const [found, labels] = await Promise.all([
-        get(`/api/v1/anomalies?limit=${shownAlerts}`)
-          .then((body) => ({ ...alertsSchema.parse(body), problem: undefined }))
-          .catch(noneRead),
+        readAlerts(get).catch(noneRead),
         // Alerts contain their labels. Earlier versions list all labels instead, whatever the limit.
         get('/api/v1/labels?limit=1').then(labelsSchema.parse, () => ({ labels: [] })),
       ])
@@ -110,6 +108,15 @@ export class DetectorReader {
       return { ...(last?.answer ?? { component, alertsPerDay, ...nothing }), silence: describeError(error).message }
     }
   }
+}
+
+/** Reads the recent alerts, and then the older serious ones. Up to 0.4.0, a detector returns the recent ones for both. */
+async function readAlerts(get: (path: string) => Promise<unknown>) {
+  const read = (query: string) => get(`/api/v1/anomalies?limit=${shownAlerts}${query}`).then(alertsSchema.parse)
+  const [recent, serious] = await Promise.all([read(''), read('&list=serious')])
+  const hashes = new Set(recent.anomalies.map(({ hash }) => hash))
+  const anomalies = [...recent.anomalies, ...serious.anomalies.filter(({ hash }) => !hashes.has(hash))]
+  return { total: Math.max(recent.total, anomalies.length), anomalies, problem: undefined }
 }
 
 function ratesAfter(

@@ -24,7 +24,7 @@ const initialStatuses = [200, 500, 503]
 export interface AddRoutesOptions {
   readonly app: ServerApp
   readonly detector: Detector
-  readonly config: Pick<DetectorConfig, 'role' | 'monitors'>
+  readonly config: Pick<DetectorConfig, 'role' | 'monitors' | 'ownAddresses'>
   readonly metrics: DetectorMetrics
   readonly predictions: PredictionCache
   readonly labels: LabelStore
@@ -67,7 +67,7 @@ export function addRoutes(options: AddRoutesOptions): void {
   addAnomalyRoutes(app, { anomalies, labels, find }, config.monitors?.map(({ name }) => name) ?? [])
   addUndoneBlocksRoute(app, scorer.droppedBlocks)
   addModelRoutes(app, model, now)
-  addLabelRoutes(app, { anomalies, labels, find }, { apiKeys, now })
+  addLabelRoutes(app, { anomalies, labels, find }, { apiKeys, ownAddresses: config.ownAddresses, now })
   addTestAlertRoute(app, { monitors: config.monitors ?? [], anomalies, webhooks, now })
   addAlertStreamRoute(app, anomalies, options.signal)
 }

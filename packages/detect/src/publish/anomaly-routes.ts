@@ -68,6 +68,10 @@ const querySchema = z.object({
   address: addressSchema.optional().describe('Only the alerts in which this address has any role'),
   since: timeSchema.optional().describe('Only the alerts of blocks from this time on: ISO 8601 or Unix seconds'),
   until: timeSchema.optional().describe('Only the alerts of blocks before this time'),
+  list: z
+    .enum(['recent', 'serious'])
+    .default('recent')
+    .describe('`serious` lists the high and critical alerts of a week'),
   order: z.enum(['own-first', 'newest']).default('own-first'),
   limit: z.coerce.number().int().min(1).max(1000).default(100),
   skip: z.coerce.number().int().min(0).default(0),
@@ -101,11 +105,13 @@ const searchPageSize = 1_000
 async function listPage(store: AnomalyStore, query: Query): Promise<AnomalyPage> {
   const { monitor, address, since, until, severity, order, limit, skip } = query
   const ownFirst = order === 'own-first' || monitor !== undefined
-  if ((monitor ?? address ?? since ?? until) === undefined) return store.list({ severity, limit, skip, ownFirst })
+  const isSerious = query.list === 'serious'
+  if ((monitor ?? address ?? since ?? until) === undefined)
+    return store.list({ severity, limit, skip, ownFirst, isSerious })
   // An alert that arrives between two pages moves another onto both.
   const found = new Map<string, Anomaly>()
   for (let searched = 0; ; searched += searchPageSize) {
-    const { anomalies } = await store.list({ severity, ownFirst, limit: searchPageSize, skip: searched })
+    const { anomalies } = await store.list({ severity, ownFirst, isSerious, limit: searchPageSize, skip: searched })
     for (const one of anomalies) if (meets(one, query)) found.set(one.transaction.hash, one)
     // The alerts of monitors are about the user's own addresses, so the search for them ends at the first other.
     if (anomalies.length === 0 || (monitor !== undefined && anomalies.at(-1)?.own === undefined))

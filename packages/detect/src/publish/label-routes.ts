@@ -2,8 +2,17 @@ import { CodedError } from '@windlass/errors/coded-error'
 import type { ApiKey } from '@windlass/service/api-keys'
 import { z } from 'zod'
 import { lessonsOf } from '../analyse/lessons.ts'
+import type { NamedAddress } from '../analyse/own-addresses.ts'
 import { hashSchema } from '../read/transactions/hex.ts'
-import { labelRequestSchema, labelSchema, labelsSchema, suggestionsSchema } from '../store/label.ts'
+import {
+  importedSchema,
+  importRequestSchema,
+  type Label,
+  labelRequestSchema,
+  labelSchema,
+  labelsSchema,
+  suggestionsSchema,
+} from '../store/label.ts'
 import { jsonOf } from '../store/scored-transaction.ts'
 import { suggestLabels } from '../store/suggest-labels.ts'
 import type { ScoredStores } from './anomaly-routes.ts'
@@ -21,6 +30,10 @@ const labelled = route('labeller', 'Labels a transaction as an attack or benign'
   body: labelRequestSchema,
   answer: labelSchema,
 })
+const imported = route('labeller', 'Labels past cases: all of them, or none', {
+  body: importRequestSchema,
+  answer: importedSchema,
+})
 const removed = route('labeller', 'Removes a label, and what was learned from it', { params, answer: labelSchema })
 const listed = route('reader', 'Lists the latest labels', { query: pageQuery, answer: labelsSchema })
 const suggested = route('reader', 'Suggests which transactions to label next', {
@@ -28,12 +41,25 @@ const suggested = route('reader', 'Suggests which transactions to label next', {
   answer: suggestionsSchema,
 })
 
+interface LabelRoutesOptions {
+  readonly apiKeys: readonly ApiKey[]
+  readonly ownAddresses: readonly NamedAddress[] | undefined
+  readonly now: () => number
+}
+
 /** Adds the routes that store, list and suggest labels. */
 export function addLabelRoutes(
   app: ServerApp,
   { anomalies, labels, find }: ScoredStores,
-  { apiKeys, now }: { readonly apiKeys: readonly ApiKey[]; readonly now: () => number },
+  { apiKeys, ownAddresses = [], now }: LabelRoutesOptions,
 ): void {
+  const own = ownAddresses.map(({ address }) => address.toLowerCase())
+  const authorOf = (author: string | undefined, headers: Readonly<Record<string, unknown>>) => {
+    const { 'x-api-key': sent, authorization } = headers
+    const key = apiKeys.find(({ key }) => sent === key || String(authorization).endsWith(` ${key}`))?.name
+    return [author, key && `key ${key}`].filter((name) => name !== undefined).join(', ') || undefined
+  }
+
   app.post('/api/v1/labels', labelled, async (request) => {
     const { author, ...label } = parseRequest(labelRequestSchema, request.body)
     if (label.expiresAtMs !== undefined && label.expiresAtMs <= now())
@@ -43,10 +69,29 @@ export function addLabelRoutes(
       throw new CodedError('DETECT_TRANSACTION_UNKNOWN', `${label.hash} was not scored recently`, {
         hint: 'Label a transaction that is listed, or keep scores for longer with scoreLogDays.',
       })
-    const { 'x-api-key': sent, authorization } = request.headers
-    const key = apiKeys.find(({ key }) => sent === key || authorization?.endsWith(` ${key}`))?.name
-    const names = [author, key && `key ${key}`].filter((name) => name !== undefined)
-    return labels.set({ ...label, author: names.join(', ') || undefined, transaction })
+    return labels.set({ ...label, author: authorOf(author, request.headers), transaction })
+  })
+
+  app.post('/api/v1/labels/import', imported, async ({ body, headers }) => {
+    const { cases, note, author } = parseRequest(importRequestSchema, body)
+    await labels.exchange()
+    const changed: Omit<Label, 'labelledAtMs'>[] = []
+    for (const { hash, label, transaction: given } of cases) {
+      const stored = labels.get(hash)
+      if (stored?.label === label) continue
+      const transaction = given ?? stored?.transaction ?? (await find(hash))
+      if (transaction === undefined)
+        throw new CodedError('DETECT_TRANSACTION_UNKNOWN', `no label was imported: ${hash} was not scored recently`, {
+          hint: 'Import an export that has the time, sender, recipient and amount of each case.',
+        })
+      changed.push({ hash, label, note, author: authorOf(author, headers), transaction })
+    }
+    const replaced = changed.filter(({ hash }) => labels.get(hash) !== undefined).length
+    // A model is trained on the earlier labels, and compared on the later ones.
+    await labels.setAll(
+      changed.sort((one, other) => Number(one.transaction.timestamp) - Number(other.transaction.timestamp)),
+    )
+    return { added: changed.length - replaced, replaced, unchanged: cases.length - changed.length }
   })
 
   app.get('/api/v1/labels', listed, async ({ query }) => {
@@ -55,7 +100,7 @@ export function addLabelRoutes(
     const all = labels.list()
     const end = Math.max(0, all.length - skip)
     const page = all.slice(Math.max(0, end - limit), end)
-    const lessons = lessonsOf(page, all)
+    const lessons = lessonsOf(page, all, own)
     return { total: all.length, labels: page.map((label, index) => ({ ...label, lesson: lessons[index]?.text })) }
   })
 

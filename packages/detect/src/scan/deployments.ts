@@ -62,7 +62,7 @@ export class Deployments {
       if (isActive || Number(block.number) >= height) this.#pending.delete(address)
     }
     const readings = blockSubject.readings ?? noReadings()
-    const unread = new Set([...readings.unread, ...waiting.map(readingKey)])
+    const unread = new Set([...readings.unread, ...waiting.map((watch) => readingKey(watch))])
     return { ...sourced, blockSubject: { ...blockSubject, readings: { ...readings, unread } } }
   }
 

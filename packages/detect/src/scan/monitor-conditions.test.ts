@@ -218,3 +218,33 @@ test("only Safe's published contracts and the listed ones count as a batch", asy
   expect(await alertsFor(stranger('c'), [stranger('C')])).toEqual([])
   expect(await alertsFor('0x40a2accbd92bca938b02010e17a5b8929b49130d')).toEqual([])
 })
+
+test('a change in percent can be limited to one direction', async () => {
+  const blocksOf = async (monitor: Partial<Monitor>) =>
+    (await alertsOn(answering(100, 120, 119, 90, 130), monitor)).map(({ blockNumber }) => blockNumber)
+  expect(await blocksOf({ view, when: { result: { changePercent: 10, direction: 'down' } } })).toEqual(['103'])
+  expect(await blocksOf({ balance: { changePercent: 10, direction: 'up' } })).toEqual(['101', '104'])
+  const alone = { below: 5, direction: 'down' } as const
+  for (const monitor of [{ balance: alone }, { view, when: { result: alone } }])
+    await expect(blocksOf(monitor)).rejects.toThrow('`direction` needs `changePercent`')
+})
+
+test('an owner that changes in a block without a sign of it is reported at the next call, which is not blamed', async () => {
+  const chain = answering(1, 1, 2, 2)
+  chain.mine({ to: shop })
+  expect(await alertsOn(chain, {})).toMatchObject([
+    {
+      blockNumber: '104',
+      isBlock: true,
+      explanation: expect.stringMatching(/owner from 0x0+1 to 0x0+2 after block 101/),
+    },
+  ])
+})
+
+test('a new owner that a known event names is one match', async () => {
+  const chain = answering(1)
+  chain.fault = answering(1, 2).fault
+  const topics = [Hash.keccak256(Hex.fromString('SetOwner(address)')), `0x${word('0x2')}`]
+  chain.mine({ to: shop }, { address: shop, topics, data: '0x' })
+  expect(await alertsOn(chain, {})).toMatchObject([{ matches: [{ signature: 'SetOwner(address)' }] }])
+})

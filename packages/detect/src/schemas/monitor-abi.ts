@@ -242,6 +242,11 @@ function argumentsProblem(
   }
 }
 
+export const directionAlone = {
+  message: '`direction` needs `changePercent`',
+  hint: 'Add `changePercent`, or remove `direction`.',
+}
+
 function conditionProblem({ when = {} }: Monitor, watched: Watched): MonitorProblem | undefined {
   const types = new Map(fieldsOf(comparedParameters(watched)).map(({ name, type }) => [name, type]))
   if (watched.kind !== 'view') types.set('tx.from', 'address').set('tx.value', 'uint256')
@@ -257,7 +262,8 @@ function conditionProblem({ when = {} }: Monitor, watched: Watched): MonitorProb
       }
     if (Object.keys(comparison).length === 0)
       return { path, message: 'compares nothing', hint: 'Add `is`, `isNot`, `above` or `below`.' }
-    const { changePercent, ...values } = comparison
+    const { changePercent, direction, ...values } = comparison
+    if (direction !== undefined && changePercent === undefined) return { path, ...directionAlone }
     if (changePercent !== undefined && watched.kind !== 'view')
       return { path, message: '`changePercent` needs a `view` or a `balance`', hint: 'Use `above` or `below`.' }
     if ((values.above ?? values.below ?? changePercent) !== undefined && !/^u?int\d*$/.test(type))

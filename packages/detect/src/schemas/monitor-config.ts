@@ -20,6 +20,7 @@ const comparisonSchema = z.strictObject({
     .max(1e9)
     .optional()
     .describe('A rise or fall by at least this percentage since the previous reading'),
+  direction: z.enum(['up', 'down']).optional().describe('Limits `changePercent` to a rise or to a fall'),
 })
 
 const addressHint = 'an address: 0x and 40 hex digits'
@@ -63,7 +64,7 @@ export const monitorSchema = z.strictObject({
     .optional()
     .describe('Comparisons that must all hold, by parameter, `result` of a view, `caller`, `tx.from` or `tx.value`'),
   balance: comparisonSchema
-    .pick({ below: true, above: true, changePercent: true })
+    .pick({ below: true, above: true, changePercent: true, direction: true })
     .extend({ token: watchedAddressSchema.optional().describe('An ERC-20 token instead of the coin') })
     .optional()
     .describe('Condition on the balance of the address, in the smallest units'),

@@ -1,4 +1,11 @@
-import { abiItemsOf, type MonitorProblem, resolveMonitor, valueAs, type Watched } from './monitor-abi.ts'
+import {
+  abiItemsOf,
+  directionAlone,
+  type MonitorProblem,
+  resolveMonitor,
+  valueAs,
+  type Watched,
+} from './monitor-abi.ts'
 import { type Monitor, watchesAllFailures, watchesWholeAbi } from './monitor-config.ts'
 
 /** Each pair of an address and an event or function is compared with every transaction. */
@@ -79,6 +86,7 @@ function exclusionProblem(monitor: Monitor): MonitorProblem | undefined {
 
 function balanceProblem({ balance }: Monitor): MonitorProblem | undefined {
   if (balance === undefined) return undefined
+  if (balance.direction && balance.changePercent === undefined) return { path: ['balance'], ...directionAlone }
   if ((balance.below ?? balance.above ?? balance.changePercent) === undefined)
     return { path: ['balance'], message: 'compares nothing', hint: 'Add `below`, `above` or `changePercent`.' }
   const wrong = (['below', 'above'] as const).find((key) => valueAs('uint256', balance[key] ?? 0) === undefined)

@@ -36,6 +36,8 @@ export interface AnomalyStore {
     readonly severity?: Severity | undefined
     /** Whether those about the user's own addresses come before all others. */
     readonly ownFirst?: boolean
+    /** Whether to list the serious alerts of a week instead, if the store keeps them. */
+    readonly isSerious?: boolean
     readonly limit: number
     readonly skip: number
   }): Promise<AnomalyPage>

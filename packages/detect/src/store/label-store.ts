@@ -81,14 +81,19 @@ export class LabelStore {
   /** Stores a label, which replaces an earlier one of the transaction. Returns once it is on disk. */
   async set(label: Omit<Label, 'labelledAtMs'>): Promise<Label> {
     const added = { ...label, labelledAtMs: this.#timeOfChange(label.hash) }
-    await this.#add(added)
+    await this.#add([added])
     return added
+  }
+
+  /** Stores the labels of different transactions with one write. */
+  setAll(labels: readonly Omit<Label, 'labelledAtMs'>[]): Promise<void> {
+    return this.#add(labels.map((label) => ({ ...label, labelledAtMs: this.#timeOfChange(label.hash) })))
   }
 
   /** Returns the removed label, if there was one. */
   async remove(hash: string): Promise<Label | undefined> {
     const label = this.get(hash)
-    if (label !== undefined) await this.#add({ hash, removedAtMs: this.#timeOfChange(hash) })
+    if (label !== undefined) await this.#add([{ hash, removedAtMs: this.#timeOfChange(hash) }])
     return label
   }
 
@@ -120,11 +125,11 @@ export class LabelStore {
     }).catch(() => {})
   }
 
-  async #add(entry: Entry): Promise<void> {
+  async #add(entries: readonly Entry[]): Promise<void> {
     await this.#inOrder(async () => {
-      await this.#append([entry])
-      this.#merge(entry)
-      this.#unshared.push(entry)
+      await this.#append(entries)
+      for (const entry of entries) this.#merge(entry)
+      this.#unshared.push(...entries)
     })
     await this.exchange()
   }

@@ -28,3 +28,25 @@ export const labelsSchema = z.object({
 })
 
 export const suggestionsSchema = z.object({ transactions: z.array(scoredTransactionSchema) })
+
+export const maxImportedCases = 5_000
+
+const pastCaseSchema = labelRequestSchema
+  .pick({ hash: true, label: true })
+  .extend({
+    transaction: scoredTransactionSchema.optional().describe('Needed unless the detector has scored it recently'),
+  })
+  .refine(({ hash, transaction }) => hash === (transaction?.hash ?? hash), 'expected a transaction with the same hash')
+
+export type PastCase = z.output<typeof pastCaseSchema>
+
+export const importRequestSchema = labelRequestSchema.pick({ note: true, author: true }).extend({
+  cases: z
+    .array(pastCaseSchema)
+    .min(1)
+    .max(maxImportedCases)
+    .refine((cases) => new Set(cases.map(({ hash }) => hash)).size === cases.length, 'expected each hash only once'),
+})
+
+/** A case is `unchanged` if it already had that label, and `replaced` if it had the other one. */
+export const importedSchema = z.object({ added: z.int(), replaced: z.int(), unchanged: z.int() })

@@ -6,6 +6,11 @@ import { expect, onTestFinished, test } from 'vitest'
 import { anomaly } from '../../testing/anomaly.ts'
 import { AnomalyBuffer } from './anomaly-buffer.ts'
 import { keepAcrossRestarts } from './saved-anomalies.ts'
+import type { Anomaly } from './scored-transaction.ts'
+
+function optionsIn(directory: string, logger: Logger) {
+  return { path: join(directory, 'alerts.json'), survivesCrash: ({ isLive }: Anomaly) => isLive === true, logger }
+}
 
 test('alerts outlive a restart in their order, cleared ones do not, and a damaged file is only logged', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'windlass-alerts-'))
@@ -14,7 +19,7 @@ test('alerts outlive a restart in their order, cleared ones do not, and a damage
   const logger = { warn: (_: object, message: string) => void warnings.push(message) } as Logger
   const inRun = async (work: (buffer: AnomalyBuffer) => Promise<unknown>) => {
     const buffer = new AnomalyBuffer({ maxSize: 10, ttlMs: 100, now: () => 0, onEvicted: () => {} })
-    await using _ = await keepAcrossRestarts(buffer, directory, logger)
+    await using _ = await keepAcrossRestarts(buffer, optionsIn(directory, logger))
     return await work(buffer)
   }
   const listed = () => inRun(async (buffer) => (await buffer.list({ limit: 10, skip: 0 })).anomalies)
@@ -31,7 +36,7 @@ test('the committed alerts of monitors outlive one crash after another', async (
   onTestFinished(() => rmSync(directory, { recursive: true }))
   const start = async () => {
     const buffer = new AnomalyBuffer({ maxSize: 10, ttlMs: 100, now: () => 0, onEvicted: () => {} })
-    return { buffer, kept: await keepAcrossRestarts(buffer, directory, {} as Logger) }
+    return { buffer, kept: await keepAcrossRestarts(buffer, optionsIn(directory, {} as Logger)) }
   }
   const first = await start()
   await first.buffer.add([anomaly(1, 0), { ...anomaly(2, 0), isLive: true }])

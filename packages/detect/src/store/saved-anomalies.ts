@@ -1,5 +1,5 @@
 import { mkdir } from 'node:fs/promises'
-import { join } from 'node:path'
+import { dirname } from 'node:path'
 import { deleteOwn } from '@windlass/data/own-files'
 import type { Logger } from '@windlass/service/logger'
 import { writeAtomically } from '@windlass/service/write-atomically'
@@ -10,8 +10,14 @@ import { type Anomaly, anomalyOf, jsonOf } from './scored-transaction.ts'
 
 const format = 4
 
+interface KeepOptions {
+  readonly path: string
+  readonly survivesCrash: (anomaly: Anomaly) => boolean
+  readonly logger: Logger
+}
+
 interface KeptAnomalies extends AsyncDisposable {
-  /** Saves the alerts of monitors. Their blocks are not read again after a commit, and the watcher may not have them yet. */
+  /** Saves the alerts that must survive a crash. Their blocks are not read again after a commit, and the watcher may not have them yet. */
   readonly saveMatches: () => Promise<void>
 }
 
@@ -21,34 +27,32 @@ interface KeptAnomalies extends AsyncDisposable {
  */
 export async function keepAcrossRestarts(
   store: AnomalyStore,
-  directory: string,
-  logger: Logger,
+  { path, survivesCrash, logger }: KeepOptions,
 ): Promise<KeptAnomalies> {
-  const path = join(directory, 'alerts.json')
   const inOrder = oneByOne()
-  let savedText: string | undefined = ''
+  let written: readonly Anomaly[] | undefined = []
   const load = async () => {
     const content = await readIfPresent(path)
     if (content === undefined) return
     const saved = JSON.parse(new TextDecoder().decode(content))
     if (saved.format === format) await store.add(saved.anomalies.map(anomalyOf))
     // After a crash, the others would come back although they were cleared or their blocks have left the chain.
-    savedText = undefined
+    written = undefined
     await saveMatches()
   }
   const write = async (isKept: (anomaly: Anomaly) => boolean) => {
     const { anomalies } = await store.list({ limit: Number.POSITIVE_INFINITY, skip: 0 })
     const kept = anomalies.filter(isKept).reverse()
+    if (kept.length === written?.length && kept.every((anomaly, index) => anomaly === written?.[index])) return
     const text = kept.length === 0 ? '' : JSON.stringify({ format, anomalies: kept.map(jsonOf) })
-    if (text === savedText) return
-    await mkdir(directory, { recursive: true })
+    await mkdir(dirname(path), { recursive: true })
     if (text === '') deleteOwn(path)
     else await writeAtomically({ path, content: Buffer.from(text) })
-    savedText = text
+    written = kept
   }
   const save = (isKept: (anomaly: Anomaly) => boolean) =>
     inOrder(() => write(isKept)).catch((error) => logger.warn({ err: error, path }, 'cannot save the alerts'))
-  const saveMatches = () => save(({ isLive }) => isLive === true)
+  const saveMatches = () => save(survivesCrash)
   await load().catch((error) => logger.warn({ err: error, path }, 'cannot read the alerts of the last run'))
   return { saveMatches, [Symbol.asyncDispose]: () => save(() => true) }
 }

@@ -45,6 +45,7 @@ export const detectErrors = {
   DETECT_LABELS_UNREADABLE: [
     '`windlass evaluate` was given a table without usable labels or features. Provide a header, a numeric column, and',
     'a label of 0 or 1 for each row; name the label column with `--label`.',
+    '`windlass labels import` needs a hash and a label for each case, and stores nothing if one is invalid.',
   ],
   DETECT_LABEL_UNKNOWN: [
     'The transaction has no label that could be removed, or the label has expired. List the labels to see their',

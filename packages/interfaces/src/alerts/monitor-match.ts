@@ -5,7 +5,7 @@ export const monitorMatchSchema = z.object({
   monitor: z.string(),
   /** The watched address. */
   address: z.string(),
-  /** `event`, `function`, `failed`, `view`, `balance`, `revert`, `silence`, `outflow`, `delegatecall` or `implementation`. */
+  /** `event`, `function`, `failed`, `view`, `balance`, `revert`, `silence`, `outflow`, `delegatecall`, `implementation`, `owner` or `code`. */
   kind: z.string(),
   /** The canonical signature, such as `setFee(uint256)`. */
   signature: z.string().optional(),

@@ -6,6 +6,7 @@ import { CodedError } from '@windlass/errors/coded-error'
 import { isAtLeast } from '@windlass/interfaces/alert-choice'
 import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
 import { type Alert, follow as followAlerts, type Note, type Progress, scan as scanAlerts } from '../library/detect.ts'
+import { columnsOf } from '../load/column-flags.ts'
 import type { DetectorFlags } from '../operate/call-detector.ts'
 import { nodeOfDetector, scannedDetector, withRunningOutputs } from '../operate/scanned-detector.ts'
 import { ScanReporter, scanVerdict } from '../reporters/scan-reporter.ts'
@@ -122,19 +123,12 @@ function monitorAt(address: string): Monitor {
 }
 
 function withFileFlags(input: ScanInput, { chain, unit, column }: ScanFlags): ScanInput {
-  if (input.kind === 'file')
-    return { ...input, chain, unit, columns: column && Object.fromEntries(column.map(mappingIn)) }
+  if (input.kind === 'file') return { ...input, chain, unit, columns: columnsOf(column) }
   if (chain === undefined && unit === undefined && column === undefined) return input
   throw usageError(
     '--column, --chain and --unit describe a file.',
     'Leave them out: a node reports its chain and exact amounts.',
   )
-}
-
-function mappingIn(text: string): [name: string, meaning: string] {
-  const [, name, meaning] = /^(.+)=([^=]+)$/.exec(text) ?? []
-  if (name !== undefined && meaning !== undefined) return [name.trim(), meaning.trim()]
-  throw usageError(`--column ${text} is not NAME=MEANING.`, "Write it as --column 'Booked at=time'.")
 }
 
 function inputOf({ what, last, follow, node }: ScanFlags, directory: string): ScanInput {

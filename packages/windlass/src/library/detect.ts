@@ -31,6 +31,7 @@ export interface Comparison {
   readonly above?: Value | undefined
   readonly below?: Value | undefined
   readonly changePercent?: number | undefined
+  readonly direction?: 'up' | 'down' | undefined
 }
 
 /** A monitor has the fields that it has in a stack file, but takes signatures in the place of an `abi`. */

@@ -20,6 +20,8 @@ export interface DetectorFlags extends RunningFlags {
   readonly keyFile?: string
 }
 
+type DetectorComponent = Extract<Stack['components'][string], { readonly kind: 'detector' }>
+
 /** Sends a request to the detector and returns the checked answer. */
 export type AskDetector = <Schema extends z.ZodType>(
   request: Pick<CallRequest, 'method' | 'path'> & { readonly body?: unknown; readonly answer: Schema },
@@ -42,18 +44,20 @@ const errorSchema = z.object({
 export async function withDetector<Result>(
   flags: DetectorFlags,
   context: CommandContext,
-  task: (ask: AskDetector) => Promise<Result>,
+  task: (ask: AskDetector, settings: DetectorComponent['config'] | undefined) => Promise<Result>,
 ): Promise<Result> {
   await using target = await openRunningTarget(flags, context)
   const stack = await stackOfRunning(flags, target, context)
   const component = detectorOf(stack, flags.component)
   const authorization = await detectorAuthorization(stack, { ...flags, component }, context)
-  return await task(async ({ method, path, body, answer }) => {
+  const ask: AskDetector = async ({ method, path, body, answer }) => {
     const headers = body === undefined ? authorization : { ...authorization, 'content-type': 'application/json' }
     const request =
       body === undefined ? { method, path, headers } : { method, path, headers, body: JSON.stringify(body) }
     return answer.parse(await callDetector({ target, component, signal: context.interruption.drain, request }))
-  })
+  }
+  const detector = stack?.components[component]
+  return await task(ask, detector?.kind === 'detector' ? detector.config : undefined)
 }
 
 /**

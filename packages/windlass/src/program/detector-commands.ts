@@ -29,12 +29,7 @@ function addCanaryCommands(program: Command, run: Run): void {
     .option('--address <address>', 'also monitor this contract; may be repeated', collect)
     .addOption(new Option('--min-severity <severity>', 'leave out the alerts below it').choices(severities))
     .option('--chain <chain>', 'name or ID of the chain of a file that names none (default: Ethereum)')
-    .addOption(
-      new Option('--unit <unit>', "whether a file's amounts are whole tokens or base units such as wei").choices([
-        'whole',
-        'base',
-      ]),
-    )
+    .addOption(unitOption())
     .option('--column <name=meaning>', "what a file's column holds, such as Date=time; may be repeated", collect)
     .option('-f, --file <file>', 'stack file with the monitors (default: windlass.yaml, if there is one)')
     .option('--env <name>', 'environment of that stack file')
@@ -92,6 +87,22 @@ function addLabelCommands(labels: Command, run: Run): void {
     .description('label a transaction')
     .action(run(async () => (await load()).addLabel))
 
+  asking(labels.command('import'))
+    .argument('<cases>', 'file of transactions or their hashes, with a column such as label or is_fraud')
+    .addOption(
+      new Option('--label <label>', 'label of all rows; with a label column, import only these rows').choices([
+        'attack',
+        'benign',
+      ]),
+    )
+    .option('--note <text>', 'reason for the labels')
+    .option('--author <name>', 'who gives the labels')
+    .option('--chain <chain>', 'name or ID of the chain of a file that names none (default: Ethereum)')
+    .addOption(unitOption())
+    .option('--column <name=meaning>', "what a file's column holds, such as Date=time; may be repeated", collect)
+    .description('label the past cases in a file')
+    .action(run(async () => (await import('../commands/import-labels.ts')).importLabels))
+
   asking(labels.command('remove'))
     .argument('<hash>', 'hash of the transaction')
     .description('remove a label, and what was learned from it')
@@ -114,4 +125,11 @@ function kindOption(): Option {
   return new Option('--kind <kind>', 'isolation-forest needs no labels, boosted-trees learns from them')
     .choices(['isolation-forest', 'boosted-trees'])
     .default('isolation-forest')
+}
+
+function unitOption(): Option {
+  return new Option('--unit <unit>', "whether a file's amounts are whole tokens or base units such as wei").choices([
+    'whole',
+    'base',
+  ])
 }

@@ -59,6 +59,7 @@ export const examples: Readonly<Record<string, readonly [string, string]>> = {
   labels: ['suggest', 'add HASH benign'],
   'labels list': ['', '--json'],
   'labels add': ['HASH attack', 'HASH benign --note payroll'],
+  'labels import': ['cases.csv', 'frauds.csv --label attack'],
   'labels remove': ['HASH', 'HASH --env production'],
   'labels suggest': ['', '--limit 3'],
   resync: ['node-1 --from node-0', 'node-1 --undo'],

@@ -12,6 +12,7 @@ function monitorText(monitor: MonitorStatus): string {
     source,
     chain,
     hasCode,
+    controls,
     balances = [],
     recent,
     matches,
@@ -32,6 +33,7 @@ function monitorText(monitor: MonitorStatus): string {
   const lines = [
     `monitor ${name}: ${address} on ${chain ?? `the source ${source}`}`,
     facts.filter(Boolean).join('; '),
+    controls && `recognised controls: ${controls.join(', ') || 'none'}`,
     unchecked && `not checked: ${unchecked}`,
     warning && `warning: ${warning}`,
     problem ? `cannot match: ${problem}` : `matches: ${counts.filter(Boolean).join('; ')}`,

@@ -10,6 +10,7 @@ import type { AssetsOfChain } from '../history/assets.ts'
 import { chainEventOf } from '../history/chain-event.ts'
 import { netOf, type Party, partyIn } from '../history/ledger.ts'
 import { causeOfLoss, involves } from './causes.ts'
+import { controlRequests } from './control-readings.ts'
 import { replayRequests } from './failure-replays.ts'
 import { balanceKey } from './monitors.ts'
 import { implementationRequests, multiSendRequests } from './safe-wallet.ts'
@@ -30,7 +31,7 @@ interface Step {
   readonly party: Party | undefined
 }
 
-/** Reads from a node what monitors need and transactions do not show: balances and views, all in one batch. */
+/** Reads from a node what monitors need and transactions do not show: balances, views and controls, all in one batch. */
 export class ChainReadings implements StateReader {
   readonly addresses: readonly string[]
   readonly needsTraces: boolean
@@ -67,6 +68,7 @@ export class ChainReadings implements StateReader {
         coins: new Map(),
         results: new Map(),
         reverts: new Map(),
+        controls: new Map(),
         problems: new Map(),
       }
     )
@@ -91,6 +93,7 @@ export class ChainReadings implements StateReader {
       coins: new Map(),
       results: new Map(this.#memory.results),
       reverts: new Map(this.#memory.reverts),
+      controls: new Map(this.#memory.controls),
       problems: new Map(),
     }
     const chainId = read.chainId ?? read.transactions[0]?.chainId
@@ -137,6 +140,7 @@ export class ChainReadings implements StateReader {
       ...tokenRequests(watch, steps, block),
       ...multiSendRequests(watch, block),
       ...implementationRequests(watch, block),
+      ...controlRequests(watch, block),
     ]
   }
 

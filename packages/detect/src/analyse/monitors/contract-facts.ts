@@ -6,12 +6,12 @@ import { publicChains } from '../../read/transactions/public-chains.ts'
 import type { TransactionLog } from '../../read/transactions/transaction.ts'
 import { parseAddress } from '../history/address.ts'
 import { Assets, type Token } from '../history/assets.ts'
+import { controlEvents } from './control-events.ts'
+import { addressIn, controlQuery, delegateIn } from './controls.ts'
 import { ownerAmountText } from './monitors.ts'
 import { type Query, StateQueries } from './state-queries.ts'
 import { callOfBalance, type Watch } from './watches.ts'
 
-/** ERC-1967 keeps the implementation of a proxy in this slot. */
-const implementationSlot = '0x360894a13ba1a3210667c828492db98dca3e2076cc3735a920a3ca505d382bbc'
 /** The numbers of latest blocks whose logs are asked for, until the node accepts one. */
 const searchedBlocks = [1_000, 100, 10]
 /** The common tokens of a chain take twenty calls for each contract, so they are read only for this many. */
@@ -22,6 +22,8 @@ const weiPerCoin = 1e18
 export interface ContractFacts {
   /** The code in hex, followed by that of its implementation if it is a proxy. */
   readonly code: string | undefined
+  /** The state that can be read and the known events in the code which show a change of control, in words. */
+  readonly controls: readonly string[]
   /** The coins, and each token that it holds, in words. */
   readonly balances: readonly string[]
   readonly recent: { readonly blocks: number; readonly logs: readonly TransactionLog[] } | undefined
@@ -43,8 +45,9 @@ export async function readContractFacts(
   const named = [...tokens.map(({ address }) => address.toLowerCase()), ...common]
   const contracts = [...byAddress].map(([address, own]) => ({
     address,
-    code: codeQuery(address),
-    slot: { method: 'eth_getStorageAt', params: [address, implementationSlot] },
+    code: controlQuery('code', address),
+    slot: controlQuery('implementation', address),
+    owner: controlQuery('owner', address),
     holdings: [
       undefined,
       ...new Set(own.flatMap((watch) => watch.balance?.token?.toLowerCase() ?? watch.tokens ?? named)),
@@ -57,13 +60,16 @@ export async function readContractFacts(
   const send = (queries: readonly Query[]) => state.send(queries.map((query) => [query, 'latest']))
   const implementationsIn = (slot: Query) => {
     const address = state.numberOf(slot, 'latest')
-    return address ? [codeQuery(`0x${address.toString(16).padStart(40, '0')}`)] : []
+    return address ? [controlQuery('code', `0x${address.toString(16).padStart(40, '0')}`)] : []
   }
-  await send(contracts.flatMap(({ code, slot, holdings }) => [code, slot, ...holdings.map(({ query }) => query)]))
+  await send(
+    contracts.flatMap(({ code, slot, owner, holdings }) => [code, slot, owner, ...holdings.map(({ query }) => query)]),
+  )
   await send(contracts.flatMap(({ slot }) => implementationsIn(slot)))
   const recent = await readRecentLogs(node, watches, signal)
+  const events = [...controlEvents().values()]
   return new Map(
-    contracts.map(({ address, code, slot, holdings }) => {
+    contracts.map(({ address, code, slot, owner, holdings }) => {
       const balances = holdings.flatMap(({ token, query }) => {
         const units = state.numberOf(query, 'latest')
         if (units === undefined || (units === 0n && token !== undefined)) return []
@@ -75,13 +81,23 @@ export async function readContractFacts(
       })
       const [own, implementation = ''] = [code, ...implementationsIn(slot)].map((one) => state.dataOf(one, 'latest'))
       const logged = recent && { ...recent, logs: recent.logs.filter((log) => log.address === address) }
-      return [address, { code: own && own + implementation, balances, recent: logged }]
+      const [ownerAddress, proxied] = [owner, slot].map((one) => addressIn(state.dataOf(one, 'latest')))
+      const delegate = own && delegateIn(own)
+      const logs = events.filter(({ watched }) => hasConstant(`${own}${implementation}`, watched.hash))
+      const controls = [
+        own && (delegate ? `EIP-7702 delegation to ${delegate}` : own === '0x' ? 'EIP-7702 delegation (none)' : 'code'),
+        ownerAddress && `owner() ${ownerAddress}`,
+        implementation && `implementation ${proxied}`,
+        ...new Set(logs.map(({ watched }) => `event ${watched.name}`)),
+      ].flatMap((text) => text || [])
+      return [address, { code: own && own + implementation, controls, balances, recent: logged }]
     }),
   )
 }
 
-function codeQuery(address: string): Query {
-  return { method: 'eth_getCode', params: [address] }
+/** Returns whether code contains a topic or a selector. A compiler leaves out the leading zeros of a constant. */
+export function hasConstant(code: string, constant: string): boolean {
+  return code.includes(constant.replace(/^0x0*/, ''))
 }
 
 export function balanceQuery(address: string, token: string | undefined): Query {

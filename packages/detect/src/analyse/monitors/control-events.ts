@@ -9,7 +9,7 @@ export interface ControlEvent {
   readonly severity: Severity
 }
 
-/** The events of ERC-1967, ERC-2535, OpenZeppelin's contracts and Safe wallets. */
+/** The events of ERC-1967, ERC-2535, OpenZeppelin's contracts, Safe wallets, Solady, Solmate, Morpho and Maker. */
 const groups: readonly (readonly [string, Severity, readonly string[]])[] = [
   [
     'was upgraded',
@@ -36,6 +36,9 @@ const groups: readonly (readonly [string, Severity, readonly string[]])[] = [
     [
       'OwnershipTransferred(address indexed previousOwner, address indexed newOwner)',
       'OwnershipTransferStarted(address indexed previousOwner, address indexed newOwner)',
+      'SetOwner(address indexed newOwner)',
+      'LogSetOwner(address indexed owner)',
+      'OwnerUpdated(address indexed user, address indexed newOwner)',
       'AdminChanged(address previousAdmin, address newAdmin)',
       'AddedOwner(address indexed owner)',
       'RemovedOwner(address indexed owner)',
@@ -63,6 +66,10 @@ const groups: readonly (readonly [string, Severity, readonly string[]])[] = [
       'RoleRevoked(uint64 indexed roleId, address indexed account)',
       'RoleAdminChanged(uint64 indexed roleId, uint64 indexed admin)',
       'RoleGuardianChanged(uint64 indexed roleId, uint64 indexed guardian)',
+      'RolesUpdated(address indexed user, uint256 indexed roles)',
+      'RoleSet(address indexed holder, uint256 indexed role, bool indexed active)',
+      'Rely(address indexed usr)',
+      'Deny(address indexed usr)',
       'TargetClosed(address indexed target, bool closed)',
       'TargetFunctionRoleUpdated(address indexed target, bytes4 selector, uint64 indexed roleId)',
       'LinkRegistered(address gateway, bytes counterpart)',

@@ -9,7 +9,7 @@ import { pause } from '../../read/waiting/wait.ts'
 import { isAddressMonitor, watchesWholeAbi } from '../../schemas/monitor-config.ts'
 import type { Anomaly } from '../../store/scored-transaction.ts'
 import type { Token } from '../history/assets.ts'
-import { type ContractFacts, readContractFacts } from './contract-facts.ts'
+import { type ContractFacts, hasConstant, readContractFacts } from './contract-facts.ts'
 import { matchLog } from './logs-and-calls.ts'
 import { canonicalSignature, similarEvents } from './similar-events.ts'
 import { holds, isOnChain, readingKey, type Watch, watchesCalls } from './watches.ts'
@@ -30,7 +30,7 @@ interface SightOptions {
 }
 
 /** The state of one watch on one source. */
-interface View extends Pick<MonitorStatus, 'hasCode' | 'balances' | 'recent' | 'lastMatch' | 'matches'> {
+interface View extends Pick<MonitorStatus, 'hasCode' | 'controls' | 'balances' | 'recent' | 'lastMatch' | 'matches'> {
   readonly watch: Watch
   /** The signatures that resemble its event, by their topic. */
   readonly similar: ReadonlyMap<string, string>
@@ -92,7 +92,7 @@ export class MonitorSight {
       const found = new Set(shown.filter((view) => concernOf(view) === undefined).map(itemOf))
       return [...Map.groupBy(shown, ({ watch }) => readingKey(watch)).values()].map((views) => {
         const first = views[0] as View
-        const { watch, hasCode, balances, recent, matches, lastMatch } = first
+        const { watch, hasCode, controls, balances, recent, matches, lastMatch } = first
         const { chainId, unchecked } = sight
         const problem = views.every((view) => blind.has(view)) ? problemOf(first, sight) : undefined
         // An ABI also lists inherited events that the contract never logs.
@@ -108,6 +108,7 @@ export class MonitorSight {
           chainId,
           chain: chainId === undefined ? undefined : chainText(chainId),
           hasCode,
+          controls,
           balances,
           recent: recent && { ...recent, matches: recentMatches },
           matches,
@@ -225,14 +226,14 @@ function noteLog(view: View, { topics: [topic = ''] }: TransactionLog): void {
   view.otherEvent ??= view.similar.get(topic)
 }
 
-function noteFacts(view: View, { code, balances, recent }: ContractFacts): void {
+function noteFacts(view: View, { code, controls, balances, recent }: ContractFacts): void {
   const { watch, similar } = view
   const { watched, when = {} } = watch
   view.hasCode = code === undefined ? view.hasCode : code !== '0x'
   view.balances = [...balances]
+  if (isAddressMonitor(watch)) view.controls = [...controls]
   if (watched === undefined || watch.balance) return
-  // A compiler leaves out the leading zeros of a constant.
-  const isInCode = (topic: string) => code?.includes(topic.replace(/^0x0*/, '')) === true
+  const isInCode = (topic: string) => hasConstant(code ?? '', topic)
   if (code !== undefined && code !== '0x')
     view.isInCode = isInCode(watched.kind === 'event' ? watched.hash : watched.hash.slice(0, 10))
   if (watched.kind !== 'event') return

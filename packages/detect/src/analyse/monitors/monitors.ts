@@ -15,6 +15,7 @@ import { isVoid, largestOf, netOf, partyIn } from '../history/ledger.ts'
 import { type Recipient, recipientsOf } from '../history/recipients.ts'
 import { involves } from './causes.ts'
 import { controlEvents } from './control-events.ts'
+import { controlKinds } from './controls.ts'
 import { fieldsText } from './fields-text.ts'
 import { Folding, keyOf, type Ranking, type RuleKey } from './folding.ts'
 import { callsOf, matchLog, matchLogsAndCalls } from './logs-and-calls.ts'
@@ -331,11 +332,13 @@ function shortened(text: string): string {
   return text.length > maxTextLength ? `${text.slice(0, maxTextLength)}…` : text
 }
 
-/** Returns the change that was read from the node for a monitor, if there is one. */
-function changesOfState(watch: Watch, { subject }: ChainEvent): Seen[] {
-  const change = subject.readings?.changes.get(readingKey(watch))
-  if (change === undefined) return []
-  const { text, detail, sizes, weight } = change
-  const particulars = `${text.match(/0x[0-9a-f]{40}/g)}`
-  return [{ rule: keyOf(detail.kind), severity: 'high', text, sizes, weight, particulars, details: [detail] }]
+/** Returns the changes that were read from the node for a monitor. */
+function changesOfState(watch: Watch, { subject: { readings } }: ChainEvent): Seen[] {
+  if (!readings?.changes.size) return []
+  return [undefined, ...controlKinds]
+    .flatMap((control) => readings.changes.get(readingKey(watch, control)) ?? [])
+    .map(({ text, detail, sizes, weight }) => {
+      const particulars = `${text.match(/0x[0-9a-f]{40}/g)}`
+      return { rule: keyOf(detail.kind), severity: 'high', text, sizes, weight, particulars, details: [detail] }
+    })
 }

@@ -23,6 +23,11 @@ export interface Memory {
   readonly results: Map<Watch, string>
   /** The number of consecutive blocks in which a view has reverted. */
   readonly reverts: Map<Watch, number>
+  /** The latest code, owner and implementation of each address. One is overdue if the node has failed to return it since. */
+  readonly controls: Map<
+    string,
+    { readonly value: string | undefined; readonly height: number; readonly isOverdue: boolean }
+  >
   readonly problems: Map<Watch, string>
 }
 

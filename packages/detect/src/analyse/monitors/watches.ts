@@ -6,6 +6,7 @@ import { decodingItems } from '../../schemas/decoding-items.ts'
 import { comparedParameters, valueAs, type Watched } from '../../schemas/monitor-abi.ts'
 import type { Monitor, MonitorValue } from '../../schemas/monitor-config.ts'
 import { resolveItems } from '../../schemas/monitor-items.ts'
+import type { ControlKind } from './controls.ts'
 import { Decoder } from './decoder.ts'
 
 /** One address of a monitor, with one of its events, functions or views. */
@@ -86,9 +87,9 @@ export function hasLastingCondition({ watched, when }: Watch): boolean {
   return watched?.kind === 'view' && when !== undefined && !Object.values(when).some((one) => one.changePercent)
 }
 
-/** Identifies one address of a monitor, as the readings of a block do. */
-export function readingKey({ monitorIndex, address }: Watch): string {
-  return `${monitorIndex} ${address}`
+/** Identifies one address of a monitor, or one of its controls, as the readings of a block do. */
+export function readingKey({ monitorIndex, address }: Watch, control?: ControlKind): string {
+  return control === undefined ? `${monitorIndex} ${address}` : `${monitorIndex} ${address} ${control}`
 }
 
 /** Decodes the arguments of a call or the result of a view; `undefined` if the data has another form. */
@@ -104,12 +105,13 @@ export function callOfView({ args = [] }: Watch, { hash, inputs }: Watched): str
 
 /** Returns whether all comparisons of a monitor hold. `before` is the previous result of a view. */
 export function holds({ when = {} }: Pick<Watch, 'when'>, fields: Fields, before: Fields = []): boolean {
-  return Object.entries(when).every(([name, { is, isNot, above, below, changePercent }]) => {
+  return Object.entries(when).every(([name, { is, isNot, above, below, changePercent, direction }]) => {
     const { type = '', value: decoded } = fields.find((field) => field.name === name) ?? {}
     if (decoded === undefined) return false
     const value = valueAs(type, typeof decoded === 'boolean' ? decoded : String(decoded))
     const previous = before.find((field) => field.name === name)?.value ?? decoded
     if (changePercent && !hasChanged(BigInt(String(previous)), value as bigint, changePercent)) return false
+    if (direction && direction !== ((value as bigint) > BigInt(String(previous)) ? 'up' : 'down')) return false
     const isAmong = (values: MonitorValue | MonitorValue[]) =>
       [values].flat().some((one) => valueAs(type, one) === value)
     if ((is !== undefined && !isAmong(is)) || (isNot !== undefined && isAmong(isNot))) return false

@@ -4,6 +4,7 @@ import { anomaly } from '../../../testing/anomaly.ts'
 import { openRedis } from '../../../testing/open-redis.ts'
 import { expectOwnFirst } from '../../../testing/own-first.ts'
 import { type RedisSpace, redisSpace } from '../../../testing/redis-space.ts'
+import { expectSeriousKept } from '../../../testing/serious-kept.ts'
 import { servicesOf } from '../../../testing/services.ts'
 import { expectTheftsKept } from '../../../testing/thefts-kept.ts'
 import type { AnomalyStoreOptions, EvictionReason } from '../anomaly-store.ts'
@@ -151,4 +152,9 @@ test('what a slower consumer adds is the latest entry, and a score in another bl
 test('a full list drops thefts last', async () => {
   await store().clear()
   await expectTheftsKept(store({ maxSize: 3 }), 0)
+})
+
+test('serious alerts are kept for a week', async () => {
+  await using empty = redisSpace(redisUrl)
+  await expectSeriousKept(empty.config)
 })

@@ -5,19 +5,20 @@ import { type Severity, severities } from '../severity.ts'
 import { addScript, clearScript, dropBlocksScript, listScript } from './anomaly-scripts.ts'
 import type { RedisConnection } from './redis-connection.ts'
 
-// The shared hash tag keeps all keys on one node of a Redis cluster.
-const byTimeKey = '{anomalies}:by-time'
-const jsonKey = '{anomalies}:json'
-const keys = [byTimeKey, jsonKey, ...[...severities, 'own'].map((name) => `{anomalies}:${name}`)]
+const keyNames = ['by-time', 'json', ...severities, 'own']
 
-/** Indexes in {@link keys}, counted from 1 as in Lua. */
+/** Indexes in {@link keyNames}, counted from 1 as in Lua. */
 const byTimeIndex = 1
 const indexOfSeverity = (severity: Severity) => 3 + severities.indexOf(severity)
 
 const countsSchema = z.tuple([z.int(), z.int()])
 const pageSchema = z.tuple([z.int(), z.int(), z.array(z.string().nullable())])
 
-type RedisAnomaliesOptions = AnomalyStoreOptions & { readonly connection: RedisConnection }
+type RedisAnomaliesOptions = AnomalyStoreOptions & {
+  readonly connection: RedisConnection
+  /** The name of a list besides the buffer of recent anomalies. */
+  readonly list?: string
+}
 
 /**
  * Stores anomalies in Redis for all replicas. A transaction that is scored several times is stored once.
@@ -52,7 +53,9 @@ export class RedisAnomalies implements AnomalyStore {
   }
 
   async find(transactionHash: string): Promise<Anomaly | undefined> {
-    const json = await this.#options.connection.run('return alerts', (redis) => redis.hget(jsonKey, transactionHash))
+    const json = await this.#options.connection.run('return alerts', (redis) =>
+      redis.hget(this.#keyOf('json'), transactionHash),
+    )
     if (json === null) return undefined
     const anomaly = anomalyOf(JSON.parse(json))
     return anomaly.scoredAtMs > this.#tooOldMs() ? anomaly : undefined
@@ -75,9 +78,16 @@ export class RedisAnomalies implements AnomalyStore {
   }
 
   #run(purpose: string, script: string, values: readonly (string | number)[]): Promise<unknown> {
+    const keys = keyNames.map((name) => this.#keyOf(name))
     return this.#options.connection.run(purpose, (redis) =>
       redis.eval(script, keys.length, ...keys, this.#tooOldMs(), ...values),
     )
+  }
+
+  /** The shared hash tag keeps all keys on one node of a Redis cluster. */
+  #keyOf(name: string): string {
+    const { list } = this.#options
+    return list === undefined ? `{anomalies}:${name}` : `{anomalies}:${list}:${name}`
   }
 
   #tooOldMs(): number {
