@@ -71,6 +71,7 @@ components:
     image: registry.example.com/lucid/lucid-api-gateway:1.0.0
     ports: { http: 8080 }
     healthPath: /health
+    checks: [{ get: /health }] # add requests that clients send; a release that breaks one fails
     needs: [auth, redis]
     talksTo:
       [service-mesh-controller, blockchain-engine, session-api, rdp-server-manager, node-management, tron-gateway]
@@ -227,6 +228,7 @@ components:
     image: registry.example.com/lucid/lucid-admin-interface:1.0.0
     ports: { http: 8083 }
     healthPath: /health
+    checks: [{ get: /health }]
     needs: [api-gateway, auth, elasticsearch]
     talksTo: [tron-gateway]
 

@@ -71,6 +71,7 @@ components:
     args: [--config.file=$(WINDLASS_CONFIG_FILE), --storage.tsdb.path=/prometheus, "--web.listen-address=:9091"]
     ports: { http: 9091 }
     healthPath: /-/ready
+    checks: [{ get: "/api/v1/query?query=up", expect: { field: status, equals: success } }]
     talksTo: [node, detector] # reaches them as host.docker.internal
     config:
       global: { scrape_interval: 5s }

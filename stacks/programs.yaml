@@ -29,6 +29,7 @@ components:
     run: [python3, -m, http.server, $(WINDLASS_HTTP_PORT), --bind, 127.0.0.1]
     ports: { http: 8090 }
     healthPath: /
+    checks: [{ get: / }] # requests that clients send; a release that breaks one fails
     needs: [node, database]
 
 environments:

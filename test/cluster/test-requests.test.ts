@@ -167,7 +167,7 @@ test('a deleted Service is noticed although a broader route answers in its place
   const lost = {
     what: expect.stringContaining('answers 200, but not from its backend, because there is no Service count'),
   }
-  expect(await deployEdge(ingress)).toMatchObject({ outcome: 'not-verified', unverified: [lost] })
+  expect(await deployEdge(ingress)).toMatchObject({ outcome: 'failed', cause: lost })
   await place.ends(2, 'health')
   expect(await deployEdge(ingress, service)).toMatchObject({ outcome: 'verified' })
 })
@@ -216,4 +216,55 @@ test('a release whose route the controller drops is rolled back, although a broa
   expect(await askApi()).toMatchObject({ version: 'shop' })
 
   expect((await deployApi('/apii')).testRequests.notes).toContain(`no longer routed: http://${host}/api`)
+})
+
+test('behind an allow list, the checks of manifests go to a pod, and a release that fails one is rolled back', async () => {
+  const host = 'allowed.requests.test'
+  const checks = { shop: [{ get: '/shop/items', expect: { text: 'shop' } }, { get: '/internal' }] }
+  const edge = { kind: 'manifests', path: 'edge.yaml', needs: ['api'], phase: 'edge', checks }
+  const entry = { ...gatewayTo('open.requests.test'), form: 'ingress' }
+  await using place = await CommandPlace.make({ stack: { components: { api, entry, edge } } })
+  const metadata = { name: 'shop' }
+  const annotations = { 'traefik.ingress.kubernetes.io/router.middlewares': `${place.namespace}-shop@kubernetescrd` }
+  const paths = [{ path: '/shop', pathType: 'Prefix', backend: { service: { name: 'shop', port: { number: 80 } } } }]
+  const objects = [
+    {
+      apiVersion: 'traefik.io/v1alpha1',
+      kind: 'Middleware',
+      metadata,
+      spec: { ipAllowList: { sourceRange: ['192.0.2.0/24'] } },
+    },
+    {
+      apiVersion: 'v1',
+      kind: 'Service',
+      metadata,
+      spec: { selector: { 'app.kubernetes.io/name': 'api' }, ports: [{ port: 80, targetPort: 'http' }] },
+    },
+    {
+      apiVersion: 'networking.k8s.io/v1',
+      kind: 'Ingress',
+      metadata: { ...metadata, annotations },
+      spec: { ingressClassName: 'traefik', rules: [{ host, http: { paths } }] },
+    },
+  ]
+  writeFileSync(join(place.directory, 'edge.yaml'), objects.map((one) => JSON.stringify(one)).join('\n---\n'))
+  const notes = expect.arrayContaining([expect.stringContaining('with 403, so a replica was queried directly')])
+  expect(await deploy(place)).toMatchObject({ outcome: 'verified' })
+  await expect.poll(shopClient(`http://${await traefikAddress()}/shop`, host).status).toBe(403)
+  await place.ends(0, 'health')
+
+  place.write({ api: { env: { BROKEN_PATH: '/shop/items' } } })
+  const cause = { what: expect.stringContaining('/shop/items fails its check: it answers 500') }
+  expect(await deploy(place)).toMatchObject({ left: 'rolled-back', cause, testRequests: { notes } })
+})
+
+test('both forms of an ingress strip the prefix of a route', async () => {
+  const routes = [{ path: '/v1', component: 'api', port: 'http', stripPrefix: true }]
+  const gateway = { ...gatewayTo('gateway.stripped.test'), routes }
+  const entry = { ...gatewayTo('ingress.stripped.test'), form: 'ingress', routes }
+  await using place = await CommandPlace.make({ stack: { components: { api, gateway, entry } } })
+  await place.ends(0, 'deploy')
+  const url = `http://${await traefikAddress()}/v1/echo`
+  for (const { host } of [gateway, entry])
+    await expect.poll(() => askVersion(url, { host })).toMatchObject({ version: 'path=/echo' })
 })

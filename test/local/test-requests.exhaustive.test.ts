@@ -95,10 +95,16 @@ test('a signer is not rolled back for its route, and the watcher pages until it 
   write({ signs: true })
   await place.done(['up', '--detach'])
   write({ signs: true, env: { STATUS: '500', STATUS_FILE: join(place.directory, 'status') } })
-  expect(await json('deploy')).toMatchObject({ unverified: [{ what: expect.stringContaining('the signer web') }] })
+  expect(await json('deploy')).toMatchObject({
+    outcome: 'failed',
+    verdict: { whyKept: 'it has changed the signer web' },
+  })
   expect(await client.status()).toBe(500)
   await expect.poll(receiver.incidents).toMatchObject([{ severity: 'critical', title: expect.stringContaining('500') }])
   expect((await place.run(['health'])).exitCode).toBe(2)
+  expect((await place.done(['status'])).stdout).toMatch(/^alarm: .*500/m)
+  expect((await place.done(['history'])).stdout).toContain('deployed, FAILED')
+  expect((await place.run(['deploy'])).exitCode).toBe(1)
 
   place.write('status', '200')
   await place.done(['verify', '--strict'])
@@ -119,9 +125,75 @@ test('a regression does not take a database back to its old program', async () =
   await place.done(['up', '--detach'])
   const { client, json } = shopWith(500)
   expect((await json('deploy')).verdict).toMatchObject({
-    outcome: 'not-verified',
-    unverified: [{ what: expect.stringContaining('it has changed the image of store') }],
+    outcome: 'failed',
+    whyKept: expect.stringContaining('it has changed the image of store'),
   })
   expect(await client.status()).toBe(500)
   expect((await json('health')).state).toBe('unhealthy')
+})
+
+test('a 500 behind a redirect is rolled back, and its good twin is verified', async () => {
+  await using place = await Place.make()
+  const { json, write } = shopAt(place)
+  write({ env: { LANDING: '/de' } })
+  await place.done(['up', '--detach'])
+  write({ env: { LANDING: '/en' } })
+  expect((await place.done(['deploy', '--strict'])).stdout).toMatch(/\d+ of \d+ test requests failed/)
+  write({ env: { LANDING: '/en', BROKEN_PATH: '/en' } })
+  expect((await json('deploy')).verdict).toMatchObject({ left: 'rolled-back', cause: { component: 'web' } })
+})
+
+test('errors that only real clients get leave a release not verified, and page', async () => {
+  using receiver = await messageReceiver()
+  await using place = await Place.make()
+  place.write('hook', receiver.url)
+  const notify = [{ kind: 'webhook', url: { from: 'file', path: 'hook' } }]
+  const watcher = { kind: 'watcher', notify, afterSeconds: 5, ports: { api: place.ports.metrics } }
+  const { json, write } = shopAt(place, { watcher })
+  const path = '/cart?session=private'
+  const customer = shopClient(`http://127.0.0.1:${place.ports.api}${path}`, host)
+  const deploy = async (env: object) => {
+    for (let count = 0; count < 100; count++) await customer.status()
+    write({ env })
+    return (await customer.during(() => json('deploy', '--observe', '5'))).result.verdict
+  }
+  write()
+  await place.done(['up', '--detach'])
+  const clients = [{ backend: 'web', before: { failed: 0 }, after: { failed: 0 } }]
+  expect(await deploy({ ORDERS: '4' })).toMatchObject({ outcome: 'verified', testRequests: { clients } })
+  expect(spawnSync('grep', ['-rl', 'session=', join(place.home, 'data')], { encoding: 'utf8' }).stdout).toBe('')
+
+  const what = expect.stringMatching(/clients of web got 5xx in 100 % of \d+ responses, and in 0 % of/)
+  expect(await deploy({ BROKEN_PATH: path })).toMatchObject({ outcome: 'not-verified', unverified: [{ what }] })
+  await expect.poll(receiver.incidents).toMatchObject([{ severity: 'critical', title: expect.stringContaining('5xx') }])
+  expect(await deploy({})).toMatchObject({ outcome: 'verified' })
+})
+
+test('a route to a node is tested with JSON-RPC, and works once it strips its prefix', async () => {
+  await using place = await Place.make()
+  const { rpc, api, p2p, metrics, trafficMetrics } = place.ports
+  const write = (stripPrefix: boolean) => {
+    const node = { kind: 'chain', replicas: 1, ports: { rpc, p2p, metrics } }
+    const routes = [{ path: '/rpc', component: 'node', port: 'rpc', stripPrefix }]
+    const entry = { kind: 'ingress', host, listen: { address: '127.0.0.1', http: api, https: trafficMetrics }, routes }
+    place.write('windlass.yaml', JSON.stringify({ name: 'shop', components: { node, entry } }))
+  }
+  write(false)
+  expect((await place.run(['plan'])).stdout).toContain(`The route ${host}/rpc cannot work`)
+  expect((await place.done(['up', '--detach'])).stdout).toContain('/rpc only answers 404')
+  write(true)
+  const { plan, verdict } = JSON.parse((await place.done(['deploy', '--strict', '--json'])).stdout)
+  expect(JSON.stringify(plan.warnings)).not.toContain('cannot work')
+  expect(verdict.testRequests.untested).toBeUndefined()
+  expect(verdict.testRequests.total).toBeGreaterThan(0)
+})
+
+test('the check of a published port runs throughout a change', async () => {
+  await using place = await Place.make()
+  const { json, write } = shopAt(place, { entry: undefined })
+  write({ checks: [{ get: '/' }] })
+  await place.done(['up', '--detach'])
+  write({ checks: [{ get: '/' }], env: { GAP_MS: '6000' } })
+  const testRequests = { outages: [{ route: '/ of web' }], notes: [] }
+  expect((await json('deploy', '--observe', '10')).verdict).toMatchObject({ outcome: 'verified', testRequests })
 })

@@ -12,6 +12,7 @@ import { type ForwardEvent, type ForwardOptions, forwardPort } from './access/fo
 import { inspectData } from './access/inspect-data.ts'
 import { readLogs } from './access/logs/read-logs.ts'
 import { readOutputs } from './access/read-outputs.ts'
+import { askBackend, backendState } from './access/route-backends.ts'
 import { surveyNamespace } from './access/survey/survey-namespace.ts'
 import { listCollection } from './api/live/collection.ts'
 import { KindInventory } from './api/live/kind-inventory.ts'
@@ -171,6 +172,10 @@ export function createClusterTarget(options: ClusterTargetOptions): ClusterTarge
     survey: (request) => surveyNamespace(context, request),
     watch: ({ signal }) => mirror.watch(signal),
     probeService: (name, signal) => probeService(scope, name, signal),
+    serviceBackend: (name, port) => ({
+      askReplicas: (request, signal, onSent) => askBackend(scope, { backend: { name, port }, request, onSent }, signal),
+      backendState: (signal) => backendState(scope, { name, port }, signal),
+    }),
     entryRoutes: (observation, signal) => entryRoutes(scope, observation, signal),
     lacksGateway: (gateway, signal) => lacksGateway(scope, gateway, signal),
     lacksClassOf: (object, signal) => lacksClassOf(scope, object, signal),

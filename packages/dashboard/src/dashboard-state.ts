@@ -121,7 +121,7 @@ export interface Use {
 }
 
 /** A good release is only `deployed` if nothing was observed, but no risk is known either, as after a fresh start. */
-export type Assurance = 'verified' | 'deployed' | 'deployed, but not verified'
+export type Assurance = 'verified' | 'deployed' | 'deployed, but not verified' | 'deployed, but failed'
 
 export interface Rollout {
   readonly release: number

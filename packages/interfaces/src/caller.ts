@@ -38,4 +38,6 @@ export interface CallRequest {
 export interface CallReply {
   readonly status: number
   readonly body: string
+  /** The header `Location` of a redirect. */
+  readonly location?: string | undefined
 }

@@ -169,6 +169,12 @@ export const checkScenarios: Partial<Record<UnverifiedKind, CheckScenario>> = {
       await stack.run('rollback')
     },
   },
+  'client-errors': {
+    async open(stack) {
+      await reportCheck(stack, checkOf('client-errors', { subject: 'app', command: 'windlass deploy' }))
+      return () => stack.edit('sim/app')
+    },
+  },
   'frequent-errors': {
     async open(stack) {
       await reportCheck(stack, checkOf('frequent-errors', { subject: 'app', command: 'windlass deploy' }))

@@ -13,11 +13,15 @@ export interface SiteState {
   readonly ageMs: number
   readonly components: readonly string[]
   readonly request: RouteRequest
+  /** The route of the request. One that goes directly to a replica has none. */
+  readonly route: EntryRoute | undefined
 }
 
 interface SiteOptions {
   /** Further settings, by component. */
   readonly settings?: Readonly<Record<string, object>>
+  /** The descriptions of what is `beside` the site. */
+  readonly components?: Readonly<Record<string, object>>
   readonly route?: Partial<EntryRoute>
   readonly paths?: readonly string[]
   /** The paths of the versions that have other ones. A version without paths has no entry. */
@@ -25,6 +29,8 @@ interface SiteOptions {
   /** Returns further resources and workloads for a version. */
   readonly beside?: (version: number) => Rendered
   readonly observeMs?: number
+  /** Whether `respond` also gets the requests that go directly to a replica. Otherwise none answers. */
+  readonly hasReplicas?: boolean
 }
 
 const ingress = 'networking.k8s.io/v1/Ingress/entry'
@@ -41,6 +47,7 @@ export async function simulatedSite(respond: (state: SiteState) => number | Rout
   const pathsOf = (version: number) => options.pathsByVersion?.[version] ?? paths
   const descriptionOf = (version: number) =>
     stackOf({
+      ...options.components,
       api: { ...service, ...settings['api'] },
       web: { ...service, ...settings['web'] },
       ...(pathsOf(version).length > 0 && {
@@ -63,7 +70,7 @@ export async function simulatedSite(respond: (state: SiteState) => number | Rout
         address: { host: '192.0.2.1', port: 80 },
         isLocal: true,
         resemblesOwnError: ({ body }) => body === 'entry',
-        askReplicas: async () => [],
+        askReplicas: options.hasReplicas ? askReplicas : async () => [],
         issuerError: async () => undefined,
         ...options.route,
       }),
@@ -73,14 +80,22 @@ export async function simulatedSite(respond: (state: SiteState) => number | Rout
   const appliedVersion = () => versions.get(world.observe().resources.find(({ id }) => id === 'sim/api')?.digest) ?? 0
   const requestTimesMs: number[] = []
   let current = { version: 0, sinceMs: 0 }
-  const callRoute = async (_route: EntryRoute, request: RouteRequest): Promise<RouteReply> => {
+  const callRoute = async (route: EntryRoute | undefined, request: RouteRequest): Promise<RouteReply> => {
     const { resources } = world.observe()
     const components = resources.map(({ component }) => component)
     const version = appliedVersion()
     if (version !== current.version) current = { version, sinceMs: clock.nowMs() }
     requestTimesMs.push(clock.nowMs())
-    const reply = respond({ version, ageMs: clock.nowMs() - current.sinceMs, components, request })
+    const reply = respond({ version, ageMs: clock.nowMs() - current.sinceMs, components, request, route })
     return typeof reply === 'number' ? { kind: 'answer', status: reply, body: '' } : reply
+  }
+  const askReplicas: EntryRoute['askReplicas'] = async (request, signal, onSent) => {
+    const reply = await callRoute(undefined, request)
+    if (reply.kind === 'answer') return [reply]
+    if (reply.kind !== 'silent') throw new Error(reply.detail)
+    onSent?.()
+    await clock.sleep({ ms: 600_000, signal })
+    return []
   }
   Object.assign(target, { entryRoutes: async () => routesOf(appliedVersion()), callRoute })
 
@@ -106,6 +121,7 @@ export async function simulatedSite(respond: (state: SiteState) => number | Rout
     clock,
     target,
     deploy,
+    releases: simulation.releases,
     requestTimesMs,
     context: { target, clock, signal, emit, holder },
     health: () => healthOf({ target, clock, signal }),

@@ -71,6 +71,10 @@ export class SimulatedTarget implements Target {
       }),
   }
 
+  /** A simulated replica or Service is exactly as well as it is observed to be. */
+  probeReplica: NonNullable<Target['probeReplica']> = async () => ({ state: 'pass' })
+  probeService: NonNullable<Target['probeService']> = async () => ({ state: 'pass' })
+
   readonly lock = this.#lockOn('lease')
 
   #lockOn(field: 'lease' | 'drillLease'): Target['lock'] {

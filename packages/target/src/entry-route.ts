@@ -11,8 +11,9 @@ export interface EntryRoute {
   readonly mayShareTls?: boolean | undefined
   /** The components that the route leads to. */
   readonly backends: readonly string[]
-  /** The Service that an adopted route leads to. One chart may have several. */
+  /** In a cluster, the Service that the route leads to. One chart may have several. */
   readonly service?: string | undefined
+  readonly servicePort?: string | number | undefined
   /** The adopted route to another Service that gets these requests if the controller drops this route. */
   readonly broaderRoute?: Pick<EntryRoute, 'path' | 'askReplicas'> | undefined
   /** The entry listens here. There is no address until a controller has reported one. */
@@ -31,8 +32,8 @@ export interface EntryRoute {
   readonly backendState?: ((signal: AbortSignal) => Promise<BackendState>) | undefined
   /** Whether the entry words its own errors like this answer. The application may do so too. */
   resemblesOwnError(answer: RouteAnswer): boolean
-  /** Sends a request directly to replicas, and returns the responses of those that answer. */
-  askReplicas(request: CallRequest, signal: AbortSignal): Promise<readonly CallReply[]>
+  /** Sends a request directly to replicas, and returns the responses of those that answer. `onSent` reports that one has got it. */
+  askReplicas(request: CallRequest, signal: AbortSignal, onSent?: () => void): Promise<readonly CallReply[]>
   /** Returns the last complaint of the issuer of the certificate. */
   issuerError(signal: AbortSignal): Promise<IssuerError | undefined>
 }
@@ -55,14 +56,13 @@ export interface RouteRequest extends CallRequest {
   readonly needsBody?: boolean | undefined
 }
 
-export interface RouteAnswer {
-  readonly status: number
+export interface RouteAnswer extends CallReply {
   /** The beginning of the body, if the status is that of an error or the request needs it. */
   readonly body: string
   /** The header `Via`, in which proxies name themselves when they pass an answer on. */
   readonly via?: string | undefined
   /** Says why a response with a good status is of no use to a client. */
-  readonly defect?: 'a truncated body' | 'a redirect to itself' | undefined
+  readonly defect?: 'a truncated body' | 'a redirect to itself' | 'a body that is not JSON-RPC' | undefined
 }
 
 /** A client gets one of these replies. An entry is `silent` if it takes the connection and does not answer in time. */
@@ -72,6 +72,13 @@ export type RouteReply =
       readonly kind: 'unreachable' | 'silent' | 'no-certificate' | 'expired-certificate' | 'untrusted'
       readonly detail: string
     }
+
+/** A response that an ingress has given to a client other than Windlass. */
+export interface ClientResponse {
+  readonly atMs: number
+  readonly backend: string
+  readonly status: number
+}
 
 /** Returns a host name that a route serves. A wildcard stands for any name. */
 export function servedName(host: string): string {
@@ -83,3 +90,25 @@ export function coversPath(prefix: string, path: string): boolean {
   const asDirectory = (one: string) => one.replace(/\/?$/, '/')
   return asDirectory(path).startsWith(asDirectory(prefix))
 }
+
+/** Finds the route that serves a URL. A cloud's load balancer may serve HTTPS for a route that has no TLS settings. */
+export function routeOfUrl(routes: readonly EntryRoute[], url: URL): EntryRoute | undefined {
+  const [route] = routes
+    .filter(({ host, path }) => servedName(host) === url.hostname && coversPath(path, url.pathname))
+    .filter(({ address }) => url.port === '' || Number(url.port) === address?.port)
+    .toSorted((one, other) => other.path.length - one.path.length)
+  if (route === undefined || !['http:', 'https:'].includes(url.protocol)) return undefined
+  if (url.protocol === 'http:' || route.isSecure) return route
+  return route.isLocal
+    ? undefined
+    : { ...route, isSecure: true, address: route.address && { ...route.address, port: 443 } }
+}
+
+/** Returns the path that a backend gets if the route strips its prefix. */
+export function withoutPrefix(prefix: string, path: string): string {
+  if (!coversPath(prefix, path.split('?')[0] ?? '')) return path
+  return path.slice(prefix.replace(/\/$/, '').length).replace(/^\/?/, '/')
+}
+
+/** Lists the paths of an Ingress whose prefix Traefik strips, separated by commas. */
+export const strippedPathsAnnotation = 'windlass.dev/stripped-paths'

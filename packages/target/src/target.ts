@@ -2,7 +2,7 @@ import type { Caller } from '@windlass/interfaces/caller'
 import type { Builds } from './builds.ts'
 import type { Claim, DataState, RunningPod } from './claims/claim.ts'
 import type { FieldOwner } from './difference.ts'
-import type { EntryRoute, RouteReply, RouteRequest } from './entry-route.ts'
+import type { ClientResponse, EntryRoute, RouteReply, RouteRequest } from './entry-route.ts'
 import type { NodeTask, SignerSearch } from './ethereum-operations.ts'
 import type { Observation } from './observation.ts'
 import type { ReleaseQueries } from './release-queries.ts'
@@ -129,7 +129,10 @@ export interface Target extends Caller, ReleaseQueries {
   /** Checks that the ports of a Service lead to replicas that listen. */
   probeService?(name: string, signal: AbortSignal): Promise<ProbeAnswer>
 
-  /** Lists the routes of the observed entries. Those of adopted manifests and charts are left out. */
+  /** Returns the ways to the pods behind a port of a Service. */
+  serviceBackend?(name: string, port: number): Pick<EntryRoute, 'askReplicas' | 'backendState'>
+
+  /** Lists the routes of the observed ingresses, including those of manifests and charts. */
   entryRoutes?(observation: Observation, signal: AbortSignal): Promise<readonly EntryRoute[]>
   /** Sends a request through a route, as a client does. Throws only the reason of `signal`. */
   callRoute?(
@@ -137,6 +140,9 @@ export interface Target extends Caller, ReleaseQueries {
     request: RouteRequest,
     limits: { readonly timeoutMs: number; readonly signal: AbortSignal },
   ): Promise<RouteReply>
+
+  /** Reads the latest responses to real clients. Only a target that runs the ingress itself has them. */
+  clientResponses?(signal: AbortSignal): Promise<readonly ClientResponse[]>
 
   /** Lists the pods that have left their workload, but may still be finishing requests. */
   drainingPods?(signal: AbortSignal): Promise<readonly string[]>

@@ -1,4 +1,4 @@
-import type { EntryRoute } from '@windlass/target/entry-route'
+import { type EntryRoute, strippedPathsAnnotation } from '@windlass/target/entry-route'
 import type { IIngress } from 'kubernetes-models/networking.k8s.io/v1'
 import type { Live, LiveObject } from '../api/live/live-object.ts'
 import type { Backend } from './route-backends.ts'
@@ -31,6 +31,9 @@ export interface HttpRoute extends LiveObject {
         readonly queryParams?: unknown
         readonly method?: string
       }[]
+      readonly filters?: readonly {
+        readonly urlRewrite?: { readonly path?: { readonly replacePrefixMatch?: string } }
+      }[]
       readonly backendRefs?: readonly Backend[]
     }[]
   }
@@ -39,6 +42,7 @@ export interface HttpRoute extends LiveObject {
 /** Both forms of an entry say this about a route. */
 export interface DeclaredRoute extends Pick<EntryRoute, 'host' | 'path' | 'isSecure' | 'address'> {
   readonly backend: Backend
+  readonly stripsPrefix?: true | undefined
   readonly tlsSecret: string | undefined
   /** Whether an annotation has cert-manager issue the certificate. */
   readonly namesIssuer: boolean
@@ -49,6 +53,7 @@ export function routesOfIngress(ingress: Live<IIngress>): readonly DeclaredRoute
   const { rules, tls = [], defaultBackend = {} } = ingress.spec ?? {}
   const [reported] = ingress.status?.loadBalancer?.ingress ?? []
   const entryHost = reported?.ip ?? reported?.hostname
+  const stripped = ingress.metadata.annotations?.[strippedPathsAnnotation]?.split(',') ?? []
   const defaultRule = { host: '', http: { paths: [{ path: '/', pathType: 'Prefix', backend: defaultBackend }] } }
   return (rules ?? [defaultRule]).flatMap((rule) => {
     const host = rule.host || entryHost
@@ -62,7 +67,7 @@ export function routesOfIngress(ingress: Live<IIngress>): readonly DeclaredRoute
     return (rule.http?.paths ?? []).flatMap(({ path = '/', backend: { service } }) => {
       if (service === undefined) return []
       const backend = { name: service.name, port: service.port?.number ?? service.port?.name }
-      return { ...entry, host, path: literalPrefix(path), backend }
+      return { ...entry, host, path: literalPrefix(path), backend, stripsPrefix: stripped.includes(path) || undefined }
     })
   })
 }
@@ -83,9 +88,15 @@ export function routesOfHttpRoute({ spec }: HttpRoute, gateway: Gateway | undefi
       namesIssuer: gateway !== undefined && namesIssuer(gateway),
     }
     // A rule with headers serves only the testers of a new version, and one with a method only the probe of its canary.
-    return spec.rules.flatMap(({ matches: [match] = [], backendRefs: [backend] = [] }) =>
+    return spec.rules.flatMap(({ matches: [match] = [], backendRefs: [backend] = [], filters = [] }) =>
       backend && !match?.headers && !match?.method && !match?.queryParams
-        ? { ...entry, host, path: literalPrefix(match?.path?.value ?? '/'), backend: serviceOf(backend, parent?.name) }
+        ? {
+            ...entry,
+            host,
+            path: literalPrefix(match?.path?.value ?? '/'),
+            backend: serviceOf(backend, parent?.name),
+            stripsPrefix: filters.some(({ urlRewrite }) => urlRewrite?.path?.replacePrefixMatch === '/') || undefined,
+          }
         : [],
     )
   })

@@ -5,6 +5,7 @@ import {
   type IssuerError,
   type RouteAnswer,
   servedName,
+  withoutPrefix,
 } from '@windlass/target/entry-route'
 import { isMadeByWindlass } from '@windlass/target/object-traits'
 import type { Observation } from '@windlass/target/observation'
@@ -43,21 +44,21 @@ export async function entryRoutes(
     found.some((one) => one.namesIssuer && one.tlsSecret === tlsSecret) ||
     ofKind('Certificate').some(({ component }) => componentsOf(resource).includes(component))
   const routes = withoutPlainTwins(found).map((one): EntryRoute => {
-    const { backend, tlsSecret, namesIssuer: _, ...route } = one
+    const { backend, tlsSecret, stripsPrefix, namesIssuer: _, ...route } = one
     return {
       ...route,
       backends: componentsOf(`v1/Service/${backend.name}`),
-      service: route.isAdopted ? backend.name : undefined,
+      service: backend.name,
+      servicePort: backend.port,
       certificateSecret: hasIssuer(one) ? undefined : tlsSecret,
       mayShareTls: !route.isSecure && found.some(({ host, isSecure }) => isSecure && host === route.host),
       isLocal: false,
       resemblesOwnError,
-      askReplicas: (request, limited) =>
-        askBackend(
-          scope,
-          { backend, request: { ...request, headers: { host: servedName(route.host), ...request.headers } } },
-          limited,
-        ),
+      askReplicas(request, limited, onSent) {
+        const path = stripsPrefix ? withoutPrefix(route.path, request.path) : request.path
+        const headers = { host: servedName(route.host), ...request.headers }
+        return askBackend(scope, { backend, onSent, request: { ...request, path, headers } }, limited)
+      },
       backendState: route.isAdopted ? (limited) => backendState(scope, backend, limited) : undefined,
       issuerError: (limited) => issuerError(scope, route.host, limited),
     }

@@ -19,10 +19,16 @@ export interface Backend {
   readonly port?: number | string | undefined
 }
 
+interface BackendCall {
+  readonly backend: Backend
+  readonly request: CallRequest
+  readonly onSent?: (() => void) | undefined
+}
+
 /** Asks one ready pod behind a Service. Throws if that cannot be reached. */
 export async function askBackend(
   stackScope: NamespaceScope,
-  { backend, request }: { readonly backend: Backend; readonly request: CallRequest },
+  { backend, request, onSent }: BackendCall,
   signal: AbortSignal,
 ): Promise<readonly CallReply[]> {
   const scope = scopeOf(backend, stackScope)
@@ -34,7 +40,7 @@ export async function askBackend(
     const port = ports?.find(({ name }) => (name ?? '') === (servicePort.name ?? ''))?.port
     if (!pod?.name || !pod.uid || !port) continue
     using caller = new PodCaller(scope)
-    return [await caller.callPod({ name: pod.name, uid: pod.uid, ip: addresses?.[0], port, request, signal })]
+    return [await caller.callPod({ name: pod.name, uid: pod.uid, ip: addresses?.[0], port, request, onSent, signal })]
   }
   return []
 }

@@ -70,6 +70,7 @@ export function rolloutOf(options: Described & { readonly verdicts?: ReadonlyMap
 
 export function assuranceOf(verdict: Verdict | undefined): Assurance {
   if (verdict?.outcome === 'verified') return 'verified'
+  if (verdict?.whyKept !== undefined) return 'deployed, but failed'
   return verdict?.unverified.some(isRisk) ? 'deployed, but not verified' : 'deployed'
 }
 

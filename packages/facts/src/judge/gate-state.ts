@@ -79,6 +79,7 @@ export const unverifiedKinds = [
   'canary',
   'chain',
   'changed-files',
+  'client-errors',
   'crashed',
   'crashing',
   'detector',

@@ -16,11 +16,17 @@ const voteSchema = z.object({ height: z.coerce.number(), validator_address: z.st
 
 /**
  * Reads the evidence in the last 20 blocks, or in those since `sinceMs`, and returns the height of a duplicate vote by consensus
- * address. Blocks are large, so only those whose header announces evidence are fetched.
+ * address. Blocks are large, so only those whose header announces evidence are fetched. Returns `undefined` if it has found
+ * none, but could not read everything.
  */
-export async function askDuplicateVotes(node: AskedNode, sinceMs?: number): Promise<ReadonlyMap<string, number>> {
+export async function askDuplicateVotes(
+  node: AskedNode,
+  sinceMs?: number,
+): Promise<ReadonlyMap<string, number> | undefined> {
+  let hasGaps = false
   const read = async (get: string, path: string) => {
     const response = await askerOf(node)({ get })
+    hasGaps ||= response.state === 'silent'
     return response.state === 'silent' ? [] : response.values(path)
   }
   const isRecent = ({ time = '' }: z.infer<typeof headerSchema>) =>
@@ -38,5 +44,6 @@ export async function askDuplicateVotes(node: AskedNode, sinceMs?: number): Prom
     .filter((header) => header.evidence_hash !== emptyHash)
     .map(({ height }) => read(`/block?height=${height}`, 'result.block.evidence.evidence.*.value.vote_a'))
   const votes = (await Promise.all(evidence)).flat().flatMap((vote) => voteSchema.safeParse(vote).data ?? [])
+  if (hasGaps && votes.length === 0) return undefined
   return new Map(votes.map((vote) => [vote.validator_address, vote.height]))
 }

@@ -21,6 +21,7 @@ export interface LoopbackRequest {
 export interface LoopbackReply {
   readonly status: number
   readonly body: string
+  readonly location?: string | undefined
 }
 
 /**
@@ -41,7 +42,11 @@ export async function loopbackRequest(options: LoopbackRequest): Promise<Loopbac
             reply.on('data', (chunk: Buffer) => chunks.push(chunk))
             reply.on('error', reject)
             reply.on('end', () =>
-              resolve({ status: reply.statusCode ?? 0, body: Buffer.concat(chunks).toString('utf8') }),
+              resolve({
+                status: reply.statusCode ?? 0,
+                body: Buffer.concat(chunks).toString('utf8'),
+                location: reply.headers.location,
+              }),
             )
           })
           outgoing.on('error', reject)

@@ -9,6 +9,7 @@ import { composeReplica } from './compose-replicas.ts'
 import { containerOf, newContainerName } from './container-records.ts'
 import { type DesiredReplica, type Launch, type Probing, revisionOf } from './desired-set.ts'
 import { readBuildRecord, releasePath } from './release-directories.ts'
+import { withResponseLog } from './response-log.ts'
 import type { ResolvedSecret } from './secret-files.ts'
 
 /** The process set in the body of a resource; throws `LOCAL_BODY_INVALID` for any other body. */
@@ -31,7 +32,8 @@ export function configFileOf(home: Home, id: string, set: ProcessSet): { path: s
     home.config,
     `${setNameOf(id)}-${reloadsConfig(set) ? 'reloaded-caddy' : revisionOf(set.config)}.json`,
   )
-  return { path, text: JSON.stringify(set.config, null, 2) }
+  const config = set.program === 'caddy' ? withResponseLog(set.config) : set.config
+  return { path, text: JSON.stringify(config, null, 2) }
 }
 
 /** The wanted state of each replica of a resource, as the supervisor needs it. */

@@ -19,6 +19,7 @@ import {
 } from './desired-set.ts'
 import { hiddenValuesFile } from './hidden-values.ts'
 import { configFileOf, holdReplicas } from './render-desired.ts'
+import { addResponseLog } from './response-log.ts'
 import { revisionRecordFile } from './revision-record.ts'
 import { type ResolvedSecret, secretOfFile } from './secret-files.ts'
 import { readSetStatus, setMarks, statusPath } from './set-status.ts'
@@ -87,6 +88,7 @@ export function wantReplaced(
   { restart, suffix = '' }: { readonly restart: boolean; readonly suffix?: string },
 ) {
   const before = readDesiredSet(home, id)
+  if (restart) addResponseLog(before)
   const found = before?.applied.find((candidate) => candidate.ordinal === ordinal)
   if (before === undefined || found === undefined) {
     throw new CodedError('LOCAL_REPLICA_UNKNOWN', `Replica ${ordinal} of ${id} has not been applied.`, {

@@ -2,7 +2,13 @@ import type { CallReply, CallRequest } from '@windlass/interfaces/caller'
 import { jsonIn } from '@windlass/interfaces/json-text'
 import { configFileVariable } from '@windlass/interfaces/process-environment'
 import { upstreamPort } from '@windlass/target/caddy-upstreams'
-import { type EntryRoute, type IssuerError, type RouteAnswer, servedName } from '@windlass/target/entry-route'
+import {
+  type EntryRoute,
+  type IssuerError,
+  type RouteAnswer,
+  servedName,
+  withoutPrefix,
+} from '@windlass/target/entry-route'
 import { z } from 'zod'
 import { readFileIfPresent } from '../files/atomic-file.ts'
 import { type Home, homeAt } from '../files/home.ts'
@@ -13,6 +19,7 @@ import { type DesiredSet, readDesiredSets } from '../state/desired-set.ts'
 /* The routes are read from the configuration that Caddy runs with, which every release of Windlass has written in this form. */
 
 const handlerSchema = z.object({
+  strip_path_prefix: z.string().optional(),
   upstreams: z.array(z.object({ dial: z.string() })).optional(),
   headers: z.object({ request: z.object({ set: z.object({ Host: z.array(z.string()) }) }) }).optional(),
 })
@@ -36,6 +43,7 @@ export function caddyRoutes(root: string): readonly EntryRoute[] {
         const [host, path] = [match?.host[0], match?.path[0]?.replace(/\*$/, '')]
         if (upstreams === undefined || host === undefined || path === undefined) return []
         const ports = upstreams.map(({ dial }) => upstreamPort(dial))
+        const prefix = handle.find((one) => one.strip_path_prefix)?.strip_path_prefix ?? '/'
         const sentHost = headers?.request.set.Host[0] ?? servedName(host)
         return [
           {
@@ -48,7 +56,15 @@ export function caddyRoutes(root: string): readonly EntryRoute[] {
             isLocal: true,
             resemblesOwnError,
             askReplicas: (request, signal) =>
-              askPorts(ports, { ...request, headers: { host: sentHost, ...request.headers } }, signal),
+              askPorts(
+                ports,
+                {
+                  ...request,
+                  path: withoutPrefix(prefix, request.path),
+                  headers: { host: sentHost, ...request.headers },
+                },
+                signal,
+              ),
             issuerError: (signal) => issuerError(home, { component: set.component, host }, signal),
           },
         ]

@@ -132,10 +132,11 @@ function routesOf(
       const pinned = graceful && isChecked && component.kind === 'service' ? [oneVersionHandler(upstreams, proxy)] : []
       const prefix = route.path.replace(/\/$/, '')
       const match = { host: [host], path: [...(prefix === '' ? [] : [prefix]), `${prefix}/*`] }
+      const stripped = route.stripPrefix && prefix !== '' ? [{ handler: 'rewrite', strip_path_prefix: prefix }] : []
       const answersItself = component.kind === 'chain' && !isClient
       return [
         ...(answersItself ? [] : corsRoutes(match, origins)),
-        { match: [match], handle: [...handlers, ...pinned, proxy], terminal: true },
+        { match: [match], handle: [...handlers, ...stripped, ...pinned, proxy], terminal: true },
       ]
     })
 }

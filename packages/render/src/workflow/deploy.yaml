@@ -389,6 +389,12 @@ jobs:
             if any_change '.verdict.outcome != "verified"'; then finish not-verified 0; fi
             finish deployed 0
           fi
+          # A retry of such a release makes no new one.
+          kept='[(.clusters // [.])[].releases[-1].verdict.whyKept] | any'
+          if [ "$DEPLOY" = failed ] && jq --exit-status "$kept" "$RUNNER_TEMP/after.json" > /dev/null; then
+            echo '::error::The release has failed a check, and Windlass may not undo it. The step Deploy gives the ways out.'
+            finish failed 1
+          fi
           if [ "$changes" = '[]' ]; then finish refused 0; fi
           if any_change '.verdict.left == "migrating"'; then
             echo '::error::A replica may be migrating its data, so nothing is rolled back. The step Deploy says how to go on.'

@@ -2,7 +2,7 @@ import type { Clock } from '@windlass/facts/clock'
 import type { Deadlines } from '@windlass/target/deadlines'
 import type { Target } from '@windlass/target/target'
 import type { Emit } from '../run/rollout-event.ts'
-import type { ObserveSettings } from '../verdict/run-verified.ts'
+import type { ObserveSettings } from '../verdict/verified-run.ts'
 
 /** A target, with everything that a command needs to change it. */
 export interface ChangeContext {

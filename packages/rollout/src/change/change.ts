@@ -5,6 +5,7 @@ import { LateWitnesses } from '../check/keys/late-witnesses.ts'
 import { askVersions } from '../findings/client-versions.ts'
 import { scheduledNotes } from '../findings/scheduled-notes.ts'
 import type { RunnablePlan } from '../plan/action-operation.ts'
+import { withStandingFailure } from '../records/failed-checks.ts'
 import { latestRelease } from '../records/history.ts'
 import { failed, type Verdict } from '../records/verdict-schema.ts'
 import { writeVerdict } from '../records/verdicts.ts'
@@ -88,7 +89,11 @@ export async function change<Plan extends RunnablePlan, Result>(
     // A full disk must not prevent a stop. The marks and the record of signers then stand in for the record.
     if (!intent.lock) await recordStopsBefore(facts).catch(() => hold.lost.throwIfAborted())
     const begun = await draft.begin(held, plan)
-    if ('verdict' in begun) return { plan, ...begun.result, verdict: begun.verdict }
+    if ('verdict' in begun) {
+      const { result, verdict } = begun
+      const next = verdict.outcome === 'failed' ? await nextSteps(held, intent, { ending: { result }, verdict }) : []
+      return { plan, ...result, verdict: { ...verdict, next } }
+    }
 
     // A wait must not use up the time limit of the change.
     const mostWaitMs = (begun.settings.timeoutMs ?? Number.POSITIVE_INFINITY) / 2
@@ -151,8 +156,7 @@ async function conclude<Plan extends RunnablePlan, Result>(
 ): Promise<Verdict> {
   const { target, lost: signal } = changeContext
   const after = await target.observe({ isQuick: true, signal }).catch(() => undefined)
-  const judged = judge(trace, ending, after)
-  const advice = await intent.advise?.({ ...changeContext, signal }, ending).catch(() => undefined)
+  const judged = withStandingFailure(judge(trace, ending, after), ending.entry ?? {})
   const versions =
     after && trace.ran.state === 'completed'
       ? await askVersions({ ...changeContext, signal, rendered: plan.rendered, observation: after })
@@ -168,9 +172,19 @@ async function conclude<Plan extends RunnablePlan, Result>(
     ...judged,
     notes: notes.length > 0 ? notes : undefined,
     versions: versions.length > 0 ? versions : undefined,
-    next: await checkedAdvice({ ...changeContext, signal }, advice ?? usualAdvice(intent, judged)),
+    next: await nextSteps(changeContext, intent, { ending, verdict: judged }),
   }
   if (ending.entry)
     await writeVerdict({ records: target.records, signal }, ending.entry, verdict).catch(() => undefined)
   return verdict
+}
+
+async function nextSteps<Plan extends RunnablePlan, Result>(
+  changeContext: HeldChangeContext,
+  intent: Intent<Plan, Result>,
+  { ending, verdict }: { readonly ending: Ending<Result>; readonly verdict: Verdict },
+): Promise<Verdict['next']> {
+  const locked = { ...changeContext, signal: changeContext.lost }
+  const advice = await intent.advise?.(locked, ending).catch(() => undefined)
+  return checkedAdvice(locked, advice ?? usualAdvice(intent, verdict))
 }

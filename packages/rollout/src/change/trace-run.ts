@@ -5,21 +5,18 @@ import { collectEvidence, type Evidence, storedEvidence } from '../findings/coll
 import type { AnyOperation } from '../plan/action-operation.ts'
 import type { CheckedPlan } from '../plan/clearance.ts'
 import { withoutRepeats } from '../plan/unverified.ts'
-import type { Release } from '../records/release.ts'
 import type { RolloutEvent } from '../run/rollout-event.ts'
 import type { RunPlanOptions } from '../run/run-plan.ts'
 import { type Confirmation, confirm } from '../verdict/confirm.ts'
 import type { Trace } from '../verdict/judge.ts'
 import { runVerified } from '../verdict/run-verified.ts'
+import type { VerifiedRun } from '../verdict/verified-run.ts'
 import type { HeldChangeContext } from './change-context.ts'
 
 /** These settings differ between the runs of releases, rollbacks, removals and actions. */
 export interface RunSettings
-  extends Pick<RunPlanOptions, 'stage' | 'journal' | 'migrations' | 'numbers' | 'onFailure' | 'timeoutMs'> {
-  /** The release that is being made, or the one that runs. */
-  readonly release: Release | undefined
-  /** The description of what runs afterwards, if it is not that of `release`. */
-  readonly description?: unknown
+  extends Pick<RunPlanOptions, 'stage' | 'journal' | 'migrations' | 'numbers' | 'onFailure' | 'timeoutMs'>,
+    Pick<VerifiedRun, 'release' | 'description' | 'previous' | 'unfinished' | 'endsChange'> {
   /** These operations wait until the end of the change is recorded. */
   readonly postponed?: readonly AnyOperation[]
   /** If this is set, the whole target is compared with the plan at the end. */
@@ -56,7 +53,7 @@ export async function traceRun(changeContext: HeldChangeContext, run: TracedRun)
   const sharesKey = ended.state === 'failed' && ended.failure.condition === sharedKeyCondition
   const ran = sharesKey ? { ...ended, failure: { ...ended.failure, hint: await run.onSharedKey(keySharers) } } : ended
   const unverified = withoutRepeats([...(run.unverified ?? []), ...unverifiedChecks])
-  const trace = { ran, after: seen.after, unverified, events, testRequests: seen.testRequests }
+  const trace = { ...seen, ran, unverified, events }
   if (ran.state !== 'failed' || run.evidence === undefined) return trace
 
   const failed = { plan: run.plan, failure: ran.failure, events, release: run.release?.number ?? 0 }

@@ -32,7 +32,7 @@ import { replacedByCompose, secondInstanceFindings } from './second-instances.ts
 import { askDetectors, type SeenMonitor } from './subjects/detector-findings.ts'
 import { askForeignVoteFindings } from './subjects/foreign-vote-findings.ts'
 import { type AskedRelease, askEndpoints, type EndpointsSeen } from './subjects/network-findings.ts'
-import { askReceivers } from './subjects/receiver-findings.ts'
+import { askWatcher } from './subjects/receiver-findings.ts'
 import { askServices } from './subjects/service-findings.ts'
 import { askUpgrades, type UpgradesSeen } from './subjects/upgrade-findings.ts'
 
@@ -53,6 +53,8 @@ export interface ReleaseSnapshot {
   readonly detectors?: readonly Finding[] | undefined
   /** Receivers that refuse the messages of the watcher. */
   readonly receivers?: readonly Finding[] | undefined
+  /** The titles of the watcher's open alarms. */
+  readonly alarms?: readonly string[] | undefined
   readonly monitors?: readonly SeenMonitor[] | undefined
   /** A line for each topic that is scored in parallel. */
   readonly topics?: readonly string[] | undefined
@@ -99,8 +101,6 @@ const syncShare = 0.5
 export interface SnapshotOptions extends TargetContext {
   /** Whether detectors and the keys of validators are asked at any depth. */
   readonly asksDetectors?: boolean
-  /** Whether chains are asked at any depth for the upgrades at which they halt. */
-  readonly asksUpgrades?: boolean
   /** A display that is redrawn all the time sends no requests through the entry. */
   readonly sparesRoutes?: boolean
   /** The watcher does not ask itself about its receivers. */
@@ -214,9 +214,9 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
     if (!chains?.some(({ spec }) => spec.custom ?? spec.source)) return undefined
     return ask('upgrades', (asked) => askUpgrades({ ...asked, releases, chains, versions }))
   }
-  const askWatcher = async () => {
+  const askOwnWatcher = async () => {
     const watcher = watcherIn(expectedRelease((await history) ?? [])?.description)
-    return watcher === undefined ? undefined : ask('the watcher', (asked) => askReceivers(asked, watcher))
+    return watcher === undefined ? undefined : ask('the watcher', (asked) => askWatcher(asked, watcher))
   }
   const [
     releases,
@@ -230,7 +230,7 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
     detectors,
     validators,
     upgrades,
-    receivers,
+    ofWatcher,
   ] = await Promise.all([
     history,
     recorded,
@@ -242,8 +242,8 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
     isWhole ? ask('Services', askServices) : undefined,
     isWhole || options.asksDetectors ? ask('detectors', askDetectors) : undefined,
     isWhole || options.asksDetectors ? askKeys() : undefined,
-    isWhole || options.asksUpgrades ? askAhead() : undefined,
-    (isWhole || options.asksDetectors) && !options.sparesWatcher ? askWatcher() : undefined,
+    isWhole ? askAhead() : undefined,
+    (isWhole || options.asksDetectors) && !options.sparesWatcher ? askOwnWatcher() : undefined,
   ])
   const expected = releases && expectedRelease(releases)
   const snapshot: ReleaseSnapshot = {
@@ -261,7 +261,8 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
     followers: await followers,
     foreignVotes: await foreignVotes,
     detectors: detectors?.findings,
-    receivers,
+    receivers: ofWatcher?.receivers,
+    alarms: ofWatcher?.alarms.length ? ofWatcher.alarms : undefined,
     topics: detectors?.topics.length ? detectors.topics : undefined,
     monitors: detectors?.monitors.length ? detectors.monitors : undefined,
     versions: await named,

@@ -73,6 +73,7 @@ export interface ReleaseStatusReport {
   readonly workloads?: readonly WorkloadStatus[] | undefined
   /** The status of each monitor; omitted if there are none. */
   readonly monitors?: ReleaseSnapshot['monitors']
+  readonly alarms?: ReleaseSnapshot['alarms']
   readonly topics?: ReleaseSnapshot['topics']
   readonly deploy?: ReleaseSnapshot['deploy']
 }
@@ -129,6 +130,7 @@ export function statusIn(seen: ReleaseSnapshot, releases = seen.releases ?? []):
     replicas: [...replicaRows(seen, releases), ...externalRows(seen)],
     workloads: workloads.length > 0 ? workloads : undefined,
     monitors: seen.monitors,
+    alarms: seen.alarms,
     topics: seen.topics,
     deploy: seen.deploy,
   }

@@ -4,15 +4,16 @@ import type { TargetContext } from '../store/target-context.ts'
 
 const retryMs = 1_000
 
-/** Repeats a probe that has failed, because a busy machine can make a single one fail. An error is the answer `unknown`. */
+/** Repeats a probe that has failed, because a busy machine can make a single one fail. An error or a missing probe is `unknown`. */
 export async function probeTwice(
   { clock, signal }: Pick<TargetContext, 'clock' | 'signal'>,
   ask: () => Promise<ProbeAnswer> | undefined,
-): Promise<ProbeAnswer | undefined> {
-  const answer = await ask()?.catch(unreadable)
-  if (answer?.state !== 'fail') return answer
+): Promise<ProbeAnswer> {
+  const probe = () => ask()?.catch(unreadable) ?? unreadable('this target cannot run it')
+  const answer = await probe()
+  if (answer.state !== 'fail') return answer
   await clock.sleep({ ms: retryMs, signal })
-  return ask()?.catch(unreadable)
+  return probe()
 }
 
 function unreadable(error: unknown): ProbeAnswer {

@@ -105,7 +105,7 @@ export async function diagnoseRelease(options: DiagnoseOptions): Promise<Release
 /** Rehearses a rollback as a verdict does, and returns its command with the consents that it needs; none if it would be refused. */
 async function checkedRollback({ target, clock, signal, withinMs }: DiagnoseOptions): Promise<readonly Command[]> {
   const task = async (limited: AbortSignal) => {
-    const history = await readUsableReleases({ records: target.records, signal: limited, good: 2 })
+    const history = await readUsableReleases({ records: target.records, signal: limited, good: 2, skipsBroken: true })
     const intent = releaseIntent(returnTo(rollbackDestination(history)), { command: commandOf('rollback') })
     const changeContext = { target, clock, signal: limited, emit: () => undefined, holder: 'diagnose' }
     return checkedAdvice(changeContext, [repetition(intent, 'go back')])

@@ -5,7 +5,8 @@ import type { Ending, ProposedStep } from '../change/intent.ts'
 import { refuseObstacles } from '../plan/plan.ts'
 import { stoppedNeed } from '../plan/replica-state.ts'
 import { outsideStops } from '../plan/resource/outside-stops.ts'
-import { currentRelease, isHalfway, lastDeployed, readHistory } from '../records/history.ts'
+import { failedChecksOf, isBroken } from '../records/failed-checks.ts'
+import { currentRelease, isHalfway, lastWorking, readHistory } from '../records/history.ts'
 import type { Release } from '../records/release.ts'
 import { backupsFor } from '../records/release-backups.ts'
 import { commandOf, commandText } from '../store/command.ts'
@@ -40,13 +41,15 @@ export function returnTo({ number, rendered, description, environment }: Release
 
 async function adviseAfter(
   { target, signal }: ChangeContext,
-  { result: { state, evidence }, left, stays = [] }: Ending<ReleaseEnd>,
+  { result: { state, release, evidence }, left, stays = [] }: Ending<ReleaseEnd>,
   { wanted, options }: { readonly wanted: WantedRelease; readonly options: ReleaseOptions },
 ): Promise<readonly ProposedStep[]> {
   const { records } = target
   const hasNewerData = stays.some(({ kind }) => kind === 'data')
-  if ((state === 'deployed' || state === 'applied') && !hasNewerData) return []
   const intent = releaseIntent(wanted, options)
+  if (failedChecksOf(release).some(({ isInherited }) => !isInherited))
+    return waysOutOfBroken({ target, signal }, release, intent)
+  if ((state === 'deployed' || state === 'applied') && !hasNewerData) return []
   const stopped =
     left === 'migrating' ? undefined : stoppedNeed(evidence?.failure.resource, wanted.rendered, evidence?.observation)
   if (stopped)
@@ -62,7 +65,8 @@ async function adviseAfter(
   const good =
     purpose.kind === 'rollback' ? releases.find(({ number }) => number === purpose.to) : currentRelease(releases)
   const withData = good && hasNewerData ? returnWithData(good) : []
-  const back = (why: string) => (good && purpose.kind !== 'rollback' ? [repetition(rollbackTo(good), why)] : [])
+  const working = good && isBroken(good) ? (lastWorking(releases) ?? good) : good
+  const back = (why: string) => (working && purpose.kind !== 'rollback' ? [repetition(rollbackTo(working), why)] : [])
 
   if (state === 'deployed') return withData
   if (left === 'migrating') return [repetition(intent, 'go on waiting'), ...back('go back')]
@@ -73,7 +77,7 @@ async function adviseAfter(
     good && task ? [{ kind: 'person', task, afterwards: commandOf('rollback', good.number) }] : []
   if (purpose.kind === 'rollback' && options.restored === undefined) {
     // A release may never have run, because its component was stopped.
-    const older = lastDeployed(releases.filter((one) => one.number < purpose.to && !isHalfway(one, releases)))
+    const older = lastWorking(releases.filter((one) => one.number < purpose.to && !isHalfway(one, releases)))
     const further = older ? [repetition(rollbackTo(older), 'try the release before it')] : []
     // The old programs may have failed on migrated data, even if the later ones are back and so nothing stays changed.
     const backups = await backupsFor(purpose.to, records, signal).catch(() => [])
@@ -82,7 +86,27 @@ async function adviseAfter(
   }
   const starts = options.resumes ? await startsByName({ target, signal }, intent) : []
   if (state === 'rollback-failed') return [...starts, ...withData, ...withBuilds, correction(intent)]
-  return [...starts, correction(intent), ...(state === 'failed' ? back('go back') : []), ...withData]
+  const pastBroken = working === good ? [] : back(`leave release ${good?.number}, which is broken too`)
+  return [...starts, correction(intent), ...(state === 'failed' ? back('go back') : pastBroken), ...withData]
+}
+
+/** Proposes the ways out of a release that has failed a check and still runs. */
+async function waysOutOfBroken(
+  { target: { records }, signal }: Pick<ChangeContext, 'target' | 'signal'>,
+  { intent: purpose }: Release,
+  intent: ReleaseIntent,
+): Promise<readonly ProposedStep[]> {
+  const { releases } = await readHistory({ records, signal })
+  const isRollback = purpose.kind === 'rollback'
+  const tried = releases.find(({ number }) => isRollback && number === purpose.to)
+  const working = lastWorking(releases.filter((one) => one !== tried))
+  const restorable = tried ?? working
+  const backups = restorable ? await backupsFor(restorable.number, records, signal).catch(() => []) : []
+  return [
+    correction(isRollback ? { command: commandOf('deploy') } : intent),
+    ...(working ? [repetition(rollbackTo(working), 'run the last working release on the present data')] : []),
+    ...(restorable && backups.length > 0 ? returnWithData(restorable) : []),
+  ]
 }
 
 /** A release can fail for the lack of a signer that it has left stopped, as when that is the only peer of a node. */

@@ -5,6 +5,7 @@ import type { Observation } from '@windlass/target/observation'
 import type { RecordStore } from '@windlass/target/target'
 import { z } from 'zod'
 import { isDamage } from '../store/record-damage.ts'
+import { isBroken } from './failed-checks.ts'
 import {
   type JournalEntry,
   journalEntrySchema,
@@ -83,10 +84,13 @@ export async function readRecentReleases(options: HistoryOptions): Promise<Relea
 
 /**
  * Reads like {@link readRecentReleases}, but skips damaged records and reports them. Those from before a finished removal are
- * not reported, since nothing that runs depends on them. `good` is the number of good releases to read back to.
+ * not reported, since nothing that runs depends on them. `good` is the number of good releases to read back to, and
+ * `skipsBroken` keeps those with a failed check out of that count.
  */
-export async function readUsableReleases(options: HistoryOptions & { readonly good?: number }): Promise<UsableHistory> {
-  const { records, signal, good = 1 } = options
+export async function readUsableReleases(
+  options: HistoryOptions & { readonly good?: number; readonly skipsBroken?: boolean },
+): Promise<UsableHistory> {
+  const { records, signal, good = 1, skipsBroken = false } = options
   const names = (await records.list({ prefix: recordPrefixes.release, signal })).toSorted()
   const releases: Release[] = []
   const damaged: DamagedRecord[] = []
@@ -97,7 +101,7 @@ export async function readUsableReleases(options: HistoryOptions & { readonly go
     const { release } = read
     if (release) releases.unshift(release)
     const isGood = release?.status === 'deployed' && !followsFailed(release) && !isHalfway(release, releases)
-    if (isGood && ++found === good) break
+    if (isGood && !(skipsBroken && isBroken(release)) && ++found === good) break
   }
   return { releases, damaged, nextNumber: numberAfter(names) }
 }
@@ -169,7 +173,7 @@ export async function pruneReleases(
   const { records, signal, keep, rollbackTarget } = options
   const kept = await records.list({ prefix: recordPrefixes.release, signal })
   if (kept.length <= keep) return []
-  const { releases: recent } = await readUsableReleases(options)
+  const { releases: recent } = await readUsableReleases({ ...options, skipsBroken: true })
   const numbers = prunable({ numbers: kept.map(releaseNumber), recent, keep, rollbackTarget })
   for (const number of numbers) {
     // Delete the release record last: while it exists, the next prune finds and finishes an interrupted one.
@@ -180,8 +184,8 @@ export async function pruneReleases(
 }
 
 /**
- * Numbers of the releases to delete: all beyond the newest `keep`, except the last good one and unfinished ones, which
- * may have left resources behind. What an applied one has left is there, so that only the newest of them is needed.
+ * Numbers of the releases to delete: all beyond the newest `keep`, except the last deployed one, the last working one
+ * and unfinished ones, which may have left resources behind. What an applied one has left is there, so that only the newest of them is needed.
  */
 export function prunable(options: {
   readonly numbers: readonly number[]
@@ -195,7 +199,7 @@ export function prunable(options: {
   const unfinished = unfinishedReleases(recent).filter(
     (release) => release.status !== 'applied' || release === appliedRelease(recent) || adoptedIn([release]).size > 0,
   )
-  const needed = [lastDeployed(recent), ...unfinished].map((release) => release?.number)
+  const needed = [lastDeployed(recent), lastWorking(recent), ...unfinished].map((release) => release?.number)
   return numbers
     .toSorted((a, b) => a - b)
     .slice(0, Math.max(0, numbers.length - Math.max(1, keep)))
@@ -205,6 +209,11 @@ export function prunable(options: {
 /** The last good release, even if everything has been removed since. */
 export function lastDeployed(releases: readonly Release[]): Release | undefined {
   return releases.findLast((release) => release.status === 'deployed')
+}
+
+/** Finds the last deployed release that is not known to be broken. */
+export function lastWorking(releases: readonly Release[]): Release | undefined {
+  return lastDeployed(releases.filter((release) => !isBroken(release) && !isHalfway(release, releases)))
 }
 
 /** The last good release: it runs, or ran until a newer one started. `undefined` once a removal has started. */
@@ -312,6 +321,8 @@ export interface ReleaseSummary extends ReleaseDetails {
   readonly tookMs?: number | undefined
   /** An empty list is omitted. */
   readonly unverified?: readonly Unverified[]
+  /** Whether a check is known to fail on it. */
+  readonly isBroken?: true | undefined
 }
 
 /** `releases` is the whole history. */
@@ -330,6 +341,7 @@ export function releaseSummary(
     changes,
     by,
     createdAtMs,
+    isBroken: isBroken(release) || undefined,
   }
   const tookMs = finishedAtMs === undefined ? undefined : finishedAtMs - createdAtMs
   const unverified = verdict?.unverified ?? []

@@ -1,35 +1,90 @@
+import { isDeepStrictEqual } from 'node:util'
 import { CodedError } from '@windlass/errors/coded-error'
-import { appliedRelease, currentRelease, type DamagedRecord, isHalfway } from './history.ts'
+import { stackSchema } from '@windlass/stack/stack'
+import { haltHeightIn } from '../plan/chain-gate.ts'
+import { changedMigrators } from '../plan/data/may-migrate.ts'
+import { failedChecksOf, isBroken } from './failed-checks.ts'
+import { appliedRelease, currentRelease, type DamagedRecord, isHalfway, lastDeployed, lastWorking } from './history.ts'
 import type { Release } from './release.ts'
 
+interface RollbackChoice {
+  readonly releases: readonly Release[]
+  readonly damaged?: readonly DamagedRecord[]
+  /** The release that the user has named. */
+  readonly number?: number | undefined
+  /** An emergency rollback recreates the last deployed release, even if that is the running one. */
+  readonly isEmergency?: boolean
+}
+
 /**
- * The release that `rollback` restores: the requested one, else the last good one that is not running now.
+ * The release that `rollback` restores: the requested one, else the last working one that is not running now.
  *
  * After an unfinished release, or one whose record is damaged, that is the release that ran before it. If none was ever
  * verified, an applied one is used. Throws `ROLLOUT_NO_DESTINATION`, and `ROLLOUT_RECORD_INVALID` if the record of the
  * requested release is damaged.
  */
-export function rollbackDestination(options: {
-  readonly releases: readonly Release[]
-  readonly damaged?: readonly DamagedRecord[]
-  readonly number?: number | undefined
-}): Release {
+export function rollbackDestination(options: RollbackChoice): Release {
   const { releases, damaged = [], number } = options
   const requested = damaged.find((record) => record.number === number)
   if (requested) throw requested.error
   if (number !== undefined) return namedDestination(releases, number)
-  const destination = rollbackTarget({ releases, damaged }, 'previous')
-  if (destination) return destination
+  const nearest = nearestDestination(options)
+  if (nearest) return isBroken(nearest) ? pastBroken(nearest, releases) : nearest
   throw new CodedError('ROLLOUT_NO_DESTINATION', 'There is no earlier successful release to roll back to.', {
     hint: '`windlass history` lists all releases.',
   })
+}
+
+/** Says which broken releases a rollback skips, or that its destination is broken. */
+export function brokenReleaseWarnings(options: RollbackChoice, destination: Release): readonly string[] {
+  if (isBroken(destination)) return [`${brokenInWords(destination)}.`]
+  const newest = options.number ?? nearestDestination(options)?.number ?? 0
+  return options.releases
+    .filter((one) => one.number > destination.number && one.number <= newest && isBroken(one))
+    .map((one) => `${brokenInWords(one)}. The rollback skips it.`)
+}
+
+function nearestDestination(options: RollbackChoice): Release | undefined {
+  return (options.isEmergency && lastDeployed(options.releases)) || rollbackTarget(options, 'previous')
+}
+
+/** Returns the last working release before a broken one, or else the broken one. Throws if only the user may go that far back. */
+function pastBroken(broken: Release, releases: readonly Release[]): Release {
+  const working = lastWorking(releases.filter(({ number }) => number < broken.number))
+  const crossed = working && lastingChangeBetween(working, broken)
+  if (working === undefined || crossed === undefined) return working ?? broken
+  throw new CodedError(
+    'ROLLOUT_NO_DESTINATION',
+    `${brokenInWords(broken)}. The last working release is ${working.number}, but ${crossed} since then.`,
+    {
+      hint: `Name the target: \`windlass rollback ${working.number}\`. With --dry-run, it only shows what that would change.`,
+      details: { release: broken.number, lastWorking: working.number },
+    },
+  )
+}
+
+/** Names a change between two releases that is not simply taken back: a chain's upgrade, a migration, or other outputs. */
+function lastingChangeBetween(earlier: Release, later: Release): string | undefined {
+  const halted = later.rendered.workloads.find(
+    ({ component }) => haltHeightIn(later.rendered, component) !== haltHeightIn(earlier.rendered, component),
+  )
+  if (halted) return `the chain ${halted.component} was upgraded`
+  const [migrator] = changedMigrators(later, earlier)
+  if (migrator?.kind === 'chain') return `the chain ${migrator.resource.component} was upgraded`
+  if (migrator) return `${migrator.resource.component} may have migrated data`
+  const outputsOf = ({ description }: Release) => stackSchema.safeParse(description).data?.outputs ?? {}
+  return isDeepStrictEqual(outputsOf(earlier), outputsOf(later)) ? undefined : 'the outputs of a job have changed'
+}
+
+function brokenInWords(release: Release): string {
+  return `Release ${release.number} is known to be broken: ${failedChecksOf(release)[0]?.what}`
 }
 
 /** A user asks for the `previous` release. A release that is about to begin asks where its failure would lead. */
 type RollbackRequest = 'previous' | { readonly runsWhole: (applied: Release) => boolean }
 
 /**
- * Chooses the release that a manual or an automatic rollback restores: the last good one before the change that it undoes. One that was
+ * Finds the release that ran before the change which a manual or an automatic rollback undoes, broken or not. One that was
  * only applied counts if none was ever verified, or if it is seen to run whole.
  */
 export function rollbackTarget(

@@ -53,6 +53,8 @@ export const verdictSchema = z.object({
   notes: z.array(z.string()).readonly().optional(),
   /** The reason for a failure. */
   cause: causeSchema.optional(),
+  /** Says why nothing was undone, if the change has completed and has failed a check. It follows the word "because". */
+  whyKept: z.string().optional(),
   /** These lines of a log show why it has failed. */
   logLines: z.array(z.string()).readonly(),
   /** The state in which a change that did not complete has left the system. */
@@ -98,12 +100,13 @@ export function nextStepLine(step: NextStep, windlass: (command: string) => stri
   return step.afterwards ? `${step.task}, then run: ${windlass(commandText(step.afterwards))}` : step.task
 }
 
-/** Says what stays changed, what is not verified, and what to do next. */
+/** Says what has failed without being undone, what stays changed, what is not verified, and what to do next. */
 export function verdictLines(
-  { stays, notes = [], unverified, next }: Verdict,
+  { cause, whyKept, stays, notes = [], unverified, next }: Verdict,
   windlass: (command: string) => string,
 ): readonly string[] {
   return [
+    ...(cause && whyKept ? [`failed: ${cause.what}`, `Nothing was undone, because ${whyKept}.`] : []),
     ...stays.map(({ what }) => what),
     ...notes.map((note) => `note: ${note}`),
     ...unverified.map((check) => withCommandWords(unverifiedLine(check), windlass)),

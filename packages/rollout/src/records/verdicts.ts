@@ -4,6 +4,7 @@ import { migratedCheck, unverifiedIn } from '../plan/unverified.ts'
 import type { StoredRecords } from '../store/open-change.ts'
 import { isDamage } from '../store/record-damage.ts'
 import type { Action } from './action-history.ts'
+import { withStandingFailure } from './failed-checks.ts'
 import type { Release } from './release.ts'
 import { failed, type Verdict, verdictSchema, verified, withUnverifiedChecks } from './verdict-schema.ts'
 
@@ -45,7 +46,8 @@ export async function readVerdicts(stored: StoredRecords): Promise<Verdicts> {
   const byDigest = new Map((await readRecord(stored)).map(({ digest, verdict }) => [digest, verdict]))
   return (entry) => {
     const verdict = byDigest.get(fingerprintOf(entry))
-    return verdict ? { ...verdict, unverified: verdict.unverified.map(migratedCheck) } : migratedVerdict(entry)
+    if (verdict === undefined) return migratedVerdict(entry)
+    return withStandingFailure({ ...verdict, unverified: verdict.unverified.map(migratedCheck) }, entry)
   }
 }
 
@@ -68,7 +70,7 @@ export function migratedVerdict({ status, paragraph }: HistoryEntry): Verdict | 
     case 'deployed':
     case 'removed':
     case 'done':
-      return withUnverifiedChecks(verified, unverifiedChecks)
+      return withStandingFailure(withUnverifiedChecks(verified, unverifiedChecks), { paragraph })
     case 'applied':
       return withUnverifiedChecks({ ...verified, outcome: 'not-verified' }, unverifiedChecks)
     case 'interrupted':

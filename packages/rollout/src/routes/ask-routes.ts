@@ -3,8 +3,9 @@ import { readBaseline } from '../gates/baseline-record.ts'
 import { serves } from '../plan/replica-state.ts'
 import { withLostTls } from './lost-tls.ts'
 import { rejectMisrouted } from './misrouted.ts'
+import type { RouteContext } from './route-context.ts'
 import { isFailure, type RouteHistory, withHistory, works } from './route-history.ts'
-import { type AskedRoute, type RouteContext, sendRequest } from './send-request.ts'
+import { type AskedRoute, sendRequest } from './send-request.ts'
 import { listTestRequests, type TestRequest } from './test-request.ts'
 
 /** A test request is judged with these facts. */
@@ -63,7 +64,7 @@ export async function askOnce(
   // Manifests may have only a Service, for the pods of another component.
   const hasPods = (name: string) =>
     resources.some((one) => one.component === name && (one.replicas.length > 0 || one.id.startsWith('apps/')))
-  const backends = test.route?.isAdopted ? test.backends.filter(hasPods) : test.backends
+  const backends = test.route?.isAdopted || test.check?.services ? test.backends.filter(hasPods) : test.backends
   if (isEntryDown || !backends.every(isServing))
     return { ...subject, state: 'unserved', facts: `nothing serves ${test.name}` }
   const sent = await sendRequest(context, test, observation)

@@ -33,6 +33,15 @@ export interface Judgement {
   readonly status?: number | undefined
   /** Says why a replica was queried instead of the entry. */
   readonly detour?: string | undefined
+  /** What a client on this machine has got instead, if the ingress was out of reach, or has denied or diverted the request. */
+  readonly atIngress?: Judgement | undefined
+  /** Whether this is such a result at the ingress, which counts although a replica may give the good `replicaStatus`. */
+  readonly isBlocked?: true
+  readonly replicaStatus?: number | undefined
+  /** Whether a redirect to another path or host was followed. */
+  readonly isRedirected?: boolean
+  /** Whether the state is `unseen` because a read of the target has failed. */
+  readonly isUnread?: true
   readonly defect?: RouteAnswer['defect']
   /** Whether a request hangs only on its way through the entry. */
   readonly isHeldByEntry?: true
@@ -44,8 +53,10 @@ export interface Judgement {
 }
 
 /** Judges a response of the application, without regard to its earlier ones. */
-export function judgeResponse({ name, check }: TestSubject, response: RouteAnswer): Judgement {
-  const { status, defect } = response
+export function judgeResponse({ name, check, isJsonRpc }: TestSubject, response: RouteAnswer): Judgement {
+  const { status, body } = response
+  const isOtherProtocol = isJsonRpc && status < 300 && !body.includes('"jsonrpc"')
+  const defect = isOtherProtocol ? 'a body that is not JSON-RPC' : response.defect
   const mismatch = check && mismatchOf(check.request, response)
   if (status === 429 && check?.request.expect?.status !== 429)
     return { state: 'unseen', isRateLimited: true, facts: `${name} answers 429, which does not show that it works` }

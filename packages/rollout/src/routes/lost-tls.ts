@@ -1,6 +1,7 @@
 import type { EntryRoute, RouteReply, RouteRequest } from '@windlass/target/entry-route'
+import { defaultCallMs, type RouteContext } from './route-context.ts'
 import { type RouteHistory, secureIdOf } from './route-history.ts'
-import { type AskedRoute, defaultCallMs, type RouteContext } from './send-request.ts'
+import type { AskedRoute } from './send-request.ts'
 
 /**
  * Repeats a plain request over HTTPS if clients may use that, and marks its result if that has stopped working. A route without
@@ -37,7 +38,7 @@ function isLost(reply: RouteReply | undefined, plain: AskedRoute, earlierStatus:
       return false
     default:
       // If the host has a secure route, that one reports a closed port.
-      return plain.state === 'answers' && !plain.route?.mayShareTls
+      return (plain.atIngress ?? plain).state === 'answers' && !plain.route?.mayShareTls
   }
 }
 

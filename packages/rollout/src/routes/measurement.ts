@@ -1,11 +1,24 @@
 import { z } from 'zod'
 
+/** A route whose responses show nothing about its application, such as a constant 404. `check` is a setting for `component`. */
+const untestedRouteSchema = z.object({ route: z.string(), status: z.int(), component: z.string(), check: z.string() })
+
+export type UntestedRoute = z.infer<typeof untestedRouteSchema>
+
+const countsSchema = z.object({ requests: z.int(), failed: z.int() })
+/** The server errors among the responses of a backend to real clients. */
+const clientErrorsSchema = z.object({ backend: z.string(), before: countsSchema, after: countsSchema })
+
+export type ClientErrors = z.infer<typeof clientErrorsSchema>
+
 /** What the test requests of a change have found. */
 export const measurementSchema = z.object({
   /** Requests that prove nothing are not counted. */
   total: z.int(),
   failed: z.int(),
   outages: z.array(z.object({ route: z.string(), seconds: z.int(), isOngoing: z.boolean().optional() })).readonly(),
+  untested: z.array(untestedRouteSchema).readonly().optional(),
+  clients: z.array(clientErrorsSchema).readonly().optional(),
   /** What has changed for clients, was not measured, or was measured in another way. */
   notes: z.array(z.string()).readonly(),
 })
@@ -18,6 +31,8 @@ const mostNamed = 3
 export function sumOfMeasurements(...parts: readonly (Measurement | undefined)[]): Measurement | undefined {
   const measured = parts.filter((part) => part !== undefined)
   if (measured.length === 0) return undefined
+  // Only the last part that has sent test requests knows the present state.
+  const requested = measured.findLast(({ total, untested }) => total > 0 || untested)
   const outages = Map.groupBy(
     measured.flatMap((part) => part.outages),
     ({ route }) => route,
@@ -28,8 +43,10 @@ export function sumOfMeasurements(...parts: readonly (Measurement | undefined)[]
     outages: [...outages].map(([route, all]) => ({
       route,
       seconds: all.reduce((sum, one) => sum + one.seconds, 0),
-      isOngoing: measured.at(-1)?.outages.find((one) => one.route === route)?.isOngoing,
+      isOngoing: requested?.outages.find((one) => one.route === route)?.isOngoing,
     })),
+    untested: requested?.untested,
+    clients: measured.findLast(({ clients }) => clients)?.clients,
     notes: [...new Set(measured.flatMap(({ notes }) => notes))],
   }
 }
@@ -37,7 +54,7 @@ export function sumOfMeasurements(...parts: readonly (Measurement | undefined)[]
 /** Puts a measurement into one line, if there is one: `0 of 84 test requests failed`. */
 export function measurementLines(measurement: Measurement | undefined): readonly string[] {
   if (measurement === undefined) return []
-  const { total, failed, outages, notes } = measurement
+  const { total, failed, outages, untested = [], clients = [], notes } = measurement
   const parts = [
     ...outages
       .slice(0, mostNamed)
@@ -47,8 +64,30 @@ export function measurementLines(measurement: Measurement | undefined): readonly
       ),
     ...(outages.length > mostNamed ? [`${outages.length} routes had an outage in all`] : []),
     total === 0 ? 'no test request was conclusive' : `${failed} of ${total} test requests failed`,
+    ...(untested.length > 0
+      ? [`${untested.length} ${untested.length === 1 ? 'route is' : 'routes are'} untested`]
+      : []),
     ...notes.slice(0, mostNamed),
     ...(notes.length > mostNamed ? ['--json has more notes'] : []),
   ]
-  return [parts.join('; ')]
+  const worstFirst = clients.toSorted((one, other) => other.after.failed - one.after.failed)
+  return [[...parts, ...worstFirst.slice(0, mostNamed).map(clientErrorsText)].join('; ')]
+}
+
+/** `clients of api got 5xx in 12.5 % of 240 responses, and in 0 % of 900 before` */
+export function clientErrorsText({ backend, before, after }: ClientErrors): string {
+  const share = ({ requests, failed }: ClientErrors['after']) =>
+    `${Number(((100 * failed) / requests).toPrecision(3))} % of ${requests}`
+  const earlier = before.requests === 0 ? 'with no counts from before' : `and in ${share(before)} before`
+  return `clients of ${backend} got 5xx in ${share(after)} responses, ${earlier}`
+}
+
+/** Names the untested routes, each with the check that would test it. */
+export function untestedLines(measurement: Measurement | undefined): readonly string[] {
+  return (measurement?.untested ?? [])
+    .slice(0, mostNamed)
+    .map(
+      ({ route, status, component, check }) =>
+        `untested: ${route} only answers ${status}. Add this to ${component}, with a request that clients send: ${check}`,
+    )
 }

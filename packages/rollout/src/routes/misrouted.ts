@@ -1,6 +1,7 @@
 import type { CallReply } from '@windlass/interfaces/caller'
 import type { EntryRoute } from '@windlass/target/entry-route'
-import { type AskedRoute, ifAnswered, type RouteContext } from './send-request.ts'
+import { ifAnswered, type RouteContext } from './route-context.ts'
+import type { AskedRoute } from './send-request.ts'
 
 /** A stream never ends, and cannot be compared. */
 const bodyMs = 1_500
@@ -12,12 +13,16 @@ const bodyMs = 1_500
 export async function rejectMisrouted(context: RouteContext, asked: AskedRoute): Promise<AskedRoute> {
   const { route, state, status = 0, name } = asked
   // An Ingress that only redirects often names a Service that does not exist.
-  const isRedirect = status >= 300 && status < 400
-  if (route?.backendState === undefined || state !== 'answers' || isRedirect) return asked
+  const isRedirect = asked.isRedirected || (status >= 300 && status < 400)
+  if (route?.backendState === undefined || state !== 'answers' || isRedirect || asked.detour) return asked
   const backend = await ifAnswered(context, route.backendState)
-  if (backend?.kind === 'scaled-to-zero')
+  if (backend === undefined) {
+    const facts = `${name} answers ${status}, but its Service could not be read, so another route may answer in its place`
+    return { ...asked, state: 'unseen', status: undefined, isUnread: true, facts }
+  }
+  if (backend.kind === 'scaled-to-zero')
     return { ...asked, state: 'unserved', status: undefined, facts: `nothing serves ${name}` }
-  const reason = backend && 'reason' in backend ? backend.reason : await whyOfBroaderRoute(context, route, status)
+  const reason = 'reason' in backend ? backend.reason : await whyOfBroaderRoute(context, route, status)
   if (reason === undefined) return asked
   return { ...asked, state: 'fails', facts: `${name} answers ${status}, but not from its backend, because ${reason}` }
 }

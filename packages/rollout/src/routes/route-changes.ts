@@ -33,7 +33,7 @@ export function unservedRouteNotes(before: readonly AskedRoute[], after: readonl
 function replaces(route: EntryRoute, old: EntryRoute): boolean {
   if (route.host !== old.host || !coversPath(route.path, old.path)) return false
   if (coversPath(old.path, route.path)) return true
-  return route.service && old.service
+  return route.isAdopted && old.isAdopted && route.service && old.service
     ? route.service === old.service
     : route.backends.some((name) => old.backends.includes(name))
 }

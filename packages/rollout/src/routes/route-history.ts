@@ -2,7 +2,11 @@ import type { Baseline } from '../gates/baseline-record.ts'
 import type { AskedRoute } from './send-request.ts'
 
 /** What is remembered of the earlier results of test requests. */
-export type RouteHistory = Pick<Baseline, 'answeredRoutes' | 'workingRoutes' | 'checkUrls'>
+export interface RouteHistory
+  extends Pick<Baseline, 'answeredRoutes' | 'workingRoutes' | 'checkUrls' | 'ingressOnlyRoutes'> {
+  /** The ingress may begin to deny or divert these requests, because the running change edits its rules. */
+  readonly restrictedRoutes?: readonly string[]
+}
 
 const serverErrors = [500, 502, 503, 504]
 const refusals = [403, 404]
@@ -10,6 +14,21 @@ const refusals = [403, 404]
 /** Whether a result is good in itself: a passed check, or a response that is no server error. */
 export function works({ state, status = 0, check, defect }: AskedRoute): boolean {
   return state === 'answers' && !defect && (check !== undefined || !serverErrors.includes(status))
+}
+
+/** Whether a result shows that the application does its work. A refusal or a redirect shows that only to a check that expects it. */
+export function provesWork(asked: AskedRoute): boolean {
+  const { status = 0, checkId } = asked
+  return works(asked) && (status < 300 || checkId !== undefined)
+}
+
+/** Returns the key of a result in the history. The ingress may rewrite a request, so the responses of replicas are kept apart. */
+export function historyKeyOf({ id, atIngress }: Pick<AskedRoute, 'id' | 'atIngress'>): string {
+  return atIngress ? directKeyOf({ id }) : id
+}
+
+export function directKeyOf({ id }: Pick<AskedRoute, 'id'>): string {
+  return `${id} at a replica`
 }
 
 /** Whether a client was let down. A result that neither fails nor {@link works} proves nothing. */
@@ -23,24 +42,45 @@ export function afterSuccess(asked: AskedRoute): AskedRoute {
 }
 
 /** Whether clients have lost an address in a way that may be intended, so that the user can accept it. */
-export function isWithdrawn({ state, status = 0, hasLostRoute }: AskedRoute): boolean {
+export function isWithdrawn({ state, status = 0, hasLostRoute, isBlocked }: AskedRoute): boolean {
+  if (isBlocked && state === 'check-fails') return true
   return hasLostRoute === true || (state === 'regressed' && refusals.includes(status))
 }
 
 /** Judges a result by the earlier ones: a route that has never done better is accepted as it is. */
 export function withHistory(asked: AskedRoute, history: RouteHistory): AskedRoute {
+  const judged = comparedWith(asked, history)
+  const { id, route, atIngress } = asked
+  if (atIngress === undefined || isFailure(judged)) return judged
+  // A good replica excuses neither a change that has cut its route off, nor an ingress of the stack that no controller has taken.
+  const needsIngress = history.ingressOnlyRoutes?.includes(id) || (atIngress.state === 'untaken' && !route?.isAdopted)
+  const isRestricted = atIngress.status !== undefined && history.restrictedRoutes?.includes(id)
+  if (!needsIngress || isRestricted) return judged
+  const ofClient = { ...asked, status: undefined, detour: undefined, atIngress: undefined, ...atIngress }
+  return {
+    ...comparedWith(ofClient, history),
+    isBlocked: true,
+    replicaStatus: works(judged) ? judged.status : undefined,
+  }
+}
+
+function comparedWith(asked: AskedRoute, history: RouteHistory): AskedRoute {
   const { answeredRoutes = [], workingRoutes = {}, checkUrls = {} } = history
   const { id, checkId = '', name, state, status = 0, check, component } = asked
   const url = checkUrls[checkId]
-  if (url !== undefined && state === 'answers' && check?.routes.length === 0)
+  if (url !== undefined && state === 'answers' && !asked.route && check?.routes.length === 0)
     return { ...asked, hasLostRoute: true, facts: `${url} passed its check, but is no longer routed to ${component}` }
-  const earlier = workingRoutes[id]
-  const isUnproven = asked.route?.isAdopted && idsOf(asked).every((one) => workingRoutes[one] === undefined)
+  const key = historyKeyOf(asked)
+  // A server error is one on either way.
+  const earlier =
+    workingRoutes[key] ?? (status >= 500 ? (workingRoutes[id] ?? workingRoutes[directKeyOf(asked)]) : undefined)
+  const isUnproven =
+    asked.route?.isAdopted && !check && [key, ...idsOf(asked)].every((one) => workingRoutes[one] === undefined)
   if (isUnproven && !['answers', 'unserved', 'unseen', 'skipped'].includes(state))
     return { ...asked, state: 'unseen', status: undefined, facts: `${asked.facts}; the route was never seen to work` }
   if (state === 'certificate-ordered' && asked.route?.isAdopted && earlier !== undefined)
     return { ...asked, state: 'certificate-missing', facts: `${asked.route.host} has lost its certificate` }
-  if (state === 'silent' && answeredRoutes.includes(id)) return { ...asked, state: 'hangs' }
+  if (state === 'silent' && answeredRoutes.includes(key)) return { ...asked, state: 'hangs' }
   if (state !== 'answers' || check !== undefined || earlier === undefined) return asked
   if (asked.defect) return { ...asked, state: 'regressed' }
   const isWorse = serverErrors.includes(status) || (refusals.includes(status) && earlier < 300)
@@ -59,24 +99,29 @@ export function secureIdOf({ id }: Pick<AskedRoute, 'id'>): string {
 
 /** Adds results to a history. */
 export function remember(history: RouteHistory, results: readonly AskedRoute[]): RouteHistory {
-  const answered = results.filter(({ state }) => state === 'answers').map(({ id }) => id)
-  const working = results.filter((one) => works(withHistory(one, history))).map(({ id, status }) => [id, status])
+  const answered = results.filter(({ state }) => state === 'answers').map(historyKeyOf)
+  const working = results
+    .filter((one) => works(withHistory(one, history)))
+    .map((one) => [historyKeyOf(one), one.status])
+  const direct = results.flatMap((one) => (one.replicaStatus ? [[directKeyOf(one), one.replicaStatus]] : []))
   const secure = results.flatMap((one) => (one.secureStatus ? [[secureIdOf(one), one.secureStatus]] : []))
   const routed = results.filter((one) => one.checkId && one.route && works(one)).map((one) => [one.checkId, one.name])
   return {
+    ingressOnlyRoutes: history.ingressOnlyRoutes,
     checkUrls: { ...history.checkUrls, ...Object.fromEntries(routed) },
     answeredRoutes: [...new Set([...(history.answeredRoutes ?? []), ...answered])],
-    workingRoutes: { ...history.workingRoutes, ...Object.fromEntries([...secure, ...working]) },
+    workingRoutes: { ...history.workingRoutes, ...Object.fromEntries([...secure, ...direct, ...working]) },
   }
 }
 
 /** Returns the part of a history that concerns these test requests. */
 export function historyOf(
-  { answeredRoutes = [], workingRoutes = {}, checkUrls = {} }: RouteHistory,
+  { answeredRoutes = [], workingRoutes = {}, checkUrls = {}, ingressOnlyRoutes }: RouteHistory,
   tests: readonly Pick<AskedRoute, 'id' | 'checkId' | 'route'>[],
 ): RouteHistory {
-  const ids = new Set([...tests.flatMap(idsOf), ...tests.map(secureIdOf)])
+  const ids = new Set([...tests.flatMap(idsOf), ...tests.map(secureIdOf), ...tests.map(directKeyOf)])
   return {
+    ingressOnlyRoutes: ingressOnlyRoutes?.filter((id) => ids.has(id)),
     checkUrls: Object.fromEntries(Object.entries(checkUrls).filter(([id]) => tests.some((one) => one.checkId === id))),
     answeredRoutes: answeredRoutes.filter((id) => ids.has(id)),
     workingRoutes: Object.fromEntries(Object.entries(workingRoutes).filter(([id]) => ids.has(id))),
@@ -85,12 +130,13 @@ export function historyOf(
 
 /** Makes these results the usual ones, with which later results are compared. */
 export function accept(
-  { workingRoutes = {}, checkUrls = {} }: RouteHistory,
+  { workingRoutes = {}, checkUrls = {}, ingressOnlyRoutes }: RouteHistory,
   results: readonly AskedRoute[],
 ): RouteHistory {
   const kept = Object.entries(workingRoutes).filter(([id]) => !results.some((one) => secureIdOf(one) === id))
   return {
-    workingRoutes: Object.fromEntries([...kept, ...results.map(({ id, status = 0 }) => [id, status])]),
+    ingressOnlyRoutes: ingressOnlyRoutes?.filter((id) => !results.some((one) => one.id === id)),
+    workingRoutes: Object.fromEntries([...kept, ...results.map((one) => [historyKeyOf(one), one.status ?? 0])]),
     checkUrls: Object.fromEntries(
       Object.entries(checkUrls).filter(([id]) => !results.some((one) => one.checkId === id)),
     ),

@@ -1,5 +1,5 @@
-import type { Measurement } from './measurement.ts'
-import { afterSuccess, isFailure, works } from './route-history.ts'
+import type { Measurement, UntestedRoute } from './measurement.ts'
+import { afterSuccess, isFailure, provesWork, works } from './route-history.ts'
 import type { AskedRoute } from './send-request.ts'
 
 export interface Sample {
@@ -32,7 +32,7 @@ export class Samples {
     return (this.#byId.get(id) ?? []).filter(({ sentAtMs }) => sentAtMs >= fromMs).map(({ asked }) => asked)
   }
 
-  /** Returns the results that prove something. */
+  /** Returns the results that are either failures, or as good as the route has been. */
   conclusive(id: string, fromMs = 0): readonly AskedRoute[] {
     return this.since(id, fromMs).filter((asked) => works(asked) || isFailure(asked))
   }
@@ -60,7 +60,8 @@ export class Samples {
       !latest.some(({ route, check, state }) => state !== 'unserved' && (route || !check?.isBuiltIn))
     )
       return undefined
-    const counted = latest.flatMap(({ id }) => this.conclusive(id))
+    const counted = latest.flatMap(({ id }) => this.conclusive(id)).filter((one) => isFailure(one) || provesWork(one))
+    const untested = latest.filter((one) => one.route && one.state === 'answers' && !provesWork(one)).map(untestedRoute)
     const notes = [...this.#byId].flatMap(([id, samples]) => {
       // The successes before a 429 may be those of the old version.
       const isUnproven = this.conclusive(id).length === 0 || samples.at(-1)?.asked.isRateLimited === true
@@ -76,6 +77,7 @@ export class Samples {
           isOngoing: this.conclusive(id).slice(-1).some(isFailure) || undefined,
         }))
         .filter(({ seconds }) => seconds > 0),
+      untested: untested.length > 0 ? untested : undefined,
       notes: [...new Set([...changes, ...notes])],
     }
   }
@@ -83,6 +85,25 @@ export class Samples {
 
 function notesOn({ state, facts, detour }: AskedRoute, isUnproven: boolean): readonly string[] {
   if (state === 'skipped' || (isUnproven && (state === 'unseen' || state === 'silent'))) return [facts]
-  if (isUnproven && state === 'answers') return [`${facts}, and was never seen to work`]
   return detour === undefined ? [] : [detour]
+}
+
+function untestedRoute({
+  name,
+  status = 0,
+  route,
+  component,
+  backends,
+  checkSetting,
+  isJsonRpc,
+}: AskedRoute): UntestedRoute {
+  const { owner, key } = checkSetting ?? { owner: backends[0] ?? component }
+  const request = isJsonRpc ? 'rpc: METHOD, harmless: true' : `get: ${route?.path.replace(/\/$/, '')}/PATH`
+  const checks = `[{${request}}]`
+  return {
+    route: name,
+    status,
+    component: owner,
+    check: `checks: ${key === undefined ? checks : `{${key}: ${checks}}`}`,
+  }
 }

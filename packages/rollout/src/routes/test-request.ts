@@ -1,9 +1,17 @@
 import { callOf } from '@windlass/facts/described-request'
 import type { CallRequest } from '@windlass/interfaces/caller'
-import { type CheckedWorkload, checkedWorkloads, type ResolvedCheck } from '@windlass/stack/checked-workloads'
+import { withPort } from '@windlass/stack/checked-services'
+import {
+  type CheckedWorkload,
+  type CheckSetting,
+  checkedWorkloads,
+  checkSettingOf,
+  type ResolvedCheck,
+} from '@windlass/stack/checked-workloads'
 import type { RequestCheck } from '@windlass/stack/request-check'
 import { digestOf } from '@windlass/target/canonical-json'
 import type { EntryRoute, RouteRequest } from '@windlass/target/entry-route'
+import { coversPath, routeOfUrl } from '@windlass/target/entry-route'
 import { isRouteObject } from '@windlass/target/object-traits'
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
@@ -22,12 +30,20 @@ export interface TestSubject {
   readonly backends: readonly string[]
   readonly route?: EntryRoute | undefined
   readonly check?: ResolvedCheck | undefined
+  readonly checkSetting?: CheckSetting | undefined
+  /** Whether it is the default request of a route to a node. */
+  readonly isJsonRpc?: boolean
+  /** Finds the route of the stack to which a redirect leads. */
+  readonly routeTo?: ((url: URL) => EntryRoute | undefined) | undefined
 }
 
-/** A request that Windlass sends as a client: a check, or a plain `GET` for a route that has none. */
+/** A request that Windlass sends as a client: a check, or the default request of a route that has none. */
 export interface TestRequest extends TestSubject {
   readonly request: RouteRequest | { readonly whySkipped: string }
 }
+
+export type DirectRequest = TestSubject & { readonly request: RouteRequest }
+export type RoutedRequest = DirectRequest & { readonly route: EntryRoute }
 
 /** Returns the checks in the description of a release. A watcher's summary has them instead of the components. */
 export function checksIn(description: unknown): readonly CheckedWorkload[] {
@@ -35,9 +51,12 @@ export function checksIn(description: unknown): readonly CheckedWorkload[] {
 }
 
 /** Whether a release has an entry or a check. One without is spared further observations. */
-export function hasTestRequests({ resources }: Rendered, description: unknown): boolean {
-  const hasEntry = resources.some(({ id, body }) => isRouteObject(id) || Object(body).program === 'caddy')
-  return hasEntry || checksIn(description).length > 0
+export function hasTestRequests(rendered: Rendered, description: unknown): boolean {
+  return hasIngress(rendered) || checksIn(description).length > 0
+}
+
+export function hasIngress({ resources }: Rendered): boolean {
+  return resources.some(({ id, body }) => isRouteObject(id) || Object(body).program === 'caddy')
 }
 
 /** Lists the test requests for the routes that run now, and for the checks of a description. */
@@ -47,14 +66,24 @@ export async function listTestRequests(
   description: unknown,
 ): Promise<readonly TestRequest[]> {
   const workloads = checksIn(description)
-  const isOff = (name: string) => workloads.some((one) => one.name === name && one.checks === false)
   const routes = (await context.target.entryRoutes?.(observation, context.signal)) ?? []
-  const plain = routes.flatMap((route) => {
-    const { resource, backends, path } = route
-    const component = observation.resources.find(({ id }) => id === resource)?.component
-    if (component === undefined || [component, ...backends].some(isOff)) return []
-    const url = urlOf(route, path)
-    return { id: url, name: url, component, backends, route, request: { method: 'GET', path } as const }
+  const ownerOf = ({ resource }: EntryRoute) => observation.resources.find(({ id }) => id === resource)?.component
+  const isOff = (route: EntryRoute) =>
+    workloads.some(
+      ({ name, checks, uncheckedServices }) =>
+        (checks === false && [ownerOf(route), ...route.backends].includes(name)) ||
+        uncheckedServices?.some((service) => service === route.service),
+    )
+  const routeTo = (url: URL) => {
+    const route = routeOfUrl(routes, url)
+    return route && !isOff(route) ? route : undefined
+  }
+  const routed = routes.flatMap((route) => {
+    const { backends, service } = route
+    const component = ownerOf(route)
+    if (component === undefined || isOff(route)) return []
+    const checkSetting = checkSettingOf(Object(description).components ?? {}, backends[0] ?? component, service)
+    return { component, backends, route, routeTo, checkSetting }
   })
 
   const checked: TestRequest[] = []
@@ -63,10 +92,14 @@ export async function listTestRequests(
       const request = await requestOf(context, check.request)
       const { get, post = '/', rpc } = check.request
       const path = rpc === undefined ? (get ?? post) : `/ (${rpc})`
-      const ways = plain
-        .filter(({ route }) => check.routes.some((one) => isSameRoute(one, route)))
+      const ways = routed
+        .filter(({ route }) => leadsTo(check, route, routes))
         .map((one) => ({ ...one, name: urlOf(one.route, path) }))
-      const direct = { name: `${rpc ?? path} of ${workload}`, component: workload, backends: [workload] }
+      const direct = {
+        name: `${rpc ?? path} of ${check.services?.[0]?.name ?? workload}`,
+        component: workload,
+        backends: [workload],
+      }
       // The path of a secret's file differs between checkouts.
       const digest = digestOf({ ...check.request, headers: plainHeaders(check.request) }).slice(0, 8)
       const checkId = check.isBuiltIn ? undefined : `${direct.name} #${digest}`
@@ -74,7 +107,29 @@ export async function listTestRequests(
         checked.push({ ...way, id: `${way.name} #${digest}`, checkId, check, request })
     }
   const isReplaced = (route: EntryRoute) => checked.some((one) => one.route === route && !('whySkipped' in one.request))
-  return [...plain.filter(({ route }) => !isReplaced(route)), ...checked]
+  const unchecked = routed.filter(({ route }) => !isReplaced(route))
+  return [...unchecked.map((one) => ({ ...one, ...defaultRequestOf(one.route, workloads) })), ...checked]
+}
+
+function defaultRequestOf(
+  route: EntryRoute,
+  workloads: readonly CheckedWorkload[],
+): Pick<TestRequest, 'id' | 'name' | 'request' | 'isJsonRpc'> {
+  const { path } = route
+  const url = urlOf(route, path)
+  const ofNode = workloads.flatMap(({ nodeRoutes = [] }) => nodeRoutes).find((one) => isSameRoute(one, route))
+  if (ofNode === undefined) return { id: url, name: url, request: { method: 'GET', path } }
+  const request = { ...callOf({ rpc: ofNode.method }), path, isRepeatable: false, needsBody: true }
+  return { id: `${url} ${ofNode.method}`, name: url, request, isJsonRpc: true }
+}
+
+/** Whether a route is the one of its host that gets the request of a check, and leads to the checked workload. */
+function leadsTo({ request, routes, services }: ResolvedCheck, route: EntryRoute, all: readonly EntryRoute[]): boolean {
+  if (services === undefined) return routes.some((one) => isSameRoute(one, route))
+  const [path = '/'] = (request.get ?? request.post ?? '/').split('?')
+  const covering = all.filter((one) => one.host === route.host && coversPath(one.path, path))
+  const isClosest = covering.includes(route) && covering.every((one) => one.path.length <= route.path.length)
+  return isClosest && withPort(services, route.servicePort).some(({ name }) => name === route.service)
 }
 
 export function urlOf({ isSecure, host }: EntryRoute, path: string): string {

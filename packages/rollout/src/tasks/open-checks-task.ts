@@ -18,11 +18,11 @@ export function watchOpenChecks({
 }: Pick<Watching, 'clock' | 'watch' | 'words'> & { readonly target: Target }): WatcherTask {
   const troubleOf = ({ kind, subject, what, command }: Unverified): Trouble | undefined => {
     const row = checkTable[kind]
-    if (row.lifetime !== 'state' || row.incidentCause === undefined) return undefined
+    if (row.incidentCause === undefined) return undefined
     return {
       key: `${kind} ${subject}`,
       component: subject,
-      isCritical: false,
+      isCritical: row.pages === true,
       facts: sentence(what),
       likely: row.incidentCause,
       next: words.windlass(command.replace(/^windlass /, '')),
@@ -37,10 +37,12 @@ export function watchOpenChecks({
       const { latest } = watch
       if (latest?.releases === undefined || latest.observation === undefined) return
       const open = await openChecksIn({ ...latest, unverified: reported }, { target, clock, signal })
-      reported = withoutRepeats(open.filter(troubleOf))
+      const troubling = withoutRepeats(open.filter(troubleOf))
+      // Commands store and close the events.
+      reported = troubling.filter(({ kind }) => checkTable[kind].lifetime === 'state')
       watch.setFound(
         name,
-        reported.flatMap((check) => troubleOf(check) ?? []),
+        troubling.flatMap((check) => troubleOf(check) ?? []),
       )
     },
   }

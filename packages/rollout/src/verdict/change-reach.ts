@@ -25,12 +25,15 @@ const changingKinds: readonly AnyOperation['kind'][] = [
 
 /** Says which routes a plan can affect, and whether it may be undone for their sake. Pure. */
 export class ChangeReach {
+  /** Whether the change is the deletion at the end of a release. Any route may have needed what was deleted. */
+  readonly isDeletion: boolean
   readonly #plan: RunnablePlan
   readonly #description: unknown
   readonly #components: Readonly<Record<string, Component>>
   readonly #changes: readonly AnyOperation[]
 
-  constructor(plan: RunnablePlan, description: unknown) {
+  constructor(plan: RunnablePlan, description: unknown, { isDeletion = false } = {}) {
+    this.isDeletion = isDeletion
     this.#plan = plan
     this.#description = description
     this.#components = Object(description).components ?? {}
@@ -56,8 +59,18 @@ export class ChangeReach {
   /** Whether the plan changes anything that a route depends on. */
   affects(route: Route): boolean {
     return (
+      this.isDeletion ||
       this.#changes.some(({ resource }) => resource.includes('/NetworkPolicy/')) ||
       this.#dependenciesOf(route).some((name) => this.changes(name))
+    )
+  }
+
+  /** Whether the plan changes the object of a route or a middleware, where users restrict access. New labels do not count. */
+  mayRestrict(routeResource: string | undefined): boolean {
+    return this.#changes.some(
+      ({ resource, difference }) =>
+        (resource === routeResource || resource.includes('/Middleware/')) &&
+        (difference.length === 0 || difference.some(({ path }) => !path.startsWith('metadata.labels'))),
     )
   }
 

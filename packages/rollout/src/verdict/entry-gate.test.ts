@@ -186,7 +186,7 @@ test('an entry that the account may not list is not verified, and cannot be chan
 const missingPort = async () => ({ kind: 'missing', reason: 'the Service shop has no port 8' }) as const
 
 test.each<[string, RouteReply, Partial<EntryRoute>]>([
-  ['no controller', answer(200), { address: undefined }],
+  ['no controller and no pod', answer(200), { address: undefined, askReplicas: async () => [] }],
   ['an absent class', answer(404), { absentClass: 'nobody' }],
   ['a backend that speaks no HTTP', answer(502), {}],
   ['the default certificate', noCertificate, {}],
@@ -345,9 +345,9 @@ test.each([200, 308, 404])('a route may leave TLS to the default certificate, wh
 })
 
 test.each([
-  ['needed', [{ what: expect.stringContaining('has no valid certificate') }]],
-  ['unused', []],
-])('routes are tested again after a release has deleted a Secret that was %s', async (use, unverified) => {
+  ['needed', { outcome: 'failed', cause: { what: expect.stringContaining('has no valid certificate') } }],
+  ['unused', { outcome: 'verified', testRequests: { failed: 0 } }],
+])('routes are tested again after a release has deleted a Secret that was %s', async (use, verdict) => {
   let goneAtMs = Number.POSITIVE_INFINITY
   const isLost = (): boolean => Number.isFinite(goneAtMs) && use === 'needed' && clock.nowMs() - goneAtMs >= 3_000
   const route = { isAdopted: true, certificateSecret: 'tls' }
@@ -373,7 +373,7 @@ test.each([
   await deploy({ ...without, resources: [...without.resources, secret] }, { description })
   expect(await deploy(without, { description })).toMatchObject({
     state: 'deployed',
-    verdict: { unverified, testRequests: { failed: unverified.length } },
+    verdict,
   })
 })
 

@@ -1,6 +1,3 @@
-import { describeError } from '@windlass/errors/describe-error'
-import type { Unverified } from '@windlass/facts/gate-state'
-import type { Observation } from '@windlass/target/observation'
 import type { Rendered, Workload } from '@windlass/target/resource'
 import {
   type Follower,
@@ -11,20 +8,14 @@ import {
   stateOfFollower,
 } from '../findings/followers.ts'
 import { migratorsOf } from '../plan/data/may-migrate.ts'
-import type { Plan } from '../plan/plan.ts'
-import type { Release } from '../records/release.ts'
 import type { Failure } from '../run/rollout-event.ts'
-import type { RunPlanOptions } from '../run/run-plan.ts'
+import { type CheckResult, type FinalCheck, passedUnless, type StartedCheck } from './final-checks/final-check.ts'
+import { isDeploy, mayWait, type VerifiedRun } from './verified-run.ts'
 
-interface FollowerRun extends Pick<RunPlanOptions, 'target' | 'clock' | 'signal' | 'stage' | 'emit'> {
-  readonly plan: RunPlanOptions['plan'] & Partial<Pick<Plan, 'ends'>>
-  readonly release: Release | undefined
-  readonly before: Observation
-}
-
-interface FollowerOutcome {
-  readonly failure?: Failure
-  readonly unverified: readonly Unverified[]
+export const followersKeepUp: FinalCheck = {
+  subject: 'the services that follow a chain',
+  appliesTo: (run) => run.plan.rendered.workloads.some((one) => one.follows && isJudged(one, run)),
+  start: (run) => new FollowerGate(run).start(),
 }
 
 /** A follower that lags gets this long to show progress, also if the observation is shorter. */
@@ -36,8 +27,8 @@ const longestAwaitedStallSeconds = 300
  * Samples the services that follow a chain while a plan runs, and judges them at its end. Only a new version whose predecessor
  * kept up can fail a release. Any other follower that lags without catching up is not verified.
  */
-export class FollowerGate implements Disposable {
-  readonly #run: FollowerRun
+class FollowerGate implements StartedCheck {
+  readonly #run: VerifiedRun
   /** The release, in which only the judged workloads have `follows`. */
   readonly #rendered: Rendered
   readonly #ended = new AbortController()
@@ -46,7 +37,7 @@ export class FollowerGate implements Disposable {
   #followers: readonly Follower[] = []
   #sampling: Promise<void> | undefined
 
-  constructor(run: FollowerRun) {
+  constructor(run: VerifiedRun) {
     const { rendered } = run.plan
     const workloads = rendered.workloads.map((one) => (isJudged(one, run) ? one : { ...one, follows: undefined }))
     this.#run = run
@@ -54,42 +45,39 @@ export class FollowerGate implements Disposable {
   }
 
   /** Notes which old versions keep up, and begins to sample. Call it before the plan runs. */
-  async start(): Promise<void> {
-    const { stage, plan, release, before } = this.#run
-    if (!this.#rendered.workloads.some(({ follows }) => follows)) return
-    if (stage === 'release' && release && plan.intent?.kind !== 'rollback') {
-      const old = await sampleFollowers({ ...this.#run, rendered: this.#rendered, observation: before }).catch(() => [])
+  async start(): Promise<this> {
+    const { release, before } = this.#run
+    if (release && isDeploy(this.#run)) {
+      const old = await sampleFollowers({ ...this.#run, rendered: this.#rendered, observation: before })
       const migrators = migratorsOf(release)
       // A service with `migrates: true` may respond while it still converts its data.
       for (const one of old.filter(({ resource }) => migrators.get(resource)?.kind !== 'declared'))
         if (!this.#isCurrent(one) && stateOfFollower(one) === 'keeps-up') this.#accountable.add(one.resource)
     }
     this.#sampling = this.#keepSampling().catch(() => undefined)
+    return this
   }
 
-  /** Waits for the followers that are still undecided, as long as `mayWait` allows, and returns the outcome. */
-  async finish(mayWait: () => boolean): Promise<FollowerOutcome> {
-    if (this.#sampling === undefined) return { unverified: [] }
+  /** Waits for the followers that are still undecided, and judges them. */
+  async finish(): Promise<readonly CheckResult[]> {
     this.#ended.abort()
     await this.#sampling
-    try {
-      await this.#settle(mayWait)
-    } catch (error) {
-      const what = `the services that follow a chain were not judged: ${describeError(error).message}`
-      return { unverified: [{ what, command: 'windlass verify', kind: 'unobserved' }] }
-    }
+    await this.#settle()
     const stalled = this.#stalled()
-    if (stalled) return { failure: failureOf(stalled, this.#run.clock.nowMs()), unverified: [] }
+    if (stalled) {
+      const failure = failureOf(stalled, this.#run.clock.nowMs())
+      return [{ state: 'failed', name: `the progress of ${stalled.component}`, failure, remedy: 'undo' }]
+    }
     for (const one of this.#followers) if (stateOfFollower(one) === 'catching-up') this.#report(one, followerText(one))
     const lagging = this.#followers.filter((one) => !isFollowing(one))
-    return {
-      unverified: lagging.map((one) => ({
+    return passedUnless(
+      lagging.map((one) => ({
         what: followerText(one),
         command: 'windlass verify',
         kind: 'follower',
         subject: one.component,
       })),
-    }
+    )
   }
 
   [Symbol.dispose](): void {
@@ -110,7 +98,7 @@ export class FollowerGate implements Disposable {
     this.#followers = all.filter((follower) => this.#isCurrent(follower))
   }
 
-  async #settle(mayWait: () => boolean): Promise<void> {
+  async #settle(): Promise<void> {
     const { clock, signal } = this.#run
     const startedMs = clock.nowMs()
     const announced = new Set<string>()
@@ -118,7 +106,7 @@ export class FollowerGate implements Disposable {
       await this.#sample(signal)
       const waitedMs = clock.nowMs() - startedMs
       const undecided = this.#followers.filter((one) => waitedMs < this.#patienceMs(one, startedMs))
-      if (undecided.length === 0 || this.#stalled() || !mayWait()) return
+      if (undecided.length === 0 || this.#stalled() || !mayWait(this.#run)) return
       for (const one of undecided.filter(({ replica }) => waitedMs >= measureMs && !announced.has(replica))) {
         this.#report(one, `waiting up to ${one.spec.stallSeconds} s for ${one.replica} to add a block`)
         announced.add(one.replica)
@@ -151,8 +139,7 @@ export class FollowerGate implements Disposable {
 }
 
 /** An action judges only the followers that it has gates for. */
-function isJudged({ resource }: Workload, { stage, plan }: FollowerRun): boolean {
-  if (stage === 'removal' || plan.ends === 'applied') return false
+function isJudged({ resource }: Workload, { stage, plan }: VerifiedRun): boolean {
   return stage !== 'action' || plan.operations.some((one) => one.kind === 'gate' && one.resource === resource)
 }
 

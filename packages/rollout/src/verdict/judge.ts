@@ -4,6 +4,7 @@ import { hasCondition } from '@windlass/target/condition'
 import type { Observation } from '@windlass/target/observation'
 import type { Evidence } from '../findings/collect-evidence.ts'
 import type { Diagnosis, DiagnosisInput } from '../findings/diagnose-failure.ts'
+import { sentence } from '../findings/finding.ts'
 import { partsOfFinding } from '../findings/paragraph.ts'
 import { serves } from '../plan/replica-state.ts'
 import { type Verdict, verified, withUnverifiedChecks } from '../records/verdict-schema.ts'
@@ -11,11 +12,17 @@ import { type Measurement, sumOfMeasurements } from '../routes/measurement.ts'
 import { logIn } from '../run/replica-log.ts'
 import type { Failure, RolloutEvent } from '../run/rollout-event.ts'
 import type { RunResult } from '../run/run-plan.ts'
+import type { CheckResult } from './final-checks/final-check.ts'
+import type { RunningChecks } from './final-checks/running-checks.ts'
+import { failuresAmong } from './remedy.ts'
 
 /** A trace is everything that was seen while a plan ran. */
 export interface Trace {
   readonly ran: RunResult
   readonly unverified: readonly Unverified[]
+  /** The results of the final checks of a completed plan. Nothing is undone for the failures among them. */
+  readonly results?: readonly CheckResult[] | undefined
+  readonly checks?: Pick<RunningChecks, 'afterDeletions' | 'measurement'> | undefined
   readonly testRequests?: Measurement | undefined
   readonly events: readonly RolloutEvent[]
   /** The state after a plan has completed, if that could be read. */
@@ -32,6 +39,8 @@ export interface Trace {
 export interface Aftereffects extends Partial<Pick<Verdict, 'left' | 'stays' | 'unverified' | 'testRequests'>> {
   /** Says why the change has failed although its plan has completed. */
   readonly fault?: string | undefined
+  /** Replaces these parts of the trace, because the final checks have gone on. */
+  readonly rechecked?: Pick<Trace, 'results' | 'testRequests'> | undefined
 }
 
 const keptLogLines = 20
@@ -40,8 +49,8 @@ const keptLineLength = 400
 /** Decides the outcome of a change. Pure. `after` is the state at its end, if that could be read. */
 export function judge(trace: Trace, effects: Aftereffects, after: Observation | undefined): Verdict {
   const { fault, stays = [], unverified = [] } = effects
-  const { ran } = trace
-  const testRequests = sumOfMeasurements(trace.testRequests, effects.testRequests)
+  const { ran, results = [], testRequests: measured } = { ...trace, ...effects.rechecked }
+  const testRequests = sumOfMeasurements(measured, effects.testRequests)
   const seen = withUnverifiedChecks({ ...verified, serving: after && servingIn(after), stays, testRequests }, [
     ...trace.unverified,
     ...unverified,
@@ -49,7 +58,13 @@ export function judge(trace: Trace, effects: Aftereffects, after: Observation | 
   const left = effects.left ?? (isTouched(trace) ? 'partial' : 'unchanged')
   if (ran.state === 'failed') return { ...seen, outcome: 'failed', left, ...causeOf(ran.failure, trace) }
   if (ran.state === 'interrupted') return { ...seen, outcome: 'not-verified', left }
-  return fault === undefined ? seen : { ...seen, outcome: 'failed', left, cause: { kind: 'gate-failed', what: fault } }
+  if (fault !== undefined) return { ...seen, outcome: 'failed', left, cause: { kind: 'gate-failed', what: fault } }
+  const kept = failuresAmong(results)
+  if (kept[0] === undefined) return seen
+  const what = sentence(kept.map(({ failure }) => failure.detail).join('; '))
+  const [whyKept] = kept.flatMap(({ remedy }) => (typeof remedy === 'object' ? remedy.whyKept : []))
+  const cause = { kind: 'gate-failed', component: kept[0].failure.component, what }
+  return { ...seen, outcome: 'failed', left: effects.left, cause, whyKept }
 }
 
 /** Whether anything but a gate has begun. */
@@ -75,7 +90,7 @@ function logOfUnready({ failure, observation, components }: Evidence): readonly 
   return resource && replica ? crashLines(logIn(components[resource.component] ?? {}, replica.name)) : []
 }
 
-function servingIn({ resources }: Observation): Verdict['serving'] {
+export function servingIn({ resources }: Observation): Verdict['serving'] {
   const serving = resources.flatMap(({ component, replicas }) =>
     replicas.filter((one) => serves(one) && !hasCondition(one, 'completed')).map(() => component),
   )

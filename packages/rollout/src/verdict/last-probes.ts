@@ -43,7 +43,7 @@ export async function serviceProbe(
   const name = /^v1\/Service\/(.+)$/.exec(resource)?.[1]
   if (name === undefined) return []
   const answer = await probeTwice(context, () => context.target.probeService?.(name, context.signal))
-  if (answer === undefined || answer.state === 'pass') return []
+  if (answer.state === 'pass') return []
   const what = `Service ${name} was not seen to reach its pods: ${answer.detail}`
   return [{ what, command: 'windlass verify', kind: 'service', subject, resource }]
 }
@@ -55,7 +55,7 @@ async function lastProbe(
 ): Promise<Unverified[]> {
   const { target, signal } = context
   const answer = await probeTwice(context, () => target.probeReplica?.({ id, name, signal }))
-  if (answer === undefined || answer.state === 'pass') return []
+  if (answer.state === 'pass') return []
   const finding =
     answer.state === 'fail' ? 'still counts as ready, but fails its probe' : 'was not seen to pass its probe'
   return [

@@ -38,10 +38,9 @@ export async function overviewOf(context: TargetContext & Pick<SnapshotOptions, 
   const { target, signal } = context
   const seen = await takeSnapshot({
     ...context,
-    depth: 'replicas',
+    depth: context.sparesRoutes ? 'replicas' : 'everything',
     asksDetectors: true,
     readChecks: openChecksIn,
-    asksUpgrades: !context.sparesRoutes,
   })
   const { releases = [] } = seen
   const status = statusIn(seen)

@@ -1,12 +1,16 @@
 import type { Unverified } from '@windlass/facts/gate-state'
-import { isFailure, isWithdrawn, works } from '../routes/route-history.ts'
+import { afterSuccess, isFailure, isWithdrawn, works } from '../routes/route-history.ts'
 import type { AskedRoute } from '../routes/send-request.ts'
 import type { ChangeReach } from './change-reach.ts'
+import type { CheckResult, FailedResult } from './final-checks/final-check.ts'
 
 /** Everything that a change has seen of one route or check. */
 export interface RouteCourse {
   /** There is no result from before the change if the route is new. */
   readonly before: AskedRoute | undefined
+  /** Whether `before` stands for an earlier release, because the one that ran had broken the route already. */
+  readonly wasBroken: boolean
+  readonly isAffected: boolean
   readonly last: AskedRoute
   /** The conclusive results since the plan has completed. */
   readonly afterwards: readonly AskedRoute[]
@@ -53,11 +57,53 @@ export function hasLostCertificate(asked: AskedRoute, before: AskedRoute | undef
   return state.startsWith('certificate-') && hasReachedApplication(before) && isKept && reach.changes(component)
 }
 
-/** Whether a release has made the entry itself fail a route. */
-export function hasBrokenEntry({ before, last, afterwards }: RouteCourse, reach: ChangeReach): boolean {
-  if (!reach.touches(last)) return false
+/** Says whether a change has broken a route, and if so, which component is at fault and what may be done about it. */
+export function faultOf(
+  course: RouteCourse,
+  reach: ChangeReach,
+): { readonly component: string; readonly remedy: FailedResult['remedy'] } | undefined {
+  const { before, last, wasBroken, isAffected } = course
+  const isOfEntry = hasBrokenEntry(course, reach)
+  const judged = before && works(before) && reach.isDeletion ? { ...course, last: afterSuccess(last) } : course
+  if (!isOfEntry && !(isAffected && hasLastingRegression(judged))) return undefined
+  const component = isOfEntry ? last.component : (last.backends[0] ?? last.component)
+  const kept = (whyKept: string) => ({ component, remedy: { whyKept } })
+  if (reach.isDeletion) return kept('it failed only after the release had deleted what it drops')
+  if (wasBroken) return kept('the previous release fails there too')
   // The objects of one chart may include nodes or databases, which are not rolled back for the sake of a route.
-  if (last.route?.isAdopted && reach.whyKept() !== undefined) return false
+  if (isOfEntry) return { component, remedy: last.route?.isAdopted ? 'undo-if-safe' : 'undo' }
+  if (last.status === 503) return kept('a 503 may be a maintenance page, or a program that is still starting')
+  if (last.state === 'hangs') return kept('the way from here to the cluster may only be slow')
+  return { component, remedy: 'undo-if-safe' }
+}
+
+/** Returns the results of a route that a change has not broken. */
+export function resultsOfCourse(course: RouteCourse, reach: ChangeReach): readonly CheckResult[] {
+  const { name } = course.last
+  const doubts = [...unverifiedOutage(course, reach), ...unverifiedUndecided(course)]
+  return [
+    resultOfRoute(course.last),
+    // An outage that is over does not take the pass away.
+    ...doubts.map(
+      (unverified): CheckResult =>
+        unverified.kind === 'outage'
+          ? { state: 'inconclusive', unverified }
+          : { state: 'inconclusive', name, unverified },
+    ),
+  ]
+}
+
+/** Returns the result of a single test request. */
+export function resultOfRoute(asked: AskedRoute): CheckResult {
+  const { name } = asked
+  const [unverified] = unverifiedRoutes([asked])
+  if (unverified) return { state: 'inconclusive', name, unverified }
+  return { state: works(asked) ? 'passed' : 'not-applicable', name }
+}
+
+/** Whether a release has made the entry itself fail a route. */
+function hasBrokenEntry({ before, last, afterwards }: RouteCourse, reach: ChangeReach): boolean {
+  if (!reach.touches(last)) return false
   // Such a program may still be starting, or migrating its data.
   if (reach.unprobed(last).some((name) => last.backends.includes(name))) return false
   if (last.state === 'certificate-missing') return hasLostCertificate(last, before, reach)
@@ -66,28 +112,27 @@ export function hasBrokenEntry({ before, last, afterwards }: RouteCourse, reach:
   return before === undefined ? last.route?.isLocal === true : hasReachedApplication(before)
 }
 
-/** Whether a route worked before the change, depends on it, and has not worked once in its time since. */
-export function hasLastingRegression(
-  { before, last, afterwards, isUnsettled }: RouteCourse,
-  reach: ChangeReach,
-): boolean {
+/** Whether a route worked before the change, and has not worked once in its time since. */
+function hasLastingRegression({ before, last, afterwards, isUnsettled }: RouteCourse): boolean {
   const keepsFailing = afterwards.length >= leastLastingFailures && isFault(last, before)
   // An old replica may have answered the first requests.
   const hasWorked = afterwards.slice(Math.floor(afterwards.length / 4)).some(works)
-  return isUnsettled && keepsFailing && !hasWorked && reach.affects(last)
+  return isUnsettled && keepsFailing && !hasWorked
 }
 
 function hasReachedApplication(asked: AskedRoute | undefined): boolean {
   return asked?.status !== undefined && asked.state !== 'fails'
 }
 
-/** Whether a result is so much worse than the one from before the change that it justifies a rollback, if it lasts. */
+/** Whether a result is so much worse than the one from before the change that the change has failed, if it lasts. */
 function isFault(asked: AskedRoute, before: AskedRoute | undefined): boolean {
   const { status = 0, state, check } = asked
   if (before === undefined || !isFailure(asked)) return false
   // The old version need not pass a check that was written for the new one.
   if (faultStatuses.includes(status)) return hasReachedApplication(before) && (before.status ?? 0) < 500
-  return state === 'check-fails' && status !== 503 && !check?.isBuiltIn && works(before)
+  if (state === 'fails') return works(before)
+  if (state === 'hangs' && asked.isHeldByEntry) return false
+  return state !== 'regressed' && check?.isBuiltIn === false && works(before)
 }
 
 /** Lists the routes and checks that do not work for a client. */
@@ -104,7 +149,7 @@ export function unverifiedRoutes(routes: readonly AskedRoute[]): readonly Unveri
   })
 }
 
-/** Whether a user's check has got only 429 since the plan has completed, or a route that worked has been out of reach. */
+/** Whether there is no result since the plan has completed, although there may yet be one. */
 export function isUndecided({
   before,
   last,
@@ -112,18 +157,26 @@ export function isUndecided({
 }: Pick<RouteCourse, 'before' | 'last' | 'afterwards'>): boolean {
   if (afterwards.length > 0) return false
   if (last.isRateLimited) return last.checkId !== undefined
-  return last.state === 'unseen' && last.route !== undefined && before !== undefined && works(before)
+  if (last.isUnread) return true
+  return last.state === 'unseen' && (last.route ?? last.checkId) !== undefined && before !== undefined && works(before)
 }
 
-export function unverifiedUndecided({ last }: RouteCourse): Unverified {
-  const what = last.isRateLimited
-    ? `the check of ${last.name} got only 429, so it has neither passed nor failed`
-    : `${last.facts}, although it answered before this change`
-  return { what, command: 'windlass verify', kind: 'unobserved' }
+/** Reports a request that had to be judged and could not be. A check that lacks its secret is `skipped`, which is only a note. */
+function unverifiedUndecided(course: RouteCourse): readonly Unverified[] {
+  const { name, facts, state, checkId, isRateLimited, isUnread } = course.last
+  const unobserved = (what: string) => [{ what, command: 'windlass verify', kind: 'unobserved' } as const]
+  if (course.afterwards.length > 0) return []
+  if (checkId !== undefined && (state === 'unseen' || state === 'silent'))
+    return unobserved(
+      isRateLimited
+        ? `the check of ${name} got only 429, so it has neither passed nor failed`
+        : `the check of ${name} could not run: ${facts}`,
+    )
+  return isUndecided(course) ? unobserved(isUnread ? facts : `${facts}, although it answered before this change`) : []
 }
 
 /** Reports a route that works now, but has let clients down in a way that the plan did not announce. */
-export function unverifiedOutage(course: RouteCourse, reach: ChangeReach): readonly Unverified[] {
+function unverifiedOutage(course: RouteCourse, reach: ChangeReach): readonly Unverified[] {
   const { before, last, afterwards, downSeconds, isUnsettled, failsOften } = course
   const hasWorked = before !== undefined && works(before)
   if (isFailure(last) || !(hasWorked || failsOften)) return []
@@ -134,7 +187,7 @@ export function unverifiedOutage(course: RouteCourse, reach: ChangeReach): reado
     const what = `${last.name} failed ${failed} of ${afterwards.length} test requests after the change. Roll back, or correct what \`${logs}\` shows`
     return [{ what, command: 'windlass deploy', kind: 'frequent-errors', subject }]
   }
-  if (downSeconds === 0 || last.route === undefined || reach.interrupted(last).length > 0) return []
+  if (downSeconds === 0 || reach.interrupted(last).length > 0) return []
   const what = `${last.name} was down for ${downSeconds} s, which the plan did not announce`
   return [{ what, command: logs, kind: 'outage' }]
 }

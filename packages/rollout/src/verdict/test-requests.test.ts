@@ -19,6 +19,11 @@ const notVerified = (what: string) => ({
   verdict: { outcome: 'not-verified', unverified: [{ what: expect.stringContaining(what) }] },
 })
 
+const kept = (reason: string) => ({
+  state: 'deployed',
+  verdict: { outcome: 'failed', whyKept: expect.stringContaining(reason) },
+})
+
 test.each([
   [200, 500, 'failed', 'healthy'],
   [200, 502, 'failed', 'healthy'],
@@ -37,26 +42,26 @@ test.each([
 
 test('a lost connection to a cluster proves neither a fault nor a success', async () => {
   const lost = becomes({ kind: 'unreachable', detail: 'no connection' })
-  const { deploy } = await simulatedSite(lost, { route: { isLocal: false } })
+  const { deploy } = await simulatedSite(lost, { route: { isLocal: false }, hasReplicas: true })
   expect(await deploy(2)).toMatchObject({ verdict: { outcome: 'not-verified', testRequests: { failed: 0 } } })
 })
 
 test.each([
   ['the nodes of node', { beside: (version: number) => nodesOf(chainRelease({ node: { version } })) }],
   ['api may have migrated', { settings: { api: { migrates: true } } }],
-])('a regression is kept and unhealthy: %s', async (reason, options) => {
+])('a regression has failed, although it is kept: %s', async (reason, options) => {
   const { deploy, health } = await simulatedSite(becomes(500), options)
-  expect(await deploy(2)).toMatchObject(notVerified(reason))
+  expect(await deploy(2)).toMatchObject(kept(reason))
   expect(await health()).toMatchObject({ state: 'unhealthy', reasons: [{ isExternal: true }] })
 })
 
-test('a rollback to a version that no longer works completes', async () => {
+test('a rollback to a version that no longer works completes, and has failed', async () => {
   let broken = 0
   const { deploy, context } = await simulatedSite(({ version }) => (version === broken ? 500 : 200))
   await deploy(2)
   broken = 1
-  expect(await deploy(1, { intent: { kind: 'rollback', to: 1 } })).toMatchObject(notVerified('500 instead of 200'))
-  expect(await verifyRelease(context)).toMatchObject({ verdict: { outcome: 'not-verified' } })
+  expect(await deploy(1, { intent: { kind: 'rollback', to: 1 } })).toMatchObject(kept('only a deploy'))
+  expect(await verifyRelease(context)).toMatchObject({ verdict: { outcome: 'failed' } })
 })
 
 test('a route that broke earlier rolls nothing back, and stays unhealthy', async () => {
@@ -177,7 +182,7 @@ test('behind a password, a replica decides, and the result says so', async () =>
     return page('entry', 401)
   }
   const { deploy } = await simulatedSite(respond, { route: { askReplicas: async () => [{ status, body: '' }] } })
-  const notes = ['the entry asks for a password, so a replica was queried directly']
+  const notes = ['the ingress asks for a password, so a replica was queried directly']
   expect(await deploy(2)).toMatchObject({ verdict: { outcome: 'verified', testRequests: { notes } } })
   expect(await deploy(3)).toMatchObject({ state: 'rolled-back' })
 })
@@ -224,11 +229,13 @@ test('a missing secret skips its check with a note, and the default request take
   expect(await deploy(3)).toMatchObject({ state: 'rolled-back' })
 })
 
-test('a route that needed a dropped component is not verified', async () => {
+test('a route that needed a dropped component fails its release, and is still down', async () => {
   const resource = simulatedResource({ id: 'sim/prices', body: goodBody })
   const beside = (version: number) => ({ resources: version === 1 ? [resource] : [], workloads: [] })
   const { deploy } = await simulatedSite(({ components }) => (components.includes('prices') ? 200 : 500), { beside })
-  expect(await deploy(2)).toMatchObject(notVerified('500 instead of 200'))
+  const result = await deploy(2)
+  expect(result).toMatchObject(kept('had deleted'))
+  expect(lineOf(result)).toContain('http://shop.test/ is still down')
 })
 
 test('frequent errors outlast `verify`, which measures no rate, and end with a rollback', async () => {

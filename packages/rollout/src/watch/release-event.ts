@@ -2,12 +2,15 @@ import { firstLine } from '@windlass/interfaces/log-text'
 import type { WatchEvent } from '@windlass/interfaces/watcher-report'
 import type { CommandWords } from '../findings/advice.ts'
 import { isRisk } from '../plan/unverified.ts'
+import { failedChecksOf } from '../records/failed-checks.ts'
 import { intentText } from '../records/history.ts'
 import { type Release, statusInWords } from '../records/release.ts'
 import { verdictLines } from '../records/verdict-schema.ts'
 import { migratedVerdict } from '../records/verdicts.ts'
 
-export function hasFailed({ status }: Release): boolean {
+export function hasFailed(release: Release): boolean {
+  const { status } = release
+  if (status === 'deployed') return failedChecksOf(release).some(({ isInherited }) => !isInherited)
   return status === 'failed' || status === 'rolled-back' || status === 'rollback-failed'
 }
 
@@ -24,6 +27,10 @@ export function releaseEvent(
       : `Release ${number} (${intentText(release)}) ${statusInWords[status]}`
   const unverified = verdict?.unverified.filter(isRisk) ?? []
   const details = verdict ? verdictLines({ ...verdict, unverified }, words.windlass) : []
+  if (status === 'deployed' && hasFailed(release)) {
+    const text = [...details, `By ${by}.`].join('\n')
+    return { type: 'release', severity: 'warning', title: `${ending}, but has failed.`, text }
+  }
   if (hasFailed(release) || status === 'interrupted') {
     const lines = [
       paragraph ? firstLine(paragraph) : [],

@@ -46,9 +46,33 @@ export function checkIngresses(system: System): Findings {
         },
       ]
     })
-    return broken([...routes, ...controllerRules(draft)])
+    return broken([...routes, ...controllerRules(draft), ...(system.target === 'local' ? [] : prefixRules(draft))])
   })
   return [checkEach(system), checkStrategies(system)]
+}
+
+/** An Ingress object strips prefixes through one Middleware of Traefik, which applies to all its routes. */
+function prefixRules({ form, controller, routes = [] }: IngressDraft): readonly Rule[] {
+  if (form === 'gateway') return []
+  return routes.flatMap(({ path: prefix, stripPrefix }, index): readonly Rule[] => {
+    if (!stripPrefix || prefix === '/') return []
+    const below = routes.find((other) => !other.stripPrefix && other.path.startsWith(prefix.replace(/\/$/, '')))
+    const path = ['routes', index, 'stripPrefix']
+    return [
+      {
+        path,
+        isBroken: controller?.kind !== 'traefik' || controller.middlewares === false,
+        message: "needs the Gateway API or Traefik's Middleware objects",
+        hint: 'Use `form: gateway`, or give the component a host of its own with the path `/`.',
+      },
+      {
+        path,
+        isBroken: below !== undefined,
+        message: `would also strip \`${prefix}\` from the requests for \`${below?.path}\``,
+        hint: 'Use `form: gateway`, or move that route to another ingress component.',
+      },
+    ]
+  })
 }
 
 /** Without support for passwords, the ingress would let everybody in. Descriptions without a class still select ingress-nginx. */

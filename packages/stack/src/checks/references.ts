@@ -149,7 +149,9 @@ function checkRoutedPort(
 }
 
 function checkRequestPorts(draft: Draft): Findings {
-  if (draft.kind === 'compose' || !('checks' in draft) || !draft.checks) return []
+  // The services of adopted files are known once those are read.
+  if (draft.kind === 'compose' || draft.kind === 'chart' || draft.kind === 'manifests') return []
+  if (!('checks' in draft) || !draft.checks) return []
   if (draft.ports !== undefined && Object.keys(draft.ports).length === 0)
     return { path: ['checks'], at: 'key', message: 'are requests, but the component has no port', hint: 'Add `ports`.' }
   return draft.checks.map(({ port }, index) => checkPort(['checks', index, 'port'], port, draft))

@@ -20,6 +20,7 @@ const routeSchema = z.strictObject({
     .describe(
       'Name of its port; for a compose service, the number in its container; for a chart, the name or number in its Service',
     ),
+  stripPrefix: z.boolean().optional().describe('Whether the component gets requests without `path`: /rpc/x as /x'),
 })
 
 const tlsSchema = z

@@ -2,6 +2,8 @@ import { streamStatusPath } from '@windlass/interfaces/stream-status'
 import type { Component, ComponentOf } from '../component.ts'
 import { nameFrom } from '../components/name.ts'
 import type { RequestCheck } from '../components/settings/request-check.ts'
+import { type Adopted, type AdoptedService, servicesNamed, withPort } from './checked-services.ts'
+import { type NodeRoute, nodeRoutesOf } from './node-routes.ts'
 
 type Components = Readonly<Record<string, Component>>
 type Route = ComponentOf<'ingress'>['routes'][number]
@@ -13,6 +15,8 @@ export interface ResolvedCheck {
   readonly port: string | undefined
   /** The routes through which the request reaches the workload. */
   readonly routes: readonly { readonly host: string; readonly path: string }[]
+  /** The check of a chart or of manifests goes to one of these. Its routes are known only in the cluster. */
+  readonly services?: readonly AdoptedService[] | undefined
   readonly isBuiltIn: boolean
 }
 
@@ -20,9 +24,13 @@ export interface CheckedWorkload {
   readonly name: string
   /** `false` switches off all test requests to the workload. */
   readonly checks: readonly ResolvedCheck[] | false
+  /** The Services of a chart or of manifests that get no test requests. */
+  readonly uncheckedServices?: readonly string[] | undefined
+  /** These routes get a JSON-RPC request by default. */
+  readonly nodeRoutes?: readonly NodeRoute[] | undefined
 }
 
-/** Lists the workloads that have the setting `checks` or a built-in check. It accepts the components of any stored release. */
+/** Lists the workloads that have the setting `checks` or a built-in request. It accepts the components of any stored release. */
 export function checkedWorkloads(components: Components): readonly CheckedWorkload[] {
   return Object.entries(components).flatMap(([name, component]): readonly CheckedWorkload[] => {
     const resolve = (workload: string, request: RequestCheck, isBuiltIn = false): ResolvedCheck => {
@@ -39,11 +47,54 @@ export function checkedWorkloads(components: Components): readonly CheckedWorklo
     }
     if (component.kind === 'detector' && component.role !== 'consumer' && component.checks === undefined)
       return [{ name, checks: [resolve(name, detectorCheck(component), true)] }]
-    return declaredChecks(name, component).map(([workload, checks]) => ({
+    if ((component.kind === 'chart' || component.kind === 'manifests') && component.checks)
+      return [adoptedChecks(name, component)]
+    const found = nodeRoutesOf(components, name)
+    const nodeRoutes = found.length > 0 ? found : undefined
+    const declared = declaredChecks(name, component)
+    if (declared.length === 0 && nodeRoutes) return [{ name, checks: [], nodeRoutes }]
+    return declared.map(([workload, checks]) => ({
       name: workload,
+      nodeRoutes,
       checks: checks !== false && checks.map((request) => resolve(workload, request)),
     }))
   })
+}
+
+function adoptedChecks(name: string, component: Adopted): CheckedWorkload {
+  const declared = Object.entries(component.checks || {}).map(([key, checks]) => ({
+    services: servicesNamed(component, key),
+    checks,
+  }))
+  return {
+    name,
+    uncheckedServices: declared.flatMap(({ services, checks }) => (checks ? [] : services.map((one) => one.name))),
+    checks: declared.flatMap(({ services, checks }) =>
+      (checks || []).map((request) => ({
+        request,
+        port: undefined,
+        routes: [],
+        services: withPort(services, request.port),
+        isBuiltIn: false,
+      })),
+    ),
+  }
+}
+
+/** Says where the stack file takes a check: in which component, and under which key if that has several services. */
+export interface CheckSetting {
+  readonly owner: string
+  readonly key?: string | undefined
+}
+
+/** Finds the place for a check of a routed workload. `service` is its Service in a cluster. */
+export function checkSettingOf(components: Components, workload: string, service: string | undefined): CheckSetting {
+  const { kind } = components[workload] ?? {}
+  if (kind === 'chart' || kind === 'manifests') return { owner: workload, key: service }
+  const route = Object.values(components)
+    .flatMap((one) => (one.kind === 'ingress' ? one.routes : []))
+    .find((one) => routedWorkload(one) === workload)
+  return { owner: route?.component ?? workload, key: route?.service }
 }
 
 /** Lists the sources of the secrets in the headers of a component's checks. */
@@ -61,7 +112,7 @@ export function routedWorkload({ component, service }: Route): string {
 
 function declaredChecks(name: string, component: Component): readonly [string, readonly RequestCheck[] | false][] {
   if (!('checks' in component) || component.checks === undefined) return []
-  if (component.kind !== 'compose') return [[name, component.checks]]
+  if (component.checks === false || Array.isArray(component.checks)) return [[name, component.checks]]
   return Object.entries(component.checks).map(([service, checks]) => [nameFrom(service), checks])
 }
 

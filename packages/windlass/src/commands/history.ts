@@ -1,5 +1,6 @@
 import { type Action, readAction, readActions } from '@windlass/rollout/action-history'
 import { outputsInUse, readDeployProgress } from '@windlass/rollout/deploy-progress'
+import { failedChecksOf, withFailedChecks } from '@windlass/rollout/failed-checks'
 import {
   type DamagedRecord,
   intentText,
@@ -25,7 +26,7 @@ import { onEveryCluster } from '../failover/every-cluster.ts'
 import { jointHistoryLines } from '../failover/joint-history.ts'
 import { openRunningTarget, type RunningFlags } from '../load/running-release.ts'
 import { outputLines } from '../operate/shown-outputs.ts'
-import { briefHistoryLines, commitLines } from '../reporters/brief-history.ts'
+import { briefHistoryLines, commitLines, statusWithOutcome } from '../reporters/brief-history.ts'
 import { buildLines } from '../reporters/build-lines.ts'
 import { durationText } from '../reporters/duration-text.ts'
 import { tableWithNotes } from '../reporters/text-layout.ts'
@@ -98,7 +99,10 @@ async function showRelease(number: number, flags: RunningFlags, context: Command
     verdict: verdictOf(found.release),
   }
   // Later commands update the open checks only in the verdict.
-  const paragraph = withUnverified(found.release.paragraph, data.verdict?.unverified ?? [])
+  const paragraph = withFailedChecks(
+    withUnverified(found.release.paragraph, data.verdict?.unverified ?? []),
+    failedChecksOf(found.release),
+  )
   const notes = [...commitLines(details), ...changes, ...measurementLines(data.verdict?.testRequests)]
   return done(data, releaseLines({ ...found.release, paragraph }, status, notes))
 }
@@ -149,10 +153,10 @@ async function listHistory(flags: RunningFlags, context: CommandContext): Promis
 function releaseTable(releases: readonly (ReleaseSummary & Pick<ActionSummary, 'verdict'>)[]): readonly string[] {
   if (releases.length === 0) return ['no release yet']
   const rows = releases.map(
-    ({ number, status, unverified, createdAtMs, tookMs, what, by, commit, verdict, changes = [] }) => ({
+    ({ number, status, isBroken, createdAtMs, tookMs, what, by, commit, verdict, changes = [] }) => ({
       cells: [
         String(number),
-        unverified ? `${status}, not verified` : status,
+        statusWithOutcome({ status, verdict, isBroken }),
         new Date(createdAtMs).toISOString(),
         tookMs === undefined ? '-' : durationText(tookMs),
         what,
@@ -174,7 +178,7 @@ function actionTable(actions: readonly ActionSummary[], heading = 'ACTION'): rea
   const rows = actions.map(({ number, status, createdAtMs, finishedAtMs, what, by, verdict }) => ({
     cells: [
       String(number),
-      actionStatusText(status, verdict),
+      statusWithOutcome({ status, verdict }),
       new Date(createdAtMs).toISOString(),
       finishedAtMs === undefined ? '-' : durationText(finishedAtMs - createdAtMs),
       what,
@@ -209,9 +213,4 @@ function releaseLines(release: Release, status: string, changes: readonly string
     '',
     ...operations.map((operation) => `  ${operation.kind} ${operation.component}: ${operation.reason}`),
   ]
-}
-
-function actionStatusText(status: Action['status'], verdict: Verdict | undefined): string {
-  if (status === 'done' && verdict?.outcome === 'failed') return 'done, but a gate failed'
-  return verdict?.unverified.length ? `${status}, not verified` : status
 }

@@ -1,13 +1,13 @@
 import { change } from '@windlass/rollout/change'
 import { commandOf, commandText } from '@windlass/rollout/command'
 import { type ConsentFlags, consentsOf } from '@windlass/rollout/consent'
-import { lastDeployed, latestRelease, readHistory } from '@windlass/rollout/history'
+import { latestRelease, readHistory } from '@windlass/rollout/history'
 import { backupsFor, newerDataNote, retryWarnings } from '@windlass/rollout/release-backups'
 import type { DeployResult } from '@windlass/rollout/release-context'
 import { returnTo } from '@windlass/rollout/release-intent'
 import type { ClientHandling } from '@windlass/rollout/restore-clients'
 import { releaseToRepair, rollBackWithData } from '@windlass/rollout/roll-back-data'
-import { rollbackDestination } from '@windlass/rollout/rollback-destination'
+import { brokenReleaseWarnings, rollbackDestination } from '@windlass/rollout/rollback-destination'
 import { currentNameOf } from '@windlass/stack/former-name'
 import { stackSchema } from '@windlass/stack/stack'
 import { type CommandContext, type CommandResult, done, exitCode, usageError } from '../command.ts'
@@ -61,8 +61,8 @@ export async function rollBackTarget(options: RollbackFlags, context: CommandCon
   const { emergency, restore, keepSecrets, dryRun: isDryRun } = options
   const number =
     options.release ?? (options.restore ? await releaseToRepair(releases, target.records, signal) : undefined)
-  const destination =
-    (emergency && number === undefined && lastDeployed(releases)) || rollbackDestination({ releases, damaged, number })
+  const choice = { releases, damaged, number, isEmergency: emergency }
+  const destination = rollbackDestination(choice)
   sayTarget(target, context, 'rollback', `to release ${destination.number}`)
   const backups = await backupsFor(destination.number, target.records, signal)
   if (options.restore && backups.length === 0)
@@ -89,6 +89,7 @@ export async function rollBackTarget(options: RollbackFlags, context: CommandCon
     ...kept,
     fileDescription: await loadCurrentFile(options.file, stackSchema.safeParse(destination.description).data, context),
     warnings: [
+      ...brokenReleaseWarnings(choice, destination),
       ...damaged.map(({ error }) => error.message),
       ...(isDryRun && !restore ? backups.map(newerDataNote) : []),
     ],

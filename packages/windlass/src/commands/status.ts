@@ -67,6 +67,7 @@ async function watchStatus(options: RunningFlags, context: CommandContext): Prom
 async function fullStatus(options: RunningFlags, context: CommandContext) {
   await using target = await openRunningTarget(options, context, 'status')
   const report = await statusOf({
+    depth: 'everything',
     readChecks: openChecksIn,
     target,
     clock: systemClock,
@@ -80,6 +81,7 @@ async function fullStatus(options: RunningFlags, context: CommandContext) {
     rows: report.replicas.map((row) => ({ ...row, readiness: withoutCondition(row.readiness) })),
     workloads: report.workloads,
     monitors: report.monitors,
+    alarms: report.alarms,
     topics: report.topics,
     deploy: report.deploy,
     outputs,

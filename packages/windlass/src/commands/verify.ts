@@ -57,7 +57,9 @@ export async function verifyRunning(
       if (problems.length > 0)
         return { exitCode: exitCode.failed, data: { ...data, problems }, lines: problems, verdict: failed }
       const held = await heldPodsOf(release.rendered, target, signal)
-      const line = passedLine(`release ${number} runs on ${target.description}`, durationText(tookMs), held)
+      const runs = `release ${number} runs on ${target.description}`
+      const line =
+        verdict.outcome === 'failed' ? `${runs}, but has failed` : passedLine(runs, durationText(tookMs), held)
       const shown = { ...done({ ...data, heldPods: held.length > 0 ? held : undefined }, [line]), verdict }
       if (!context.isBrief) return shown
       return { ...shown, lines: successLines(`Release ${number}`, verdict, { tookMs }), brief: { more: [] } }

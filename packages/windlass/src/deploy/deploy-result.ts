@@ -79,7 +79,7 @@ function resultLines(result: UpgradingResult, target: string): readonly string[]
       return planLines(describePlan(result.plan))
     case 'unchanged':
       return [
-        `release ${result.release.number} runs on ${target} as described: nothing to do`,
+        `release ${result.release.number} runs on ${target} as described${result.verdict.outcome === 'failed' ? ', but has failed' : ': nothing to do'}`,
         ...result.plan.warnings.map((warning) => `warning: ${warning}`),
       ]
     case 'deployed': {
@@ -89,7 +89,9 @@ function resultLines(result: UpgradingResult, target: string): readonly string[]
       const like = intent.kind === 'rollback' ? `, ${rollbackInWords(intent.to, result.plan)}` : ''
       const { adoption } = describePlan(result.plan)
       return [
-        passedLine(`release ${number} runs on ${target}${like}`, took, result.plan.heldPods),
+        result.verdict.outcome === 'failed'
+          ? `release ${number} runs on ${target}${like}, but has failed`
+          : passedLine(`release ${number} runs on ${target}${like}`, took, result.plan.heldPods),
         ...(result.plan.leftBehind ?? []).map((warning) => `warning: ${warning}`),
         ...(adoption === undefined ? [] : [`it ${adoptionInWords(adoption)}`]),
         ...(result.remarks ?? []).map((remark) => `warning: ${remark}`),

@@ -1,5 +1,5 @@
 import { expectedRelease, readUsableReleases } from '@windlass/rollout/history'
-import { rollbackTarget } from '@windlass/rollout/rollback-destination'
+import { rollbackDestination } from '@windlass/rollout/rollback-destination'
 import type { Target } from '@windlass/target/target'
 
 /** A deploy with outputs takes several releases, and a rollback passes over all of them. */
@@ -10,9 +10,9 @@ export async function rollbackNotes(target: Target, signal: AbortSignal): Promis
   if (target.missingImages === undefined) return []
   try {
     const history = await readUsableReleases({ records: target.records, signal, good: searchedReleases })
-    const previous = rollbackTarget(history, 'previous')
+    const previous = rollbackDestination(history)
     const running = expectedRelease(history.releases)?.rendered.resources ?? []
-    const { resources = [], workloads = [] } = previous?.rendered ?? {}
+    const { resources, workloads } = previous.rendered
     const lost = resources
       .filter(({ digest }) => !running.some((one) => one.digest === digest))
       .filter(({ id }) => workloads.some(({ resource, rolling }) => resource === id && rolling.kind !== 'once'))
@@ -20,10 +20,10 @@ export async function rollbackNotes(target: Target, signal: AbortSignal): Promis
       .map(({ component }) => component)
     if (lost.length === 0) return []
     return [
-      `A rollback to release ${previous?.number} is not possible, because its image of ${lost.join(', ')} was deleted.`,
+      `A rollback to release ${previous.number} is not possible, because its image of ${lost.join(', ')} was deleted.`,
     ]
   } catch {
-    // The findings report a history or an engine that cannot be read.
+    // There may be no target, and the findings report a history or an engine that cannot be read.
     signal.throwIfAborted()
     return []
   }

@@ -26,7 +26,7 @@ export function jointHistoryLines(histories: ReadonlyMap<string, readonly Releas
     cells: [
       ...names
         .map((name) => clusters.get(name))
-        .map((release) => (release ? `${release.number} ${release.status}` : '-')),
+        .map((release) => (release ? `${release.number} ${release.status}${release.isBroken ? ', broken' : ''}` : '-')),
       new Date(first.createdAtMs).toISOString(),
       first.what,
       first.by,

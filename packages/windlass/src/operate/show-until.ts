@@ -14,6 +14,8 @@ import type { Output } from '../terminal.ts'
 
 /** The target does not report new heights, so the status is polled. */
 const refreshIntervalMs = 1_000
+/** While all is well, routes and disks are checked only this often. Otherwise every refresh checks them. */
+const thoroughIntervalMs = 60_000
 
 /**
  * Shows the status until `signal` aborts: a live table on a terminal, otherwise each change of health. With `supervising`
@@ -34,14 +36,19 @@ export async function showUntil(options: {
   const { target, context, signal, output, ending, flags = {}, supervising = false } = options
   const screen = output.isTerminal && context.format === 'text' ? liveScreen(output) : undefined
   let shown = ''
+  // `up` has just verified its release.
+  let thoroughAtMs = supervising ? systemClock.nowMs() + thoroughIntervalMs : 0
   try {
     const words =
       screen && context.isBrief ? commandWords(flags, await stackOfRunning(flags, target, context), context) : undefined
     while (!signal.aborted) {
       if (supervising) await target.supervise({ signal })
-      const asking = { target, clock: systemClock, signal, sparesRoutes: true }
+      const isThorough = systemClock.nowMs() >= thoroughAtMs
+      const depth = isThorough ? 'everything' : 'replicas'
+      const asking = { target, clock: systemClock, signal, depth, sparesRoutes: !isThorough } as const
       const overview = words && (await overviewOf(asking))
       const report = overview ?? (await statusOf(asking))
+      if (isThorough && report.health.state === 'healthy') thoroughAtMs = systemClock.nowMs() + thoroughIntervalMs
       const lines = words && overview ? briefStatusLines(overview, words) : statusLines(report)
       if (screen !== undefined) screen.draw(['', ...fitLines(lines, output.stream.columns), '', ending])
       else {

@@ -25,22 +25,36 @@ export function commitLines({ commit }: ReleaseDetails): readonly string[] {
   return commit ? [`${commitText(commit)}: ${commit.subject}`] : []
 }
 
+/** Adds the outcome to a status that does not show it: `deployed, verified`. Only the open checks that `count` are mentioned. */
+export function statusWithOutcome(
+  { status, verdict, isBroken }: Pick<Entry, 'status' | 'verdict' | 'isBroken'>,
+  count: (check: Verdict['unverified'][number]) => boolean = () => true,
+): string {
+  const hasCompleted = ['deployed', 'superseded', 'done'].includes(status)
+  if (hasCompleted && verdict?.outcome === 'failed') return `${status}, FAILED`
+  if (isBroken) return `${status}, still broken`
+  if (verdict?.unverified.some(count)) return `${status}, not verified`
+  return hasCompleted && status !== 'done' && verdict?.outcome === 'verified' ? `${status}, verified` : status
+}
+
 function entryTable(heading: string, entries: readonly Entry[], nowMs: number): readonly string[] {
-  const rows = entries.map(({ number, status, verdict, createdAtMs, what, by, commit, changes = [] }, index) => ({
-    cells: [
-      String(number),
-      verdict?.unverified.some(isRisk) ? `${status}, not verified` : status,
-      `${roughDurationText(nowMs - createdAtMs)} ago`,
-      what,
-      by.replace(/^windlass \S+ by (.*) \(process \d+\)$/, '$1'),
-    ],
-    notes: [
-      ...commitLines({ commit }),
-      ...changes,
-      ...newVersions(verdict, entries.slice(0, index)),
-      ...measurementLines(verdict?.testRequests),
-    ],
-  }))
+  const rows = entries.map(
+    ({ number, status, verdict, isBroken, createdAtMs, what, by, commit, changes = [] }, index) => ({
+      cells: [
+        String(number),
+        statusWithOutcome({ status, verdict, isBroken }, isRisk),
+        `${roughDurationText(nowMs - createdAtMs)} ago`,
+        what,
+        by.replace(/^windlass \S+ by (.*) \(process \d+\)$/, '$1'),
+      ],
+      notes: [
+        ...commitLines({ commit }),
+        ...changes,
+        ...newVersions(verdict, entries.slice(0, index)),
+        ...measurementLines(verdict?.testRequests),
+      ],
+    }),
+  )
   return tableWithNotes([heading, 'STATUS', 'WHEN', 'WHAT', 'BY'], rows)
 }
 

@@ -7,12 +7,13 @@ const mostFailureLines = 12
 const mostLogLines = 4
 const longestLogLine = 300
 
-/** Tells a success. The last line has the verdict, the time and the addresses. `subject` is `Release 2`. */
+/** Tells that a change has completed. The last line has the verdict, the time and the addresses. `subject` is `Release 2`. */
 export function successLines(
   subject: string,
-  { unverified }: Verdict,
+  { outcome, unverified }: Verdict,
   { tookMs, addresses = [] }: { readonly tookMs: number; readonly addresses?: readonly string[] | undefined },
 ): readonly string[] {
+  if (outcome === 'failed') return [`${subject} has failed, and stays in effect (${roughDurationText(tookMs)}).`]
   const remarks = new Set(unverified.flatMap((one) => harmlessRemark(one) ?? []))
   const state = successInWords(unverified)
   return [...remarks, `${subject} ${state} (${roughDurationText(tookMs)}). ${addresses.join('; ')}`.trimEnd()]

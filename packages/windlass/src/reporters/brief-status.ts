@@ -12,7 +12,7 @@ import { buildLines } from './build-lines.ts'
 import { roughDurationText } from './duration-text.ts'
 import { keyLines } from './key-lines.ts'
 import { monitorLines } from './monitor-lines.ts'
-import { healthLines } from './status-lines.ts'
+import { alarmLines, healthLines } from './status-lines.ts'
 import { tableLines } from './text-layout.ts'
 
 const header = ['NAME', 'STATE', 'FOR', 'RESTARTS', 'ADDRESS']
@@ -42,6 +42,7 @@ export function briefStatusLines(overview: Overview, words: CommandWords): reado
     ...keyLines(health.keys),
     ...monitorLines(monitors),
     ...(overview.topics ?? []),
+    ...alarmLines(overview),
     ...health.notes.map((note) => `note: ${withCommandWords(note, words.windlass)}`),
     ...verdictLines({ ...verified, unverified }, words.windlass),
     ...(rolledBack
@@ -73,7 +74,7 @@ function releaseText({ deploy, health, release, verdict }: Overview): string {
   if (finishedAtMs === undefined) return `release ${number}, not finished`
   // The stored verdict may be older than the open checks. Only its remarks still count.
   const isVerified = status === 'deployed' && health.unverified === undefined && !verdict?.unverified.some(isRemark)
-  const end = isVerified ? 'verified' : status
+  const end = status === 'deployed' && verdict?.outcome === 'failed' ? 'failed' : isVerified ? 'verified' : status
   return `release ${number}, ${end} ${roughDurationText(health.atMs - finishedAtMs)} ago`
 }
 

@@ -25,6 +25,7 @@ export function statusLines(report: ReleaseStatusReport): readonly string[] {
   ]
   return [
     ...healthLines(health),
+    ...alarmLines(report),
     ...tables.flatMap((rows) => (rows.length > 1 ? ['', ...tableLines(rows)] : [])),
     ...(health.versions ? ['', ...versionLines(health.versions)] : []),
     ...keyLines(health.keys),
@@ -52,6 +53,10 @@ export function healthLines(health: ReleaseHealth): readonly string[] {
   if (health.isStopped) return [`stopped: ${only?.reason ?? 'all components were stopped with `windlass stop`'}`]
   if (release === undefined && only && others.length === 0) return [`${state}: ${only.reason}`]
   return [healthLine(health), ...reasons.map(reasonLine)]
+}
+
+export function alarmLines({ alarms = [] }: ReleaseStatusReport): readonly string[] {
+  return alarms.map((title) => `alarm: ${title}`)
 }
 
 /** `healthy: release 3 (local) is deployed` */

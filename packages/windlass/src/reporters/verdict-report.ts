@@ -1,7 +1,8 @@
-import { measurementLines } from '@windlass/rollout/measurement'
+import { measurementLines, untestedLines } from '@windlass/rollout/measurement'
 import { isRisk } from '@windlass/rollout/unverified'
 import { nextStepLine, verdictLines } from '@windlass/rollout/verdict-schema'
 import { type CommandResult, exitCode } from '../command.ts'
+import { servingLine } from './brief-result.ts'
 
 /**
  * Adds the verdict of a result to its text, its data and its exit code. `windlass` gives a command the options that select the same
@@ -24,7 +25,9 @@ export function withVerdictShown(
     lines: [
       ...result.lines,
       ...measurementLines(verdict.testRequests),
+      ...(outcome === 'failed' ? [] : untestedLines(verdict.testRequests)),
       ...verdictLines({ ...shown, next: [] }, windlass),
+      ...(verdict.whyKept === undefined ? [] : [servingLine(verdict)]),
       ...(more.length > 0 ? [`details: ${more.join('; ')}`] : []),
       ...verdict.next.map((step, index) => `${brief && index > 0 ? 'or, ' : ''}${nextStepLine(step, windlass)}`),
     ],

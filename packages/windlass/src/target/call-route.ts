@@ -97,17 +97,18 @@ async function send(socket: Socket, sent: RouteRequest, signal: AbortSignal): Pr
       .end(sent.body)
   })
   const status = reply.statusCode ?? 0
+  const { location, via } = reply.headers
   let body = ''
   if (redirectsToItself(reply, sent)) return { kind: 'answer', status, body, defect: 'a redirect to itself' }
   if (status < 400 && !needsBody) {
     const isCut = (await isTruncated(reply)) && !signal.aborted
-    return { kind: 'answer', status, body, defect: isCut ? 'a truncated body' : undefined }
+    return { kind: 'answer', status, body, location, defect: isCut ? 'a truncated body' : undefined }
   }
   for await (const chunk of reply.setEncoding('utf8')) {
     body += chunk
     if (body.length >= (needsBody ? keptBodyLength : keptErrorLength)) break
   }
-  return { kind: 'answer', status, body, via: reply.headers.via }
+  return { kind: 'answer', status, body, location, via }
 }
 
 /** Whether a client would repeat the same request forever. After a POST or with a new cookie, its next request differs. */

@@ -2,6 +2,7 @@ import { relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { CodedError } from '@windlass/errors/coded-error'
 import { caddyRoutes } from '@windlass/local/caddy-routes'
+import { clientResponses } from '@windlass/local/client-responses'
 import { stagedProgram, upgradeFolder } from '@windlass/local/cosmovisor'
 import { createLocalTarget, type LocalTarget } from '@windlass/local/local-target'
 import { forgetLostSetups } from '@windlass/local/lost-setups'
@@ -61,6 +62,7 @@ export function openLocal(context: EnvFileContext, timeouts: Timeouts = {}): Loc
     },
     entryRoutes: async () => caddyRoutes(home),
     callRoute,
+    clientResponses: (signal) => clientResponses(home, signal),
     missingImages,
     probeReplica: (replica) => probeReplica(home, replica),
     unverifiedFiles: (options) => unverifiedFiles(home, options),

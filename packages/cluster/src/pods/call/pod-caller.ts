@@ -104,6 +104,8 @@ export class PodCaller implements Disposable {
     readonly port: number
     readonly request: CallRequest
     readonly onConnected?: () => void
+    /** Is called once the request is written. That never happens if a network policy drops the connection. */
+    readonly onSent?: (() => void) | undefined
     readonly signal: AbortSignal
   }): Promise<CallReply> {
     const { name, uid, ip, port, onConnected, signal } = options
@@ -123,7 +125,10 @@ export class PodCaller implements Disposable {
     }
     return new Promise((resolve, reject) => {
       const outgoing = request(forwarded, (reply) => {
-        text(reply).then((body) => resolve({ status: reply.statusCode ?? 0, body }), reject)
+        text(reply).then(
+          (body) => resolve({ status: reply.statusCode ?? 0, body, location: reply.headers.location }),
+          reject,
+        )
       })
       // The agent provides the stream once the API server has connected it to the pod.
       outgoing.once('socket', (stream) => {
@@ -136,7 +141,7 @@ export class PodCaller implements Disposable {
         if (again) this.callPod(options).then(resolve, reject)
         else reject(error)
       })
-      outgoing.end(body)
+      outgoing.end(body, options.onSent)
     })
   }
 

@@ -80,6 +80,13 @@ const tones: Readonly<Record<string, Tone>> = {
   'rolled-back': 'warn',
 }
 
+/** Only a release that nothing speaks against gets the mark of its status. */
+function markOf({ status, assurance, isBroken }: ReleaseRow): { readonly tone: Tone; readonly label: string } {
+  if (isBroken) return { tone: 'bad', label: 'broken' }
+  const isDoubted = assurance === 'deployed, but not verified' && (status === 'deployed' || status === 'superseded')
+  return isDoubted ? { tone: 'warn', label: 'not verified' } : { tone: tones[status] ?? 'bad', label: status }
+}
+
 /** One release of the timeline: what, who, when, how long, and the button that goes back to it. */
 function ReleaseItem({ release, isRunning }: { readonly release: ReleaseRow; readonly isRunning: boolean }) {
   const {
@@ -100,7 +107,7 @@ function ReleaseItem({ release, isRunning }: { readonly release: ReleaseRow; rea
   const canReturn = !isRunning && isGood
   return (
     <li>
-      <Mark tone={tones[status] ?? 'bad'} label={status} />
+      <Mark {...markOf(release)} />
       <div>
         <p>
           <a href={linkTo('releases', number)}>

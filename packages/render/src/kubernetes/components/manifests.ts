@@ -1,4 +1,6 @@
+import { CodedError } from '@windlass/errors/coded-error'
 import { omitEmpty } from '@windlass/interfaces/omit-empty'
+import { type Adopted, whyUncheckable } from '@windlass/stack/checked-services'
 import { clusterKinds } from '@windlass/stack/cluster-kinds'
 import type { Component } from '@windlass/stack/component'
 import { rulesOf } from '@windlass/stack/namespace-rules'
@@ -20,6 +22,7 @@ import { meshJobAnnotations } from '../pods/mesh.ts'
 export function manifestObjects(context: ComponentContext<'manifests'>): ComponentObjects {
   const { component, name, namespace } = context
   if (component.objects === undefined) throw new Error(`the files of \`${name}\` were not read`)
+  refuseUncheckable(name, component)
   if (!isGuest(component))
     return { objects: component.objects.map((object) => namespacedObject(context, withoutServerFields(object))) }
   // An address that the files themselves fix stays.
@@ -29,6 +32,15 @@ export function manifestObjects(context: ComponentContext<'manifests'>): Compone
       .filter((object) => !isNamespace(object, namespace))
       .map((object) => userManifestObject(context, object)),
   }
+}
+
+function refuseUncheckable(name: string, component: Adopted): void {
+  const reason = whyUncheckable(component)
+  if (reason !== undefined)
+    throw new CodedError('RENDER_NO_SERVICE', `In \`${name}\`, ${reason}.`, {
+      hint: `Correct \`components.${name}.checks\`. A check reaches its pods through a Service.`,
+      details: { component: name },
+    })
 }
 
 /** Whether the objects of a component are applied as other tools would apply them, without the labels of a component. */
@@ -124,6 +136,7 @@ function withPodMetadata(
 export function chartObjects(context: ComponentContext<'chart'>): ComponentObjects {
   const { component, namespace, name, objectName, labels } = context
   if (component.objects === undefined) throw new Error(`the chart of \`${name}\` was not rendered`)
+  refuseUncheckable(name, component)
   const { defaultDeny } = rulesOf(context.stack)
   const placed = isGuest(component)
     ? component.objects.filter((one) => !isNamespace(one, namespace)).map((one) => userManifestObject(context, one))

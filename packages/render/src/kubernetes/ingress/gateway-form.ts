@@ -108,10 +108,15 @@ const redirectRule: IHTTPRouteRule = {
   filters: [{ type: 'RequestRedirect', requestRedirect: { scheme: 'https', statusCode: 301 } }],
 }
 
+const stripFilter: IHTTPRouteFilter = {
+  type: 'URLRewrite',
+  urlRewrite: { path: { type: 'ReplacePrefixMatch', replacePrefixMatch: '/' } },
+}
+
 function ruleOf(route: Route, filters: readonly IHTTPRouteFilter[], backend: IHTTPBackendRef): IHTTPRouteRule {
   return omitEmpty({
     matches: [{ path: { type: 'PathPrefix', value: route.path } }],
-    filters: [...filters],
+    filters: route.stripsPrefix ? [...filters, stripFilter] : [...filters],
     backendRefs: [{ ...backend }],
     // Zero disables the timeout: a WebSocket is one request for as long as it is open.
     timeouts: route.isWebSocket ? { request: '0s' } : undefined,

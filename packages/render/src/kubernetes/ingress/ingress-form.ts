@@ -1,6 +1,7 @@
 import type { IIngressRoute } from '@kubernetes-models/traefik/traefik.io/v1alpha1'
 import { omitEmpty } from '@windlass/interfaces/omit-empty'
 import type { ComponentOf } from '@windlass/stack/component'
+import { strippedPathsAnnotation } from '@windlass/target/entry-route'
 import type { IIngress } from 'kubernetes-models/networking.k8s.io/v1'
 import type { ComponentContext } from '../../object/context.ts'
 import type { KubernetesObject, Manifest } from '../../object/object.ts'
@@ -14,7 +15,7 @@ import {
   webSocketSilenceSeconds,
 } from './ingress-settings.ts'
 import { stickyCookie } from './sticky-cookie.ts'
-import { middlewareNames, redirectMiddleware, trafficMiddlewares } from './traefik-middlewares.ts'
+import { middlewareNames, redirectMiddleware, stripMiddlewares, trafficMiddlewares } from './traefik-middlewares.ts'
 
 type Annotations = Readonly<Record<string, string>>
 
@@ -49,14 +50,19 @@ function traefikObjects(context: ComponentContext<'ingress'>, secret: string | u
   const { objectName, component } = context
   const { issuer, secret: certificate } = certificateOf(context)
   const routes = routesOf(context)
-  const middlewares = trafficMiddlewares(context, secret)
+  const stripped = routes.filter(({ stripsPrefix }) => stripsPrefix).map(({ path }) => path)
+  const middlewares = [...trafficMiddlewares(context, secret), ...stripMiddlewares(context, stripped)]
   const isSecure = certificate !== undefined
   const entry = isSecure ? { entrypoints: 'websecure', tls: 'true' } : { entrypoints: 'web' }
   const names = middlewareNames(middlewares) || undefined
   const served = ingressObject(context, {
     name: objectName,
     routes,
-    annotations: omitEmpty({ [issuerAnnotation]: issuer, ...prefixed(routerPrefix, { ...entry, middlewares: names }) }),
+    annotations: omitEmpty({
+      [issuerAnnotation]: issuer,
+      [strippedPathsAnnotation]: stripped.join() || undefined,
+      ...prefixed(routerPrefix, { ...entry, middlewares: names }),
+    }),
   })
   const { balancing } = component
   const balanced =

@@ -11,6 +11,7 @@ export interface Route {
   readonly service: ServicePort
   /** Whether connections stay open for as long as both sides want. */
   readonly isWebSocket: boolean
+  readonly stripsPrefix: boolean
 }
 
 /** The class of an ingress. Descriptions without a class were written for ingress-nginx. */
@@ -31,6 +32,7 @@ export function routesOf({ stack, component }: ComponentContext<'ingress'>): rea
       service:
         callee?.kind === 'chart' ? chartServiceOf(callee, route).service : serviceOf(stack, route.component, port),
       isWebSocket: /^(ws|websocket)(-|$)/.test(port),
+      stripsPrefix: route.stripPrefix === true && route.path !== '/',
     }
   })
 }

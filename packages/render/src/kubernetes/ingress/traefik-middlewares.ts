@@ -37,6 +37,15 @@ export function trafficMiddlewares(
   ]
 }
 
+/** Strips these prefixes, if there are any. Traefik takes the first one that matches. */
+export function stripMiddlewares(
+  context: ComponentContext<'ingress'>,
+  paths: readonly string[],
+): readonly Manifest<IMiddleware>[] {
+  const prefixes = paths.map((path) => path.replace(/\/$/, '')).toSorted((a, b) => b.length - a.length)
+  return prefixes.length > 0 ? [middleware(context, 'strip-prefix', { stripPrefix: { prefixes } })] : []
+}
+
 /** Redirects HTTP to HTTPS. */
 export function redirectMiddleware(context: ComponentContext<'ingress'>): Manifest<IMiddleware> {
   return middleware(context, 'redirect', { redirectScheme: { scheme: 'https', permanent: true } })

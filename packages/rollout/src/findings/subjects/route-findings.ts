@@ -1,5 +1,5 @@
 import type { Baseline } from '../../gates/baseline-record.ts'
-import { isWithdrawn } from '../../routes/route-history.ts'
+import { historyKeyOf, isWithdrawn } from '../../routes/route-history.ts'
 import type { AskedRoute } from '../../routes/send-request.ts'
 import { commandOf } from '../../store/command.ts'
 import type { Step } from '../cause-row.ts'
@@ -73,7 +73,7 @@ function findingOf(asked: AskedRoute, baseline: Baseline | undefined): Finding |
 /** No release is suspected, because each has decided for itself whether it may be rolled back for this. */
 function applicationFinding(asked: AskedRoute, baseline: Baseline | undefined): Finding {
   const { id, state, facts, component, backends, check } = asked
-  const hasWorked = baseline?.workingRoutes?.[id] !== undefined
+  const hasWorked = baseline?.workingRoutes?.[historyKeyOf(asked)] !== undefined
   const isOutage = !isWithdrawn(asked) && !check?.isBuiltIn && (state === 'regressed' || hasWorked)
   return findingFor('requests-fail', {
     component: asked.hasLostRoute ? component : (backends[0] ?? component),

@@ -31,7 +31,7 @@ async function askService({ id, component, body }: Resource, release: Required<A
   const asked = await withDeadline({ clock, ms: 2 * callMs, signal, task })
   const answer =
     asked.state === 'done' ? asked.value : ({ state: 'unknown', detail: 'the probe took too long' } as const)
-  if (answer === undefined || answer.state === 'pass') return []
+  if (answer.state === 'pass') return []
   const mayBeEmpty = selected.length > 0 && fixed.length < selector.length
   if (answer.state === 'fail' && !mayBeEmpty) {
     const facts = `Service ${subject} reaches no pod: ${answer.detail}`

@@ -4,7 +4,7 @@ import type { Observation } from '@windlass/target/observation'
 import { isJobWorkload, type Rendered, type Resource } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
 import { refuseMissingPrograms } from '../../check/release/program-rule.ts'
-import { currentRelease, isHalfway, readHistory } from '../../records/history.ts'
+import { currentRelease, isHalfway, lastWorking, readHistory } from '../../records/history.ts'
 import type { Preparation, PreparationFacts } from './release-context.ts'
 
 /**
@@ -45,7 +45,9 @@ async function rollbackTargets({ changeContext, releases: known }: PreparationFa
   const { target, signal } = changeContext
   const { releases } = await readHistory({ records: target.records, signal, known })
   const good = releases.filter((release) => release.status === 'deployed' && !isHalfway(release, releases))
-  return [currentRelease(releases), ...good.slice(-2)].flatMap((release) => release?.rendered.resources ?? [])
+  return [currentRelease(releases), lastWorking(releases), ...good.slice(-2)].flatMap(
+    (release) => release?.rendered.resources ?? [],
+  )
 }
 
 /** Returns the ids of the unchanged services whose release directory is gone. They must restart in the one that is built again. */

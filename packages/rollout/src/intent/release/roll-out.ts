@@ -1,3 +1,4 @@
+import { unstrippedRouteWarnings } from '@windlass/stack/node-routes'
 import { comparableDescription } from '@windlass/stack/without-folders'
 import { canonicalJson } from '@windlass/target/canonical-json'
 import type { DescribedRelease } from '@windlass/target/holders-of'
@@ -16,7 +17,6 @@ import { pullFirst } from '../../check/release/image-rule.ts'
 import type { DueUpgrade } from '../../check/release/release-facts.ts'
 import { releaseRules } from '../../check/release/release-rules.ts'
 import type { Situation } from '../../check/situation.ts'
-import { recordBaseline } from '../../findings/baseline.ts'
 import { observeChains } from '../../findings/observe-chains.ts'
 import { storedOperation } from '../../plan/operation-effect.ts'
 import type { Operation, Plan } from '../../plan/plan.ts'
@@ -40,13 +40,8 @@ import {
 import { repeatableSetups } from '../../records/lost-setups.ts'
 import { changedBy, type Release } from '../../records/release.ts'
 import { forgetRestoredJobs, undoneJobs } from '../../records/restored-jobs.ts'
-import { verified, withUnverifiedChecks } from '../../records/verdict-schema.ts'
-import { openChecks } from '../../verdict/open-checks/open-checks.ts'
-import { readStoredChecks, storeChecks } from '../../verdict/open-checks/stored-checks.ts'
-import { stoppedValidators } from '../../verdict/unused-changes.ts'
 import { returnWarnings } from './abandoned-canary.ts'
 import { buildFirst, servicesWithoutBuild } from './build-first.ts'
-import { completeAdoption } from './complete-adoption.ts'
 import { fallbackRelease, recoverRelease, runsWhole, stoppedFallback } from './fallback-release.ts'
 import { awaitHaltHeights } from './halt-height.ts'
 import { impatientProbes } from './impatient-probes.ts'
@@ -60,6 +55,7 @@ import { assumedMigrationWarnings, forcedRuns, overdueJobs, overdueWarning, roll
 import { begunRelease } from './run-release.ts'
 import { settledObservation } from './settled-observation.ts'
 import { takenBackWarnings } from './taken-back.ts'
+import { unchangedRelease } from './unchanged-release.ts'
 
 export interface RollOutOptions {
   /**
@@ -177,7 +173,7 @@ async function beginRelease(
     running &&
     canonicalJson(comparableDescription(running.description)) === canonicalJson(comparableDescription(description))
   if (same && plan.operations.length === 0 && unfinished.length === 0)
-    return unchanged(context, running, { plan, observation })
+    return unchangedRelease(context, running, { plan, observation })
 
   await forgetRestoredJobs({ target, signal: lost }, plan.rendered, releases)
   const number = recovered ? recovered.number + 1 : nextNumber
@@ -192,24 +188,6 @@ async function beginRelease(
   const current = describedNow(prepared.wanted, releases)
   const run = { ...context, current, file, release, releases, plan, fallback, before: observation, unfinished }
   return begunRelease({ ...run, rollbackOnFailure, followsRestore }, { timeoutMs, isFirst: !running })
-}
-
-async function unchanged(
-  context: LockedContext,
-  release: Release,
-  { plan, observation }: { readonly plan: Plan & Checked; readonly observation: Observation },
-): Promise<Settled<ReleaseEnd & { plan: Plan }>> {
-  const { target, lost: signal } = context
-  const warnings = [...plan.warnings, (await completeAdoption(target, release, signal)) ?? []].flat()
-  await recordBaseline({ ...context, signal }, release, 'unchanged').catch(() => undefined)
-  const found = plan.intent.kind === 'rollback' ? stoppedValidators(plan, observation) : []
-  const now = { ...context, signal, release, observation, run: { stage: 'unchanged', operations: [], found } } as const
-  const unverifiedChecks = await openChecks(now, await readStoredChecks(now, release))
-  await storeChecks(now, release, unverifiedChecks).catch(() => signal.throwIfAborted())
-  return {
-    result: { state: 'unchanged', plan: { ...plan, warnings }, release },
-    verdict: withUnverifiedChecks(verified, unverifiedChecks),
-  }
 }
 
 /**
@@ -337,6 +315,7 @@ async function planFromState(
       ...overdue.map((job) => overdueWarning(job, kept)),
       ...setups.map(({ job, store }) => `${job.component} runs again, because the data of ${store} is gone.`),
       ...(options.isDryRun ? outageWarnings(kept, description, observation) : []),
+      ...unstrippedRouteWarnings(Object(description).components ?? {}),
       ...revertedCalleeWarnings(kept, description),
       ...changedKeyWarnings(situation),
       ...(await arrivingKeyWarnings({ changeContext: context, plan: kept, situation })),

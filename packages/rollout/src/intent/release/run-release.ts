@@ -8,6 +8,7 @@ import { strategyOf } from '../../plan/plan-strategy.ts'
 import { isRemovedFirst } from '../../plan/release/make-room.ts'
 import { removalPhase } from '../../plan/release/plan-removal.ts'
 import { withUnverified } from '../../plan/unverified.ts'
+import { failedChecksOf, withFailedChecks } from '../../records/failed-checks.ts'
 import { lastDeployed, writeRelease } from '../../records/history.ts'
 import { Journal } from '../../records/journal.ts'
 import { recordMissedHalts } from '../../records/missed-halts.ts'
@@ -15,8 +16,11 @@ import { type Release, recordName } from '../../records/release.ts'
 import type { Verdict } from '../../records/verdict-schema.ts'
 import { Migrations } from '../../run/migrations.ts'
 import { type RunPlanOptions, runPlan } from '../../run/run-plan.ts'
+import { type CheckResult, unverifiedAmong } from '../../verdict/final-checks/final-check.ts'
 import { isTouched, type Trace } from '../../verdict/judge.ts'
-import { routesAfterRemovals } from '../../verdict/routes-after-removals.ts'
+import { mayBeNeeded } from '../../verdict/needed-resources.ts'
+import { failedChecksAfter, failuresAmong } from '../../verdict/remedy.ts'
+import { reachOf } from '../../verdict/verified-run.ts'
 import { completeAdoption } from './complete-adoption.ts'
 import { lastingEffects, withAttempts } from './lasting-effects.ts'
 import { outlastMigrations } from './outlast-migrations.ts'
@@ -28,7 +32,7 @@ import { jobsToRerun } from './rollback-jobs.ts'
 /**
  * Says how the plan of a recorded release runs, and how it ends. A failure is rolled back.
  *
- * Resources that are no longer wanted are removed last, once the result is confirmed and recorded: nothing can fail the
+ * Resources that are no longer wanted are removed last, once the result is confirmed and recorded: nothing can undo the
  * release any more, so no rollback depends on recreating them. If that is cut off, the next release removes the rest.
  * `timeoutMs` limits the plan and its confirmation, not a rollback.
  */
@@ -51,6 +55,9 @@ export async function begunRelease(
     settings: {
       stage: 'release',
       release,
+      previous: lastDeployed(run.releases),
+      unfinished: run.unfinished,
+      endsChange: run.followsRestore,
       journal,
       migrations,
       timeoutMs,
@@ -61,7 +68,7 @@ export async function begunRelease(
       confirms: isConfirmed ? { ...plan, left: new Set(removals.map(({ resource }) => resource)) } : undefined,
       evidence: { name: recordName('evidence', release.number), file: run.file },
     },
-    async end({ ran, unverified, events, explained }) {
+    async end({ ran, events, explained, ...seen }) {
       if (explained) return recover({ ...run, events, journal }, explained, migrations)
       if (ran.state !== 'completed') return interrupted(run)
       if (plan.refusals.length > 0) return partlyRefused(run)
@@ -72,7 +79,7 @@ export async function begunRelease(
         timeoutMs,
         plan: { ...plan, warnings: [], operations: removals },
       } as const
-      const ending = await succeeded(run, { ...remarksOn(ran.left), unverified }, last)
+      const ending = await completed(run, { ...remarksOn(ran.left), ...seen }, last)
       if (plan.ends === 'applied') return ending
       // The next command learns the same from the nodes, so a failure here does not fail the release.
       await rememberSigners({ ...run, signal: lost }, ending.result.release, plan.clearance).catch(() => undefined)
@@ -82,17 +89,27 @@ export async function begunRelease(
   }
 }
 
-async function succeeded(
+/** Records a release whose plan has completed. It runs from now on, even if it has failed a check. */
+async function completed(
   run: ReleaseRun,
-  seen: Remarks & Pick<Trace, 'unverified'>,
+  seen: Remarks & Pick<Trace, 'unverified' | 'results' | 'checks'>,
   removals: RunPlanOptions,
 ): Promise<Ending<ReleaseEnd>> {
   const { target, clock, lost, plan } = run
   const status = plan.ends === 'applied' ? 'applied' : 'deployed'
-  const ended = (remark: string | undefined, later: Trace['unverified'] = []): Release => ({
+  const { results = [], checks } = seen
+  // The releases of one deploy answer for each other.
+  const isContinuation = plan.intent.kind === 'deploy' && plan.intent.completes !== undefined
+  const earlier = failedChecksOf(lastDeployed(run.releases)).map((check) =>
+    isContinuation ? check : { ...check, isInherited: true },
+  )
+  const ended = (remark: string | undefined, later: readonly CheckResult[] = []): Release => ({
     ...run.release,
     status,
-    paragraph: withUnverified(remark, [...seen.unverified, ...later]),
+    paragraph: withFailedChecks(
+      withUnverified(remark, [...seen.unverified, ...unverifiedAmong(later)]),
+      failedChecksAfter(earlier, [...results, ...later]),
+    ),
   })
   if (removals.plan.operations.length > 0)
     await writeRelease({
@@ -103,14 +120,24 @@ async function succeeded(
   const remark = (await removeLast(removals)).paragraph ?? seen.paragraph
   lost.throwIfAborted()
   const removed = status === 'deployed' ? removals.plan.operations : []
-  const { unverified, testRequests } = await routesAfterRemovals(run, removed, seen.unverified)
-  const entry = await finishRelease(run, ended(remark, unverified))
+  const later = checks && removed.some((one) => mayBeNeeded(one, run.release)) ? await checks.afterDeletions() : []
+  const entry = await finishRelease(run, ended(remark, later))
   // The adoption is completed last, because the release must be able to restore adopted objects until its success is
   // recorded.
   const incomplete = status === 'deployed' ? await completeAdoption(target, entry, lost) : undefined
   const remarks = [remark ?? [], incomplete ?? []].flat()
   const stays = plan.intent.kind === 'rollback' ? await lastingEffects(run, plan.intent.to) : []
-  return { result: { state: status, release: entry, remarks }, entry, stays, unverified, testRequests }
+  const rechecked = { results: [...results, ...later], testRequests: checks?.measurement() }
+  // The workflows that 0.4.0 has generated roll back every failed release, unless it is `migrating`.
+  const mayHaveMigrated = failuresAmong(rechecked.results).length > 0 && reachOf({ ...run, stage: 'release' }).whyKept()
+  return {
+    result: { state: status, release: entry, remarks },
+    entry,
+    stays,
+    unverified: unverifiedAmong(later),
+    rechecked,
+    left: mayHaveMigrated ? 'migrating' : undefined,
+  }
 }
 
 /** Removes what is no longer wanted. What remains is only a remark, because the next release tries again. */

@@ -5,6 +5,7 @@ import { type Observation, withCondition } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
 import { change } from '../../change/change.ts'
 import type { ChangeContext, Hold } from '../../change/change-context.ts'
+import { lookCloser } from '../../change/checked-advice.ts'
 import { holdLocks } from '../../change/hold-locks.ts'
 import type { Intent } from '../../change/intent.ts'
 import { restoredMigrations } from '../../check/data/restored-migrations.ts'
@@ -16,6 +17,7 @@ import { planRelease } from '../../plan/release/plan-release.ts'
 import { removalPhase } from '../../plan/release/plan-removal.ts'
 import { withUnverified } from '../../plan/unverified.ts'
 import type { Action } from '../../records/action-history.ts'
+import { failedChecksOf, withFailedChecks, withStandingFailure } from '../../records/failed-checks.ts'
 import {
   adoptedResources,
   brokenOffRelease,
@@ -31,9 +33,10 @@ import { withLock } from '../../records/with-lock.ts'
 import { sumOfMeasurements } from '../../routes/measurement.ts'
 import type { Failure } from '../../run/rollout-event.ts'
 import type { RunResult } from '../../run/run-plan.ts'
-import { judge } from '../../verdict/judge.ts'
+import { judge, type Trace } from '../../verdict/judge.ts'
 import { openChecks } from '../../verdict/open-checks/open-checks.ts'
 import { readStoredChecks } from '../../verdict/open-checks/stored-checks.ts'
+import { failuresAmong, unclearedChecks } from '../../verdict/remedy.ts'
 import { runVerified } from '../../verdict/run-verified.ts'
 import { closeByHand } from './close-by-hand.ts'
 import { completeAdoption } from './complete-adoption.ts'
@@ -57,14 +60,10 @@ export async function verifyRelease(
   const failure = standingFailure(releases, release, before)
   const stored = await readStoredChecks(options, release)
   if (options.checked?.length) await closeByHand({ ...options, release, observation: before }, options.checked)
-  const {
-    ran: result,
-    unverified: found,
-    after,
-    testRequests,
-  } = failure
-    ? { ran: { state: 'failed', failure } as const, unverified: [], after: undefined, testRequests: undefined }
+  const seen: Omit<Trace, 'events'> = failure
+    ? { ran: { state: 'failed', failure }, unverified: [] }
     : await runGates(options, release, { before, stored })
+  const { ran: result, unverified: found, results = [], after, testRequests } = seen
   const run = { stage: 'verification', operations: [], found } as const
   const now =
     result.state === 'completed' ? { observation: after ?? before, run } : { observation: before, isQuick: true }
@@ -74,20 +73,33 @@ export async function verifyRelease(
   const ofAction = options.after && (await readVerdicts({ records: target.records, signal }))(options.after)
   const trace = {
     ran: result,
+    results,
     unverified,
     events: [],
     testRequests: sumOfMeasurements(ofAction?.testRequests, testRequests),
   }
-  const verdict = judge(trace, {}, before)
+  const failedChecks = unclearedChecks(failedChecksOf(release), results)
+  const judged = {
+    ...release,
+    paragraph: withFailedChecks(withUnverified(release.paragraph, unverified), failedChecks),
+  }
+  // A change answers only for what it has broken itself, and the release only for its own failed checks.
+  const ofRelease = withStandingFailure(judge({ ...trace, results: [] }, {}, before), judged)
+  const decided = endsChange(options) ? judge(trace, {}, before) : ofRelease
+  const verdict = decided.whyKept === undefined ? decided : { ...decided, next: [lookCloser] }
   if (options.after) await recordForAction(options, options.after, verdict).catch(() => undefined)
   if (result.state !== 'completed') return { release, result, verdict }
-  const judged = { ...release, paragraph: withUnverified(release.paragraph, unverified) }
   if (release.status === 'applied') return { release: await settle(options, judged, verdict), result, verdict }
   const hasChanged =
     judged.paragraph !== release.paragraph || withUnverified('', latest) !== withUnverified('', unverified)
   // The verdict holds even if the user may only read, or another command has the lock.
-  if (release.status === 'deployed' && hasChanged) await recordOutcome(options, judged, verdict).catch(() => undefined)
+  if (release.status === 'deployed' && hasChanged && failuresAmong(results).length === 0)
+    await recordOutcome(options, judged, ofRelease).catch(() => undefined)
   return { release, result, verdict }
+}
+
+function endsChange({ after, hold }: VerifyOptions): boolean {
+  return (after ?? hold) !== undefined
 }
 
 async function runGates(
@@ -98,10 +110,10 @@ async function runGates(
   const plan = onlyGates(planVerification(release.rendered, before))
   const migrations = await restoredMigrations(options, release, before)
   const findsUnusedChanges = release.status === 'applied' || stored.some(({ kind }) => kind === 'unknown')
-  const endsChange = (options.after ?? options.hold) !== undefined
   return runVerified({
     ...options,
-    endsChange,
+    endsChange: endsChange(options),
+    previous: release,
     plan,
     release,
     before,

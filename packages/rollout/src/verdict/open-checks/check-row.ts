@@ -38,8 +38,6 @@ export interface StateLifetime {
   concernsAction?(run: CompletedRun, now: CheckContext): boolean
   /** Whether `status` and `health` list the same fact among their problems. */
   readonly isProblem?: true
-  /** The likely cause, for a check that hurts clients without being a problem in `health`. The watcher opens an incident for it. */
-  readonly incidentCause?: string
 }
 
 /** A check that a change opens, and that is stored until it is settled or its component is removed. */
@@ -61,6 +59,10 @@ export type CheckRow = (StateLifetime | EventLifetime | RemarkLifetime) & {
   readonly meaning: string
   /** The step that closes the check. Each entry has the exact command. */
   readonly next: string
+  /** The likely cause, for a check that hurts clients without being a problem in `health`. The watcher opens an incident for it. */
+  readonly incidentCause?: string
+  /** Whether that incident is critical. */
+  readonly pages?: true
   /** Whether `verify --checked` closes the check. */
   readonly isCheckableByHand?: true
   /** Removes what would make `find` open these checks again, after the user has closed them. */

@@ -168,6 +168,16 @@ export const checkTable: Readonly<Record<UnverifiedKind, CheckRow>> = {
     next: '`windlass verify`, later',
     isSettled: hasPassed('chain'),
   },
+  'client-errors': {
+    lifetime: 'event',
+    subject: 'component',
+    meaning: 'Real clients got clearly more 5xx responses after a change than before it',
+    next: 'deploy a correction, or `windlass rollback`',
+    isSettled: isMeasuredAgain,
+    isCheckableByHand: true,
+    incidentCause: 'The last change has broken a request that no check covers.',
+    pages: true,
+  },
   detector: {
     lifetime: 'event',
     subject: 'component',

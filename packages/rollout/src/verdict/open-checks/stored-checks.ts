@@ -38,6 +38,6 @@ export async function storeChecks(
   if (verdict === undefined) return
   const checks = [...verdict.unverified.filter(isRemark), ...open.filter((check) => !isRemark(check))]
   if (canonicalJson(checks) === canonicalJson(verdict.unverified)) return
-  const outcome = release.status === 'deployed' ? 'verified' : verdict.outcome
+  const outcome = release.status === 'deployed' && verdict.outcome !== 'failed' ? 'verified' : verdict.outcome
   await writeVerdict(stored, release, withUnverifiedChecks({ ...verdict, outcome, unverified: [] }, checks))
 }

@@ -90,10 +90,16 @@ export const checksSchema = listSchema(ownCheckSchema)
   .optional()
   .describe('Requests that show whether it works; false switches off all test requests to it')
 
+const adoptedCheckSchema = checkSchema(
+  z
+    .union([z.string().min(1), tcpPortSchema])
+    .describe('Name or number of a port of the Service; by default that of the route, or else the first one'),
+).meta({ id: 'adoptedCheck' })
+
 export const adoptedChecksSchema = z
-  .literal(false)
+  .union([z.record(z.string().min(1), listSchema(adoptedCheckSchema)), z.literal(false)])
   .optional()
-  .describe('Switches off the test requests through its Ingresses and HTTPRoutes')
+  .describe('By Service or workload: requests that show whether it works; false switches off all test requests')
 
 export const composeChecksSchema = z
   .record(z.string().min(1), listSchema(composeCheckSchema))
@@ -101,4 +107,4 @@ export const composeChecksSchema = z
   .describe('By service: requests that show whether it works; false switches off all test requests to it')
 
 /** A request with the response that a working component gives. */
-export type RequestCheck = z.infer<typeof ownCheckSchema> | z.infer<typeof composeCheckSchema>
+export type RequestCheck = z.infer<typeof adoptedCheckSchema>

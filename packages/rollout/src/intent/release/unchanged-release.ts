@@ -1,0 +1,52 @@
+import type { Observation } from '@windlass/target/observation'
+import type { Settled } from '../../change/intent.ts'
+import type { Checked } from '../../check/check-plan.ts'
+import { recordBaseline } from '../../findings/baseline.ts'
+import type { Plan } from '../../plan/plan.ts'
+import { withUnverified } from '../../plan/unverified.ts'
+import { failedChecksOf, withFailedChecks, withStandingFailure } from '../../records/failed-checks.ts'
+import { writeRelease } from '../../records/history.ts'
+import type { Release } from '../../records/release.ts'
+import { verified, withUnverifiedChecks } from '../../records/verdict-schema.ts'
+import { askRoutes } from '../../routes/ask-routes.ts'
+import { servingIn } from '../../verdict/judge.ts'
+import { openChecks } from '../../verdict/open-checks/open-checks.ts'
+import { readStoredChecks, storeChecks } from '../../verdict/open-checks/stored-checks.ts'
+import { unclearedChecks } from '../../verdict/remedy.ts'
+import { resultOfRoute } from '../../verdict/route-rules.ts'
+import { stoppedValidators } from '../../verdict/unused-changes.ts'
+import { completeAdoption } from './complete-adoption.ts'
+import type { LockedContext, ReleaseEnd } from './release-context.ts'
+
+/** Ends a deploy or rollback that has nothing to do. The retry of a failed release fails again, unless its checks pass now. */
+export async function unchangedRelease(
+  context: LockedContext,
+  running: Release,
+  { plan, observation }: { readonly plan: Plan & Checked; readonly observation: Observation },
+): Promise<Settled<ReleaseEnd & { plan: Plan }>> {
+  const { target, lost: signal } = context
+  const warnings = [...plan.warnings, (await completeAdoption(target, running, signal)) ?? []].flat()
+  await recordBaseline({ ...context, signal }, running, 'unchanged').catch(() => undefined)
+  const found = plan.intent.kind === 'rollback' ? stoppedValidators(plan, observation) : []
+  const run = { stage: 'unchanged', operations: [], found } as const
+  const now = { ...context, signal, release: running, observation, run }
+  const open = await openChecks(now, await readStoredChecks(now, running))
+
+  const marks = failedChecksOf(running)
+  const routes = marks.length > 0 ? await askRoutes(now, observation, running) : []
+  const remaining = unclearedChecks(marks, routes.map(resultOfRoute))
+  const paragraph = withFailedChecks(withUnverified(running.paragraph, open), remaining)
+  const release = remaining.length < marks.length ? { ...running, paragraph } : running
+  if (release !== running) await writeRelease({ records: target.records, signal, release })
+  await storeChecks(now, release, open).catch(() => signal.throwIfAborted())
+
+  const verdict = withUnverifiedChecks(verified, open)
+  const isRetry =
+    remaining.length > 0 &&
+    (plan.only === undefined ||
+      release.operations.some(({ kind, component }) => kind !== 'gate' && plan.only?.includes(component)))
+  return {
+    result: { state: 'unchanged', plan: { ...plan, warnings }, release },
+    verdict: isRetry ? withStandingFailure({ ...verdict, serving: servingIn(observation) }, release) : verdict,
+  }
+}

@@ -1,0 +1,85 @@
+import type { ClientResponse } from '@windlass/target/entry-route'
+import { type ClientErrors, clientErrorsText } from '../../routes/measurement.ts'
+import { hasIngress } from '../../routes/test-request.ts'
+import { type Failures, failsMore } from '../../traffic/compare-versions.ts'
+import { reachOf, type VerifiedRun } from '../verified-run.ts'
+import type { CheckResult, FinalCheck } from './final-check.ts'
+
+/** The share before a change is that of this time. */
+const comparedMs = 15 * 60_000
+
+/**
+ * Compares the share of server errors that real clients got from each affected backend, before the change and since its last step.
+ * Strangers can cause errors, so a rise never fails a change. Missing counts and little traffic change no outcome.
+ */
+export const clientsGetNoMoreErrors: FinalCheck = {
+  subject: 'the responses to real clients',
+  appliesTo: (run) =>
+    run.target.clientResponses !== undefined &&
+    (run.stage === 'release' || run.stage === 'action') &&
+    hasIngress(run.plan.rendered) &&
+    reachOf(run).changesService,
+  async start(run) {
+    const { clock, plan, previous = run.release } = run
+    // An earlier release may have had errors that the running one has not.
+    const before = await responsesSince(run, Math.max(clock.nowMs() - comparedMs, previous?.finishedAtMs ?? 0))
+    const lastStepAtMs = new Map<string, number>()
+    let compared: readonly ClientErrors[] = []
+    return {
+      follow(event) {
+        const operation =
+          event.type === 'operation-finished' && plan.operations.find(({ id }) => id === event.operation)
+        if (operation) lastStepAtMs.set(operation.id, lastStepAtMs.get(operation.id) ?? event.atMs)
+      },
+      async finish() {
+        compared = compare(run, before, await responsesSince(run, Math.max(...lastStepAtMs.values())))
+        return compared.length > 0 ? compared.map(resultOf) : [{ state: 'not-applicable' }]
+      },
+      measurement: () =>
+        compared.length > 0 ? { total: 0, failed: 0, outages: [], notes: [], clients: compared } : undefined,
+    }
+  },
+}
+
+/** A 503 may be a maintenance page, or the limit of an overloaded application. */
+async function responsesSince({ target, signal }: VerifiedRun, fromMs: number): Promise<readonly ClientResponse[]> {
+  const responses = (await target.clientResponses?.(signal)) ?? []
+  return responses.filter(({ atMs, status }) => atMs >= fromMs && status !== 503)
+}
+
+function compare(
+  run: VerifiedRun,
+  before: readonly ClientResponse[],
+  after: readonly ClientResponse[],
+): readonly ClientErrors[] {
+  const reach = reachOf(run)
+  return [...Map.groupBy(after, ({ backend }) => backend)].flatMap(([backend, responses]) => {
+    const route = { component: backend, backends: [backend] }
+    if (!reach.affects(route)) return []
+    // A program without a probe counts as ready while its announced outage still lasts.
+    const mayStartLate = reach.unprobed(route).some((name) => reach.interrupted(route).includes(name))
+    const firstServed = mayStartLate
+      ? Math.max(
+          0,
+          responses.findIndex(({ status }) => status < 500),
+        )
+      : 0
+    return {
+      backend,
+      before: countsOf(before.filter((one) => one.backend === backend)),
+      after: countsOf(responses.slice(firstServed)),
+    }
+  })
+}
+
+function countsOf(responses: readonly ClientResponse[]): Failures {
+  return { requests: responses.length, failed: responses.filter(({ status }) => status >= 500).length }
+}
+
+function resultOf(errors: ClientErrors): CheckResult {
+  const { backend: subject, before, after } = errors
+  if (before.requests === 0) return { state: 'not-applicable' }
+  if (!failsMore(after, before)) return { state: 'passed' }
+  const what = `${clientErrorsText(errors)}. Use \`windlass rollback\`, or correct what \`windlass logs ${subject}\` shows`
+  return { state: 'inconclusive', unverified: { what, command: 'windlass deploy', kind: 'client-errors', subject } }
+}

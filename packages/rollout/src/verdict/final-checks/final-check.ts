@@ -1,0 +1,56 @@
+import type { Unverified } from '@windlass/facts/gate-state'
+import type { Observation } from '@windlass/target/observation'
+import type { Measurement } from '../../routes/measurement.ts'
+import type { Failure, RolloutEvent } from '../../run/rollout-event.ts'
+import type { VerifiedRun } from '../verified-run.ts'
+
+/** The result for one subject of a final check. Its `name` identifies the subject across releases, as the URL of a route does. */
+export type CheckResult =
+  | { readonly state: 'passed'; readonly name?: string }
+  | FailedResult
+  /** The check could not be made, or its evidence shows neither a pass nor a failure. */
+  | { readonly state: 'inconclusive'; readonly name?: string; readonly unverified: Unverified }
+  | { readonly state: 'not-applicable'; readonly name?: string }
+
+export interface FailedResult {
+  readonly state: 'failed'
+  readonly name: string
+  readonly failure: Failure
+  /** `undo` ends the run as a failed gate does. `undo-if-safe` does so unless the change is too risky to take back. */
+  readonly remedy: 'undo' | 'undo-if-safe' | { readonly whyKept: string }
+}
+
+/** A check that a completed plan must pass to be verified. If one of its methods throws, it is inconclusive. */
+export interface FinalCheck {
+  /** Names what is checked, before the words "could not be checked". */
+  readonly subject: string
+  appliesTo(run: VerifiedRun): boolean
+  /** Notes the state before the plan runs. */
+  start(run: VerifiedRun): StartedCheck | Promise<StartedCheck>
+}
+
+export interface StartedCheck extends Partial<Disposable> {
+  /** Sees each event of the plan. */
+  follow?(event: RolloutEvent): void
+  /** Judges the completed plan. `finalState` observes the target once for all checks. */
+  finish(finalState: () => Promise<Observation>): Promise<readonly CheckResult[]>
+  /** Judges again what had passed, once the release has deleted what it drops. */
+  afterDeletions?(): Promise<readonly CheckResult[]>
+  /** Returns what the check has seen as a client so far. */
+  measurement?(): Measurement | undefined
+}
+
+/** Converts the doubts of a check that was made into its results. */
+export function passedUnless(doubts: readonly Unverified[]): readonly CheckResult[] {
+  return doubts.length > 0 ? doubts.map((unverified) => ({ state: 'inconclusive', unverified })) : [{ state: 'passed' }]
+}
+
+/** Returns the result of a check that could not be made, and that `verify` repeats. */
+export function couldNotCheck(subject: string, reason: string): CheckResult {
+  const what = `${subject} could not be checked: ${reason}`
+  return { state: 'inconclusive', unverified: { what, command: 'windlass verify', kind: 'unobserved' } }
+}
+
+export function unverifiedAmong(results: readonly CheckResult[]): readonly Unverified[] {
+  return results.flatMap((result) => (result.state === 'inconclusive' ? result.unverified : []))
+}

@@ -1,0 +1,35 @@
+import type { Resource } from '@windlass/target/resource'
+import { workloadsOf } from '../../plan/workloads.ts'
+import { isDeploy, type VerifiedRun } from '../verified-run.ts'
+import { type CheckResult, couldNotCheck, type FinalCheck } from './final-check.ts'
+
+/** Fails a deploy that gives a scheduled job a missing image. No gate sees that, because the first pod starts only on schedule. */
+export const scheduledImagesExist: FinalCheck = {
+  subject: 'the images of the scheduled jobs',
+  appliesTo: (run) => isDeploy(run) && changedCronJobs(run).length > 0,
+  start: (run) => ({ finish: () => Promise.all(changedCronJobs(run).map((cronJob) => checkImage(run, cronJob))) }),
+}
+
+function changedCronJobs({ plan: { rendered, operations } }: VerifiedRun): readonly Resource[] {
+  return workloadsOf(rendered)
+    .filter(({ kind, isAdopted }) => kind === 'CronJob' && !isAdopted)
+    .filter(({ resource }) => operations.some((one) => one.kind === 'apply' && one.resource === resource))
+    .flatMap(({ resource }) => rendered.resources.filter(({ id }) => id === resource))
+}
+
+async function checkImage({ target, clock, signal }: VerifiedRun, cronJob: Resource): Promise<CheckResult> {
+  const { id: resource, component } = cronJob
+  const name = `the image of ${component}`
+  if (target.missingImageOf === undefined) return couldNotCheck(name, 'this target cannot pull it')
+  const image = await target.missingImageOf(cronJob, signal)
+  // This is no pass: only a run shows that the job works, and a note of the verdict says that it has had none.
+  if (image === undefined) return { state: 'not-applicable', name }
+  const detail = `the image ${image} is not in its registry, so no scheduled run of ${component} could start`
+  const hint = 'Push the image, or correct its name.'
+  return {
+    state: 'failed',
+    name,
+    remedy: 'undo',
+    failure: { cause: 'gate-failed', component, resource, ordinals: [], detail, hint, atMs: clock.nowMs() },
+  }
+}

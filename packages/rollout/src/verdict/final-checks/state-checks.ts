@@ -1,0 +1,129 @@
+import type { Unverified } from '@windlass/facts/gate-state'
+import type { Observation, ObservedReplica, ObservedResource } from '@windlass/target/observation'
+import { externalProblems } from '../../findings/external-problems.ts'
+import { chainGateOf } from '../../plan/chain-gate.ts'
+import { KilledReplicas } from '../killed-replicas.ts'
+import { lastProbes, serviceProbes } from '../last-probes.ts'
+import { isJob, NewReplicas, ranAt } from '../new-replicas.ts'
+import { rolledBackFromMs, stoppedValidators, unusedChanges } from '../unused-changes.ts'
+import { isObserved, observeMsOf, urgentRun, type VerifiedRun } from '../verified-run.ts'
+import { crashedMeanwhile } from '../warning-signs.ts'
+import { type FinalCheck, passedUnless } from './final-check.ts'
+
+/* These checks read the state after the plan. They can leave a change not verified, but never fail it. */
+
+type Doubts = (run: VerifiedRun, after: Observation) => readonly Unverified[] | Promise<readonly Unverified[]>
+
+function ofFinalState(doubts: Doubts): FinalCheck['start'] {
+  return (run) => ({ finish: async (finalState) => passedUnless(await doubts(run, await finalState())) })
+}
+
+function judgesRelease({ release, stage }: VerifiedRun): boolean {
+  return release !== undefined && (stage === 'release' || stage === 'verification')
+}
+
+export const newReplicasWereObserved: FinalCheck = {
+  subject: 'the new replicas',
+  appliesTo: (run) => urgentRun(run) !== undefined,
+  start: ofFinalState(unobserved),
+}
+
+export const oldReplicasStoppedInTime: FinalCheck = {
+  subject: 'the end of the old replicas',
+  appliesTo: () => true,
+  start(run) {
+    const killed = new KilledReplicas(run)
+    return {
+      finish: async (finalState) => passedUnless(killed.list(await finalState(), run.plan.rendered)),
+      [Symbol.dispose]: () => killed[Symbol.dispose](),
+    }
+  },
+}
+
+export const replicasPassProbes: FinalCheck = {
+  subject: 'the probes',
+  appliesTo: () => true,
+  start: ofFinalState((run, after) => lastProbes(run, probedIn(run, after))),
+}
+
+/** A release is never rolled back for nodes that others deploy. */
+export const externalNodesWork: FinalCheck = {
+  subject: 'the external nodes',
+  appliesTo: (run) => judgesRelease(run) && run.plan.rendered.workloads.some((one) => chainGateOf(one)?.external),
+  start: ofFinalState(async (run) => {
+    const problems = await externalProblems(run, run.plan.rendered)
+    return problems.map((what) => ({ what, command: 'windlass verify', kind: 'external-nodes' }))
+  }),
+}
+
+export const changedServicesReachPods: FinalCheck = {
+  subject: 'the changed Services',
+  appliesTo: (run) => judgesRelease(run) && isObserved(run),
+  start: ofFinalState((run, after) => (run.release ? serviceProbes(run, run.release, after) : [])),
+}
+
+export const unchangedReplicasStayedUp: FinalCheck = {
+  subject: 'the unchanged replicas',
+  appliesTo: judgesRelease,
+  start: ofFinalState(({ before }, after) => crashedMeanwhile(before, after)),
+}
+
+export const changesAreInUse: FinalCheck = {
+  subject: 'the use of the changes',
+  appliesTo: (run) => judgesRelease(run) && (run.stage === 'release' || run.findsUnusedChanges === true),
+  start: ofFinalState(unusedIn),
+}
+
+export const rollbackIsComplete: FinalCheck = {
+  subject: 'what the rollback has left',
+  appliesTo: ({ stage, plan }) => stage === 'rollback' || (stage === 'release' && plan.intent?.kind === 'rollback'),
+  start: ofFinalState(async ({ target, plan, release }, after) => [
+    ...stoppedValidators(plan, after),
+    // Only on one machine do replicas read files that their release does not hold.
+    ...((await target.unverifiedFiles?.({ rollbackSinceMs: release?.createdAtMs })) ?? []),
+  ]),
+}
+
+/** The services that were observed, and those whose last probe is known to have failed. */
+function probedIn(options: VerifiedRun, { resources }: Observation): readonly ObservedResource[] {
+  const { plan, stage, observe } = options
+  if (observe?.cutShort?.aborted) return []
+  const gates = isObserved(options) ? plan.operations.filter(({ kind }) => kind === 'gate') : []
+  const gated = new Set(gates.map(({ resource }) => resource).filter((id) => !isJob(plan.rendered, id)))
+  const isSuspect = ({ readiness: { condition } }: ObservedReplica) =>
+    stage !== 'action' && condition.kind === 'ready' && condition.hasFailedLastCheck
+  return resources.filter(({ id, replicas }) => gated.has(id) || replicas.some(isSuspect))
+}
+
+/** Reports as not verified that an urgent run has started replicas without waiting to see them stay up. */
+function unobserved(options: VerifiedRun, after: Observation): readonly Unverified[] {
+  const { plan, before, clock } = options
+  const urgent = urgentRun(options)
+  const observeMs = observeMsOf(options)
+  const replicas = new NewReplicas(plan.rendered, before, observeMs)
+  for (const operation of plan.operations) if (operation.kind === 'gate') replicas.add(operation, after, clock.nowMs())
+  // Adopted pods are missing from the earlier observation, although they may have run for days.
+  const isAdopted = (id: string) =>
+    plan.operations.some((one) => one.kind === 'apply' && one.joins && one.resource === id)
+  const started = replicas.all.filter(
+    ({ gate, first: { readiness } }) =>
+      !isAdopted(gate.resource) || readiness.state !== 'ready' || clock.nowMs() - readiness.sinceMs < observeMs,
+  )
+  const skipped = `${urgent} does not wait to see that its replicas stay up for ${observeMs / 1000} s`
+  // Without a probe, a program that always crashes is ready for a moment after each start.
+  const restarted = started.filter(({ first }) => first.restarts > 0).map(({ first }) => first.name)
+  const what = restarted.length > 0 ? `${restarted.join(', ')} had to restart, and ${skipped}` : skipped
+  const kind = options.observe?.urgent === undefined && restarted.length === 0 ? 'first-start' : 'unobserved'
+  return started.length > 0 ? [{ what, command: 'windlass verify', kind }] : []
+}
+
+/** Lists the changes of a release that no replica runs. A verification checks the changes of the running release. */
+async function unusedIn(options: VerifiedRun, observation: Observation): Promise<readonly Unverified[]> {
+  const { stage, release, before } = options
+  if (release === undefined) return []
+  const fromMs = await rolledBackFromMs(release, options)
+  const isOlder = (replica: ObservedReplica) =>
+    replica.readiness.sinceMs >= fromMs &&
+    (stage === 'release' ? ranAt(before, replica) : replica.readiness.sinceMs < release.createdAtMs)
+  return unusedChanges({ ...release, observation, isOlder })
+}

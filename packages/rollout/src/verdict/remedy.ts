@@ -1,0 +1,40 @@
+import type { FailedCheck } from '../records/failed-checks.ts'
+import type { CheckResult, FailedResult } from './final-checks/final-check.ts'
+import { isDeploy, reachOf, type VerifiedRun } from './verified-run.ts'
+
+/* A check decides that a change has failed. Whether the change may be undone is decided here, and never alters that verdict. */
+
+/** Returns a result whose remedy is decided: `undo`, or the reason for keeping the change. */
+export function withRemedy(result: CheckResult, run: VerifiedRun): CheckResult {
+  if (result.state !== 'failed' || result.remedy !== 'undo-if-safe') return result
+  const whyKept = isDeploy(run) ? reachOf(run).whyKept() : 'only a deploy is rolled back for a failed check'
+  return { ...result, remedy: whyKept === undefined ? 'undo' : { whyKept } }
+}
+
+export function failuresAmong(results: readonly CheckResult[]): readonly FailedResult[] {
+  return results.filter((result) => result.state === 'failed')
+}
+
+/** Returns the failed checks of a release that these results on the same release do not clear. Only a pass does. */
+export function unclearedChecks(
+  marks: readonly FailedCheck[],
+  results: readonly CheckResult[],
+): readonly FailedCheck[] {
+  return marks.filter(({ name }) => {
+    const own = results.filter((result) => result.name === name)
+    return own.length === 0 || own.some(({ state }) => state !== 'passed')
+  })
+}
+
+/** Lists the failed checks of a new release: its own, and those of its predecessor that it still has and has not passed. */
+export function failedChecksAfter(
+  earlier: readonly FailedCheck[],
+  results: readonly CheckResult[],
+): readonly FailedCheck[] {
+  const own = failuresAmong(results).map(({ name, failure }) => ({ name, what: failure.detail, isInherited: false }))
+  const isIncomplete = results.some((one) => one.state === 'inconclusive' && one.unverified.kind === 'unobserved')
+  const remaining = unclearedChecks(earlier, results)
+    .filter(({ name }) => isIncomplete || results.some((result) => result.name === name))
+    .filter(({ name }) => !own.some((check) => check.name === name))
+  return [...own, ...remaining]
+}

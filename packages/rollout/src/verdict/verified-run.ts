@@ -1,0 +1,90 @@
+import { hasCondition } from '@windlass/target/condition'
+import type { Observation } from '@windlass/target/observation'
+import { z } from 'zod'
+import type { Plan } from '../plan/plan.ts'
+import type { Release } from '../records/release.ts'
+import type { RunPlanOptions } from '../run/run-plan.ts'
+import { ChangeReach } from './change-reach.ts'
+
+/** These settings say how long new replicas must stay up. Without them, replicas are not observed. */
+export interface ObserveSettings {
+  /** Applies if the stack does not set `timeouts.observeSeconds`. */
+  readonly defaultMs: number
+  /** Overrides the setting of the stack. */
+  readonly chosenMs?: number | undefined
+  /** Whether a first deploy waits too. */
+  readonly isRequired?: boolean | undefined
+  /** Names a command that must not wait: `a failover`. */
+  readonly urgent?: string | undefined
+  /** Ends the waiting without a failure, because the next release is due. */
+  readonly cutShort?: AbortSignal | undefined
+}
+
+/** A plan to run, with the facts that its final checks need. */
+export interface VerifiedRun extends RunPlanOptions {
+  /** The release that is being made, or the one that runs. */
+  readonly release: Release | undefined
+  readonly plan: RunPlanOptions['plan'] & Partial<Pick<Plan, 'ends'>>
+  /** The description of what runs afterwards, if it is not that of `release`. */
+  readonly description?: unknown
+  /** The release that ran before. The checks that fail on it have worked on an earlier one. */
+  readonly previous?: Release | undefined
+  /** The releases that this one takes over. It answers for their changes too. */
+  readonly unfinished?: readonly Release[] | undefined
+  /** Whether the run is the last part of a change, as the verification after a restore is. */
+  readonly endsChange?: boolean | undefined
+  /** The state before the plan. */
+  readonly before: Observation
+  readonly observe?: ObserveSettings | undefined
+  /** Whether a verification looks for changes that no replica runs, because the release has stored no checks for them. */
+  readonly findsUnusedChanges?: boolean
+}
+
+const describedSchema = z.object({ timeouts: z.object({ observeSeconds: z.number() }) })
+
+export function isObserved(options: VerifiedRun): boolean {
+  return observeMsOf(options) > 0 && urgentRun(options) === undefined
+}
+
+/** Names the run if it must not wait. */
+export function urgentRun(options: VerifiedRun): string | undefined {
+  const { urgent, isRequired } = options.observe ?? {}
+  return urgent ?? (isFirstDeploy(options) && !isRequired ? 'a first deploy' : undefined)
+}
+
+export function observeMsOf({ observe, release }: VerifiedRun): number {
+  if (observe === undefined) return 0
+  const seconds = describedSchema.safeParse(release?.description).data?.timeouts.observeSeconds
+  return observe.chosenMs ?? (seconds === undefined ? observe.defaultMs : seconds * 1000)
+}
+
+/** Whether nothing ran before. The part of a deploy that follows its jobs counts too, if it replaces nothing. */
+function isFirstDeploy({ stage, before, plan }: VerifiedRun): boolean {
+  if (stage !== 'release') return false
+  const running = before.resources.filter(({ replicas }) =>
+    replicas.some((replica) => !hasCondition(replica, 'down', 'completed')),
+  )
+  const followsJobs = plan.intent?.kind === 'deploy' && plan.intent.completes !== undefined
+  return running.every(({ id }) => followsJobs && !plan.operations.some(({ resource }) => resource === id))
+}
+
+/** Whether a final check may spend time on a subject that is still undecided. */
+export function mayWait({ observe }: VerifiedRun): boolean {
+  return observe?.urgent === undefined && !observe?.cutShort?.aborted
+}
+
+/** Whether the run is a release that goes forward. Only such a run is ever rolled back for a check. */
+export function isDeploy({ stage, plan }: Pick<VerifiedRun, 'stage' | 'plan'>): boolean {
+  return stage === 'release' && plan.intent?.kind !== 'rollback'
+}
+
+export function descriptionOf({ description, release }: VerifiedRun): unknown {
+  return description ?? release?.description
+}
+
+/** Returns the reach of the plan, together with that of the releases that it takes over. */
+export function reachOf(run: VerifiedRun): ChangeReach {
+  const { plan, unfinished = [] } = run
+  const operations = [...unfinished.flatMap((release) => release.operations), ...plan.operations]
+  return new ChangeReach({ ...plan, operations }, descriptionOf(run))
+}

@@ -1,0 +1,53 @@
+import type { Component, ComponentOf } from '../component.ts'
+import { speaksEthereum } from '../components/custom-chain.ts'
+
+type Components = Readonly<Record<string, Component>>
+
+/** A route to the JSON-RPC port of a chain's nodes. */
+export interface NodeRoute {
+  readonly host: string
+  readonly path: string
+  readonly stripPrefix?: boolean | undefined
+  /** A method that every such node serves, and that changes nothing. */
+  readonly method: string
+}
+
+/** Nodes serve these paths beside JSON-RPC, on the same port. */
+const restPath = /^\/(health|ready|live|metrics|graphql)/
+
+/** Lists the routes through which clients send JSON-RPC to a chain. */
+export function nodeRoutesOf(components: Components, name: string): readonly NodeRoute[] {
+  const chain = components[name]
+  const method = chain?.kind === 'chain' ? harmlessMethodOf(chain) : undefined
+  if (method === undefined) return []
+  // CometBFT serves each of its methods at a path of its own too.
+  const isRpc = (path: string) => path === '/' || (method === 'eth_chainId' && !restPath.test(path))
+  return Object.values(components).flatMap((ingress) =>
+    ingress.kind !== 'ingress'
+      ? []
+      : ingress.routes
+          .filter(({ component, port }) => component === name && port === 'rpc')
+          .filter(({ path, stripPrefix }) => stripPrefix || isRpc(path))
+          .map(({ path, stripPrefix }) => ({ host: ingress.host, path, stripPrefix, method })),
+  )
+}
+
+function harmlessMethodOf({ facts }: ComponentOf<'chain'>): string | undefined {
+  if (speaksEthereum(facts)) return 'eth_chainId'
+  return (typeof facts === 'string' ? facts : facts?.preset) === 'cometbft' ? 'status' : undefined
+}
+
+/** Names the routes that pass a prefix on to nodes that expect JSON-RPC at `/`. */
+export function unstrippedRouteWarnings(components: Components): readonly string[] {
+  return Object.entries(components).flatMap(([name, chain]) =>
+    nodeRoutesOf(components, name)
+      .filter(({ path, stripPrefix }) => path !== '/' && !stripPrefix)
+      // A node that serves the path has it in its settings, as with `--http.rpcprefix`.
+      .filter(({ path }) => !JSON.stringify(chain).includes(`${path}"`))
+      .map(({ host, path }) => {
+        const isCertain = chain.kind === 'chain' && ['windlass', 'geth'].includes(chain.client)
+        const reason = isCertain ? `cannot work: ${name} serves` : 'may not work: most nodes serve'
+        return `The route ${host}${path} ${reason} JSON-RPC only at /. Add \`stripPrefix: true\` to it.`
+      }),
+  )
+}
