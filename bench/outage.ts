@@ -1,6 +1,7 @@
 /**
  * How long a client gets no answer from a single replica, in a good release and in one whose new version exits at once.
- * `KINDS` selects `program`, `compose` or both.
+ * `routed` has two replicas behind Caddy, and a version that is ready but answers 500. `KINDS` selects among `program`, `compose`
+ * and `routed`.
  */
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -47,7 +48,57 @@ export const measure: Benchmark = async (options) => {
     figures[`${kind}: exits at once, s`] = bad
     figures[`${kind}: ratio`] = bad / good
   }
-  return figures
+  if (process.env['KINDS']?.includes('routed') === false) return figures
+  return { ...figures, ...(await routedFigures({ ...options, directory: join(options.directory, 'routed') })) }
+}
+
+async function routedFigures({ version, directory }: Parameters<Benchmark>[0]) {
+  const [port, http, https] = [await freePort(), await freePort(), await freePort()]
+  const windlass = (...words: readonly string[]) =>
+    runProgram({ command: process.execPath, args: [programOf(version, 'windlass'), ...words], directory })
+  const release = async (status: number, ...words: readonly string[]) => {
+    const script = serverOf('').replace(
+      '(_, reply) => reply',
+      `({ url }, reply) => reply.writeHead(url === '/' ? ${status} : 200)`,
+    )
+    const api = {
+      kind: 'service',
+      run: [process.execPath, '-e', script],
+      replicas: 2,
+      ports: { http: port },
+      healthPath: '/ready',
+    }
+    const listen = { address: '127.0.0.1', http, https }
+    const entry = { kind: 'ingress', host: 'localhost', listen, routes: [{ component: 'api', port: 'http' }] }
+    await writeFile(join(directory, 'windlass.yaml'), JSON.stringify({ name: 'bench', components: { api, entry } }))
+    await windlass(...words)
+  }
+  await mkdir(directory)
+  try {
+    await release(200, 'up', '--detach')
+    const startedMs = performance.now()
+    await release(201, 'deploy', '--observe', '3')
+    const goodSeconds = (performance.now() - startedMs) / 1000
+    const ended = Promise.allSettled([release(500, 'deploy', '--observe', '3')])
+    const results: boolean[] = []
+    do
+      results.push(
+        await fetch(`http://localhost:${http}`).then(
+          ({ ok }) => ok,
+          () => false,
+        ),
+      )
+    while (!(await Promise.race([ended, delay(pollMs)])))
+    const { status } = JSON.parse((await windlass('history', '3', '--json')).stdout).release
+    if (status !== 'rolled-back') throw new Error(`The bad release is ${status}.`)
+    return {
+      'routed: duration of a good release, s': goodSeconds,
+      'routed: answers 500, requests': results.length,
+      'routed: answers 500, failed requests': results.filter((isGood) => !isGood).length,
+    }
+  } finally {
+    await windlass('down', '--yes', '--volumes')
+  }
 }
 
 async function outagesOf(project: Project, { version, directory }: Parameters<Benchmark>[0]) {

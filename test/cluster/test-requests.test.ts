@@ -268,3 +268,24 @@ test('both forms of an ingress strip the prefix of a route', async () => {
   for (const { host } of [gateway, entry])
     await expect.poll(() => askVersion(url, { host })).toMatchObject({ version: 'path=/echo' })
 })
+
+test('only one pod of a version that answers 500 ever serves, even if the command is killed', async () => {
+  const entry = { ...gatewayTo('first.requests.test'), form: 'ingress' }
+  await using place = await CommandPlace.make({ stack: { components: { api: { ...api, replicas: 3 }, entry } } })
+  const read = (...words: string[]) => kubectl(place.namespace, 'get', ...words)
+  const paused = () => read('deployment', 'tested-api', '--output=jsonpath={.spec.paused}')
+  await place.ends(0, 'deploy')
+
+  place.write({ api: { env: { STATUS: '500' } } })
+  const command = place.start(['deploy'])
+  await command.line(/before another one is replaced/)
+  command.signal('SIGKILL')
+  await command.ended
+  expect(await paused()).toBe('true')
+  await kubectl(place.namespace, 'delete', 'leases', '--all')
+
+  expect(await deploy(place)).toMatchObject({ left: 'rolled-back', cause: { component: 'api' } })
+  expect(await paused()).toBe('')
+  const created = await read('events', '--field-selector=reason=SuccessfulCreate', '--output=name')
+  expect(created.trim().split('\n')).toHaveLength(4)
+})

@@ -37,7 +37,7 @@ test('the result and the history agree with a client, and a lasting 502 is rolle
     result: { stdout: expect.stringMatching(/^0 of \d+ test requests/m) },
   })
 
-  write({ replicas: 2, env: { STATUS: '502' } })
+  write({ replicas: 2, replace: 'together', env: { STATUS: '502' } })
   const { result, downSeconds } = await client.during(() => json('deploy'))
   expect(result.verdict).toMatchObject({ left: 'rolled-back', cause: { component: 'web' } })
   expect(await client.status()).toBe(200)
@@ -196,4 +196,27 @@ test('the check of a published port runs throughout a change', async () => {
   write({ checks: [{ get: '/' }], env: { GAP_MS: '6000' } })
   const testRequests = { outages: [{ route: '/ of web' }], notes: [] }
   expect((await json('deploy', '--observe', '10')).verdict).toMatchObject({ outcome: 'verified', testRequests })
+})
+
+test('an API with a migration job survives a typo without a failed request', async () => {
+  await using place = await Place.make()
+  const shopWith = (schema: number, env: object) => {
+    const shop = shopAt(place, {
+      migrate: { kind: 'job', run: ['echo', `${schema}`], before: ['web'], migrates: true },
+    })
+    shop.write({ replicas: 2, env })
+    return shop
+  }
+  shopWith(1, {})
+  await place.done(['up', '--detach'])
+  const { client, json } = shopWith(2, { STATUS: '500' })
+  expect(await client.during(() => json('deploy'))).toMatchObject({
+    failedRequests: 0,
+    result: { verdict: { left: 'rolled-back', stays: [{ component: 'migrate' }], testRequests: { failed: 0 } } },
+  })
+  shopWith(2, { ORDERS: '4' })
+  expect(await client.during(() => json('deploy'))).toMatchObject({
+    failedRequests: 0,
+    result: { outcome: 'verified' },
+  })
 })

@@ -12,3 +12,6 @@ export function variableOfKey(key: string): string {
 
 /** Lists the components that a job runs for, as `NAME@DIGEST`. If one of them changes, the job changes too and runs again. */
 export const runsForVariable = 'WINDLASS_RUNS_FOR'
+
+/** Lists the parts of a local revision as `NAME@FINGERPRINT`. In a job, those named `for:COMPONENT` cover what it runs for. */
+export const revisionVariable = 'WINDLASS_REVISION'

@@ -31,6 +31,7 @@ export interface Target extends Caller, ReleaseQueries {
   readonly lock: LeaseLock
   /** Targets that keep no backups omit the volumes. */
   readonly volumes?: Volumes | undefined
+  readonly probation?: Probation | undefined
   /** Only the local target builds release directories. */
   readonly builds?: Builds | undefined
 
@@ -240,6 +241,15 @@ export interface Target extends Caller, ReleaseQueries {
     readonly component: string
     readonly signal: AbortSignal
   }): Promise<Readonly<Record<string, string>>>
+}
+
+/**
+ * Limits the harm of a revision until its first replica has passed its checks. On one machine, that replica gets no clients while an
+ * old one serves. In a cluster, a Deployment's rolling update is paused, until it ends or another revision is applied.
+ */
+export interface Probation {
+  begin(resource: Resource, signal: AbortSignal): Promise<void>
+  end(resource: Resource, signal: AbortSignal): Promise<void>
 }
 
 export interface UnseenVote {

@@ -70,3 +70,6 @@ export interface NamespaceScope {
   /** Whether this process is the watcher of the release: it runs in the namespace, and has few rights there. */
   readonly isWatcher?: boolean | undefined
 }
+
+/** Marks a Deployment that Windlass has paused, with the digest of the revision whose first pod it checks. */
+export const probationAnnotation = 'windlass.dev/probation'

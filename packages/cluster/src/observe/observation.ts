@@ -8,6 +8,7 @@ import {
   formerStateAnnotation,
   isIn,
   type NamespaceScope,
+  probationAnnotation,
 } from '../api/ownership.ts'
 import { stackPods } from '../pods/component-pods.ts'
 import { isDetached, ordinalOf, revisionOf, setNameOf } from '../pods/stateful-set.ts'
@@ -84,6 +85,7 @@ export function observationOf(scope: Pick<NamespaceScope, 'namespace' | 'stack'>
         area,
         digest: isTerminating(object) ? '' : (annotations[digestAnnotation] ?? ''),
         isAdopted: annotations[formerStateAnnotation] !== undefined ? true : undefined,
+        isOnProbation: annotations[probationAnnotation] !== undefined ? true : undefined,
         ...judge(applied, index),
       }
     })

@@ -1,6 +1,6 @@
 import { basename, join } from 'node:path'
 import { outputsFileVariable } from '@windlass/interfaces/job-outputs'
-import { runsForVariable } from '@windlass/interfaces/process-environment'
+import { revisionVariable, runsForVariable } from '@windlass/interfaces/process-environment'
 import { digestOf } from '@windlass/target/canonical-json'
 import type { ProcessSecret, ProcessSet } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'
@@ -25,7 +25,6 @@ import { interpreterOf } from './interpreter.ts'
  * state in which Windlass first saw it. So a stack that an earlier version deployed keeps its digests, and nothing restarts.
  */
 
-const revisionVariable = 'WINDLASS_REVISION'
 const interpreterPart = 'interpreter'
 const clientPrefix = 'program:'
 

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util'
 import { isRecord, jsonIn } from '@windlass/interfaces/json-text'
 import { configFileVariable } from '@windlass/interfaces/process-environment'
 import { z } from 'zod'
@@ -39,14 +40,28 @@ const configSchema = z.looseObject({ apps: z.looseObject({ http: z.looseObject({
 /** Adds the log to the configuration of a Caddy that serves ingresses. */
 export function withResponseLog(config: unknown): unknown {
   const { data } = configSchema.safeParse(config)
-  // A release that was recovered from the running state has the log already.
-  if (data === undefined || (isRecord(config) && 'logging' in config)) return config
+  if (data === undefined || 'logging' in data) return config
   const { apps } = data
   const servers = Object.entries(apps.http.servers).map(([name, server]) => [
     name,
     { ...server, logs: {}, routes: server.routes.map(labelled) },
   ])
   return { ...data, logging, apps: { ...apps, http: { ...apps.http, servers: Object.fromEntries(servers) } } }
+}
+
+/** Returns a written configuration as its release has it. */
+export function withoutResponseLog(config: unknown): unknown {
+  const { data } = configSchema.safeParse(config)
+  if (data === undefined || !isDeepStrictEqual(data['logging'], logging)) return config
+  const { logging: _, apps, ...rest } = data
+  const servers = Object.entries(apps.http.servers).map(([name, { logs: __, routes, ...server }]) => [
+    name,
+    {
+      ...server,
+      routes: routes.map((route) => ({ ...route, handle: route.handle.filter(({ handler }) => handler !== 'map') })),
+    },
+  ])
+  return { ...rest, apps: { ...apps, http: { ...apps.http, servers: Object.fromEntries(servers) } } }
 }
 
 /** Adds the log to the file of a Caddy that 0.4.0 or earlier has configured, before that restarts. */

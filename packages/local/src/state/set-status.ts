@@ -94,19 +94,33 @@ export function readSetStatuses(home: Home): SetStatus[] {
 /** The status is not synced to disk, because after a crash of the host none of its processes runs any more. */
 export function writeSetStatus(home: Home, status: SetStatus): void {
   // The marks come first: a rollout stops the next replica as soon as it reads that this one is ready.
-  const { replicas } = status
-  setMarks(
-    home,
-    replicas.map(({ name }) => name),
-    marksOf(replicas),
-  )
+  updateMarks(home, status)
   writeFileAtomic(statusPath(home, status.id), JSON.stringify(status), { durable: false })
 }
 
-function marksOf(replicas: readonly ReplicaStatus[]): readonly string[] {
+export function updateMarks(home: Home, { id, replicas }: SetStatus): void {
+  setMarks(
+    home,
+    replicas.map(({ name }) => name),
+    marksOf(replicas, replicas.length > 1 ? revisionsOnProbation(home, id) : []),
+  )
+}
+
+/** This file lists the digests whose replicas get no clients while a replica of another revision is ready. */
+export const probationPath = (home: Home, id: string) => `${statusPath(home, id)}.probation`
+
+export function revisionsOnProbation(home: Home, id: string): readonly string[] {
+  return readFileIfPresent(probationPath(home, id))?.split(' ') ?? []
+}
+
+function marksOf(replicas: readonly ReplicaStatus[], onProbation: readonly string[]): readonly string[] {
+  const hasProven = replicas.some(
+    ({ digest, readiness }) => readiness.state === 'ready' && !onProbation.includes(digest),
+  )
   const [first] = replicas
   const ofSet = first && replicas.some(({ digest }) => digest !== first.digest) ? [mixedMark(first.name)] : []
   const ofReplicas = replicas.flatMap(({ name, digest, readiness }) => {
+    if (hasProven && onProbation.includes(digest)) return unreadyMark(name)
     if (readiness.state === 'ready') return readyMark(name, digest)
     // A single replica is never passed over.
     return replicas.length > 1 ? unreadyMark(name) : []

@@ -41,7 +41,7 @@ export function returnTo({ number, rendered, description, environment }: Release
 
 async function adviseAfter(
   { target, signal }: ChangeContext,
-  { result: { state, release, evidence }, left, stays = [] }: Ending<ReleaseEnd>,
+  { result: { state, release, evidence, aftermath }, stays = [] }: Ending<ReleaseEnd>,
   { wanted, options }: { readonly wanted: WantedRelease; readonly options: ReleaseOptions },
 ): Promise<readonly ProposedStep[]> {
   const { records } = target
@@ -50,8 +50,10 @@ async function adviseAfter(
   if (failedChecksOf(release).some(({ isInherited }) => !isInherited))
     return waysOutOfBroken({ target, signal }, release, intent)
   if ((state === 'deployed' || state === 'applied') && !hasNewerData) return []
-  const stopped =
-    left === 'migrating' ? undefined : stoppedNeed(evidence?.failure.resource, wanted.rendered, evidence?.observation)
+  const isMigrating = aftermath?.kind === 'migrating'
+  const stopped = isMigrating
+    ? undefined
+    : stoppedNeed(evidence?.failure.resource, wanted.rendered, evidence?.observation)
   if (stopped)
     return [
       {
@@ -69,7 +71,7 @@ async function adviseAfter(
   const back = (why: string) => (working && purpose.kind !== 'rollback' ? [repetition(rollbackTo(working), why)] : [])
 
   if (state === 'deployed') return withData
-  if (left === 'migrating') return [repetition(intent, 'go on waiting'), ...back('go back')]
+  if (isMigrating) return [repetition(intent, 'go on waiting'), ...back('go back')]
   if (state === 'interrupted' && evidence) return [...back('finish the rollback'), correction(intent)]
   if (state === 'interrupted') return [repetition(intent, 'continue'), ...back('go back')]
   const task = good && skippedBuildAdvice({ destination: good, current: describedNow(wanted, releases) }, releases)

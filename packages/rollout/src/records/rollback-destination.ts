@@ -3,6 +3,7 @@ import { CodedError } from '@windlass/errors/coded-error'
 import { stackSchema } from '@windlass/stack/stack'
 import { haltHeightIn } from '../plan/chain-gate.ts'
 import { changedMigrators } from '../plan/data/may-migrate.ts'
+import { isRepeatedMigration } from '../plan/data/repeated-migration.ts'
 import { failedChecksOf, isBroken } from './failed-checks.ts'
 import { appliedRelease, currentRelease, type DamagedRecord, isHalfway, lastDeployed, lastWorking } from './history.ts'
 import type { Release } from './release.ts'
@@ -69,7 +70,9 @@ function lastingChangeBetween(earlier: Release, later: Release): string | undefi
     ({ component }) => haltHeightIn(later.rendered, component) !== haltHeightIn(earlier.rendered, component),
   )
   if (halted) return `the chain ${halted.component} was upgraded`
-  const [migrator] = changedMigrators(later, earlier)
+  const migrator = changedMigrators(later, earlier).find(
+    ({ kind, resource }) => kind !== 'job' || !isRepeatedMigration(resource, earlier.rendered),
+  )
   if (migrator?.kind === 'chain') return `the chain ${migrator.resource.component} was upgraded`
   if (migrator) return `${migrator.resource.component} may have migrated data`
   const outputsOf = ({ description }: Release) => stackSchema.safeParse(description).data?.outputs ?? {}

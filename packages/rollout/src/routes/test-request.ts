@@ -136,7 +136,7 @@ export function urlOf({ isSecure, host }: EntryRoute, path: string): string {
   return `${isSecure ? 'https' : 'http'}://${host}${path}`
 }
 
-function isSameRoute(one: ResolvedCheck['routes'][number], other: EntryRoute): boolean {
+export function isSameRoute(one: ResolvedCheck['routes'][number], other: EntryRoute): boolean {
   return one.host === other.host && one.path.replace(/\/$/, '') === other.path.replace(/\/$/, '')
 }
 
@@ -173,4 +173,9 @@ async function requestOf({ target }: TargetContext, check: RequestCheck): Promis
   }
   const needsBody = (expect?.text ?? expect?.field ?? check.rpc) !== undefined
   return { ...call, headers, isRepeatable: false, holdsSecret, needsBody }
+}
+
+/** Returns the Service that a request goes to in a cluster. */
+export function serviceOf({ route, check }: TestSubject): string | undefined {
+  return route?.service ?? check?.services?.[0]?.name
 }

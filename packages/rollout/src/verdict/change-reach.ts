@@ -1,12 +1,7 @@
-import { maySign } from '@windlass/interfaces/signing'
 import type { Component } from '@windlass/stack/component'
-import { holdersOf } from '@windlass/target/holders-of'
-import { choosesProgram } from '@windlass/target/object-fields'
 import { processSetSchema } from '@windlass/target/process-set'
 import { isJobWorkload, type Rendered } from '@windlass/target/resource'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
-import { chainGateOf } from '../plan/chain-gate.ts'
-import { migratorsOf } from '../plan/data/may-migrate.ts'
 import { hasEffect } from '../plan/operation-effect.ts'
 import type { TestSubject } from '../routes/test-request.ts'
 import { componentChanges } from '../run/component-changes.ts'
@@ -23,32 +18,31 @@ const changingKinds: readonly AnyOperation['kind'][] = [
   'start-replicas',
 ]
 
-/** Says which routes a plan can affect, and whether it may be undone for their sake. Pure. */
+/** Says which routes a plan can affect. Pure. */
 export class ChangeReach {
   /** Whether the change is the deletion at the end of a release. Any route may have needed what was deleted. */
   readonly isDeletion: boolean
   readonly #plan: RunnablePlan
-  readonly #description: unknown
   readonly #components: Readonly<Record<string, Component>>
-  readonly #changes: readonly AnyOperation[]
+  /** The operations that change what runs. */
+  readonly operations: readonly AnyOperation[]
 
   constructor(plan: RunnablePlan, description: unknown, { isDeletion = false } = {}) {
     this.isDeletion = isDeletion
     this.#plan = plan
-    this.#description = description
     this.#components = Object(description).components ?? {}
-    this.#changes = plan.operations.filter(
+    this.operations = plan.operations.filter(
       (one) => changingKinds.includes(one.kind) && !('hasRun' in one && one.hasRun),
     )
   }
 
   /** Whether the plan does more to what runs than to stop it. */
   get changesService(): boolean {
-    return this.#changes.some(({ kind }) => kind !== 'stop-replicas')
+    return this.operations.some(({ kind }) => kind !== 'stop-replicas')
   }
 
   changes(component: string): boolean {
-    return this.#changes.some((one) => one.component === component)
+    return this.operations.some((one) => one.component === component)
   }
 
   /** Whether the plan changes the entry or a backend of a route. */
@@ -60,14 +54,14 @@ export class ChangeReach {
   affects(route: Route): boolean {
     return (
       this.isDeletion ||
-      this.#changes.some(({ resource }) => resource.includes('/NetworkPolicy/')) ||
-      this.#dependenciesOf(route).some((name) => this.changes(name))
+      this.operations.some(({ resource }) => resource.includes('/NetworkPolicy/')) ||
+      this.dependenciesOf(route).some((name) => this.changes(name))
     )
   }
 
   /** Whether the plan changes the object of a route or a middleware, where users restrict access. New labels do not count. */
   mayRestrict(routeResource: string | undefined): boolean {
-    return this.#changes.some(
+    return this.operations.some(
       ({ resource, difference }) =>
         (resource === routeResource || resource.includes('/Middleware/')) &&
         (difference.length === 0 || difference.some(({ path }) => !path.startsWith('metadata.labels'))),
@@ -76,7 +70,7 @@ export class ChangeReach {
 
   /** Lists the changed dependencies of a route that count as ready as soon as their process exists. */
   unprobed(route: Route): readonly string[] {
-    const programs = this.#dependenciesOf(route).filter((name) => this.#components[name]?.kind !== 'ingress')
+    const programs = this.dependenciesOf(route).filter((name) => this.#components[name]?.kind !== 'ingress')
     return programs.filter((name) => this.#startsUnprobed(name))
   }
 
@@ -84,7 +78,7 @@ export class ChangeReach {
     const { rendered } = this.#plan
     const kind = this.#components[name]?.kind
     if (kind !== 'chart' && kind !== 'manifests') return this.changes(name) && !showsReadiness(rendered, name)
-    const isChanged = (id: string) => this.#changes.some(({ resource }) => resource === id)
+    const isChanged = (id: string) => this.operations.some(({ resource }) => resource === id)
     return rendered.resources.some(({ id, component, body }) => component === name && isChanged(id) && lacksProbe(body))
   }
 
@@ -92,25 +86,25 @@ export class ChangeReach {
   interrupted(route: Route): readonly string[] {
     const down = [
       ...componentChanges(this.#plan).filter(({ hasOutage }) => hasOutage),
-      ...this.#changes.filter((one) => stoppingKinds.includes(one.kind) || stopsAllPods(one, this.#plan.rendered)),
+      ...this.operations.filter((one) => stoppingKinds.includes(one.kind) || stopsAllPods(one, this.#plan.rendered)),
     ]
     // A program on one machine calls only the first replica of another one.
-    const called = this.#changes.filter((one) => replacesFirstProcess(one) && !route.backends.includes(one.component))
+    const called = this.operations.filter((one) => replacesFirstProcess(one) && !route.backends.includes(one.component))
     const names = [
       ...down,
       ...called,
       ...this.#successors(),
-      ...this.#changes.filter((one) => exchangesPort(one, this.#plan.rendered)),
+      ...this.operations.filter((one) => exchangesPort(one, this.#plan.rendered)),
     ].map(({ component }) => component)
-    return this.#dependenciesOf(route).filter((name) => names.includes(name))
+    return this.dependenciesOf(route).filter((name) => names.includes(name))
   }
 
   /** Lists the operations that start a workload only after another one has given up its port, its key or its data. */
   #successors(): readonly AnyOperation[] {
-    const ended = this.#changes.filter(
+    const ended = this.operations.filter(
       ({ kind, resource }) => kind === 'remove' && /^(processes|apps)\//.test(resource),
     )
-    return this.#changes.filter(
+    return this.operations.filter(
       (one) =>
         hasEffect(one, 'create') &&
         !isJobWorkload(this.#plan.rendered, one.resource) &&
@@ -118,28 +112,8 @@ export class ChangeReach {
     )
   }
 
-  /** Says why the plan is too risky to undo for a failing route. A rollback takes back the whole release. */
-  whyKept(): string | undefined {
-    const { rendered } = this.#plan
-    const release = { rendered, description: this.#description }
-    const migrators = migratorsOf(release)
-    const holders = holdersOf(release)
-    for (const { resource, component, difference } of this.#changes) {
-      const migrator = migrators.get(resource)?.kind
-      const isDatabase = migrator === 'store' || this.#components[component]?.kind === 'database'
-      if (chainGateOf(rendered.workloads.find((one) => one.resource === resource)))
-        return `it has changed the nodes of ${component}`
-      if (holders.some((one) => one.resource === resource && maySign(one.signs)))
-        return `it has changed the signer ${component}`
-      if (isDatabase && difference.some(({ path }) => choosesProgram(path, { countsVariables: false })))
-        return `it has changed the image of ${component}, which keeps data`
-      if (migrator === 'job' || migrator === 'declared') return `${component} may have migrated data`
-    }
-    return undefined
-  }
-
-  /** The entry needs the backends of all its routes, so its own needs are not followed. */
-  #dependenciesOf({ component, backends }: Route): readonly string[] {
+  /** Lists the components that a route depends on. The entry needs the backends of all its routes, so its own needs are not followed. */
+  dependenciesOf({ component, backends }: Route): readonly string[] {
     const reached = new Set(backends)
     for (const name of reached) for (const used of this.#usedBy(name)) reached.add(used)
     return [...reached.add(component)]

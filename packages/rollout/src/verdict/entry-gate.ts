@@ -11,6 +11,7 @@ import {
   hasIngress,
   hasTestRequests,
   listTestRequests,
+  serviceOf,
   type TestRequest,
   type TestSubject,
 } from '../routes/test-request.ts'
@@ -283,7 +284,8 @@ class EntryGate implements StartedCheck {
     if (fault) {
       const { component, remedy } = fault
       const failure = { cause: 'gate-failed', component, detail: last.facts, atMs: this.#run.clock.nowMs() } as const
-      return [{ state: 'failed', name: last.name, remedy, failure: { ...failure, ordinals: [] } }]
+      const service = last.state === 'fails' ? undefined : serviceOf(last)
+      return [{ state: 'failed', name: last.name, service, remedy, failure: { ...failure, ordinals: [] } }]
     }
     // An outage counts only if the route worked when this plan began.
     const before = this.#before.results.get(last.id)

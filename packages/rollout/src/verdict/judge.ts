@@ -22,6 +22,8 @@ export interface Trace {
   readonly unverified: readonly Unverified[]
   /** The results of the final checks of a completed plan. Nothing is undone for the failures among them. */
   readonly results?: readonly CheckResult[] | undefined
+  /** Whether the run has stopped at a failed check for which nothing may be undone. */
+  readonly mustStay?: boolean | undefined
   readonly checks?: Pick<RunningChecks, 'afterDeletions' | 'measurement'> | undefined
   readonly testRequests?: Measurement | undefined
   readonly events: readonly RolloutEvent[]

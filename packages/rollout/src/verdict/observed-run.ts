@@ -17,6 +17,8 @@ interface ObservedRunOptions extends RunPlanOptions {
   readonly observeMs: number
   /** Ends the waiting without a failure. */
   readonly cutShort: AbortSignal | undefined
+  /** Whether all replicas are replaced first and observed afterwards, because the old ones are broken. */
+  readonly isUrgent: () => boolean
   readonly onUnverified: (unverified: Unverified, operation?: AnyOperation) => void
 }
 
@@ -84,16 +86,16 @@ export class ObservedRun {
 
   async #delay(operation: AnyOperation, signal: AbortSignal): Promise<void> {
     const { kind, resource } = operation
+    await this.#options.delay?.(operation, signal)
     if (kind !== 'gate') await this.#looked
     this.#replicas.forget(operation)
     const workload = this.#options.plan.rendered.workloads.find((one) => one.resource === resource)
     const first = this.#replicas.all.find(({ gate }) => gate.resource === resource)
-    // A rollback brings everything back first, and observes it afterwards.
-    const isUrgent = this.#options.stage === 'rollback'
     const replacesNode = chainGateOf(workload) && (kind === 'replace-replica' || kind === 'restart-replica')
     const triesVersion =
       isRollingService(workload) && kind === 'replace-replica' && this.#options.plan.intent?.kind !== 'rollback'
-    if (first && !isUrgent && (replacesNode || triesVersion)) await this.#waitFor([first], operation, signal)
+    if (first && !this.#options.isUrgent() && (replacesNode || triesVersion))
+      await this.#waitFor([first], operation, signal)
     signal.throwIfAborted()
     this.#running.add(operation)
   }

@@ -1,13 +1,15 @@
 import type { FailedCheck } from '../records/failed-checks.ts'
 import type { CheckResult, FailedResult } from './final-checks/final-check.ts'
-import { isDeploy, reachOf, type VerifiedRun } from './verified-run.ts'
+import { whyUnsafeToUndo } from './undo-risks.ts'
+import { isDeploy, type VerifiedRun } from './verified-run.ts'
 
 /* A check decides that a change has failed. Whether the change may be undone is decided here, and never alters that verdict. */
 
 /** Returns a result whose remedy is decided: `undo`, or the reason for keeping the change. */
-export function withRemedy(result: CheckResult, run: VerifiedRun): CheckResult {
+export function withRemedy<Result extends CheckResult>(result: Result, run: VerifiedRun): Result {
   if (result.state !== 'failed' || result.remedy !== 'undo-if-safe') return result
-  const whyKept = isDeploy(run) ? reachOf(run).whyKept() : 'only a deploy is rolled back for a failed check'
+  const failing = { component: result.failure.component, service: result.service }
+  const whyKept = isDeploy(run) ? whyUnsafeToUndo(run, failing) : 'only a deploy is rolled back for a failed check'
   return { ...result, remedy: whyKept === undefined ? 'undo' : { whyKept } }
 }
 

@@ -2,6 +2,8 @@ import type { Unverified } from '@windlass/facts/gate-state'
 import type { Observation } from '@windlass/target/observation'
 import type { AnyOperation } from '../plan/action-operation.ts'
 import { type RunPlanOptions, runPlan } from '../run/run-plan.ts'
+import { EarlyChecks } from './early-checks/early-checks.ts'
+import type { FailedResult } from './final-checks/final-check.ts'
 import { type CheckResult, unverifiedAmong } from './final-checks/final-check.ts'
 import { RunningChecks } from './final-checks/running-checks.ts'
 import type { Trace } from './judge.ts'
@@ -10,7 +12,7 @@ import { unknownState } from './open-checks/open-checks.ts'
 import { failuresAmong, withRemedy } from './remedy.ts'
 import { isObserved, observeMsOf, type VerifiedRun } from './verified-run.ts'
 
-type Seen = Pick<Trace, 'ran' | 'unverified' | 'after' | 'results'>
+type Seen = Pick<Trace, 'ran' | 'unverified' | 'after' | 'results' | 'mustStay'>
 
 const notAwaited: CheckResult = {
   state: 'inconclusive',
@@ -21,29 +23,46 @@ const notAwaited: CheckResult = {
  * Runs the plan of a release, an action or a verification, and then its final checks. A completed run is verified only if none of
  * its `results` has failed and `unverified` is empty.
  */
-export async function runVerified(run: VerifiedRun): Promise<Seen & Pick<Trace, 'checks' | 'testRequests'>> {
+export async function runVerified(given: VerifiedRun): Promise<Seen & Pick<Trace, 'checks' | 'testRequests'>> {
+  await using early = new EarlyChecks(given)
+  const run = { ...given, afterMigrations: early.oldVersion?.results }
   using checks = new RunningChecks()
   if (run.stage !== 'removal' && run.plan.ends !== 'applied') await checks.start(run)
   const emit: RunPlanOptions['emit'] = (event) => {
     checks.follow(event)
-    run.emit(event)
+    early.follow(event)
+    run.emit(
+      event.type === 'operation-stopped' && early.failed ? { ...event, detail: 'the release has failed' } : event,
+    )
   }
-  const planned = await runGates({ ...run, emit })
+  const planned = await runGates({ ...run, emit }, early)
   const isChecked = planned.ran.state === 'completed' && run.stage !== 'removal'
   const seen = isChecked ? await finishChecks(run, checks, planned) : planned
   return { ...seen, checks, testRequests: checks.measurement() }
 }
 
-async function runGates(run: VerifiedRun): Promise<Seen> {
+async function runGates(run: VerifiedRun, early: EarlyChecks): Promise<Seen> {
   const found: Unverified[] = []
   const onUnverified = (one: Unverified, operation?: AnyOperation) => {
     if (!operation || !isReconnecting(operation, run)) found.push(one)
   }
-  const observed = { observeMs: observeMsOf(run), cutShort: run.observe?.cutShort }
-  const ran = isObserved(run)
-    ? await new ObservedRun({ ...run, ...observed, onUnverified }).run()
-    : await runPlan({ ...run, onUnverified })
+  const guarded = {
+    ...run,
+    onUnverified,
+    signal: AbortSignal.any([run.signal, early.signal]),
+    delay: early.before.bind(early),
+  }
+  const isUrgent = () => run.stage === 'rollback' || early.oldVersion?.hasFailed === true
+  const observed = { observeMs: observeMsOf(run), cutShort: run.observe?.cutShort, isUrgent }
+  const ran = isObserved(run) ? await new ObservedRun({ ...guarded, ...observed }).run() : await runPlan(guarded)
+  if (early.failed && ran.state !== 'failed') return stoppedBy(withRemedy(early.failed, run))
   return { ran, unverified: ran.state === 'completed' ? found : [] }
+}
+
+function stoppedBy({ failure, remedy }: FailedResult): Seen {
+  if (typeof remedy === 'string') return { ran: { state: 'failed', failure }, unverified: [] }
+  const hint = `No further replica was replaced. Nothing is undone, because ${remedy.whyKept}.`
+  return { ran: { state: 'failed', failure: { ...failure, hint } }, unverified: [], mustStay: true }
 }
 
 async function finishChecks(run: VerifiedRun, checks: RunningChecks, planned: Seen): Promise<Seen> {
@@ -65,7 +84,7 @@ async function finishChecks(run: VerifiedRun, checks: RunningChecks, planned: Se
       await observing
       results.push(...ofCheck.map((result) => withRemedy(result, run)))
       const undone = failuresAmong(results).find(({ remedy }) => remedy === 'undo')
-      if (undone) return { ran: { state: 'failed', failure: undone.failure }, unverified: [] }
+      if (undone) return stoppedBy(undone)
     }
     return { ...seen(), after: await finalState() }
   } catch (error) {

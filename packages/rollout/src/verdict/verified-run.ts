@@ -20,17 +20,32 @@ export interface ObserveSettings {
   readonly cutShort?: AbortSignal | undefined
 }
 
+/** The backend of a route or check. In a cluster, it may have the name of its Service too, because a chart has several. */
+export interface Backend {
+  readonly component: string | undefined
+  readonly service?: string | undefined
+}
+
+/** What the old version did on the data that a job has migrated. */
+export interface OldVersionResult {
+  readonly hasFailed: boolean
+  /** The backends that depend on the job, and have proved that they work. */
+  readonly passed: readonly Backend[]
+}
+
 /** A plan to run, with the facts that its final checks need. */
 export interface VerifiedRun extends RunPlanOptions {
   /** The release that is being made, or the one that runs. */
   readonly release: Release | undefined
-  readonly plan: RunPlanOptions['plan'] & Partial<Pick<Plan, 'ends'>>
+  readonly plan: RunPlanOptions['plan'] & Partial<Pick<Plan, 'ends' | 'rerunJobs'>>
   /** The description of what runs afterwards, if it is not that of `release`. */
   readonly description?: unknown
   /** The release that ran before. The checks that fail on it have worked on an earlier one. */
   readonly previous?: Release | undefined
   /** The releases that this one takes over. It answers for their changes too. */
   readonly unfinished?: readonly Release[] | undefined
+  /** What the old version did on the data of each migration job, by the id of the job. It fills up while the plan runs. */
+  readonly afterMigrations?: ReadonlyMap<string, OldVersionResult> | undefined
   /** Whether the run is the last part of a change, as the verification after a restore is. */
   readonly endsChange?: boolean | undefined
   /** The state before the plan. */

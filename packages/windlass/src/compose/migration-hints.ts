@@ -1,11 +1,5 @@
+import { isDatabaseImage } from '@windlass/stack/database-images'
 import type { Stack } from '@windlass/stack/stack'
-
-const databaseImage =
-  /(^|\/)(postgres(ql)?|postgis|pgvector|timescaledb(-ha)?|mysql|mariadb|mongo(db)?|clickhouse(-server)?|cockroach)([:@]|$)/
-
-export function isDatabaseImage(image: string): boolean {
-  return databaseImage.test(image)
-}
 
 /** Suggests `migrates` for the compose services that need a database and do not have the setting yet. */
 export function composeMigrationHints({ components }: Stack): readonly string[] {

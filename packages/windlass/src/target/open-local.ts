@@ -7,6 +7,7 @@ import { stagedProgram, upgradeFolder } from '@windlass/local/cosmovisor'
 import { createLocalTarget, type LocalTarget } from '@windlass/local/local-target'
 import { forgetLostSetups } from '@windlass/local/lost-setups'
 import { missingImages } from '@windlass/local/missing-images'
+import { localProbation } from '@windlass/local/probation'
 import { probeReplica } from '@windlass/local/probe-replica'
 import { findReplacedData } from '@windlass/local/replaced-data'
 import { resticFault } from '@windlass/local/server-facts'
@@ -62,6 +63,7 @@ export function openLocal(context: EnvFileContext, timeouts: Timeouts = {}): Loc
     },
     entryRoutes: async () => caddyRoutes(home),
     callRoute,
+    probation: localProbation(home),
     clientResponses: (signal) => clientResponses(home, signal),
     missingImages,
     probeReplica: (replica) => probeReplica(home, replica),

@@ -20,7 +20,7 @@ import { type CheckResult, unverifiedAmong } from '../../verdict/final-checks/fi
 import { isTouched, type Trace } from '../../verdict/judge.ts'
 import { mayBeNeeded } from '../../verdict/needed-resources.ts'
 import { failedChecksAfter, failuresAmong } from '../../verdict/remedy.ts'
-import { reachOf } from '../../verdict/verified-run.ts'
+import { whyUnsafeToUndo } from '../../verdict/undo-risks.ts'
 import { completeAdoption } from './complete-adoption.ts'
 import { lastingEffects, withAttempts } from './lasting-effects.ts'
 import { outlastMigrations } from './outlast-migrations.ts'
@@ -69,6 +69,10 @@ export async function begunRelease(
       evidence: { name: recordName('evidence', release.number), file: run.file },
     },
     async end({ ran, events, explained, ...seen }) {
+      if (explained && seen.mustStay) {
+        const kept = await recover({ ...run, events, journal, rollbackOnFailure: false }, explained, migrations)
+        return { ...kept, left: leftForWorkflows(run) ?? kept.left }
+      }
       if (explained) return recover({ ...run, events, journal }, explained, migrations)
       if (ran.state !== 'completed') return interrupted(run)
       if (plan.refusals.length > 0) return partlyRefused(run)
@@ -128,16 +132,19 @@ async function completed(
   const remarks = [remark ?? [], incomplete ?? []].flat()
   const stays = plan.intent.kind === 'rollback' ? await lastingEffects(run, plan.intent.to) : []
   const rechecked = { results: [...results, ...later], testRequests: checks?.measurement() }
-  // The workflows that 0.4.0 has generated roll back every failed release, unless it is `migrating`.
-  const mayHaveMigrated = failuresAmong(rechecked.results).length > 0 && reachOf({ ...run, stage: 'release' }).whyKept()
   return {
     result: { state: status, release: entry, remarks },
     entry,
     stays,
     unverified: unverifiedAmong(later),
     rechecked,
-    left: mayHaveMigrated ? 'migrating' : undefined,
+    left: failuresAmong(rechecked.results).length > 0 ? leftForWorkflows(run) : undefined,
   }
+}
+
+/** Marks a failed release that is too risky to undo. The workflows of 0.4.0 roll back every one that is not `migrating`. */
+function leftForWorkflows(run: ReleaseRun): Verdict['left'] {
+  return whyUnsafeToUndo({ ...run, stage: 'release' }) === undefined ? undefined : 'migrating'
 }
 
 /** Removes what is no longer wanted. What remains is only a remark, because the next release tries again. */

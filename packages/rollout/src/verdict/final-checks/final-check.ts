@@ -16,6 +16,8 @@ export interface FailedResult {
   readonly state: 'failed'
   readonly name: string
   readonly failure: Failure
+  /** The Service whose application has failed, because a chart may have several. */
+  readonly service?: string | undefined
   /** `undo` ends the run as a failed gate does. `undo-if-safe` does so unless the change is too risky to take back. */
   readonly remedy: 'undo' | 'undo-if-safe' | { readonly whyKept: string }
 }

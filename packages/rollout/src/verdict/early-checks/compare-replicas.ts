@@ -1,0 +1,86 @@
+import type { ObservedReplica } from '@windlass/target/observation'
+import type { Resource } from '@windlass/target/resource'
+import { serves } from '../../plan/replica-state.ts'
+import type { Judgement } from '../../routes/judge-response.ts'
+import { askReplica, type ReplicaRequest } from '../../routes/replica-requests.ts'
+import { works } from '../../routes/route-history.ts'
+import type { FailedResult } from '../final-checks/final-check.ts'
+import { unavailableRemedy } from '../route-rules.ts'
+import { leastRoundMs, roundMs } from '../test-client.ts'
+import { descriptionOf, mayWait, observeMsOf, reachOf, type VerifiedRun } from '../verified-run.ts'
+
+/** A new replica may be warming up. It gets as long as a route does after the observation period, on top of that period. */
+const patienceMs = { probed: 30_000, unprobed: 60_000 }
+
+interface Regression {
+  readonly test: ReplicaRequest
+  readonly result: Judgement
+}
+
+/**
+ * Repeats requests until the first new replica of a workload passes all that an old one passes. Returns a failure if it does not in
+ * time. Whatever cannot be compared here is left to the final checks.
+ */
+export async function compareReplicas(
+  run: VerifiedRun,
+  workload: Resource,
+  tests: readonly ReplicaRequest[],
+): Promise<FailedResult | undefined> {
+  const { target, clock, signal, emit, previous } = run
+  const { id, component, digest } = workload
+  const isUnprobed = tests.some((test) => reachOf(run).unprobed(test).length > 0)
+  const limitMs = observeMsOf(run) + (isUnprobed ? patienceMs.unprobed : patienceMs.probed)
+  const endMs = clock.nowMs() + limitMs
+  const oldDigest = previous?.rendered.resources.find((one) => one.id === id)?.digest
+  for (let round = 0; mayWait(run); round++) {
+    const { resources } = await target.observe({ isQuick: true, signal })
+    const replicas = resources.find((one) => one.id === id)?.replicas ?? []
+    const others = replicas.filter((one) => one.digest !== digest && serves(one))
+    const old = others.find((one) => one.digest === oldDigest) ?? others[0]
+    const fresh = replicas.filter((one) => one.digest === digest)
+    const next = fresh.find(serves) ?? fresh[0]
+    if (old === undefined || next === undefined) return undefined
+    const regressions = (await Promise.all(tests.map((test) => regressionOf(run, test, { old, next })))).flat()
+    const worst =
+      regressions.find(({ result }) => result.status !== 503) ??
+      regressions.find(({ test }) => test.check) ??
+      regressions[0]
+    if (worst === undefined) return undefined
+
+    const { test, result } = worst
+    const detail = `on the new replica ${next.name}, ${result.facts}, while the old ${old.name} passes`
+    if (clock.nowMs() >= endMs) {
+      // The default request may have met a maintenance page.
+      if (result.status === 503 && !test.check) return undefined
+      const failure = {
+        cause: 'gate-failed',
+        component,
+        detail,
+        ordinals: [],
+        atMs: clock.nowMs(),
+      } satisfies FailedResult['failure']
+      return {
+        state: 'failed',
+        name: test.name,
+        failure,
+        remedy: result.status === 503 ? unavailableRemedy : 'undo-if-safe',
+      }
+    }
+    const reason = `${detail}; waiting up to ${limitMs / 1_000} s before another one is replaced`
+    if (round === 1) emit({ type: 'route-progress', component, reason, atMs: clock.nowMs() })
+    await clock.sleep({ ms: Math.max(roundMs, leastRoundMs(tests, descriptionOf(run))), signal })
+  }
+  return undefined
+}
+
+async function regressionOf(
+  run: VerifiedRun,
+  test: ReplicaRequest,
+  { old, next }: Readonly<Record<'old' | 'next', ObservedReplica>>,
+): Promise<readonly Regression[]> {
+  const result = await askReplica(run, test, next.ordinal)
+  if (result.state === 'unseen' || works({ ...test, ...result })) return []
+  // A stray error of the old replica must not let a broken version through.
+  const oldPasses = async () => works({ ...test, ...(await askReplica(run, test, old.ordinal)) })
+  return (await oldPasses()) || (await oldPasses()) ? [{ test, result }] : []
+}

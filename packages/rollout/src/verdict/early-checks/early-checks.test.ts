@@ -1,0 +1,139 @@
+import type { CallOptions } from '@windlass/interfaces/caller'
+import { runsForVariable } from '@windlass/interfaces/process-environment'
+import type { Workload } from '@windlass/target/resource'
+import { expect, test } from 'vitest'
+import { goodBody, simulatedResource } from '../../../testing/simulated-body.ts'
+import { stackOf, workload } from '../../../testing/simulated-release.ts'
+import { simulate } from '../../../testing/simulation.ts'
+
+interface Call {
+  readonly version: number
+  /** The version of the migration that has run last. */
+  readonly schema: number
+  /** The time since the first request to this version. */
+  readonly ageMs: number
+  readonly path: string
+}
+
+interface Edit {
+  readonly version: number
+  readonly schema?: number
+  readonly path?: string
+  readonly settings?: object
+}
+
+/** Deploys three replicas of an API that has a check, after a migration job if the edit has a `schema`. */
+async function checkedApi(statusOf: (call: Call) => number, first: Edit = { version: 1 }) {
+  const simulation = simulate()
+  const { target, world, clock } = simulation
+  const versionsOf = (name: string) =>
+    world.processes().flatMap((one) => (one.name.startsWith(name) ? one.body.version : []))
+  const firstCallMs = new Map<number, number>()
+  const seen = { schema: 0, mostNewReplicas: 0 }
+  world.changes.on('change', () => {
+    seen.schema = Math.max(seen.schema, ...versionsOf('migrate'))
+    seen.mostNewReplicas = Math.max(seen.mostNewReplicas, versionsOf('api').filter((version) => version > 1).length)
+  })
+  const { call } = target
+  target.call = async (options: CallOptions) => {
+    const response = await call(options)
+    const { path } = options.request
+    const [version = 0] = versionsOf(`api-${options.replica}`)
+    if (!path.startsWith('/items')) return response
+    firstCallMs.set(version, firstCallMs.get(version) ?? clock.nowMs())
+    return {
+      status: statusOf({ version, schema: seen.schema, ageMs: clock.nowMs() - (firstCallMs.get(version) ?? 0), path }),
+      body: '',
+    }
+  }
+  const deploy = ({ version, schema, path = '/items', settings }: Edit) => {
+    const body = { ...goodBody, replicas: 1, version: schema ?? 0, [runsForVariable]: `api@${version}` }
+    const jobs = schema === undefined ? [] : [simulatedResource({ id: 'sim/migrate', body })]
+    const api = simulatedResource({
+      id: 'sim/api',
+      body: { ...goodBody, replicas: 3, version },
+      needs: jobs.map(({ id }) => id),
+    })
+    const workloads: Workload[] = [
+      ...jobs.map((job): Workload => ({ ...workload(job, 1), rolling: { kind: 'once', withinMs: 60_000 }, gates: [] })),
+      { ...workload(api, 3), rolling: { kind: 'in-turn' } },
+    ]
+    const description = stackOf({
+      ...(schema !== undefined && { migrate: { kind: 'job', image: 'app', before: ['api'], migrates: true } }),
+      api: { kind: 'service', image: 'app', ports: { api: 8080 }, checks: [{ get: path }], ...settings },
+    })
+    return simulation.deploy({ resources: [...jobs, api], workloads }, { description, observe: { defaultMs: 5_000 } })
+  }
+  await deploy(first)
+  return { deploy, seen, versions: () => versionsOf('api').toSorted() }
+}
+
+const hasTypo = ({ version }: Call) => (version === 2 ? 500 : 200)
+const kept = (reason: string) => ({
+  state: 'deployed',
+  verdict: { outcome: 'failed', whyKept: expect.stringContaining(reason) },
+})
+
+test('a version that answers 500 gets one replica, and is rolled back', async () => {
+  const { deploy, seen, versions } = await checkedApi(hasTypo)
+  const what = expect.stringMatching(/new replica api-2, .* answers 500 .* old api-0 passes/)
+  expect(await deploy({ version: 2 })).toMatchObject({ state: 'rolled-back', verdict: { cause: { what } } })
+  expect([seen.mostNewReplicas, versions()]).toEqual([1, [1, 1, 1]])
+})
+
+test('a version that warms up is waited for', async () => {
+  const { deploy } = await checkedApi(({ version, ageMs }) => (version === 2 && ageMs < 25_000 ? 500 : 200))
+  expect(await deploy({ version: 2 })).toMatchObject({ verdict: { outcome: 'verified' } })
+})
+
+test('a check that the old replicas fail too stops nothing', async () => {
+  const { deploy, versions } = await checkedApi(() => 500)
+  expect(await deploy({ version: 2 })).toMatchObject({ verdict: { outcome: 'not-verified' } })
+  expect(versions()).toEqual([2, 2, 2])
+})
+
+test('a check that the release changes is judged at the end', async () => {
+  const { deploy, seen } = await checkedApi(hasTypo)
+  expect(await deploy({ version: 2, path: '/items/new' })).toMatchObject({ state: 'rolled-back' })
+  expect(seen.mostNewReplicas).toBe(3)
+})
+
+test('a release that may not be undone replaces no further replica, also in its retry', async () => {
+  const settings = { migrates: true }
+  const { deploy, versions } = await checkedApi(hasTypo, { version: 1, settings })
+  const failed = {
+    state: 'failed',
+    verdict: { left: 'migrating', next: [{ kind: 'person' }, { command: { name: 'rollback' } }] },
+  }
+  expect(await deploy({ version: 2, settings })).toMatchObject(failed)
+  expect(await deploy({ version: 2, settings })).toMatchObject(failed)
+  expect(versions()).toEqual([1, 1, 2])
+  expect(await deploy({ version: 3, settings })).toMatchObject({ verdict: { outcome: 'verified' } })
+})
+
+test('a release returns to old replicas that have passed on the migrated data, and says that the migration stays', async () => {
+  const { deploy } = await checkedApi(hasTypo, { version: 1, schema: 1 })
+  const verdict = { stays: [{ kind: 'migration', component: 'migrate' }] }
+  expect(await deploy({ version: 2, schema: 2 })).toMatchObject({ state: 'rolled-back', verdict })
+})
+
+test.each([
+  [200, { verdict: { outcome: 'verified' } }],
+  [500, kept('the old version fails on the data')],
+])('if the old replicas fail on the migrated data, a release that answers %i goes forward', async (status, result) => {
+  const statusOf = ({ version, schema }: Call) => (version === 2 ? status : schema === 1 ? 200 : 500)
+  const { deploy, versions } = await checkedApi(statusOf, { version: 1, schema: 1 })
+  expect(await deploy({ version: 2, schema: 2 })).toMatchObject(result)
+  expect(versions()).toEqual([2, 2, 2])
+})
+
+test.each([
+  [2, kept('no check has shown that the old version works')],
+  [1, { state: 'rolled-back' }],
+])(
+  'without a check of the old version, only a repeated migration allows a rollback (schema %i)',
+  async (schema, result) => {
+    const { deploy } = await checkedApi(hasTypo, { version: 1, schema: 1, settings: { checks: undefined } })
+    expect(await deploy({ version: 2, schema })).toMatchObject(result)
+  },
+)

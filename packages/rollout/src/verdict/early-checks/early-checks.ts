@@ -1,0 +1,149 @@
+import { describeError } from '@windlass/errors/describe-error'
+import type { Resource } from '@windlass/target/resource'
+import type { AnyOperation } from '../../plan/action-operation.ts'
+import { serves } from '../../plan/replica-state.ts'
+import { type ReplicaRequest, unchangedRequests } from '../../routes/replica-requests.ts'
+import { hasTestRequests } from '../../routes/test-request.ts'
+import type { RolloutEvent } from '../../run/rollout-event.ts'
+import type { FailedResult } from '../final-checks/final-check.ts'
+import { descriptionOf, isDeploy, reachOf, type VerifiedRun } from '../verified-run.ts'
+import { compareReplicas } from './compare-replicas.ts'
+import { OldVersionChecks } from './old-version.ts'
+
+/**
+ * Checks a deploy while its old replicas still exist: the old version after each migration, and the first new replica of each workload
+ * before another old one goes. These checks can only stop a release. The final ones decide whether it is verified.
+ */
+export class EarlyChecks implements AsyncDisposable {
+  readonly oldVersion: OldVersionChecks | undefined
+  failed: FailedResult | undefined
+  readonly #run: VerifiedRun
+  readonly #stop = new AbortController()
+  readonly #unfinished: Set<AnyOperation>
+  /** The comparison of each workload that has had one, by its id. */
+  readonly #comparisons = new Map<string, Promise<void>>()
+  #requests: Promise<readonly ReplicaRequest[]> | undefined
+
+  constructor(run: VerifiedRun) {
+    const { plan, previous, signal, lost = signal } = run
+    const applies =
+      isDeploy(run) && previous && plan.ends !== 'applied' && hasTestRequests(plan.rendered, descriptionOf(run))
+    this.#run = { ...run, signal: AbortSignal.any([signal, lost, this.#stop.signal]) }
+    this.#unfinished = new Set(plan.operations)
+    this.oldVersion = applies ? new OldVersionChecks(run) : undefined
+  }
+
+  /** Aborts once a check has failed. */
+  get signal(): AbortSignal {
+    return this.#stop.signal
+  }
+
+  follow(event: RolloutEvent): void {
+    if (event.type !== 'operation-finished') return
+    for (const operation of this.#unfinished) if (operation.id === event.operation) this.#unfinished.delete(operation)
+  }
+
+  /** Delays an operation until the checks that must precede it have passed. */
+  async before(operation: AnyOperation, signal: AbortSignal): Promise<void> {
+    const hasFinished = (job: string) => ![...this.#unfinished].some(({ resource }) => resource === job)
+    if (operation.kind !== 'gate') await this.oldVersion?.before(operation, hasFinished, signal)
+    const workload = this.#run.plan.rendered.resources.find(({ id }) => id === operation.resource)
+    if (workload?.id.startsWith('apps/v1/Deployment/')) await this.#beforeDeploymentStep(operation, workload)
+    else if (workload) await this.#beforeReplacement(operation, workload, signal)
+    signal.throwIfAborted()
+  }
+
+  /** Ends the comparisons, so that none pauses or resumes a workload after its plan. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#stop.abort()
+    await Promise.allSettled(this.#comparisons.values())
+  }
+
+  /** Guards a workload whose replicas the plan replaces one by one. */
+  async #beforeReplacement({ kind }: AnyOperation, workload: Resource, signal: AbortSignal): Promise<void> {
+    const { target, plan } = this.#run
+    const { id, digest } = workload
+    const isReplaced = plan.operations.some((one) => one.kind === 'replace-replica' && one.resource === id)
+    if (!isReplaced || (kind !== 'apply' && kind !== 'replace-replica')) return
+    if (this.#comparisons.has(id)) return this.#comparisons.get(id)
+    if ((await this.#requestsFor(workload)).length === 0) return
+    const { resources } = await target.observe({ isQuick: true, signal })
+    const hasNewReplica = resources.some(
+      (one) => one.id === id && one.replicas.some((replica) => replica.digest === digest && serves(replica)),
+    )
+    if (kind === 'apply' || !hasNewReplica) return target.probation?.begin(workload, signal)
+    this.#comparisons.set(id, this.#compare(workload, signal))
+    return this.#comparisons.get(id)
+  }
+
+  /** Guards a Deployment. Its controller replaces the pods, so the comparison runs beside the gate that waits for them. */
+  async #beforeDeploymentStep({ kind }: AnyOperation, workload: Resource): Promise<void> {
+    const { plan, stage, before, signal } = this.#run
+    const { id, component } = workload
+    if (stage === 'verification' || this.#comparisons.has(id) || kind === 'apply' || kind === 'remove') return
+    const observed = before.resources.find((one) => one.id === id)
+    const rollout = plan.rendered.workloads.find(({ resource }) => resource === id)
+    // A canary has compared the versions already, and a pause would keep the controller from replacing broken pods.
+    const isCompared = kind === 'gate' && rollout && !rollout.trial && observed?.replicas.every(serves)
+    if (!isCompared && !observed?.isOnProbation) return
+    const guard = async () => {
+      const hasRequests = kind === 'gate' && (await this.#requestsFor(workload)).length > 0
+      const isPaused = (hasRequests && (await this.#pauseAtFirstPod(workload))) || observed?.isOnProbation
+      if (isPaused) await this.#compare(workload, signal)
+    }
+    const guarding = guard().catch((error: unknown) => {
+      const { message: detail, code, hint } = describeError(error)
+      const failure = { cause: 'target-error', component, detail, code, hint, atMs: this.#run.clock.nowMs() } as const
+      if (!signal.aborted)
+        this.#fail({ state: 'failed', name: component, failure: { ...failure, ordinals: [] }, remedy: 'undo' })
+    })
+    this.#comparisons.set(id, guarding)
+    if (kind !== 'gate') await guarding
+  }
+
+  /** Pauses a rolling update once it has created a pod, and waits until that serves. Returns whether it has paused anything. */
+  async #pauseAtFirstPod(workload: Resource): Promise<boolean> {
+    const { target, signal } = this.#run
+    let isPaused = false
+    for await (const { resources } of target.watch({ signal })) {
+      const replicas = resources.find(({ id }) => id === workload.id)?.replicas ?? []
+      const fresh = replicas.filter(({ digest }) => digest === workload.digest)
+      if (!replicas.some((one) => !fresh.includes(one) && serves(one))) break
+      if (fresh.length > 0 && !isPaused) await target.probation?.begin(workload, signal)
+      isPaused ||= fresh.length > 0
+      if (fresh.some(serves)) break
+    }
+    signal.throwIfAborted()
+    return isPaused
+  }
+
+  /** Compares the first new replica with an old one, and ends its probation unless it has failed. */
+  async #compare(workload: Resource, signal: AbortSignal): Promise<void> {
+    const requests = await this.#requestsFor(workload)
+    const isComparable = requests.length > 0 && !this.oldVersion?.hasFailed && !this.#awaitsCallee(workload)
+    const failed = isComparable && (await compareReplicas({ ...this.#run, signal }, workload, requests))
+    if (failed) this.#fail(failed)
+    else await this.#run.target.probation?.end(workload, signal)
+  }
+
+  /** Whether a workload calls a component that the plan has yet to change, and whose new version it may need. */
+  #awaitsCallee({ component }: Resource): boolean {
+    const reach = reachOf(this.#run)
+    const callees = reach.dependenciesOf({ component, backends: [component] }).filter((name) => name !== component)
+    return [...this.#unfinished].some((one) => callees.includes(one.component) && reach.changes(one.component))
+  }
+
+  async #requestsFor({ component }: Resource): Promise<readonly ReplicaRequest[]> {
+    if (this.oldVersion === undefined) return []
+    const run = this.#run
+    const descriptions = { old: run.previous?.description, next: descriptionOf(run) }
+    // Routes that cannot be read must not hold up a release. The final checks report them.
+    this.#requests ??= unchangedRequests(run, run.before, descriptions).catch(() => [])
+    return (await this.#requests).filter(({ backend }) => backend === component)
+  }
+
+  #fail(failed: FailedResult): void {
+    this.failed ??= failed
+    this.#stop.abort()
+  }
+}

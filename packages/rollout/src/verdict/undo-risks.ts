@@ -1,0 +1,77 @@
+import { maySign } from '@windlass/interfaces/signing'
+import { isStoreImage } from '@windlass/stack/database-images'
+import { stackSchema } from '@windlass/stack/stack'
+import { holdersOf } from '@windlass/target/holders-of'
+import { choosesProgram } from '@windlass/target/object-fields'
+import { podLabelsOf, selectorOfAdoptedService } from '@windlass/target/object-traits'
+import { processSetSchema } from '@windlass/target/process-set'
+import type { Rendered, Resource } from '@windlass/target/resource'
+import { chainGateOf } from '../plan/chain-gate.ts'
+import { migratorsOf } from '../plan/data/may-migrate.ts'
+import { isRepeatedMigration, podImagesOf } from '../plan/data/repeated-migration.ts'
+import { type Backend, descriptionOf, reachOf, type VerifiedRun } from './verified-run.ts'
+
+/** Says why a release is too risky to undo for a failed check. A rollback takes back the whole release. Pure. */
+export function whyUnsafeToUndo(run: VerifiedRun, failing?: Backend): string | undefined {
+  const { rendered } = run.plan
+  const release = { rendered, description: descriptionOf(run) }
+  const components = stackSchema.safeParse(release.description).data?.components ?? {}
+  const migrators = migratorsOf(release)
+  const holders = holdersOf(release)
+  for (const { resource, component, difference } of reachOf(run).operations) {
+    if (chainGateOf(rendered.workloads.find((one) => one.resource === resource)))
+      return `it has changed the nodes of ${component}`
+    if (holders.some((one) => one.resource === resource && maySign(one.signs)))
+      return `it has changed the signer ${component}`
+    const migrator = migrators.get(resource)
+    const protectsData =
+      components[component]?.kind === 'database' ||
+      (migrator?.kind === 'store' && !isFailingApplication(migrator.resource, rendered, failing))
+    if (protectsData && difference.some(({ path }) => choosesProgram(path, { countsVariables: false })))
+      return `it has changed the image of ${component}, which keeps data`
+    if (migrator?.kind === 'declared') return `${component} may have migrated data`
+    if (migrator?.kind !== 'job') continue
+    const oldVersion = run.afterMigrations?.get(resource)
+    if (oldVersion?.hasFailed) return `the old version fails on the data that ${component} has migrated`
+    if (
+      !oldVersion?.passed.some((backend) => isProof(backend, { job: migrator.resource, rendered, failing })) &&
+      !isMerelyRepeated(migrator.resource, run)
+    )
+      return `${component} may have migrated data, and no check has shown that the old version works on it`
+  }
+  return undefined
+}
+
+/**
+ * Whether a backend's pass on migrated data allows a rollback: it is the one that fails now, or it waits for the job itself. The page of
+ * a front end says nothing about the API behind it, and all workloads of a chart wait for its hooks.
+ */
+function isProof(
+  { component, service }: Backend,
+  {
+    job,
+    rendered,
+    failing,
+  }: { readonly job: Resource; readonly rendered: Rendered; readonly failing: Backend | undefined },
+): boolean {
+  if (component === job.component) return component === failing?.component && service === failing.service
+  const waits = rendered.resources.some((one) => one.component === component && one.needs.includes(job.id))
+  return waits || component === failing?.component
+}
+
+/** A job that is forced to run, as after a restore, finds other data. So may one that follows an unfinished release. */
+function isMerelyRepeated(job: Resource, { plan, previous, unfinished = [] }: VerifiedRun): boolean {
+  return unfinished.length === 0 && !plan.rerunJobs?.includes(job.id) && isRepeatedMigration(job, previous?.rendered)
+}
+
+/** Whether a workload with a writable mount serves the failing request itself, and is no known database. */
+function isFailingApplication(workload: Resource, { resources }: Rendered, failing: Backend | undefined): boolean {
+  if (workload.component !== failing?.component) return false
+  const set = processSetSchema.safeParse(workload.body).data
+  if (set) return ![set.program, ...set.replicas.flatMap(({ compose }) => compose?.image ?? [])].some(isStoreImage)
+  const service = resources.find(({ id }) => id === `v1/Service/${failing.service}`)
+  const selector = Object.entries(selectorOfAdoptedService(service?.body) ?? {})
+  const labels = podLabelsOf(workload.body)
+  const isSelected = selector.length > 0 && selector.every(([name, value]) => labels[name] === value)
+  return isSelected && !podImagesOf(workload).some(isStoreImage)
+}
