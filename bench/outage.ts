@@ -6,7 +6,8 @@
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { freePort } from '../packages/interfaces/testing/free-ports.ts'
+import { freePort, freePortRange } from '../packages/interfaces/testing/free-ports.ts'
+import { localPort } from '../packages/stack/src/replicas.ts'
 import { runProgram } from './measure/run-program.ts'
 import { type Benchmark, programOf } from './measure/version.ts'
 
@@ -53,7 +54,7 @@ export const measure: Benchmark = async (options) => {
 }
 
 async function routedFigures({ version, directory }: Parameters<Benchmark>[0]) {
-  const [port, http, https] = [await freePort(), await freePort(), await freePort()]
+  const [port, http, https] = [await freePortRange(localPort(1, 1)), await freePort(), await freePort()]
   const windlass = (...words: readonly string[]) =>
     runProgram({ command: process.execPath, args: [programOf(version, 'windlass'), ...words], directory })
   const release = async (status: number, ...words: readonly string[]) => {

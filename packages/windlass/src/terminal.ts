@@ -33,7 +33,7 @@ export function processTerminal(options: {
     stderr: outputTo(streams.stderr),
     style: (style, text) => (color ? styleText(style, text, { stream: streams.stdout }) : text),
     async ask(question, deadline) {
-      if (streams.stdin.isTTY !== true) return undefined
+      if (streams.stdin.isTTY !== true || isInBackground()) return undefined
       const { createInterface } = await import('node:readline/promises')
       const lines = createInterface({ input: streams.stdin, output: streams.stderr })
       try {
@@ -46,6 +46,19 @@ export function processTerminal(options: {
       }
     },
   }
+}
+
+/** Whether another process group has the terminal, as under `timeout`. The kernel would stop this process if it read from it. */
+function isInBackground(): boolean {
+  const { existsSync, readFileSync } = process.getBuiltinModule('node:fs')
+  const { spawnSync } = process.getBuiltinModule('node:child_process')
+  // The fields after the name of the program are: state, parent, group, session, terminal, and the group of the terminal.
+  const fields = existsSync('/proc/self/stat')
+    ? readFileSync('/proc/self/stat', 'utf8').replace(/^.*\)/s, '')
+    : spawnSync('ps', ['-o', 'state=,ppid=,pgid=,sess=,tty=,tpgid=', '-p', `${process.pid}`], { encoding: 'utf8' })
+        .stdout
+  const [, , group, , , foreground] = fields?.trim().split(/\s+/) ?? []
+  return Number(foreground) > 0 && foreground !== group
 }
 
 function outputTo(stream: NodeJS.WriteStream): Output {

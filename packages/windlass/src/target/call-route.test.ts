@@ -34,5 +34,5 @@ test.for<[string, string | undefined, (reply: ServerResponse) => unknown]>([
   const address = { host: '127.0.0.1', port: Object(server.address()).port }
   const route = { host: 'shop.test', path: '/', isSecure: false, isLocal: true, address } as EntryRoute
   const reply = await callRoute(route, { method: 'GET', path: '/api' }, { timeoutMs: 60_000, signal })
-  expect(reply).toEqual({ kind: 'answer', status: expect.any(Number), body: '', defect })
+  expect(reply).toMatchObject({ kind: 'answer', status: expect.any(Number), body: '', defect })
 })

@@ -18,7 +18,7 @@ export async function choosesToKeep(
     )
   const jobs = replaced.filter(({ canKeep }) => canKeep).map(({ component }) => component)
   if (jobs.length === 0 || flags.watch) return false
-  const question = `Replace the outputs of ${jobs.join(', ')}, or keep them and deploy the rest? Without an answer, they are replaced in a minute. [replace/keep]`
+  const question = `Replace the outputs of ${jobs.join(', ')}, or keep them and deploy the rest? If they name a contract, a new, empty one replaces it. Without an answer, they are replaced in a minute. [replace/keep]`
   for (;;) {
     const answer = await askOrContinue(question, flags.yes ?? false, context)
     if (answer === undefined || /^r(eplace)?$/.test(answer)) return false
