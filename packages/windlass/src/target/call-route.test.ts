@@ -34,5 +34,6 @@ test.for<[string, string | undefined, (reply: ServerResponse) => unknown]>([
   const address = { host: '127.0.0.1', port: Object(server.address()).port }
   const route = { host: 'shop.test', path: '/', isSecure: false, isLocal: true, address } as EntryRoute
   const reply = await callRoute(route, { method: 'GET', path: '/api' }, { timeoutMs: 60_000, signal })
-  expect(reply).toMatchObject({ kind: 'answer', status: expect.any(Number), body: '', defect })
+  const location = !defect && Object(reply).status === 302 ? expect.stringContaining('/api') : undefined
+  expect(reply).toEqual({ kind: 'answer', status: expect.any(Number), body: '', location, defect })
 })

@@ -1,4 +1,5 @@
 import type { ClientResponse } from '@windlass/target/entry-route'
+import { readVerdicts } from '../../records/verdicts.ts'
 import { type ClientErrors, clientErrorsText } from '../../routes/measurement.ts'
 import { hasIngress } from '../../routes/test-request.ts'
 import { type Failures, failsMore } from '../../traffic/compare-versions.ts'
@@ -20,9 +21,8 @@ export const clientsGetNoMoreErrors: FinalCheck = {
     hasIngress(run.plan.rendered) &&
     reachOf(run).changesService,
   async start(run) {
-    const { clock, plan, previous = run.release } = run
-    // An earlier release may have had errors that the running one has not.
-    const before = await responsesSince(run, Math.max(clock.nowMs() - comparedMs, previous?.finishedAtMs ?? 0))
+    const { plan } = run
+    const before = await usualCounts(run)
     const lastStepAtMs = new Map<string, number>()
     let compared: readonly ClientErrors[] = []
     return {
@@ -41,6 +41,21 @@ export const clientsGetNoMoreErrors: FinalCheck = {
   },
 }
 
+/** Returns the counts of each backend before the change. After a rise that is still open, they are those from before that rise. */
+async function usualCounts(run: VerifiedRun): Promise<ReadonlyMap<string, Failures>> {
+  const { target, clock, signal, previous = run.release } = run
+  // An earlier release may have had errors that the running one has not.
+  const responses = await responsesSince(run, Math.max(clock.nowMs() - comparedMs, previous?.finishedAtMs ?? 0))
+  const verdict = previous && (await readVerdicts({ records: target.records, signal }))(previous)
+  const risen = (verdict?.testRequests?.clients ?? []).filter(({ backend }) =>
+    verdict?.unverified.some(({ kind, subject }) => kind === 'client-errors' && subject === backend),
+  )
+  return new Map([
+    ...[...Map.groupBy(responses, ({ backend }) => backend)].map(([backend, own]) => [backend, countsOf(own)] as const),
+    ...risen.map(({ backend, before }) => [backend, before] as const),
+  ])
+}
+
 /** A 503 may be a maintenance page, or the limit of an overloaded application. */
 async function responsesSince({ target, signal }: VerifiedRun, fromMs: number): Promise<readonly ClientResponse[]> {
   const responses = (await target.clientResponses?.(signal)) ?? []
@@ -49,7 +64,7 @@ async function responsesSince({ target, signal }: VerifiedRun, fromMs: number): 
 
 function compare(
   run: VerifiedRun,
-  before: readonly ClientResponse[],
+  before: ReadonlyMap<string, Failures>,
   after: readonly ClientResponse[],
 ): readonly ClientErrors[] {
   const reach = reachOf(run)
@@ -66,7 +81,7 @@ function compare(
       : 0
     return {
       backend,
-      before: countsOf(before.filter((one) => one.backend === backend)),
+      before: before.get(backend) ?? countsOf([]),
       after: countsOf(responses.slice(firstServed)),
     }
   })

@@ -122,4 +122,6 @@ test.each<[string, Counts, Counts, string]>([
   const shares = expect.stringContaining('clients of web got 5xx in 20 % of 100 responses, and in 0 % of 300 before')
   const unverified = outcome === 'verified' ? [] : [{ kind: 'client-errors', what: shares }]
   expect(await deploy(2)).toMatchObject({ state: 'deployed', verdict: { outcome, unverified } })
+  // A further release with the same errors does not make them the usual ones.
+  expect(await deploy(3)).toMatchObject({ verdict: { outcome, unverified } })
 })
