@@ -1,3 +1,10 @@
+import type { ChangeOptions } from '@windlass/rollout/change'
+import type { ChangeContext } from '@windlass/rollout/change-context'
+import type { Command } from '@windlass/rollout/command'
+import type { Release } from '@windlass/rollout/release'
+import type { ReleaseIntent, WantedRelease } from '@windlass/rollout/release-context'
+import type { ReleaseOptions } from '@windlass/rollout/release-intent'
+import type { OutputReplacement } from '@windlass/rollout/plan'
 import { change } from '@windlass/rollout/change'
 import { commandOf, commandText } from '@windlass/rollout/command'
 import { type ConsentFlags, consentsOf } from '@windlass/rollout/consent'
@@ -52,108 +59,136 @@ interface RollbackFlags extends RunningFlags, ConsentFlags {
   readonly timeout?: number | undefined
 }
 
-export async function rollBackTarget(options: RollbackFlags, context: CommandContext): Promise<CommandResult> {
-  if (options.clients && !options.restore)
-    throw usageError('--clients is for a rollback that exchanges data.', 'Add --restore, or leave --clients out.')
-  await using target = await openRunningTarget(options, context)
-  const signal = context.interruption.drain
-  const { releases, damaged } = await readHistory({ records: target.records, signal })
-  const { emergency, restore, keepSecrets, dryRun: isDryRun } = options
-  const number =
-    options.release ?? (options.restore ? await releaseToRepair(releases, target.records, signal) : undefined)
-  const choice = { releases, damaged, number, isEmergency: emergency }
-  const destination = rollbackDestination(choice)
-  sayTarget(target, context, 'rollback', `to release ${destination.number}`)
-  const backups = await backupsFor(destination.number, target.records, signal)
-  if (options.restore && backups.length === 0)
-    throw usageError(
-      `No release after ${destination.number} took a backup first.`,
-      'Roll back without --restore. If the data was converted, `stop` the component, `restore` a backup, roll back, and `start` it.',
-    )
-  const kept = keepSecrets
-    ? await withPresentSecrets(destination, await readPresentSecrets(target, releases, signal))
-    : undefined
-  if (options.cancelUpgrade && !isDryRun) await interruptUpgrade({ target, context })
+/** The release that a rollback returns to, with what all its modes need to know about it. */
+interface Destination {
+  readonly number: number
+  readonly wanted: WantedRelease
+  readonly releases: readonly Release[]
+  /** The backups that later releases took before they migrated data. */
+  readonly backups: Awaited<ReturnType<typeof backupsFor>>
+  readonly replacedOutputs: readonly OutputReplacement[]
+}
 
-  const replaced = rollbackReplacements(latestRelease(releases), destination)
-  if (!isDryRun) for (const { warning } of replaced) sayWarningLines([warning], context)
-  // The first release of a deploy has the new job but the former outputs, so the next deploy still offers the new ones.
-  const isHalfway = releases.some(({ intent }) => intent.kind === 'deploy' && intent.completes === destination.number)
-  const returningJobs = isHalfway || isDryRun ? [] : replaced.map(({ component }) => component)
+/** A rollback that is about to run. */
+interface Rollback extends Destination {
+  readonly flags: RollbackFlags
+  readonly target: OpenedTarget
+  readonly context: CommandContext
+  readonly command: Command
+  readonly changeContext: ChangeContext
+  readonly changeOptions: ChangeOptions
+  intentWith(options: ReleaseOptions): ReleaseIntent
+  say(line: string): void
+}
+
+export async function rollBackTarget(flags: RollbackFlags, context: CommandContext): Promise<CommandResult> {
+  const { emergency, restore, clients, keepSecrets, dryRun: isDryRun } = flags
+  if (clients && !restore)
+    throw usageError('--clients is for a rollback that exchanges data.', 'Add --restore, or leave --clients out.')
+  await using target = await openRunningTarget(flags, context)
+  const destination = await chooseDestination(flags, target, context)
+  const { number, wanted, replacedOutputs } = destination
+  if (flags.cancelUpgrade && !isDryRun) await interruptUpgrade({ target, context })
+  if (!isDryRun) for (const { warning } of replacedOutputs) sayWarningLines([warning], context)
 
   using reporter = await chooseReporter(context)
-  // A restore sets the present data aside, and an emergency cannot wait for replicas that may be lost.
-  const flags = { ...options, backup: options.backup !== false && !restore && !emergency }
-  const wanted = {
-    ...returnTo(destination),
-    ...kept,
-    fileDescription: await loadCurrentFile(options.file, stackSchema.safeParse(destination.description).data, context),
-    warnings: [
-      ...brokenReleaseWarnings(choice, destination),
-      ...damaged.map(({ error }) => error.message),
-      ...(isDryRun && !restore ? backups.map(newerDataNote) : []),
-    ],
-  }
-  const release = await releaseOn({ target, context, flags, say: reporter.say }, wanted)
+  const { say } = reporter
+  // A restore sets the present data aside, and an emergency cannot wait for replicas that may be lost, or for a migration.
+  const backup = flags.backup !== false && !restore && !emergency
+  const consents = consentsOf({ ...flags, abandonMigration: flags.abandonMigration || emergency })
+  const release = await releaseOn({ target, context, flags: { ...flags, backup }, say }, wanted)
   const command = commandOf(
     'rollback',
-    destination.number,
+    number,
     restore && '--restore',
-    options.clients !== undefined && `--clients=${options.clients}`,
+    clients !== undefined && `--clients=${clients}`,
     emergency && '--emergency',
     keepSecrets && '--keep-secrets',
   )
-  // A rollback that has replaced data or deleted the workloads must not be cut off.
-  const timeoutMs = restore || emergency || options.timeout === undefined ? undefined : options.timeout * 1_000
-  const yes = emergency || options.yes === true
-  const confirmations = restore
-    ? []
-    : [confirmRepeatedMigrations(yes, context), confirmReturningOutputs(replaced, yes, context)]
-  const programs = (restored?: readonly string[]) =>
-    release({ command, confirmations, recreate: emergency, restored, timeoutMs })
-  const changeContext = procedureOf('rollback', keepingOutputs(target, wanted.rendered.workloads), context, reporter)
-  // An emergency cannot wait for a migration.
-  const abandonMigration = options.abandonMigration || options.emergency
-  const changing = { consents: consentsOf({ ...options, abandonMigration }), isDryRun }
-  const { windlass } = commandWords(options, undefined, context)
-  const shown = async (result: DeployResult) => {
-    settleOutputs(target, result, returningJobs)
-    const isBriefSuccess = context.isBrief && result.state === 'deployed'
-    const addresses = isBriefSuccess ? await addressesOf(wanted.description, target, context) : []
-    const noted = await withTargetNotes(isDryRun ? withReplacements(result, replaced) : result, target, context)
-    const { data, lines, ...rest } = deployResult(noted, target, { ...context, addresses })
-    const next = isBriefSuccess
-      ? [`The rollback did not change your files. Fix or revert them, then run: ${windlass('deploy')}`]
-      : []
-    const hasOlder = releases.some((one) => one.number < destination.number && one.status === 'deployed')
-    if (result.state === 'unchanged' && options.release === undefined && hasOlder)
-      next.push(
-        `Release ${destination.number} is the same as what runs. Choose an older one from \`${windlass('history')}\`, then run: ${windlass('rollback NUMBER')}`,
-      )
-    if (isBriefSuccess && (isHalfway || replaced.length > 0))
-      next.push('To keep the outputs that serve now, such as a contract, add --keep-outputs.')
-    const secrets = kept && result.state === 'deployed' ? ['The Secrets have kept their present values.'] : []
-    return { ...rest, lines: [...lines, ...secrets, ...next], data: { ...data, backups } }
-  }
-  if (!restore) return await shown(await change(changeContext, programs(), changing))
+  const mode = restore ? rollBackProgramsAndData : emergency ? recreatePrograms : rollBackPrograms
+  return await mode({
+    ...destination,
+    flags,
+    target,
+    context,
+    command,
+    changeContext: procedureOf('rollback', keepingOutputs(target, wanted.rendered.workloads), context, reporter),
+    changeOptions: { consents, isDryRun },
+    intentWith: (options) => release({ command, ...options }),
+    say,
+  })
+}
 
+async function chooseDestination(flags: RollbackFlags, target: OpenedTarget, context: CommandContext): Promise<Destination> {
+  const { records } = target
+  const signal = context.interruption.drain
+  const { releases, damaged } = await readHistory({ records, signal })
+  const requested = flags.release ?? (flags.restore ? await releaseToRepair(releases, records, signal) : undefined)
+  const choice = { releases, damaged, number: requested, isEmergency: flags.emergency }
+  const release = rollbackDestination(choice)
+  const { number, description } = release
+  sayTarget(target, context, 'rollback', `to release ${number}`)
+  const backups = await backupsFor(number, records, signal)
+  if (flags.restore && backups.length === 0)
+    throw usageError(
+      `No release after ${number} took a backup first.`,
+      'Roll back without --restore. If the data was converted, `stop` the component, `restore` a backup, roll back, and `start` it.',
+    )
+  const kept = flags.keepSecrets
+    ? await withPresentSecrets(release, await readPresentSecrets(target, releases, signal))
+    : undefined
+  const wanted = {
+    ...returnTo(release),
+    ...kept,
+    fileDescription: await loadCurrentFile(flags.file, stackSchema.safeParse(description).data, context),
+    warnings: [
+      ...brokenReleaseWarnings(choice, release),
+      ...damaged.map(({ error }) => error.message),
+      ...(flags.dryRun && !flags.restore ? backups.map(newerDataNote) : []),
+    ],
+  }
+  return { number, wanted, releases, backups, replacedOutputs: rollbackReplacements(latestRelease(releases), release) }
+}
+
+/** Replaces the programs step by step. Only this mode has a time limit, because the others must not be cut off. */
+async function rollBackPrograms(rollback: Rollback): Promise<CommandResult> {
+  const { flags, changeContext, changeOptions } = rollback
+  const timeoutMs = flags.timeout === undefined ? undefined : flags.timeout * 1_000
+  const intent = rollback.intentWith({ confirmations: confirmationsOf(rollback, flags.yes === true), timeoutMs })
+  return resultOfPrograms(rollback, await change(changeContext, intent, changeOptions))
+}
+
+/** Deletes every workload and creates it again, without a question. */
+async function recreatePrograms(rollback: Rollback): Promise<CommandResult> {
+  const intent = rollback.intentWith({ confirmations: confirmationsOf(rollback, true), recreate: true })
+  return resultOfPrograms(rollback, await change(rollback.changeContext, intent, rollback.changeOptions))
+}
+
+function confirmationsOf({ replacedOutputs, context }: Rollback, yes: boolean) {
+  return [confirmRepeatedMigrations(yes, context), confirmReturningOutputs(replacedOutputs, yes, context)]
+}
+
+/** Restores the backups from before the migrations, and then the programs. */
+async function rollBackProgramsAndData(rollback: Rollback): Promise<CommandResult> {
+  const { number, wanted, releases, backups, flags, target, context } = rollback
+  const { windlass } = commandWords(flags, undefined, context)
   const names = backups.map(({ component }) => currentNameOf(latestRelease(releases)?.description, component))
   // Scripts have always rolled back without `--yes`, so only a terminal is asked.
   const question = `Replace the data of ${names.join(', ')}? The present data is kept beside it.`
-  if (!isDryRun && !(await agrees(question, options.yes ?? false, context, 'agree')))
+  if (!flags.dryRun && !(await agrees(question, flags.yes ?? false, context, 'agree')))
     return { exitCode: exitCode.failed, data: { state: 'declined' }, lines: ['nothing was changed'] }
-  const rollback = {
-    to: destination.number,
+  const withData = {
+    to: number,
     destination: wanted.rendered,
-    clients: options.clients,
-    programs,
-    report: reporter.say,
+    clients: flags.clients,
+    programs: (restored: readonly string[]) => rollback.intentWith({ recreate: flags.emergency, restored }),
+    report: rollback.say,
   }
-  const ended = await rollBackWithData(changeContext, rollback, changing)
-  throwFailure(ended.data, `Then run \`${windlass(commandText(command))}\` again.`)
+  const ended = await rollBackWithData(rollback.changeContext, withData, rollback.changeOptions)
+  throwFailure(ended.data, `Then run \`${windlass(commandText(rollback.command))}\` again.`)
   const ofData = actionResult(ended.data, target, done({}))
   if (ended.programs === undefined) return ofData
-  const ofPrograms = await shown(ended.programs)
+  const ofPrograms = await resultOfPrograms(rollback, ended.programs)
   const warnings = retryWarnings(backups).map((text) => `warning: ${text}`)
   if (ended.programs.state === 'planned')
     return {
@@ -167,12 +202,37 @@ export async function rollBackTarget(options: RollbackFlags, context: CommandCon
   const undo = [...forward, ...names.map((name) => `restore ${name} --undo`)].map(windlass).join(' && ')
   const lines = [
     ...(state === 'unchanged'
-      ? [verdict.cause?.what ?? `release ${destination.number} runs on ${target.description}: all gates passed`]
+      ? [verdict.cause?.what ?? `release ${number} runs on ${target.description}: all gates passed`]
       : ofPrograms.lines),
     `the backup of ${names.join(', ')} is restored, and the replaced volumes are kept; to return to them: ${undo}`,
     ...warnings,
   ]
   return { ...ofPrograms, lines }
+}
+
+/** Gives the jobs their earlier outputs back, and converts the end of the release into that of the command. */
+async function resultOfPrograms(rollback: Rollback, result: DeployResult): Promise<CommandResult> {
+  const { number, wanted, releases, backups, replacedOutputs: replaced, flags, target, context } = rollback
+  const { windlass } = commandWords(flags, undefined, context)
+  // The first release of a deploy has the new job but the former outputs, so the next deploy still offers the new ones.
+  const isHalfway = releases.some(({ intent }) => intent.kind === 'deploy' && intent.completes === number)
+  settleOutputs(target, result, isHalfway || flags.dryRun ? [] : replaced.map(({ component }) => component))
+  const isBriefSuccess = context.isBrief && result.state === 'deployed'
+  const addresses = isBriefSuccess ? await addressesOf(wanted.description, target, context) : []
+  const noted = await withTargetNotes(flags.dryRun ? withReplacements(result, replaced) : result, target, context)
+  const { data, lines, ...rest } = deployResult(noted, target, { ...context, addresses })
+  const next = isBriefSuccess
+    ? [`The rollback did not change your files. Fix or revert them, then run: ${windlass('deploy')}`]
+    : []
+  const hasOlder = releases.some((one) => one.number < number && one.status === 'deployed')
+  if (result.state === 'unchanged' && flags.release === undefined && hasOlder)
+    next.push(
+      `Release ${number} is the same as what runs. Choose an older one from \`${windlass('history')}\`, then run: ${windlass('rollback NUMBER')}`,
+    )
+  if (isBriefSuccess && (isHalfway || replaced.length > 0))
+    next.push('To keep the outputs that serve now, such as a contract, add --keep-outputs.')
+  const secrets = flags.keepSecrets && result.state === 'deployed' ? ['The Secrets have kept their present values.'] : []
+  return { ...rest, lines: [...lines, ...secrets, ...next], data: { ...data, backups } }
 }
 
 async function addressesOf(
