@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import { isRecord, jsonIn } from '@windlass/interfaces/json-text'
+import { jsonIn } from '@windlass/interfaces/json-text'
 import { configFileVariable } from '@windlass/interfaces/process-environment'
 import { z } from 'zod'
 import { readFileIfPresent, writeFileAtomic } from '../files/atomic-file.ts'

@@ -1,10 +1,10 @@
-import { withoutResponseLog } from './response-log.ts'
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { basename, dirname } from 'node:path'
 import { jsonIn } from '@windlass/interfaces/json-text'
 import type { Home } from '../files/home.ts'
 import { revisionOf } from './desired-set.ts'
+import { withoutResponseLog } from './response-log.ts'
 
 /** File names that only Windlass gives, by directory. Names of configuration files and secrets end with a hash. */
 const names: Partial<Readonly<Record<keyof Home, RegExp>>> = {

@@ -1,16 +1,15 @@
 import type { ChangeOptions } from '@windlass/rollout/change'
+import { change } from '@windlass/rollout/change'
 import type { ChangeContext } from '@windlass/rollout/change-context'
 import type { Command } from '@windlass/rollout/command'
-import type { Release } from '@windlass/rollout/release'
-import type { ReleaseIntent, WantedRelease } from '@windlass/rollout/release-context'
-import type { ReleaseOptions } from '@windlass/rollout/release-intent'
-import type { OutputReplacement } from '@windlass/rollout/plan'
-import { change } from '@windlass/rollout/change'
 import { commandOf, commandText } from '@windlass/rollout/command'
 import { type ConsentFlags, consentsOf } from '@windlass/rollout/consent'
 import { latestRelease, readHistory } from '@windlass/rollout/history'
+import type { OutputReplacement } from '@windlass/rollout/plan'
+import type { Release } from '@windlass/rollout/release'
 import { backupsFor, newerDataNote, retryWarnings } from '@windlass/rollout/release-backups'
-import type { DeployResult } from '@windlass/rollout/release-context'
+import type { DeployResult, ReleaseIntent, WantedRelease } from '@windlass/rollout/release-context'
+import type { ReleaseOptions } from '@windlass/rollout/release-intent'
 import { returnTo } from '@windlass/rollout/release-intent'
 import type { ClientHandling } from '@windlass/rollout/restore-clients'
 import { releaseToRepair, rollBackWithData } from '@windlass/rollout/roll-back-data'
@@ -119,7 +118,11 @@ export async function rollBackTarget(flags: RollbackFlags, context: CommandConte
   })
 }
 
-async function chooseDestination(flags: RollbackFlags, target: OpenedTarget, context: CommandContext): Promise<Destination> {
+async function chooseDestination(
+  flags: RollbackFlags,
+  target: OpenedTarget,
+  context: CommandContext,
+): Promise<Destination> {
   const { records } = target
   const signal = context.interruption.drain
   const { releases, damaged } = await readHistory({ records, signal })
@@ -231,7 +234,8 @@ async function resultOfPrograms(rollback: Rollback, result: DeployResult): Promi
     )
   if (isBriefSuccess && (isHalfway || replaced.length > 0))
     next.push('To keep the outputs that serve now, such as a contract, add --keep-outputs.')
-  const secrets = flags.keepSecrets && result.state === 'deployed' ? ['The Secrets have kept their present values.'] : []
+  const secrets =
+    flags.keepSecrets && result.state === 'deployed' ? ['The Secrets have kept their present values.'] : []
   return { ...rest, lines: [...lines, ...secrets, ...next], data: { ...data, backups } }
 }
 
