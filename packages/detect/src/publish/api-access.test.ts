@@ -66,10 +66,12 @@ test('the OpenAPI document describes every route with its fields and role', asyn
       '/api/v1/anomalies': {
         get: {
           'x-role': 'reader',
-          parameters: ['severity', 'monitor', 'address', 'since', 'until', 'order', 'limit', 'skip'].map((name) => ({
-            name,
-            in: 'query',
-          })),
+          parameters: ['severity', 'monitor', 'address', 'since', 'until', 'list', 'order', 'limit', 'skip'].map(
+            (name) => ({
+              name,
+              in: 'query',
+            }),
+          ),
         },
         delete: { 'x-role': 'admin' },
       },
