@@ -47,7 +47,7 @@ async function upgrades(count: number, variant: Parameters<typeof upgrade>[1]) {
 
 test('none of 1,000 good releases with background errors and slow starts is rolled back', async () => {
   const results = await upgrades(1_000, 'good')
-  expect(results.filter(({ state }) => state !== 'deployed')).toEqual([])
+  expect(results.filter(({ state, outcome }) => state !== 'deployed' || outcome === 'failed')).toEqual([])
 
   const { tookMs: unmeasuredMs } = await upgrade(0, 'unmeasured')
   const prompt = results.filter(({ startMs }) => startMs === 0)

@@ -12,7 +12,7 @@ export interface Judgement {
     /** The entry itself gives clients an error. */
     | 'fails'
     | 'check-fails'
-    /** The application answers with a server error or a defect although the route used to work, or with 403 or 404 instead of 2xx. */
+    /** The application answers with a server error or a defect although the route used to work, or with 3xx or 4xx instead of 2xx. */
     | 'regressed'
     | 'certificate-ordered'
     | 'certificate-missing'
@@ -26,7 +26,7 @@ export interface Judgement {
     | 'unseen'
     /** The request was not sent. */
     | 'skipped'
-    /** The entry or all replicas behind it are stopped or down, which has findings of its own. */
+    /** The entry or all replicas behind it are stopped or down, or a check stands in for the request. Those have their own findings. */
     | 'unserved'
   /** A sentence without its full stop. */
   readonly facts: string

@@ -25,7 +25,10 @@ export function changedStatusNotes(before: readonly AskedRoute[], after: readonl
 /** Returns a note that names each adopted route that worked, and whose backend now has no replicas. */
 export function unservedRouteNotes(before: readonly AskedRoute[], after: readonly AskedRoute[]): readonly string[] {
   const hasWorked = (id: string) => before.some((one) => one.id === id && works(one))
-  const unserved = after.filter(({ id, route, state }) => route?.isAdopted && state === 'unserved' && hasWorked(id))
+  const unserved = after.filter(
+    ({ id, route, state, isBesideCheck }) =>
+      route?.isAdopted && !isBesideCheck && state === 'unserved' && hasWorked(id),
+  )
   return unserved.length > 0 ? [`no longer served by any replica: ${unserved.map(({ name }) => name).join(', ')}`] : []
 }
 

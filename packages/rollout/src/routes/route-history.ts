@@ -9,7 +9,11 @@ export interface RouteHistory
 }
 
 const serverErrors = [500, 502, 503, 504]
-const refusals = [403, 404]
+
+/** Whether a status turns a client away or elsewhere. The application may intend that, but it shows nothing of its work. */
+function isRefusal(status: number): boolean {
+  return status >= 300 && status < 500
+}
 
 /** Whether a result is good in itself: a passed check, or a response that is no server error. */
 export function works({ state, status = 0, check, defect }: AskedRoute): boolean {
@@ -42,13 +46,22 @@ export function afterSuccess(asked: AskedRoute): AskedRoute {
 }
 
 /** Whether clients have lost an address in a way that may be intended, so that the user can accept it. */
-export function isWithdrawn({ state, status = 0, hasLostRoute, isBlocked }: AskedRoute): boolean {
+export function isWithdrawn({ state, status = 0, hasLostRoute, isBlocked, defect }: AskedRoute): boolean {
   if (isBlocked && state === 'check-fails') return true
-  return hasLostRoute === true || (state === 'regressed' && refusals.includes(status))
+  return hasLostRoute === true || (state === 'regressed' && isRefusal(status) && !defect)
 }
 
 /** Judges a result by the earlier ones: a route that has never done better is accepted as it is. */
 export function withHistory(asked: AskedRoute, history: RouteHistory): AskedRoute {
+  const judged = onDecisiveWay(asked, history)
+  const { isBesideCheck, state, status = 0 } = judged
+  // The checks of a route say what else its clients need.
+  const counts = !isBesideCheck || provesWork(judged) || (state === 'regressed' && status >= 500 && status !== 503)
+  return counts ? judged : { ...judged, state: 'unserved', status: undefined, detour: undefined }
+}
+
+/** Judges a result by the response of a replica if it has one, unless only the ingress can show that the route works. */
+function onDecisiveWay(asked: AskedRoute, history: RouteHistory): AskedRoute {
   const judged = comparedWith(asked, history)
   const { id, route, atIngress } = asked
   if (atIngress === undefined || isFailure(judged)) return judged
@@ -75,7 +88,9 @@ function comparedWith(asked: AskedRoute, history: RouteHistory): AskedRoute {
   const earlier =
     workingRoutes[key] ?? (status >= 500 ? (workingRoutes[id] ?? workingRoutes[directKeyOf(asked)]) : undefined)
   const isUnproven =
-    asked.route?.isAdopted && !check && [key, ...idsOf(asked)].every((one) => workingRoutes[one] === undefined)
+    asked.route?.isAdopted &&
+    !check &&
+    (asked.atIngress ? [key] : idsOf(asked)).every((one) => workingRoutes[one] === undefined)
   if (isUnproven && !['answers', 'unserved', 'unseen', 'skipped'].includes(state))
     return { ...asked, state: 'unseen', status: undefined, facts: `${asked.facts}; the route was never seen to work` }
   if (state === 'certificate-ordered' && asked.route?.isAdopted && earlier !== undefined)
@@ -83,7 +98,7 @@ function comparedWith(asked: AskedRoute, history: RouteHistory): AskedRoute {
   if (state === 'silent' && answeredRoutes.includes(key)) return { ...asked, state: 'hangs' }
   if (state !== 'answers' || check !== undefined || earlier === undefined) return asked
   if (asked.defect) return { ...asked, state: 'regressed' }
-  const isWorse = serverErrors.includes(status) || (refusals.includes(status) && earlier < 300)
+  const isWorse = serverErrors.includes(status) || (isRefusal(status) && earlier < 300)
   return isWorse ? { ...asked, state: 'regressed', facts: `${name} answers ${status} instead of ${earlier}` } : asked
 }
 

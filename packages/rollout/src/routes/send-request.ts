@@ -11,6 +11,8 @@ import type { DirectRequest, RoutedRequest, TestRequest, TestSubject } from './t
 /** A test request with its result. */
 export interface AskedRoute extends TestSubject, Judgement {}
 
+/** A route may have checks because its own path is slow. */
+const besideCheckMs = 1_000
 const orderMs = 10 * 60_000
 const keptErrorLength = 400
 const mostQueriedReplicas = 3
@@ -23,8 +25,9 @@ export async function sendRequest(
 ): Promise<AskedRoute> {
   const { route } = subject
   if ('whySkipped' in request) return { ...subject, ...skipped(subject, request.whySkipped) }
+  const limited = subject.isBesideCheck ? { ...context, callMs: besideCheckMs } : context
   const judged = route
-    ? await judgeRoute(context, { ...subject, route, request }, observation)
+    ? await judgeRoute(limited, { ...subject, route, request }, observation)
     : await judgeReplicas(context, { ...subject, request }, observation)
   return { ...subject, ...judged }
 }
@@ -126,7 +129,8 @@ async function judgeLastAnswer(
   if (asksForPassword) return judgeBehindIngress(context, test, { reason: 'the ingress asks for a password', direct })
   const isOfApplication =
     direct.kind === 'response' && (isDiverted ? isRedirect(direct.response) : direct.response.status === status)
-  if (isOfApplication) return atIngress
+  // An Ingress that only redirects often names a Service that does not exist.
+  if (isOfApplication || (isDiverted && direct.kind === 'absent' && test.route.isAdopted)) return atIngress
   const reason = isDiverted
     ? `the ingress redirects ${test.name} elsewhere`
     : `the ingress denies ${test.name} with ${status}`

@@ -31,13 +31,15 @@ export interface TestSubject {
   readonly route?: EntryRoute | undefined
   readonly check?: ResolvedCheck | undefined
   readonly checkSetting?: CheckSetting | undefined
+  /** Whether it is the default request of a route that has checks. It then counts only while it works, and once it gets a server error. */
+  readonly isBesideCheck?: boolean
   /** Whether it is the default request of a route to a node. */
   readonly isJsonRpc?: boolean
   /** Finds the route of the stack to which a redirect leads. */
   readonly routeTo?: ((url: URL) => EntryRoute | undefined) | undefined
 }
 
-/** A request that Windlass sends as a client: a check, or the default request of a route that has none. */
+/** A request that Windlass sends as a client: a check, or the default request of a route. */
 export interface TestRequest extends TestSubject {
   readonly request: RouteRequest | { readonly whySkipped: string }
 }
@@ -106,9 +108,13 @@ export async function listTestRequests(
       for (const way of ways.length > 0 ? ways : [direct])
         checked.push({ ...way, id: `${way.name} #${digest}`, checkId, check, request })
     }
-  const isReplaced = (route: EntryRoute) => checked.some((one) => one.route === route && !('whySkipped' in one.request))
-  const unchecked = routed.filter(({ route }) => !isReplaced(route))
-  return [...unchecked.map((one) => ({ ...one, ...defaultRequestOf(one.route, workloads) })), ...checked]
+  const defaults = routed.flatMap((one) => {
+    const checks = checked.filter(({ route, request }) => route === one.route && !('whySkipped' in request))
+    const test = { ...one, ...defaultRequestOf(one.route, workloads), isBesideCheck: checks.length > 0 }
+    const isReplaced = checks.some(({ name, check }) => name === test.name || check?.isBuiltIn || check?.request.rpc)
+    return isReplaced ? [] : test
+  })
+  return [...checked, ...defaults]
 }
 
 function defaultRequestOf(

@@ -223,7 +223,6 @@ test.each<[string, string, number, Partial<EntryRoute>]>([
     200,
     { backendState: async () => ({ kind: 'empty', reason: 'no pod' }) },
   ],
-  ['a redirect that needs no backend', 'deployed', 301, { backendState: missingPort }],
   ['a Service that may not be read', 'deployed', 200, { backendState: () => Promise.reject(new Error('forbidden')) }],
   ['a backend that is scaled to zero', 'deployed', 503, { backendState: async () => ({ kind: 'scaled-to-zero' }) }],
 ])('a release that leaves a working adopted route with %s is %s', async (_, state, status, differences) => {
@@ -240,6 +239,16 @@ test.each([
   const lost: RouteReply = { kind: 'unreachable', detail: 'no connection' }
   const { upgrade } = await behindEntry((version) => (version === 2 && left-- > 0 ? lost : answer(200)))
   expect(await upgrade()).toMatchObject({ state: 'deployed', verdict: { outcome } })
+})
+
+test('an adopted route that only redirects needs no backend, wherever it is seen from', async () => {
+  let reply = answer(301)
+  const route = { isAdopted: true, backendState: missingPort, askReplicas: async () => [] }
+  const { upgrade, health } = await behindEntry(() => reply, route)
+  expect(await upgrade()).toMatchObject({ verdict: { outcome: 'verified' } })
+  expect(await health()).toMatchObject({ state: 'healthy' })
+  reply = { kind: 'unreachable', detail: 'no connection' }
+  expect(await health()).toMatchObject({ state: 'healthy' })
 })
 
 test('an adopted route that worked without TLS is not verified until it has its certificate', async () => {

@@ -31,7 +31,9 @@ test.each([
   [200, 503, 'not-verified', 'unhealthy'],
   [200, 404, 'not-verified', 'degraded'],
   [200, 429, 'verified', 'healthy'],
-  [200, 302, 'verified', 'healthy'],
+  [200, 302, 'not-verified', 'degraded'],
+  [200, 400, 'not-verified', 'degraded'],
+  [404, 401, 'verified', 'healthy'],
   [500, 500, 'verified', 'healthy'],
   [404, 404, 'verified', 'healthy'],
 ])('a release that turns %i into %i is %s, and leaves the stack %s', async (before, after, outcome, state) => {
@@ -72,17 +74,20 @@ test('a route that broke earlier rolls nothing back, and stays unhealthy', async
   expect(await health()).toMatchObject({ state: 'unhealthy' })
 })
 
-test.each([403, 404])('a page that became %i stays not verified until the user accepts it', async (status) => {
-  const { deploy, health, context } = await simulatedSite(becomes(status))
-  await deploy(2)
-  const result = await deploy(3)
-  expect(result).toMatchObject({ verdict: { unverified: [{ command: 'windlass verify --checked web' }] } })
-  expect(lineOf(result)).toContain('http://shop.test/ is still down')
-  expect(await health()).toMatchObject({ state: 'degraded' })
-  expect(await verifyRelease({ ...context, checked: ['web'] })).toMatchObject(verified)
-  expect(await health()).toMatchObject({ state: 'healthy' })
-  expect(await deploy(4)).toMatchObject(verified)
-})
+test.each([302, 401, 403, 404])(
+  'a page that became %i stays not verified until the user accepts it',
+  async (status) => {
+    const { deploy, health, context } = await simulatedSite(becomes(status))
+    await deploy(2)
+    const result = await deploy(3)
+    expect(result).toMatchObject({ verdict: { unverified: [{ command: 'windlass verify --checked web' }] } })
+    expect(lineOf(result)).toContain('http://shop.test/ is still down')
+    expect(await health()).toMatchObject({ state: 'degraded' })
+    expect(await verifyRelease({ ...context, checked: ['web'] })).toMatchObject(verified)
+    expect(await health()).toMatchObject({ state: 'healthy' })
+    expect(await deploy(4)).toMatchObject(verified)
+  },
+)
 
 test('a server error cannot be accepted', async () => {
   const { deploy, context } = await simulatedSite(becomes(503))
@@ -113,8 +118,7 @@ test.each([
 })
 
 test.each([
-  [401, 'now answers 401 instead of 200'],
-  [302, 'now answers 302 instead of 200'],
+  [204, 'now answers 204 instead of 200'],
   [429, 'answers 429, which does not show that it works'],
 ])('the result states a change to %i', async (status, note) => {
   const { deploy } = await simulatedSite(becomes(status))
@@ -201,10 +205,21 @@ test.each([
   expect(JSON.stringify(result)).not.toContain('private')
 })
 
-test('a check replaces the default request, and only the new version has to pass it', async () => {
-  const respond = ({ version, request }: SiteState) => ((request.path === '/new') === (version === 2) ? 200 : 500)
+test('only the new version has to pass a check', async () => {
+  const respond = ({ version, request }: SiteState) => (request.path === '/new' && version === 1 ? 500 : 200)
   const { deploy } = await simulatedSite(respond, withChecks([{ get: '/new' }]))
   expect(await deploy(2)).toMatchObject({ verdict: { outcome: 'verified', testRequests: { failed: 0 } } })
+})
+
+test.each([
+  [200, 500, 'failed'],
+  [200, 404, 'verified'],
+  [404, 500, 'verified'],
+])('beside a passing check, a front page that turns from %i into %i is %s', async (before, after, outcome) => {
+  const respond = (state: SiteState) => (state.request.path === '/' ? becomes(after, before)(state) : 200)
+  const { deploy, health } = await simulatedSite(respond, withChecks([{ get: '/items' }]))
+  expect(await deploy(2)).toMatchObject({ verdict: { outcome, testRequests: { untested: undefined, notes: [] } } })
+  expect(await health()).toMatchObject({ state: 'healthy' })
 })
 
 test('a check that has never passed rolls nothing back', async () => {

@@ -113,7 +113,7 @@ export const checkTable: Readonly<Record<UnverifiedKind, CheckRow>> = {
     lifetime: 'state',
     subject: 'route',
     meaning: 'A client gets no good answer through a route, or a check fails',
-    next: 'repair the route, or correct its `checks`; you can accept only a 403, a 404, or the removal of a route or its TLS',
+    next: 'repair the route, or correct its `checks`; you can accept only a redirect, a 4xx, or the removal of a route or its TLS',
     find: failingRoutes,
     isCheckableByHand: true,
     forget: acceptWithdrawnRoutes,
