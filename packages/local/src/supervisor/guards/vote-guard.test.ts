@@ -107,3 +107,12 @@ test('a start is unattended unless a command has just asked for it, or the repli
   recordStop(home, 'node-1')
   expect(unattendedStarts(home, set, undefined)).toEqual(['node-0'])
 })
+
+test('a failure to hold the signer after a late answer is logged', async () => {
+  const { start, answers, onHold } = signer(says('unknown') + says('yes'))
+  onHold.mockImplementation(() => {
+    throw new Error('the disk is full')
+  })
+  await start()
+  await expect.poll(() => answers.at(-1)).toMatchObject({ replica: 'node-0', error: { message: 'the disk is full' } })
+})

@@ -29,10 +29,13 @@ test('a start that needs no answer, or has a part of one, is not refused', () =>
 /** Reports on a deploy of two replicas, of which these run. */
 function reportOf(starts: readonly KeyStart[], running: readonly string[] = []) {
   const addresses = ['a-0', 'a-1'].map((name) => ({ kind: 'replica', name }))
-  const holder = { id: 'sim/a', resource: 'sim/a', name: 'a', keys: [], inputs: [], addresses } as unknown as Holder
+  const holder = { id: 'sim/a', resource: 'sim/a', name: 'a', keys: ['AA'], inputs: [], addresses } as unknown as Holder
   const replicas = running.map((name) => ({ name, restarts: 0, readiness: { condition: { kind: 'ready' } } }))
-  const plan = { operations: [{ kind: 'apply', resource: 'sim/a' }], rendered: { resources: [], workloads: [] } }
-  const situation = { present: [], observation: { resources: [{ id: 'sim/a', replicas }] } }
+  const plan = {
+    operations: [{ kind: 'apply', resource: 'sim/a', after: [] }],
+    rendered: { resources: [], workloads: [] },
+  }
+  const situation = { present: [], wanted: [], observation: { resources: [{ id: 'sim/a', replicas }] } }
   return reportOfStarts({ plan, situation, changeContext: { target: {} } } as unknown as ChangeFacts, holder, starts)
 }
 

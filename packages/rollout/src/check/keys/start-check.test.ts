@@ -3,6 +3,7 @@ import { blockMs, requestsWithValidators, SimulatedCosmos } from '../../../testi
 import { healthOf } from '../../findings/health.ts'
 import { settleVotes } from '../../gates/own-votes.ts'
 import { stopRemoved } from '../../intent/stop-removed.ts'
+import { writeRelease } from '../../records/history.ts'
 import { readStopRecord } from '../../store/stop-record.ts'
 import { checkStart } from './start-check.ts'
 
@@ -205,4 +206,21 @@ test.each([
   await clock.sleep({ ms, signal })
   delete chain.faults['first']
   expect((await answers).map(({ state }) => state)).toEqual(states)
+})
+
+test.each([
+  ['interrupted', 'another revision'],
+  ['rolled-back', undefined],
+] as const)('a later release that is %s and does not run cannot switch the guard off', async (status, digest) => {
+  const chain = await running()
+  const { target, clock, signal } = chain.changeContext
+  const [first = expect.fail()] = await chain.simulation.releases()
+  const resources = first.rendered.resources.map((resource) => ({ ...resource, digest: digest ?? resource.digest }))
+  const release = { ...first, number: 2, status, rendered: { resources, workloads: [] } }
+  await writeRelease({ records: target.records, signal, release })
+  chain.crash()
+  const start = { replica: 'a-0', endedAtMs: clock.nowMs(), isAtBoot: false }
+  chain.setSpare(true)
+  await passBlocks(chain, 5)
+  expect(await Array.fromAsync(checkStart(chain.changeContext, start))).toMatchObject([{ state: 'yes' }])
 })
