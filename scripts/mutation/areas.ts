@@ -10,7 +10,7 @@ export const areas: Readonly<Record<string, Area>> = {
   rollback: {
     sources: ['rollout/src/records/rollback-destination', 'rollout/src/intent/release/{fallback,restorable}-release'],
     tests: [
-      'rollout/src/{records/history,verdict/broken-releases}',
+      'rollout/src/{records/history,records/rollback-*,verdict/broken-releases}',
       'rollout/src/intent/release/{adopted-database,deploy-*,fallback-*,lost-history,remove-release,restorable-*,roll-out}',
     ],
   },
