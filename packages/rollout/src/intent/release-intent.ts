@@ -5,7 +5,7 @@ import type { Ending, ProposedStep } from '../change/intent.ts'
 import { refuseObstacles } from '../plan/plan.ts'
 import { stoppedNeed } from '../plan/replica-state.ts'
 import { outsideStops } from '../plan/resource/outside-stops.ts'
-import { failedChecksOf, isBroken } from '../records/failed-checks.ts'
+import { breakingMigrationAfter, failedChecksOf, isBroken } from '../records/failed-checks.ts'
 import { currentRelease, isHalfway, lastWorking, readHistory } from '../records/history.ts'
 import type { Release } from '../records/release.ts'
 import { backupsFor } from '../records/release-backups.ts'
@@ -106,7 +106,9 @@ async function waysOutOfBroken(
   const backups = restorable ? await backupsFor(restorable.number, records, signal).catch(() => []) : []
   return [
     correction(isRollback ? { command: commandOf('deploy') } : intent),
-    ...(working ? [repetition(rollbackTo(working), 'run the last working release on the present data')] : []),
+    ...(working && !breakingMigrationAfter(working, releases)
+      ? [repetition(rollbackTo(working), 'run the last working release on the present data')]
+      : []),
     ...(restorable && backups.length > 0 ? returnWithData(restorable) : []),
   ]
 }

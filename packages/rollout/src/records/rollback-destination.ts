@@ -4,7 +4,7 @@ import { stackSchema } from '@windlass/stack/stack'
 import { haltHeightIn } from '../plan/chain-gate.ts'
 import { changedMigrators } from '../plan/data/may-migrate.ts'
 import { isRepeatedMigration } from '../plan/data/repeated-migration.ts'
-import { failedChecksOf, isBroken } from './failed-checks.ts'
+import { breakingMigrationAfter, failedChecksOf, isBroken } from './failed-checks.ts'
 import { appliedRelease, currentRelease, type DamagedRecord, isHalfway, lastDeployed, lastWorking } from './history.ts'
 import type { Release } from './release.ts'
 
@@ -43,6 +43,15 @@ export function brokenReleaseWarnings(options: RollbackChoice, destination: Rele
   return options.releases
     .filter((one) => one.number > destination.number && one.number <= newest && isBroken(one))
     .map((one) => `${brokenInWords(one)}. The rollback skips it.`)
+}
+
+/** Warns of a rollback without data to a version from before a migration that is known to break it. */
+export function breakingMigrationWarnings(releases: readonly Release[], destination: Release): readonly string[] {
+  const breaking = breakingMigrationAfter(destination, releases)
+  if (breaking === undefined) return []
+  return [
+    `Release ${destination.number} will probably fail: the version before release ${breaking.number} failed on the data that this migrated. Unless you have restored that data, deploy a correction or use --restore.`,
+  ]
 }
 
 function nearestDestination(options: RollbackChoice): Release | undefined {

@@ -70,6 +70,8 @@ export function judgeResponse({ name, check, isJsonRpc }: TestSubject, response:
 
 function mismatchOf({ rpc, expect = {} }: RequestCheck, response: CallReply): string | undefined {
   const { status, text, field = rpc && expect.status === undefined ? 'result' : undefined, equals } = expect
+  if (status === undefined && response.location !== undefined && response.status >= 300)
+    return `it answers ${response.status} instead of 2xx (if that redirect is intended, check the path that it leads to, or set \`expect.status\`)`
   if (status === undefined ? response.status >= 300 : response.status !== status)
     return `it answers ${response.status} instead of ${status ?? '2xx'}`
   if (text !== undefined && !response.body.includes(text)) return `the response lacks the text ${JSON.stringify(text)}`

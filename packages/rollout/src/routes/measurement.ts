@@ -7,7 +7,11 @@ export type UntestedRoute = z.infer<typeof untestedRouteSchema>
 
 const countsSchema = z.object({ requests: z.int(), failed: z.int() })
 /** The server errors among the responses of a backend to real clients. */
-const clientErrorsSchema = z.object({ backend: z.string(), before: countsSchema, after: countsSchema })
+const clientErrorsSchema = z.object({
+  backend: z.string(),
+  before: countsSchema.extend({ release: z.int().optional() }),
+  after: countsSchema,
+})
 
 export type ClientErrors = z.infer<typeof clientErrorsSchema>
 

@@ -24,6 +24,8 @@ export interface Trace {
   readonly results?: readonly CheckResult[] | undefined
   /** Whether the run has stopped at a failed check for which nothing may be undone. */
   readonly mustStay?: boolean | undefined
+  /** Whether the old version has failed on the data that the plan has migrated. */
+  readonly hasBrokenOldVersion?: boolean | undefined
   readonly checks?: Pick<RunningChecks, 'afterDeletions' | 'measurement'> | undefined
   readonly testRequests?: Measurement | undefined
   readonly events: readonly RolloutEvent[]

@@ -23,7 +23,9 @@ const notAwaited: CheckResult = {
  * Runs the plan of a release, an action or a verification, and then its final checks. A completed run is verified only if none of
  * its `results` has failed and `unverified` is empty.
  */
-export async function runVerified(given: VerifiedRun): Promise<Seen & Pick<Trace, 'checks' | 'testRequests'>> {
+export async function runVerified(
+  given: VerifiedRun,
+): Promise<Seen & Pick<Trace, 'checks' | 'testRequests' | 'hasBrokenOldVersion'>> {
   await using early = new EarlyChecks(given)
   const run = { ...given, afterMigrations: early.oldVersion?.results }
   using checks = new RunningChecks()
@@ -38,7 +40,7 @@ export async function runVerified(given: VerifiedRun): Promise<Seen & Pick<Trace
   const planned = await runGates({ ...run, emit }, early)
   const isChecked = planned.ran.state === 'completed' && run.stage !== 'removal'
   const seen = isChecked ? await finishChecks(run, checks, planned) : planned
-  return { ...seen, checks, testRequests: checks.measurement() }
+  return { ...seen, checks, testRequests: checks.measurement(), hasBrokenOldVersion: early.oldVersion?.hasFailed }
 }
 
 async function runGates(run: VerifiedRun, early: EarlyChecks): Promise<Seen> {

@@ -13,7 +13,11 @@ import type { ReleaseOptions } from '@windlass/rollout/release-intent'
 import { returnTo } from '@windlass/rollout/release-intent'
 import type { ClientHandling } from '@windlass/rollout/restore-clients'
 import { releaseToRepair, rollBackWithData } from '@windlass/rollout/roll-back-data'
-import { brokenReleaseWarnings, rollbackDestination } from '@windlass/rollout/rollback-destination'
+import {
+  breakingMigrationWarnings,
+  brokenReleaseWarnings,
+  rollbackDestination,
+} from '@windlass/rollout/rollback-destination'
 import { currentNameOf } from '@windlass/stack/former-name'
 import { stackSchema } from '@windlass/stack/stack'
 import { type CommandContext, type CommandResult, done, exitCode, usageError } from '../command.ts'
@@ -146,6 +150,7 @@ async function chooseDestination(
     fileDescription: await loadCurrentFile(flags.file, stackSchema.safeParse(description).data, context),
     warnings: [
       ...brokenReleaseWarnings(choice, release),
+      ...(flags.restore ? [] : breakingMigrationWarnings(releases, release)),
       ...damaged.map(({ error }) => error.message),
       ...(flags.dryRun && !flags.restore ? backups.map(newerDataNote) : []),
     ],

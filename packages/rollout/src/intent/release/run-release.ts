@@ -8,7 +8,7 @@ import { strategyOf } from '../../plan/plan-strategy.ts'
 import { isRemovedFirst } from '../../plan/release/make-room.ts'
 import { removalPhase } from '../../plan/release/plan-removal.ts'
 import { withUnverified } from '../../plan/unverified.ts'
-import { failedChecksOf, withFailedChecks } from '../../records/failed-checks.ts'
+import { breakingMigrationRemark, failedChecksOf, withFailedChecks } from '../../records/failed-checks.ts'
 import { lastDeployed, writeRelease } from '../../records/history.ts'
 import { Journal } from '../../records/journal.ts'
 import { recordMissedHalts } from '../../records/missed-halts.ts'
@@ -96,7 +96,7 @@ export async function begunRelease(
 /** Records a release whose plan has completed. It runs from now on, even if it has failed a check. */
 async function completed(
   run: ReleaseRun,
-  seen: Remarks & Pick<Trace, 'unverified' | 'results' | 'checks'>,
+  seen: Remarks & Pick<Trace, 'unverified' | 'results' | 'checks' | 'hasBrokenOldVersion'>,
   removals: RunPlanOptions,
 ): Promise<Ending<ReleaseEnd>> {
   const { target, clock, lost, plan } = run
@@ -107,11 +107,12 @@ async function completed(
   const earlier = failedChecksOf(lastDeployed(run.releases)).map((check) =>
     isContinuation ? check : { ...check, isInherited: true },
   )
+  const ofMigration = seen.hasBrokenOldVersion ? [breakingMigrationRemark] : []
   const ended = (remark: string | undefined, later: readonly CheckResult[] = []): Release => ({
     ...run.release,
     status,
     paragraph: withFailedChecks(
-      withUnverified(remark, [...seen.unverified, ...unverifiedAmong(later)]),
+      withUnverified([remark ?? [], ofMigration].flat().join('\n'), [...seen.unverified, ...unverifiedAmong(later)]),
       failedChecksAfter(earlier, [...results, ...later]),
     ),
   })
@@ -129,7 +130,7 @@ async function completed(
   // The adoption is completed last, because the release must be able to restore adopted objects until its success is
   // recorded.
   const incomplete = status === 'deployed' ? await completeAdoption(target, entry, lost) : undefined
-  const remarks = [remark ?? [], incomplete ?? []].flat()
+  const remarks = [remark ?? [], ofMigration, incomplete ?? []].flat()
   const stays = plan.intent.kind === 'rollback' ? await lastingEffects(run, plan.intent.to) : []
   const rechecked = { results: [...results, ...later], testRequests: checks?.measurement() }
   return {

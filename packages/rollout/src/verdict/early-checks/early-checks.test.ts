@@ -5,6 +5,7 @@ import { expect, test } from 'vitest'
 import { goodBody, simulatedResource } from '../../../testing/simulated-body.ts'
 import { stackOf, workload } from '../../../testing/simulated-release.ts'
 import { simulate } from '../../../testing/simulation.ts'
+import { breakingMigrationWarnings, rollbackDestination } from '../../records/rollback-destination.ts'
 
 interface Call {
   readonly version: number
@@ -65,7 +66,7 @@ async function checkedApi(statusOf: (call: Call) => number, first: Edit = { vers
     return simulation.deploy({ resources: [...jobs, api], workloads }, { description, observe: { defaultMs: 5_000 } })
   }
   await deploy(first)
-  return { deploy, seen, versions: () => versionsOf('api').toSorted() }
+  return { deploy, seen, releases: simulation.releases, versions: () => versionsOf('api').toSorted() }
 }
 
 const hasTypo = ({ version }: Call) => (version === 2 ? 500 : 200)
@@ -137,3 +138,12 @@ test.each([
     expect(await deploy({ version: 2, schema })).toMatchObject(result)
   },
 )
+
+test('a rollback to a version that has failed on the migrated data is never advised, and gets a warning', async () => {
+  const api = await checkedApi(({ schema }) => (schema === 1 ? 200 : 500), { version: 1, schema: 1 })
+  expect(await api.deploy({ version: 2, schema: 2 })).toMatchObject({ verdict: { next: [{ kind: 'person' }] } })
+  const releases = await api.releases()
+  expect(breakingMigrationWarnings(releases, rollbackDestination({ releases }))).toEqual([
+    expect.stringContaining('Release 1 will probably fail'),
+  ])
+})

@@ -33,7 +33,7 @@ export const clientsGetNoMoreErrors: FinalCheck = {
       },
       async finish() {
         compared = compare(run, before, await responsesSince(run, Math.max(...lastStepAtMs.values())))
-        return compared.length > 0 ? compared.map(resultOf) : [{ state: 'not-applicable' }]
+        return compared.length > 0 ? compared.map((errors) => resultOf(errors, run)) : [{ state: 'not-applicable' }]
       },
       measurement: () =>
         compared.length > 0 ? { total: 0, failed: 0, outages: [], notes: [], clients: compared } : undefined,
@@ -42,7 +42,7 @@ export const clientsGetNoMoreErrors: FinalCheck = {
 }
 
 /** Returns the counts of each backend before the change. After a rise that is still open, they are those from before that rise. */
-async function usualCounts(run: VerifiedRun): Promise<ReadonlyMap<string, Failures>> {
+async function usualCounts(run: VerifiedRun): Promise<ReadonlyMap<string, ClientErrors['before']>> {
   const { target, clock, signal, previous = run.release } = run
   // An earlier release may have had errors that the running one has not.
   const responses = await responsesSince(run, Math.max(clock.nowMs() - comparedMs, previous?.finishedAtMs ?? 0))
@@ -51,7 +51,9 @@ async function usualCounts(run: VerifiedRun): Promise<ReadonlyMap<string, Failur
     verdict?.unverified.some(({ kind, subject }) => kind === 'client-errors' && subject === backend),
   )
   return new Map([
-    ...[...Map.groupBy(responses, ({ backend }) => backend)].map(([backend, own]) => [backend, countsOf(own)] as const),
+    ...[...Map.groupBy(responses, ({ backend }) => backend)].map(
+      ([backend, own]) => [backend, { ...countsOf(own), release: previous?.number }] as const,
+    ),
     ...risen.map(({ backend, before }) => [backend, before] as const),
   ])
 }
@@ -64,7 +66,7 @@ async function responsesSince({ target, signal }: VerifiedRun, fromMs: number): 
 
 function compare(
   run: VerifiedRun,
-  before: ReadonlyMap<string, Failures>,
+  before: ReadonlyMap<string, ClientErrors['before']>,
   after: readonly ClientResponse[],
 ): readonly ClientErrors[] {
   const reach = reachOf(run)
@@ -91,10 +93,14 @@ function countsOf(responses: readonly ClientResponse[]): Failures {
   return { requests: responses.length, failed: responses.filter(({ status }) => status >= 500).length }
 }
 
-function resultOf(errors: ClientErrors): CheckResult {
+function resultOf(errors: ClientErrors, { stage, plan, afterMigrations }: VerifiedRun): CheckResult {
   const { backend: subject, before, after } = errors
   if (before.requests === 0) return { state: 'not-applicable' }
   if (!failsMore(after, before)) return { state: 'passed' }
-  const what = `${clientErrorsText(errors)}. Use \`windlass rollback\`, or correct what \`windlass logs ${subject}\` shows`
+  const isOutdated = [...(afterMigrations?.values() ?? [])].some(({ hasFailed }) => hasFailed)
+  const isBack = plan.intent?.kind === 'rollback' && plan.intent.to === before.release
+  const mayReturn = stage === 'release' && before.release !== undefined && !isOutdated && !isBack
+  const advice = mayReturn ? `Use \`windlass rollback ${before.release}\`, or correct` : 'Correct'
+  const what = `${clientErrorsText(errors)}. ${advice} what \`windlass logs ${subject}\` shows`
   return { state: 'inconclusive', unverified: { what, command: 'windlass deploy', kind: 'client-errors', subject } }
 }

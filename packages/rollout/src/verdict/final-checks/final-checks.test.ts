@@ -119,7 +119,9 @@ test.each<[string, Counts, Counts, string]>([
     return [...responsesOf(before, startedMs), ...(isFirst ? [] : [...outage, ...responsesOf(after, clock.nowMs())])]
   }
   Object.assign(target, { clientResponses })
-  const shares = expect.stringContaining('clients of web got 5xx in 20 % of 100 responses, and in 0 % of 300 before')
+  const shares = expect.stringContaining(
+    'clients of web got 5xx in 20 % of 100 responses, and in 0 % of 300 before. Use `windlass rollback 1`',
+  )
   const unverified = outcome === 'verified' ? [] : [{ kind: 'client-errors', what: shares }]
   expect(await deploy(2)).toMatchObject({ state: 'deployed', verdict: { outcome, unverified } })
   // A further release with the same errors does not make them the usual ones.
