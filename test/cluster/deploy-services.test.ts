@@ -25,7 +25,6 @@ describe('services on a cluster', () => {
     const { stderr } = await place.ends(0, 'deploy')
     const began = [...stderr.matchAll(/^(\w+) .* is created\b/gm)].map(([, phase]) => phase)
     expect([...new Set(began)]).toEqual(['infrastructure', 'core', 'application'])
-    expect(stderr).toContain('page must stay up')
     expect((await place.ends(0, 'health')).stdout).toContain('healthy: release 1 (test) is deployed')
     expect(
       (await place.rows()).map(({ component, readiness, release }) => [component, readiness.state, release]),
@@ -80,7 +79,8 @@ describe('services on a cluster', () => {
     place.write({ api: { env: { VERSION: '2' } }, page: { env: { VERSION: '2' } } })
     const { stdout } = await place.ends(0, 'plan', '--component', 'page')
     expect(stdout).toContain('1 component changes')
-    await place.ends(0, 'deploy', '--component', 'page')
+    const { stderr: events } = await place.ends(0, 'deploy', '--component', 'page', '--json')
+    expect(events).toContain('page must stay up')
     expect((await place.ends(0, 'plan')).stdout).toMatch(/^1 component changes[\s\S]*core: api\n {2}~ api changes/m)
     place.write()
   })

@@ -5,6 +5,7 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { standInProgram } from '../../../testing/stored-home.ts'
 import { dataDirectoryOf, ensureHome, homeAt } from '../../files/home.ts'
 import { recordContainer, sharedDirectoryOf } from '../../state/container-records.ts'
+import { finishedAtMs, recordFinished } from '../../state/finished-jobs.ts'
 import { claimVolumes } from '../../state/volumes.ts'
 import { deleteVolumes } from './delete-volumes.ts'
 
@@ -44,6 +45,13 @@ test("a program's own volume.json is data, not the record of a volume", () => {
   writeFileSync(join(directory, 'volume.json'), '{"traded": 12}')
   deleteVolumes(home, id)
   expect(existsSync(directory)).toBe(false)
+})
+
+test('a job whose data is deleted no longer counts as finished', () => {
+  const { home } = homeWithData()
+  recordFinished(home, 'db-0', { revision: 'first', needs: [], id })
+  deleteVolumes(home, id)
+  expect(finishedAtMs(home, 'db-0')).toBeUndefined()
 })
 
 test('only the logs and the last vote of its own replicas go with the data', () => {
