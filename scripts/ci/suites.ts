@@ -325,5 +325,12 @@ export const suites: readonly Suite[] = [
     project: 'guides',
     tests: ['test/guides/monitors'],
   },
+  {
+    name: 'wallet-guide',
+    minutes: 3,
+    sources: ['docs/detector/wallet.md', 'packages/detect/src/analyse', 'packages/detect/src/models'],
+    project: 'guides',
+    tests: ['test/guides/wallet'],
+  },
   ...clusterSuites,
 ]

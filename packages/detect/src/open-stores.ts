@@ -7,6 +7,7 @@ import { LabelStore } from './store/label-store.ts'
 import type { ConsumerReports } from './store/redis/consumer-reports.ts'
 import type { RedisState } from './store/redis/redis-connection.ts'
 import type { SharedCache } from './store/redis/shared-cache.ts'
+import type { SharedProfiles } from './store/redis/shared-profiles.ts'
 import { keepAcrossRestarts } from './store/saved-anomalies.ts'
 import type { Anomaly } from './store/scored-transaction.ts'
 import { seriousBounds, WithSeriousAlerts } from './store/serious-alerts.ts'
@@ -34,6 +35,7 @@ interface Stores extends AsyncDisposable {
   readonly lookUps?: SharedCache
   readonly scores?: SharedCache
   readonly droppedBlocks?: SharedCache
+  readonly profiles?: SharedProfiles
   readonly reports?: ConsumerReports
   /** Returns `undefined` without Redis. */
   readonly redisState: () => RedisState | undefined
@@ -76,6 +78,7 @@ export async function openStores({ config, logger, now, onEvicted }: OpenStoresO
   const { redisSnapshots } = await import('./store/redis/redis-snapshots.ts')
   const { redisCache } = await import('./store/redis/shared-cache.ts')
   const { redisConsumerReports } = await import('./store/redis/consumer-reports.ts')
+  const { redisProfiles } = await import('./store/redis/shared-profiles.ts')
   const connection = await RedisConnection.open({
     config: redis,
     name,
@@ -95,6 +98,7 @@ export async function openStores({ config, logger, now, onEvicted }: OpenStoresO
     lookUps: redisCache(connection, 'transactions', hourSeconds / 12),
     scores: redisCache(connection, 'scores', hourSeconds),
     droppedBlocks: redisCache(connection, 'dropped-blocks', 24 * hourSeconds),
+    profiles: redisProfiles(connection),
     reports: redisConsumerReports(connection),
     redisState: () => connection.state,
     [Symbol.asyncDispose]: () => connection[Symbol.asyncDispose](),

@@ -8,11 +8,13 @@ import { createMetrics } from '@windlass/service/metrics'
 import { BatchScorer } from './analyse/batch-scorer.ts'
 import { ChainAnalysis } from './analyse/chain-analysis.ts'
 import { Detector } from './analyse/detector.ts'
+import { describePayments } from './analyse/habits/describe-payments.ts'
 import { assetsByChain } from './analyse/history/assets.ts'
 import { ChainReadings } from './analyse/monitors/chain-readings.ts'
 import { MonitorSight } from './analyse/monitors/monitor-sight.ts'
 import { loadWatches } from './analyse/monitors/watches.ts'
-import { recordJudge } from './analyse/record-verdict.ts'
+import { ProfileExchange } from './analyse/profile-exchange.ts'
+import { RecordJudge } from './analyse/record-verdict.ts'
 import { rationedSuspects } from './analyse/suspects.ts'
 import { createSources } from './create-sources.ts'
 import { countLookUps, exportState, reportSources, startCounters } from './exported-metrics.ts'
@@ -37,9 +39,6 @@ import { Webhooks } from './store/webhooks.ts'
 
 /** Large enough for a batch of 1,000 transactions with calldata. */
 const bodyLimitBytes = 16 * 1024 * 1024
-
-/** Default score from which a prediction counts as an anomaly. */
-const predictedAnomalyThreshold = 0.6
 
 /** Monitors need little history, because they ask the node for balances. */
 const gapAccounts = 4_096
@@ -74,7 +73,13 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
   const stores = started.use(await openStores({ config, logger, now, onEvicted }))
   const { anomalies, labels, redisState, reports } = stores
   const { registry, followed } = await openRegistry(config, logger, signal)
-  const model = new ActiveModel({ settings: config, registry, logger, now })
+  const model = new ActiveModel({
+    settings: config,
+    registry,
+    describe: (subjects) => describePayments(subjects, config),
+    logger,
+    now,
+  })
   const events = reportSources(metrics, logger)
   const isStandby = (): boolean => config.role === 'api' || detector.isStandby
   const trainer = new Trainer({ settings: config, model, labels, logger, now, isStandby })
@@ -144,20 +149,13 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
         'cannot queue alerts for delivery or store scores; pausing the source',
       ),
   })
+  const { alertsPerDay, accounts, ownAddresses, assets: tokens } = config
+  const rules = { alertsPerDay, accounts, ownAddresses, tokens, watches, labels: () => labels.list() }
   const createAnalysis = (source: Source) => {
     const { name, kind } = source
-    const isRulesOnly = workOf(source) === 'rules'
-    const { alertsPerDay, accounts, ownAddresses, assets: tokens } = config
-    const pipeline = {
-      alertsPerDay,
-      accounts,
-      ownAddresses,
-      tokens,
-      watches,
-      isRulesOnly,
-      labels: () => stores.labels.list(),
-    }
-    return new ChainAnalysis({ source: name, kind, pipeline, logger, snapshots: stores.snapshots[kind] })
+    const pipeline = { ...rules, isRulesOnly: workOf(source) === 'rules' }
+    const identity = () => (source instanceof NodeFollower ? source.identity : undefined)
+    return new ChainAnalysis({ source: name, kind, pipeline, identity, logger, snapshots: stores.snapshots[kind] })
   }
   const createGapAnalysis = ({ name, kind }: Source) => {
     const searched = watches.filter(({ silentSeconds }) => silentSeconds === undefined)
@@ -205,10 +203,25 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
   if (apiKeys.length === 0 && !isLoopback(host))
     logger.warn({ listenHost: host }, 'no apiKeys are configured: anyone who can reach the port can use the API')
   const server = createHttpServer({ logger, host, port, allowedHosts, bodyLimitBytes })
+  const profiles =
+    stores.profiles &&
+    new ProfileExchange({
+      shared: stores.profiles,
+      histories: () => detector.histories,
+      receives: config.role !== 'consumer',
+      pipeline: rules,
+      logger,
+      now,
+    })
   const predictions = new PredictionCache({
-    anomalyThreshold: config.anomalyThreshold ?? predictedAnomalyThreshold,
+    anomalyThreshold: config.anomalyThreshold,
     onLookUp: countLookUps(metrics, 'predictions'),
-    judge: recordJudge(config, watches),
+    judge: new RecordJudge({
+      pipeline: rules,
+      modelOnlyPredictions: config.modelOnlyPredictions,
+      histories: () => detector.histories.concat(profiles?.received ?? []),
+      models: () => model.all,
+    }),
     cache: stores.predictions,
   })
   addRoutes({
@@ -238,6 +251,7 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
   const warmUp = async () => model.current && (await predictions.warmUp(model.current, anomalies))
   const warmed = isReplica ? finished.then(warmUp).catch(() => {}) : undefined
   const exchanged = labels.follow(signal)
+  const shared = profiles?.run(signal)
   const upToDate = keepUpToDate({ model, trainer, logger, signal })
   const reported = !isReplica && reports && keepReporting({ name: config.name, reports, status, now, signal })
   const running = started.move()
@@ -248,7 +262,7 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
       await using _ = running
       stop.abort()
       await server.close()
-      await Promise.all([delivered, warmed, exchanged, upToDate, followed, reported, ...checked])
+      await Promise.all([delivered, warmed, exchanged, shared, upToDate, followed, reported, ...checked])
       await finished
     },
   }

@@ -83,9 +83,10 @@ export class BatchScorer {
   /**
    * Scores every transaction of a batch. The results are complete once {@link storeAnomalies} has returned.
    *
+   * @returns The new transactions with their payments, as the models saw them.
    * @throws the reason of `signal` when it aborts.
    */
-  async score(options: ScoreOptions): Promise<void> {
+  async score(options: ScoreOptions): Promise<readonly FeatureSubject[]> {
     const { source, batch, signal } = options
     if (batch.isScoreOnly) return this.#scoreOnly(options)
     const { metrics, onFailure, publish } = this.#options
@@ -95,6 +96,7 @@ export class BatchScorer {
     this.droppedBlocks.restore(batch.block?.hash ?? batch.subjects.at(-1)?.blockHash ?? '')
     const raisesAlerts = this.#options.isForTraining?.(source) !== true
     const {
+      subjects,
       scored: results,
       withheld,
       folded,
@@ -119,9 +121,10 @@ export class BatchScorer {
     const isUncounted = ({ score }: Anomaly) => score < (this.#options.anomalyThreshold ?? Number.POSITIVE_INFINITY)
     if (workOf(source) === 'rules') this.#count(source, batch, 0, found.filter(isUncounted))
     else this.#count(source, batch, results.length - found.filter(({ isBlock }) => isBlock).length, found)
+    return subjects
   }
 
-  async #scoreOnly(options: ScoreOptions): Promise<void> {
+  async #scoreOnly(options: ScoreOptions): Promise<readonly FeatureSubject[]> {
     const { source, signal } = options
     const { metrics, onFailure, storeScores } = this.#options
     const startedMs = performance.now()
@@ -129,13 +132,14 @@ export class BatchScorer {
       ...options.batch,
       subjects: options.batch.subjects.filter((subject) => this.#isNew(source, subject)),
     }
-    if (batch.subjects.length === 0) return
-    const { scored } = await scoreBatch({ ...options, batch }, { ...this.#options, raisesAlerts: false })
+    if (batch.subjects.length === 0) return []
+    const { subjects, scored } = await scoreBatch({ ...options, batch }, { ...this.#options, raisesAlerts: false })
     metrics.metric.streamProcessingDuration.observe((performance.now() - startedMs) / 1000)
     await retryUntilDone({ action: async () => storeScores?.(scored), onFailure, signal })
     const found = await this.droppedBlocks.remaining(scored.filter(isAnomaly))
     if (found.length > 0) this.#unstored.push({ found })
     this.#count(source, batch, scored.length, found)
+    return subjects
   }
 
   #isNew({ name }: Source, { transaction, blockHash }: FeatureSubject): boolean {

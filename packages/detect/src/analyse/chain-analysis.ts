@@ -3,6 +3,7 @@ import type { Forecast } from '@windlass/interfaces/stream-status'
 import type { Logger } from '@windlass/service/logger'
 import type { Model } from '../models/model.ts'
 import type { Source, SourcedBatch, SourcePosition } from '../read/sources/source.ts'
+import type { Transaction } from '../read/transactions/transaction.ts'
 import { invalidSnapshot } from '../store/snapshot.ts'
 import type { SnapshotStore } from '../store/snapshot-store.ts'
 import { Summaries } from './monitors/summaries.ts'
@@ -17,6 +18,8 @@ const maxIntervalMs = 10_000
 const backlogIntervalMs = 60_000
 /** A node has few transactions: analysing them again after a crash costs less than more snapshots. */
 const nodeIntervalMs = 30_000
+/** A file has no snapshots, but each commit waits for the disk, and a ledger has a block for each row. */
+const fileIntervalMs = 1_000
 /** The store writes each snapshot to its disk. */
 const maxBytesPerMs = 2_000
 
@@ -29,6 +32,8 @@ export interface ChainAnalysisOptions {
   readonly pipeline: Omit<PipelineOptions, 'models'>
   /** There is no store for a source that is read from its beginning at each start. */
   readonly snapshots?: SnapshotStore | undefined
+  /** Returns the chain of a node, once it has answered. */
+  readonly identity?: () => { readonly chainId?: number | undefined } | undefined
   readonly logger?: Logger
 }
 
@@ -36,6 +41,12 @@ export interface ChainAnalysisOptions {
 export class ChainAnalysis {
   summaries: Summaries
   replayed = new ReplayedAlerts()
+  /** Whether the stored history has been restored. What is added before that would be lost. */
+  isResumed = false
+  /** Increases whenever the history loses something. */
+  generation = 0
+  /** Increases whenever the history changes. */
+  revision = 0
   readonly #options: ChainAnalysisOptions
   #pipeline: Pipeline | undefined
   /** Height of the last block, if the source provides blocks. */
@@ -51,11 +62,14 @@ export class ChainAnalysis {
   /** Restores the last snapshot and returns its position in the source; `undefined` if the history starts empty. */
   async resume(): Promise<SourcePosition | undefined> {
     const { source, snapshots, logger } = this.#options
+    this.isResumed = false
+    this.#noteLoss()
     this.#pipeline = undefined
     this.#height = undefined
     this.summaries = new Summaries(this.#options.namedMatches)
     this.replayed = new ReplayedAlerts()
     const stored = await snapshots?.load(source)
+    this.isResumed = true
     this.#savedAtMs = performance.now()
     if (stored === undefined) return undefined
     try {
@@ -84,12 +98,42 @@ export class ChainAnalysis {
     this.#height = height
     if (batch.replacesAbove !== undefined) this.#revertTo(batch.replacesAbove)
     this.#pipeline.useModels(models)
+    if (batch.subjects.length > 0) this.revision++
     return batch.subjects.length === 0 ? [] : this.#pipeline.analyze(batch.subjects)
   }
 
   /** Returns the alert about the block of the batch that was just analysed. */
   analyzeBlock({ blockSubject }: SourcedBatch): ReturnType<Pipeline['analyzeBlock']> | undefined {
     return blockSubject && this.#pipeline?.analyzeBlock(blockSubject)
+  }
+
+  /** The pipeline with the history; `undefined` while that is empty. */
+  get pipeline(): Pipeline | undefined {
+    return this.#pipeline
+  }
+
+  /** The chain of the source, which may have no ID; `undefined` as long as it is unknown. */
+  get chain(): { readonly id: number | undefined } | undefined {
+    const identity = this.#options.identity?.()
+    const seen = this.#pipeline?.counted.chain
+    return identity === undefined ? seen : { id: identity.chainId ?? seen?.id }
+  }
+
+  /** Adds a row of a file like {@link Pipeline.seed}. */
+  seed(transaction: Transaction, isAttack: boolean): boolean {
+    this.#pipeline ??= this.#create([])
+    this.revision++
+    return this.#pipeline.seed(transaction, isAttack)
+  }
+
+  /** Returns whether the history contains all of the file with this digest. */
+  hasFile(digest: string): boolean {
+    return this.#pipeline?.counted.hasFile(digest) ?? false
+  }
+
+  addFile(digest: string): void {
+    this.#pipeline ??= this.#create([])
+    this.#pipeline.counted.addFile(digest)
   }
 
   get forecasts(): readonly Forecast[] {
@@ -104,6 +148,7 @@ export class ChainAnalysis {
   /** Stores a snapshot of the history together with its position in the source. */
   async save(position: SourcePosition): Promise<void> {
     const { source, kind, snapshots } = this.#options
+    if (kind === 'blocks') this.#dueAtMs = performance.now() + fileIntervalMs
     if (snapshots === undefined || this.#pipeline === undefined) return
     const startedMs = performance.now()
     const header = JSON.stringify({ ...position, summaries: this.summaries.stored, replayed: this.replayed.stored })
@@ -116,7 +161,13 @@ export class ChainAnalysis {
     this.#dueAtMs = endedMs + (kind === 'node' ? nodeIntervalMs : pauseMs)
   }
 
+  #noteLoss(): void {
+    this.generation++
+    this.revision++
+  }
+
   #forgetChain(): void {
+    this.#noteLoss()
     const { source, logger } = this.#options
     logger?.info({ source }, 'the source serves a new chain; starting with an empty history')
     this.summaries.revertTo(-1)
@@ -126,6 +177,7 @@ export class ChainAnalysis {
 
   #revertTo(height: number): void {
     const { source, logger } = this.#options
+    this.#noteLoss()
     this.summaries.revertTo(height)
     try {
       this.#pipeline?.revertTo(BigInt(height))

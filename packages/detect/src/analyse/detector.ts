@@ -5,6 +5,7 @@ import type { Logger } from '@windlass/service/logger'
 import type { ActiveModel } from '../models/active-model.ts'
 import type { Model } from '../models/model.ts'
 import type { Trainer } from '../models/trainer.ts'
+import { BlockFiles } from '../read/sources/block-files.ts'
 import {
   type BlockSource,
   batchesOf,
@@ -21,6 +22,8 @@ import { interimModel, SharedBlocks } from './first-training.ts'
 import type { ChainReadings } from './monitors/chain-readings.ts'
 import type { MonitorSight } from './monitors/monitor-sight.ts'
 import { summaryCheckMs } from './monitors/summaries.ts'
+import type { KnownHistory } from './record-verdict.ts'
+import { Seeder } from './seeding/seeder.ts'
 
 /** Restoring a history and reaching a node may take this long without counting as blindness. */
 const toleratedStartMs = 5_000
@@ -60,6 +63,7 @@ export class Detector {
   readonly model: ActiveModel
   readonly sight: MonitorSight | undefined
   readonly scorer: BatchScorer
+  readonly seeder: Seeder
   readonly #options: DetectorOptions
   readonly #failures = new Map<Source, SourceFailure>()
   readonly #finished = new Set<Source>()
@@ -75,6 +79,30 @@ export class Detector {
     this.model = options.model
     this.sight = options.sight
     this.scorer = options.scorer
+    const { sources, logger } = options
+    this.seeder = new Seeder({ sources, readSources: this.sources, analyses: this.#analyses, logger })
+  }
+
+  /** The histories of the user's data that this process keeps up to date. */
+  get histories(): KnownHistory[] {
+    const histories: KnownHistory[] = []
+    for (const [source, { pipeline, chain, revision }] of this.#analyses) {
+      if (pipeline === undefined || (source instanceof BlockFiles && source.isBundled)) continue
+      // The topic has moved to another consumer.
+      if (source.kind === 'kafka' && source.state.partitions?.length === 0) continue
+      const kind = source.kind === 'blocks' ? 'file' : 'live'
+      const isIncomplete = kind === 'file' ? !this.#finished.has(source) : this.seeder.isSeeding
+      const chainId = chain?.id
+      histories.push({
+        kind,
+        source: source.name,
+        chainId,
+        pipeline,
+        isIncomplete,
+        revision: `${revision} ${isIncomplete} ${chainId}`,
+      })
+    }
+    return histories
   }
 
   /** Whether topics are only scored. */
@@ -151,6 +179,7 @@ export class Detector {
     const readFiles = async () => {
       await training
       for (const source of this.sources) if (source.kind === 'blocks') await this.#read(source, blocksOf, signal)
+      await this.seeder.keepSeeded(signal)
     }
     const follow = async (source: Source) => {
       if (this.sight === undefined) await training
@@ -173,7 +202,8 @@ export class Detector {
     const resume = () => retryUntilDone({ action: () => analysis.resume(), onFailure, signal })
     if (source.kind === 'kafka') return this.#scoreAll(source, analysis, source.batches({ signal, resume }), signal)
     if (source.kind === 'node') await resume()
-    const scored = this.#scoreAll(source, analysis, batchesOf(await blocksOf(source)), signal)
+    const blocks = this.seeder.alongside(source, await blocksOf(source), signal)
+    const scored = this.#scoreAll(source, analysis, batchesOf(blocks), signal)
     if (source.gapFiller === undefined) return scored
     const ofGaps = this.#options.createGapAnalysis(source)
     await retryUntilDone({ action: () => ofGaps.resume(), onFailure, signal })
@@ -213,10 +243,10 @@ export class Detector {
         const { subjects, block, dropped } = batch
         const chainId = subjects.find(({ transaction }) => transaction.chainId !== undefined)?.transaction.chainId
         if (subjects.length > 0) this.#chainIds.set(source.name, chainId ?? this.#chainIds.get(source.name))
-        await this.scorer.score({ source, analysis, batch, signal, models: await this.#models() })
+        const described = await this.scorer.score({ source, analysis, batch, signal, models: await this.#models() })
         // A file that is in memory must not keep live sources and the API waiting.
         if (source.kind === 'blocks') await nextTurn()
-        if (workOf(source) !== 'scoring' || this.areRulesOff) trainer.observe(subjects)
+        if (workOf(source) !== 'scoring' || this.areRulesOff) trainer.observe(described)
         const facts = { source: source.name, height: block?.height, transactions: subjects.length }
         logger.debug(facts, 'batch scored')
         if (dropped.length > 0) logger.info({ ...facts, dropped: dropped.length }, 'the chain was reorganised')

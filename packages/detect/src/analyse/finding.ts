@@ -1,9 +1,11 @@
-import { contributionWords, explain } from '../models/explain.ts'
+import { contributionWords, explain, habitWords, isScoreOfHabit } from '../models/explain.ts'
 import type { Model, Scored } from '../models/model.ts'
+import { unusualScore } from '../models/payment-score.ts'
+import type { Payment } from '../read/features/payment.ts'
 import { isSystemType } from '../read/transactions/system-transactions.ts'
 import type { Evidence } from './detectors/detector.ts'
 import { detectors } from './detectors/detectors.ts'
-import { isSameAddress } from './history/address.ts'
+import { isSameAddress, parseAddress, shortAddress } from './history/address.ts'
 import type { ChainEvent } from './history/chain-event.ts'
 import type { History } from './history/history.ts'
 import type { Movement } from './history/movement.ts'
@@ -13,7 +15,7 @@ import type { RankSketch } from './rank-sketch.ts'
 export interface Finding extends Evidence {
   readonly detector: string
   readonly attackKind: number | undefined
-  /** Whether the sender only repeats a call, which may be rare on the chain but is nothing new. */
+  /** Whether the sender only repeats a call or pays as usual, which may be rare on the chain but is nothing new. */
   readonly isHabit?: boolean
   /** Set for a payment of a confirmed attacker, which only repeats other such payments. */
   readonly isRepeat?: boolean
@@ -55,7 +57,11 @@ export interface ScoredByModel extends Scored {
 export function modelFinding(
   { sender, target, selector, subject }: ChainEvent,
   history: History,
-  { scored, row }: { readonly scored: readonly ScoredByModel[]; readonly row: number },
+  {
+    scored,
+    row,
+    payment,
+  }: { readonly scored: readonly ScoredByModel[]; readonly row: number; readonly payment: Payment | undefined },
 ): Finding {
   let lowestTail = Number.POSITIVE_INFINITY
   let best = scored[0] as ScoredByModel
@@ -69,8 +75,10 @@ export function modelFinding(
     best = scored[index] as ScoredByModel
   }
   const { model, rows } = best
+  const score = best.scores[row] as number
+  const ofHabit = isScoreOfHabit(model, score, payment) ? payment : undefined
   // The model learned from labels what an attack is.
-  const isLearned = model.kind === 'boosted-trees' && (best.scores[row] as number) > 0.5
+  const isLearned = model.kind === 'boosted-trees' && score > 0.5
   const isCall = target !== undefined && selector !== '0x' && subject.transaction.valueWei === 0n
   return {
     detector: model.id,
@@ -79,9 +87,13 @@ export function modelFinding(
     attackKind: isLearned ? modelKind : undefined,
     isHabit:
       isSystemType(subject.transaction.type) ||
-      (!isLearned && isCall && history.relationOf(sender, target) !== undefined),
+      (ofHabit ? score < unusualScore : !isLearned && isCall && history.relationOf(sender, target) !== undefined),
     roles: selector === '0x' ? { payer: sender, recipient: target } : { caller: sender, recipient: target },
     explain() {
+      if (ofHabit) {
+        const [payer, recipient] = [ofHabit.payer, ofHabit.recipient].map((one) => shortAddress(parseAddress(one)))
+        return `${payer} paid ${recipient}: ${habitWords(ofHabit.habit)}.`
+      }
       const reason = contributionWords(explain({ model, rows, row }))
       return `One in ${Math.round(1 / lowestTail)} transactions is as unusual, mostly because of ${reason}.`
     },

@@ -3,11 +3,16 @@ import { type Model, scoreTransactions } from '../models/model.ts'
 import type { BlockSubject, FeatureSubject } from '../read/features/feature-subject.ts'
 import { typedShare } from '../read/features/typed-payment.ts'
 import { isBookkeeping } from '../read/transactions/system-transactions.ts'
+import type { Transaction } from '../read/transactions/transaction.ts'
 import type { Label } from '../store/label.ts'
 import { State } from '../store/state.ts'
 import type { Outcome } from './alert.ts'
 import { ChainForecast } from './chain-forecast.ts'
-import { forecastKind, modelFinding, type ScoredByModel } from './finding.ts'
+import { isLarge } from './detectors/detector.ts'
+import { type Finding, forecastKind, modelFinding, type ScoredByModel } from './finding.ts'
+import { Habits } from './habits/habits.ts'
+import { withPayment } from './habits/payments.ts'
+import { unusualPayment } from './habits/unusual-payment.ts'
 import { isService } from './history/account.ts'
 import { type Assets, type AssetsOfChain, assetsByChain, type Token } from './history/assets.ts'
 import { type ChainEvent, chainEventOf } from './history/chain-event.ts'
@@ -20,8 +25,11 @@ import type { Watch } from './monitors/watches.ts'
 import { type NamedAddress, OwnAddresses } from './own-addresses.ts'
 import { RankSketch } from './rank-sketch.ts'
 import { Rules } from './rules.ts'
+import { CountedTransactions } from './seeding/counted-transactions.ts'
 
 export interface Analysis extends Outcome {
+  /** The transaction with its payment, as the models saw it. */
+  readonly subject: FeatureSubject
   /**
    * Share of recent transactions that were less suspicious, from 0 to 1. A first payment that a person entered manually
    * has a higher score, because victims of fraud make such payments; they are too frequent to raise alerts.
@@ -31,6 +39,19 @@ export interface Analysis extends Outcome {
   readonly modelScore: number
   /** The address that gained, if that is not the recipient of the transaction. A label names this address as the attacker. */
   readonly beneficiary?: string | undefined
+}
+
+/** What a pipeline would make of a transaction. */
+export interface Preview extends Pick<Analysis, 'subject' | 'alert'> {
+  readonly matches: readonly Match[]
+}
+
+/** A new transaction that the models have yet to score. */
+interface Described {
+  readonly event: ChainEvent
+  readonly subject: FeatureSubject
+  /** Whether a file has already added it to the history. */
+  readonly isSeeded: boolean
 }
 
 export interface PipelineOptions {
@@ -60,6 +81,11 @@ const defaultAccounts = 131_072
 
 const maxModels = 4
 
+/** These rules find a wrong recipient, whom no amount should be paid. */
+export const aboutRecipient: ReadonlySet<string> = new Set(['poisoned-payment', 'known-attacker'])
+/** A preview has no budget that holds back weak evidence about strangers, so that needs this suspicion. */
+const minPreviewSuspicion = 4
+
 const noAlert: Outcome & { readonly tail: number } = { alert: undefined, tail: 1 }
 
 /** Suspicion that the score assigns to a first payment that was certainly entered manually, on a log10 scale. */
@@ -73,7 +99,10 @@ const maxScoredSuspicion = 20
  * It is synchronous and reads no clock.
  */
 export class Pipeline {
+  readonly counted: CountedTransactions
   readonly #state: State
+  readonly #own: OwnAddresses
+  readonly #habits: Habits
   readonly #history: History
   readonly #rules: Rules
   readonly #forecast: ChainForecast
@@ -103,6 +132,9 @@ export class Pipeline {
     this.#history = new History(state, accounts, 2 * active)
     const own = new OwnAddresses(options.ownAddresses, options.watches)
     this.#rules = new Rules({ state, history: this.#history, records: active, alertsPerDay, own, assets: this.#assets })
+    this.#own = own
+    this.#habits = new Habits(state, active)
+    this.counted = new CountedTransactions(state)
     this.#forecast = new ChainForecast({ state, alertsPerDay })
     this.#ranks = Array.from({ length: maxModels }, (_, index) => new RankSketch(state, `model-ranks-${index}`, 1))
     this.#seen = new SeenTransactions({ state, isRulesOnly: options.isRulesOnly })
@@ -126,43 +158,104 @@ export class Pipeline {
    */
   analyze(subjects: readonly FeatureSubject[]): (Analysis | undefined)[] {
     if (this.#models.length === 0) throw new TypeError('the pipeline has no model')
-    if (this.#labels !== undefined) this.#rules.lessons = Lessons.from(this.#labels())
-    const scored: ScoredByModel[] = this.#models.map((model, index) => ({
-      model,
-      ranks: this.#ranks[index] as RankSketch,
-      ...scoreTransactions(model, subjects),
-    }))
-    return subjects.map((subject, row) => {
-      const event = this.#eventOf(subject)
-      this.#state.enter(event.block)
-      if (!this.#seen.add(subject.transaction)) return undefined
-      const unusual = this.#forecast.add(event)
-      const deviation = unusual && { ...unusual, attackKind: forecastKind + unusual.kind }
-      const attack = isBookkeeping(subject.transaction) ? undefined : this.#rules.find(event)
-      const typed = this.#isFirstPayment(event) ? typedShare(subject.transaction) : 0
-      const modelScore = scored[0]?.scores[row] as number
-      const finding = attack ?? deviation ?? modelFinding(event, this.#history, { scored, row })
+    this.#readLabels()
+    const analyses: (Analysis | undefined)[] = []
+    // Changes are undone by block, so the habits must not run ahead into the next one.
+    for (const run of runsOfBlocks(subjects)) {
+      const described = run.map((subject) => this.#describe(subject))
+      const fresh = described.filter((one) => one !== undefined).map(({ subject }) => subject)
+      const scored: ScoredByModel[] = this.#models.map((model, index) => ({
+        model,
+        ranks: this.#ranks[index] as RankSketch,
+        ...scoreTransactions(model, fresh),
+      }))
+      let row = 0
+      for (const one of described) analyses.push(one && this.#judge(one, scored, row++))
+    }
+    return analyses
+  }
+
+  #describe(read: FeatureSubject): Described | undefined {
+    const event = this.#eventOf(read)
+    this.#state.enter(event.block)
+    if (!this.#seen.add(read.transaction)) return undefined
+    const isSeeded = !this.counted.addLive(read.transaction)
+    const teachesNothing = isSeeded || this.#rules.lessons.isAttack(read.transaction.hash)
+    const subject = teachesNothing ? this.#state.tentatively(() => this.#addPayments(event)) : this.#addPayments(event)
+    return { event, subject, isSeeded }
+  }
+
+  #judge({ event, subject, isSeeded }: Described, scored: readonly ScoredByModel[], row: number): Analysis {
+    const { transaction, payment } = subject
+    this.#useAssetsOf(transaction)
+    const { surroundings } = this.#rules
+    const { model, scores } = scored[0] as ScoredByModel
+    const unusual = this.#forecast.add(event)
+    const deviation = unusual && { ...unusual, attackKind: forecastKind + unusual.kind }
+    const attack = isBookkeeping(transaction)
+      ? undefined
+      : this.#rules.find(event, unusualPayment({ model, payment }, event, surroundings))
+    const typed = this.#isFirstPayment(event) ? typedShare(transaction) : 0
+    const modelScore = scores[row] as number
+    const finding = attack ?? deviation ?? modelFinding(event, this.#history, { scored, row, payment })
+    const matches = this.#monitors?.inspect(event, surroundings) ?? []
+    if (!isSeeded) this.#rules.learn(event, attack)
+    const outcome = this.#hasOnlyMonitors ? noAlert : this.#rules.decide(finding, event)
+    const { alert, withheld, assumedNew, folded } =
+      matches.length === 0 ? outcome : withMatches(outcome, matches, this.#assets)
+    const rank = 1 - this.#scoreRanks.add(Math.max(finding.suspicion, suspicionOfTypedPayment * typed))
+    const score = alert === undefined ? rank : Math.max(rank, 1 - outcome.tail)
+    return { subject, score, alert, modelScore, withheld, assumedNew, folded, beneficiary: beneficiaryOf(event) }
+  }
+
+  /** Adds a past transaction to the history, and raises no alert. Returns `false` if the history has it already. */
+  seed(transaction: Transaction, isMarkedAsAttack: boolean): boolean {
+    if (!this.counted.addSeeded(transaction)) return false
+    this.#readLabels()
+    const event = this.#eventOf({ transaction })
+    const isAttack = isMarkedAsAttack || this.#rules.lessons.isAttack(transaction.hash)
+    if (!isAttack) this.#addPayments(event)
+    // A past payment to a look-alike must not make it trusted.
+    const found = this.#state.tentatively(() => this.#rules.find(event))
+    this.#rules.learn(event, found && aboutRecipient.has(found.detector) ? found : undefined, isAttack)
+    return true
+  }
+
+  /** Judges a transaction as if it came next, and leaves no trace of it. Neither the budget nor an earlier alert hides a finding. */
+  preview(read: FeatureSubject): Preview {
+    this.#readLabels()
+    const event = this.#eventOf(read)
+    return this.#state.tentatively(() => {
+      const subject = this.#addPayments(event)
+      const attack = isBookkeeping(read.transaction) ? undefined : this.#rules.find(event)
       const matches = this.#monitors?.inspect(event, this.#rules.surroundings) ?? []
-      this.#rules.learn(event, attack)
-      const outcome = this.#hasOnlyMonitors ? noAlert : this.#rules.decide(finding, event)
-      const { alert, withheld, assumedNew, folded } =
-        matches.length === 0 ? outcome : withMatches(outcome, matches, this.#assets)
-      const rank = 1 - this.#scoreRanks.add(Math.max(finding.suspicion, suspicionOfTypedPayment * typed))
-      const score = alert === undefined ? rank : Math.max(rank, 1 - outcome.tail)
-      return { score, alert, modelScore, withheld, assumedNew, folded, beneficiary: beneficiaryOf(event) }
+      const isShown = attack !== undefined && this.#isWorthShowing(attack) && !this.#rules.isDismissed(attack, event)
+      return { subject, alert: isShown ? this.#rules.alertOf(attack, event) : undefined, matches }
     })
   }
 
-  /** Applies the rules and monitors to a transaction, and leaves no trace of it. The pipeline must have analysed no block. */
-  preview(subject: FeatureSubject): Pick<Outcome, 'alert'> & { readonly matches: readonly Match[] } {
-    const event = this.#eventOf(subject)
-    try {
-      const attack = isBookkeeping(subject.transaction) ? undefined : this.#rules.find(event)
-      const matches = this.#monitors?.inspect(event, this.#rules.surroundings) ?? []
-      return { alert: attack && this.#rules.decide(attack, event).alert, matches }
-    } finally {
-      this.#state.discardChanges()
-    }
+  #isWorthShowing(finding: Finding): boolean {
+    if (aboutRecipient.has(finding.detector) || finding.losses?.some(({ from }) => this.#own.has(from))) return true
+    // A hot wallet shows harmless patterns all day, such as payments to many new addresses.
+    if (!finding.harm && this.#own.has(finding.actor)) return false
+    return isLarge(finding) || finding.suspicion >= minPreviewSuspicion
+  }
+
+  /** Returns the part of the history that is about own and monitored addresses, for {@link restore}. */
+  extractProfiles(): ReturnType<State['extract']> {
+    return this.#state.extract((head, tail) => this.#own.has({ head, tail }))
+  }
+
+  #addPayments(event: ChainEvent): FeatureSubject {
+    return withPayment(event, this.#assets, {
+      habits: this.#habits,
+      ownAddresses: this.#own,
+      lessons: this.#rules.lessons,
+    })
+  }
+
+  #readLabels(): void {
+    if (this.#labels !== undefined) this.#rules.lessons = Lessons.from(this.#labels())
   }
 
   /** Returns the alert of monitors about a block as a whole. Must follow the analysis of its transactions. */
@@ -178,9 +271,13 @@ export class Pipeline {
 
   /** Makes a transaction the current one, and returns its effects. */
   #eventOf(subject: FeatureSubject): ChainEvent {
-    this.#assets = this.#assetsOf(subject.transaction.chainId)
-    this.#rules.useAssets(this.#assets)
+    this.#useAssetsOf(subject.transaction)
     return chainEventOf(subject, this.#assets, this.#multiSends)
+  }
+
+  #useAssetsOf({ chainId }: Transaction): void {
+    this.#assets = this.#assetsOf(chainId)
+    this.#rules.useAssets(this.#assets)
   }
 
   /** Returns whether this is the first payment of the sender to this address, which is not a service. */
@@ -215,5 +312,14 @@ export class Pipeline {
    */
   restore(snapshot: Uint8Array): void {
     this.#state.restore(snapshot)
+  }
+}
+
+/** Splits transactions wherever their block changes. */
+function* runsOfBlocks(subjects: readonly FeatureSubject[]): Generator<readonly FeatureSubject[]> {
+  for (let start = 0, end = 1; end <= subjects.length; end++) {
+    if (subjects[end]?.transaction.blockNumber === subjects[start]?.transaction.blockNumber) continue
+    yield subjects.slice(start, end)
+    start = end
   }
 }

@@ -1,25 +1,45 @@
 import { isAtLeast } from '@windlass/interfaces/alert-choice'
 import { monitorMatchSchema } from '@windlass/interfaces/monitor-match'
 import { z } from 'zod'
-import { type ModelPrediction, modelPredictionSchema } from '../models/predict.ts'
-import { subjectOf } from '../read/features/feature-subject.ts'
+import { type Model, scoresPayments } from '../models/model.ts'
+import { paymentScore, unusualScore } from '../models/payment-score.ts'
+import { type ModelPrediction, modelPredictionSchema, predict } from '../models/predict.ts'
+import { type FeatureSubject, subjectOf } from '../read/features/feature-subject.ts'
+import { publicChains } from '../read/transactions/public-chains.ts'
 import type { TransactionJson } from '../read/transactions/transaction-json.ts'
-import type { DetectorSettings } from '../schemas/detector-config.ts'
 import { keyNeedingNode } from '../schemas/monitor-config.ts'
+import type { Label } from '../store/label.ts'
 import { scoredTransactionSchema } from '../store/scored-transaction.ts'
-import { severities } from '../store/severity.ts'
+import { type Severity, severities } from '../store/severity.ts'
+import { lossLevels } from './detectors/detector.ts'
+import { minPayments } from './habits/habits.ts'
+import { isPlainPayment } from './habits/payments.ts'
 import { limitMatches } from './monitors/match-details.ts'
-import type { Watch } from './monitors/watches.ts'
-import { Pipeline } from './pipeline.ts'
+import { aboutRecipient, Pipeline, type PipelineOptions, type Preview } from './pipeline.ts'
 
 const severitySchema = z.enum(severities)
 
 export const predictionSchema = modelPredictionSchema.extend({
+  labelModel: modelPredictionSchema
+    .pick({ model: true, isAnomaly: true, explanation: true })
+    .extend({ score: z.number() })
+    .optional()
+    .describe('The result of the active boosted trees; their anomaly counts as `medium`'),
+  history: z
+    .object({
+      source: z.string(),
+      kind: z.enum(['live', 'file', 'profiles']),
+      knowsPayer: z.boolean().describe("Whether a payment was compared with its payer's habits"),
+    })
+    .nullable()
+    .describe('The history that the verdict is based on; null if there is none'),
   finding: scoredTransactionSchema
     .pick({ detector: true, explanation: true, nextStep: true, addresses: true, amounts: true, own: true })
     .extend({ severity: severitySchema })
     .optional()
-    .describe('What the built-in rules found; from `high` on, it counts for `isAnomaly` and `severity`'),
+    .describe(
+      'What the built-in rules found; from `high` on, or for a look-alike or an attacker, it counts for `isAnomaly` and `severity`',
+    ),
   monitors: z
     .array(
       z.object({
@@ -39,52 +59,138 @@ export const predictionSchema = modelPredictionSchema.extend({
 
 export type Prediction = z.output<typeof predictionSchema>
 
-/** Completes the prediction of a model for a transaction. */
-export type JudgeRecord = (prediction: ModelPrediction, transaction: TransactionJson) => Prediction
+/** A history that predictions can read. */
+export interface KnownHistory {
+  /** `profiles` are the own and monitored addresses of another process's history. */
+  readonly kind: 'live' | 'file' | 'profiles'
+  readonly source: string
+  readonly chainId: number | undefined
+  readonly pipeline: Pipeline
+  /** Changes whenever the history, or any other field, does. */
+  readonly revision: string
+  /** Whether a file is still being added to it. */
+  readonly isIncomplete?: boolean
+  /** The time of profiles that are no longer updated. */
+  readonly staleSinceMs?: number | undefined
+}
+
+export interface RecordJudgeOptions {
+  readonly pipeline: Omit<PipelineOptions, 'models'>
+  readonly modelOnlyPredictions?: boolean | undefined
+  readonly histories?: () => readonly KnownHistory[]
+  /** Returns the active models. */
+  readonly models?: () => readonly Model[]
+}
+
+/** What a history, the rules and the monitors say about a request. */
+interface InspectedRecord extends Preview {
+  readonly request: TransactionJson
+  readonly history: KnownHistory | undefined
+}
 
 const notes = {
   modelOnly: 'Only the model judged. `windlass scan` also applies the rules for thefts and your monitors.',
-  record: 'Judged without history, balances or inner calls, so thefts and outflows can be missed.',
+  noHistory: 'Judged without history, balances or inner calls, so thefts and outflows can be missed.',
+  history: "Judged without a node's balances or inner calls.",
+  profiles: 'This replica knows only the history of own and monitored addresses.',
+  incomplete: 'A file is still being added to the history.',
+  unknownPayer: `The history has fewer than ${minPayments} such payments of the payer, so its habits are unknown.`,
+  earlierModel:
+    'The active model is from an earlier version and ignores habits; `windlass models train` trains a new one.',
   noStatus: 'Without the `status` of its receipt, the transaction is assumed to succeed.',
 }
-/** The history stays empty. */
+/** The size of the history that stays empty. */
 const accounts = 1_024
-const nothingFound: ReturnType<Pipeline['preview']> = { alert: undefined, matches: [] }
-const transferSelector = '0xa9059cbb'
+const ethereumId = 1
 const fieldsOfPayment = ['input', 'nonce'] as const
 const fieldsOfCall = [...fieldsOfPayment, 'logs', 'internalTransfers'] as const
 
-/** Returns a function that adds what a scan of the same record alone would find. No call affects a later one. */
-export function recordJudge(
-  settings: Pick<DetectorSettings, 'alertsPerDay' | 'ownAddresses' | 'assets' | 'modelOnlyPredictions'>,
-  watches: readonly Watch[],
-): JudgeRecord {
-  const { alertsPerDay, ownAddresses, assets: tokens, modelOnlyPredictions } = settings
-  if (modelOnlyPredictions) return (prediction) => ({ ...prediction, note: notes.modelOnly })
-  const pipeline = new Pipeline({ alertsPerDay, ownAddresses, tokens, watches, accounts, models: [] })
-  const skipped = [...new Set(watches.filter(keyNeedingNode).map(({ name }) => name))]
-  const monitored = new Set<string | null>(watches.map(({ address }) => address))
-  return (prediction, transaction) => {
-    const isMonitored = monitored.size > 0 && (monitored.has(transaction.from) || monitored.has(transaction.to))
-    const { alert, matches } =
-      !isMonitored && isPlainTransfer(transaction) ? nothingFound : pipeline.preview(subjectOf(transaction))
-    const isDecisive =
-      alert !== undefined &&
-      isAtLeast(alert.severity, 'high') &&
-      isAtLeast(alert.severity, prediction.severity ?? 'low')
-    const needed = transaction.input === '0x' ? fieldsOfPayment : fieldsOfCall
-    const missingFields: string[] = needed.filter((field) => transaction[field] === undefined)
+/** Judges the transactions of requests by the history of their chain and the labels. It changes neither. */
+export class RecordJudge {
+  readonly #options: RecordJudgeOptions
+  readonly #withoutHistory: Pipeline
+  readonly #skippedMonitors: string[] | undefined
+  #labels: readonly Label[] | undefined
+  #labelChanges = 0
+
+  constructor(options: RecordJudgeOptions) {
+    this.#options = options
+    this.#withoutHistory = new Pipeline({ ...options.pipeline, accounts, models: [] })
+    const skipped = new Set(options.pipeline.watches?.filter(keyNeedingNode).map(({ name }) => name))
+    this.#skippedMonitors = skipped.size > 0 ? [...skipped] : undefined
+  }
+
+  /** A text that changes whenever a verdict may. */
+  get basis(): string {
+    const labels = this.#options.pipeline.labels?.()
+    if (labels !== this.#labels) this.#labelChanges++
+    this.#labels = labels
+    const revisions = this.#options.histories?.().map(({ source, revision }) => `${source} ${revision}`)
+    return `${this.#labelChanges};${this.#labelModel?.id};${revisions}`
+  }
+
+  get #labelModel(): Model | undefined {
+    return this.#options.models?.().find(({ kind }) => kind === 'boosted-trees')
+  }
+
+  /** Reads the history of a request's chain. Of several, the one that knows its payer best counts. */
+  inspect(request: TransactionJson): InspectedRecord {
+    const subject = subjectOf(request)
+    const { chainId } = subject.transaction
+    const ofChain = this.#options.histories?.().filter((history) => mayBeOfChain(history, chainId)) ?? []
+    const live = ofChain.filter(({ kind }) => kind !== 'file')
+    let best: InspectedRecord | undefined
+    for (const history of live.length > 0 ? live : ofChain) {
+      // The chain chooses the prices, which must be those of the history.
+      const onChain =
+        chainId === undefined && history.chainId !== undefined
+          ? subjectOf({ ...request, chainId: history.chainId })
+          : subject
+      const { subject: described, alert, matches } = history.pipeline.preview(onChain)
+      if (best === undefined || paymentsKnown(described) > paymentsKnown(best.subject))
+        best = { subject: described, alert, matches, request, history }
+    }
+    return best ?? { request, history: undefined, ...this.#withoutHistory.preview(subject) }
+  }
+
+  /** Joins the prediction of the forest with all else that is known about a request. */
+  conclude(prediction: ModelPrediction, record: InspectedRecord): Prediction {
+    const { request, subject, alert, matches } = record
+    const knowsPayer = subject.payment?.habit !== undefined
+    const history = record.history ? { source: record.history.source, kind: record.history.kind, knowsPayer } : null
+    if (this.#options.modelOnlyPredictions) return { ...prediction, history, note: notes.modelOnly }
+    const model = this.#labelModel
+    const [learned] = model ? predict({ model, subjects: [subject] }) : []
+    const found = [
+      severityOfScore(prediction.severity, subject),
+      learned?.isAnomaly ? 'medium' : null,
+      alert !== undefined && (isAtLeast(alert.severity, 'high') || aboutRecipient.has(alert.detector))
+        ? alert.severity
+        : null,
+    ]
+    const severity = severities.findLast((one) => found.includes(one)) ?? null
+    const needed = request.input === '0x' ? fieldsOfPayment : fieldsOfCall
+    const missingFields: string[] = needed.filter((field) => request[field] === undefined)
     // A reverted transaction has no logs.
-    const mayHaveFailed = (transaction.status ?? '') === '' && !transaction.logs?.length
+    const mayHaveFailed = (request.status ?? '') === '' && !request.logs?.length
     if (mayHaveFailed) missingFields.push('status')
+    const limits = this.#limitsOf(record)
     return {
       hash: prediction.hash,
       score: prediction.score,
-      isAnomaly: prediction.isAnomaly || isDecisive,
-      severity: isDecisive ? alert.severity : prediction.severity,
+      isAnomaly: severity !== null,
+      severity,
       model: prediction.model,
+      explanation: prediction.explanation,
       contributions: prediction.contributions,
       unknownFeatures: prediction.unknownFeatures,
+      labelModel: learned && {
+        model: learned.model,
+        score: learned.score,
+        isAnomaly: learned.isAnomaly,
+        explanation: learned.explanation,
+      },
+      history,
       finding: alert,
       monitors: matches.map(({ monitor: name, severity, text, details }) => ({
         name,
@@ -94,16 +200,45 @@ export function recordJudge(
           : `${text}.`,
         ...limitMatches(details),
       })),
-      skippedMonitors: skipped.length > 0 ? skipped : undefined,
+      skippedMonitors: this.#skippedMonitors,
       missingFields,
-      note: mayHaveFailed ? `${notes.record} ${notes.noStatus}` : notes.record,
+      note: mayHaveFailed ? `${limits} ${notes.noStatus}` : limits,
     }
+  }
+
+  #limitsOf({ history, subject: { payment } }: InspectedRecord): string {
+    if (history === undefined) return notes.noHistory
+    const { kind, isIncomplete, staleSinceMs } = history
+    const limits = [
+      notes.history,
+      kind === 'profiles' && notes.profiles,
+      staleSinceMs && `No consumer has updated it since ${new Date(staleSinceMs).toISOString()}.`,
+      isIncomplete && notes.incomplete,
+      payment && !payment.habit && notes.unknownPayer,
+      payment?.habit && this.#options.models?.().some(scoresPayments) === false && notes.earlierModel,
+    ]
+    return limits.filter(Boolean).join(' ')
   }
 }
 
-/** Returns whether the sender only pays with its own coins or tokens. No rule suspects that without a history. */
-export function isPlainTransfer({ from, to, input = '0x', logs = [], internalTransfers }: TransactionJson): boolean {
-  if (to === null || internalTransfers?.length || logs.length > 1) return false
-  if (input !== '0x' && !input.startsWith(transferSelector)) return false
-  return logs.every(({ address, topics }) => address === to && topics[1]?.endsWith(from.slice(2)))
+/** A source that names no chain is priced as Ethereum, as is a private chain. */
+function mayBeOfChain(history: KnownHistory, chainId: number | undefined): boolean {
+  if (chainId === undefined) return true
+  return history.chainId === undefined
+    ? chainId === ethereumId || !publicChains.has(chainId)
+    : history.chainId === chainId
+}
+
+function paymentsKnown({ payment }: FeatureSubject): number {
+  return payment?.habit?.payments ?? 0
+}
+
+/** Limits the severity of a score to `medium` for a plain payment of a small or usual amount. */
+function severityOfScore(severity: Severity | null, { transaction, payment }: FeatureSubject): Severity | null {
+  if (severity === null || !isAtLeast(severity, 'high') || !isPlainPayment(transaction)) return severity
+  if (payment === undefined) return 'medium'
+  const { usd, habit } = payment
+  // Without a price, only the habits of its payer can show that an amount is large.
+  const isSmall = usd === undefined ? habit === undefined : usd < lossLevels.large
+  return isSmall || (habit !== undefined && paymentScore(payment) < unusualScore) ? 'medium' : severity
 }

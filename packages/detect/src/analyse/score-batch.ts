@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto'
 import { explain } from '../models/explain.ts'
 import { type Model, scoreTransactions } from '../models/model.ts'
 import { encodeRows, knownFeatures } from '../read/features/encode-rows.ts'
+import type { FeatureSubject } from '../read/features/feature-subject.ts'
 import type { BlockSource, Source, SourcedBatch, TopicWork } from '../read/sources/source.ts'
 import { chainText, publicChains } from '../read/transactions/public-chains.ts'
 import type { Transaction } from '../read/transactions/transaction.ts'
@@ -9,6 +10,7 @@ import type { Anomaly, ScoredTransaction } from '../store/scored-transaction.ts'
 import { severityOf } from '../store/severity.ts'
 import type { Withheld } from './alert.ts'
 import type { ChainAnalysis } from './chain-analysis.ts'
+import { withPayment } from './habits/payments.ts'
 import { type AssetsOfChain, assetsByChain } from './history/assets.ts'
 import { chainEventOf } from './history/chain-event.ts'
 import { beneficiaryOf } from './lessons.ts'
@@ -38,6 +40,8 @@ export interface BatchToScore {
 }
 
 interface ScoredBatch {
+  /** The transactions that were not delivered before, with their payments. */
+  readonly subjects: readonly FeatureSubject[]
   /** The transactions, followed by the alert about their block if there is one. */
   readonly scored: readonly ScoredTransaction[]
   /** The matches that raised no alert, by the hash of their transaction. */
@@ -58,17 +62,19 @@ export async function scoreBatch(
   const [model] = models
   if (model === undefined) throw new TypeError('cannot score transactions without a model')
   const { anomalyThreshold = Number.POSITIVE_INFINITY, addsFeatures, raisesAlerts, explorer, now } = settings
-  const { subjects, block } = batch
-  const analyses = batch.isScoreOnly ? modelScores(model, batch, settings) : analysis.analyze(batch, models)
+  const { block } = batch
+  // A transaction without an analysis was delivered twice.
+  const analyses = batch.isScoreOnly
+    ? modelScores(model, batch, settings)
+    : analysis.analyze(batch, models).filter((one) => one !== undefined)
+  const subjects = analyses.map(({ subject }) => subject)
   const isRulesOnly = source.work === 'rules'
   const common = { source: source.name, model: model.id, scoredAtMs: now() }
   const scored: ScoredTransaction[] = []
   const folded: Anomaly[] = []
   const withheld = new Map<string, Withheld>()
   for (const [row, subject] of subjects.entries()) {
-    let analysed = analyses[row]
-    // The transaction was delivered twice.
-    if (analysed === undefined) continue
+    let analysed = analyses[row] as Analysis
     if (analysed.assumedNew !== undefined && block !== undefined)
       analysed = withSentCount(analysed, await source.sentBy?.(analysed.assumedNew.address, block.height, signal))
     const { score: rank, modelScore, beneficiary } = analysed
@@ -100,7 +106,7 @@ export async function scoreBatch(
       ...alert,
       ...placeOf(transaction, explorer),
       isLive: (alert?.monitors !== undefined && source.kind !== 'blocks') || undefined,
-      contributions: outcome?.folded ? [] : explain({ model, rows: encodeRows(subjects, model.features), row }),
+      contributions: outcome?.folded ? [] : explain({ model, rows: encodeRows([subject], model.features), row: 0 }),
     }
     if (outcome?.folded === undefined) scored.push(anomaly)
     else if (!isRulesOnly) scored.push(result)
@@ -130,9 +136,9 @@ export async function scoreBatch(
     }
     recoveries.push(...ofBlock.recoveries.map((recovery) => noticeOf(recovery, about)))
   }
-  const atSeconds = block?.atSeconds ?? Number(subjects.at(-1)?.transaction.timestampSeconds ?? 0)
+  const atSeconds = block?.atSeconds ?? Number(batch.subjects.at(-1)?.transaction.timestampSeconds ?? 0)
   const summaries = analysis.summaries.takeDue(batch.isLast ? Number.POSITIVE_INFINITY : atSeconds, now())
-  return { scored, withheld, folded, summaries, recoveries }
+  return { subjects, scored, withheld, folded, summaries, recoveries }
 }
 
 /** Turns a recovery into an entry of the list of alerts. It needs a hash of its own, because its block may have an alert too. */
@@ -154,17 +160,24 @@ function noticeOf(
   }
 }
 
-/** Scores transactions with the model alone, which needs neither their order nor a history. */
+/** Scores transactions with the model alone, which then knows their amounts but no habits. */
 function modelScores(
   model: Model,
   { subjects }: SourcedBatch,
   { assetsOf = assetsByChain(undefined) }: ScoreSettings,
 ): Analysis[] {
-  const { scores } = scoreTransactions(model, subjects)
-  return subjects.map((subject, row) => {
+  const described = subjects.map((subject) => {
+    const assets = assetsOf(subject.transaction.chainId)
+    const event = chainEventOf(subject, assets)
+    return { subject: withPayment(event, assets), beneficiary: beneficiaryOf(event) }
+  })
+  const { scores } = scoreTransactions(
+    model,
+    described.map(({ subject }) => subject),
+  )
+  return described.map(({ subject, beneficiary }, row) => {
     const score = scores[row] as number
-    const beneficiary = beneficiaryOf(chainEventOf(subject, assetsOf(subject.transaction.chainId)))
-    return { score, modelScore: score, alert: undefined, beneficiary }
+    return { subject, score, modelScore: score, alert: undefined, beneficiary }
   })
 }
 

@@ -9,7 +9,7 @@ import { digitsOf } from '../read/features/roundness.ts'
 import { pickRows, type Rows } from '../read/features/tree-table.ts'
 import { readRecords } from '../read/sources/exports/read-records.ts'
 import { allAtOnce } from '../read/waiting/in-turns.ts'
-import { budgetShare, figuresOf, type LabelledReport } from './evaluate-labelled.ts'
+import { budgetShare, figuresOf, type LabelledReport, notDeployableNote } from './evaluate-labelled.ts'
 import { unreadable } from './read-labelled.ts'
 
 const heldOutShare = 0.25
@@ -93,7 +93,11 @@ export async function evaluateAccounts(directory: string, seeds: readonly number
     anomalies: labels.filter(Boolean).length,
     budget,
     methods: [figuresOf('boosted trees, on accounts that were held back', rankings, budget, withinQuarters)],
-    notes: [`mean over ${quarters} quarters; each seed holds back a quarter of the ${accounts.length} accounts`],
+    isDeployable: false,
+    notes: [
+      `mean over ${quarters} quarters; each seed holds back a quarter of the ${accounts.length} accounts`,
+      notDeployableNote,
+    ],
   }
 }
 

@@ -1,9 +1,10 @@
+import { describePayments } from '../analyse/habits/describe-payments.ts'
 import { Pipeline } from '../analyse/pipeline.ts'
 import { averagePrecision, precisionAt, type Ranking, rocAuc } from '../models/metrics.ts'
-import { scoreByModel } from '../models/model.ts'
+import { fillMissing, mediansOf, scoreByModel, scoreByTrees } from '../models/model.ts'
 import { seededRandom } from '../models/random.ts'
 import { labelModelFeatures, trainForest, trainOnLabels } from '../models/train-model.ts'
-import { encodeRows } from '../read/features/encode-rows.ts'
+import { encodeRows, transactionFeatureNames } from '../read/features/encode-rows.ts'
 import type { FeatureSubject } from '../read/features/feature-subject.ts'
 import { type Rows, sliceRows } from '../read/features/tree-table.ts'
 import { allAtOnce } from '../read/waiting/in-turns.ts'
@@ -33,8 +34,13 @@ export interface LabelledReport {
   /** Number of alerts in the budget. */
   readonly budget: number
   readonly methods: readonly LabelledFigures[]
+  /** Whether the models used the features of a running detector. */
+  readonly isDeployable: boolean
   readonly notes: readonly string[]
 }
+
+export const notDeployableNote =
+  'these models cannot be deployed: they use columns of this data, and a detector uses only the features of transactions'
 
 const knownLabels = 0.05
 /** Alert budget as a share of the rows. */
@@ -44,7 +50,11 @@ const { forest: settings } = detectorSettingsSchema.parse({})
 
 /** Trains the models of the detector on the earlier half of the rows and scores the later one. */
 export function evaluateLabelled(data: LabelledRows, seeds: readonly number[], alertsPerDay: number): LabelledReport {
-  const { transactions, features, names } = data
+  const transactions = data.transactions && describePayments(data.transactions)
+  const isDeployable = transactions !== undefined
+  const forestRows = isDeployable ? encodeRows(transactions) : logarithmsOf(data)
+  const { values, features } = isDeployable ? fillMissing(forestRows, mediansOf(forestRows)) : data
+  const names = isDeployable ? transactionFeatureNames : data.names
   const middle = data.labels.length >> 1
   const labels = data.labels.slice(middle)
   const budget = Math.max(1, Math.round(budgetShare * labels.length))
@@ -57,13 +67,13 @@ export function evaluateLabelled(data: LabelledRows, seeds: readonly number[], a
     [1, -1].map((sign) => {
       const scores = Float64Array.from(
         labels,
-        (_, row) => sign * (data.values[(middle + row) * features + column] as number),
+        (_, row) => sign * (values[(middle + row) * features + column] as number),
       )
       return { name: `${sign > 0 ? 'high' : 'low'} ${name} alone`, scores, area: rocAuc({ scores, labels }) }
     }),
   )
   const [best] = single.sort((one, other) => other.area - one.area)
-  const forestRows = transactions === undefined ? logarithmsOf(data) : encodeRows(transactions)
+  const scoreByForest = isDeployable ? scoreByModel : scoreByTrees
   const forestOf = (seed: number) =>
     allAtOnce(trainForest(sliceRows(forestRows, 0, middle), { ...settings, trees: 300, seed }, 0))
   const labelRows = transactions === undefined ? data : encodeRows(transactions, labelModelFeatures)
@@ -80,10 +90,11 @@ export function evaluateLabelled(data: LabelledRows, seeds: readonly number[], a
       .map((analysis) => analysis?.score ?? 0)
   if (best !== undefined) measure(best.name, () => best.scores)
   if (transactions !== undefined) measure('the detector, no labels', detector(transactions))
-  measure('isolation forest, no labels', (seed) => scoreByModel(forestOf(seed), sliceRows(forestRows, middle)))
+  measure('isolation forest, no labels', (seed) => scoreByForest(forestOf(seed), sliceRows(forestRows, middle)))
   measure(`boosted trees, ${100 * knownLabels} % of the labels`, learned(knownLabels))
   measure('boosted trees, all labels', learned(1))
-  return { rows: labels.length, anomalies: labels.filter(Boolean).length, budget, methods, notes: data.notes }
+  const notes = isDeployable ? data.notes : [...data.notes, notDeployableNote]
+  return { rows: labels.length, anomalies: labels.filter(Boolean).length, budget, methods, isDeployable, notes }
 }
 
 /** Computes the figures of a method from its rankings, one for each seed. */

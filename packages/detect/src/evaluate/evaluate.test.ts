@@ -26,6 +26,7 @@ test('ranks a labelled table without leaking columns, and escapes its markup in 
   expect(evaluation.notes).toEqual([
     'not used as features: <b>time</b>',
     'rows with value 0 are left out: only one class has them',
+    expect.stringContaining('cannot be deployed'),
   ])
   const boosted = evaluation.methods.find(({ method }) => method === 'boosted trees, all labels')
   expect(boosted?.rocAuc.least).toBeGreaterThan(0.99)

@@ -2,6 +2,7 @@ import { basename } from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
+import { describePayments } from '../analyse/habits/describe-payments.ts'
 import { Pipeline } from '../analyse/pipeline.ts'
 import { type Model, scoreTransactions } from '../models/model.ts'
 import { trainModel } from '../models/train-model.ts'
@@ -115,7 +116,7 @@ export async function evaluate(options: EvaluateOptions): Promise<Evaluation> {
       events,
     )
   const forest = await measure((analysed) => {
-    const { scores } = scoreTransactions(model, withCounts(analysed))
+    const { scores } = scoreTransactions(model, describePayments(withCounts(analysed)))
     return (row) => (scores[row] as number) >= fixedThreshold
   })
   const detect = (budget: number) => (analysed: readonly FeatureSubject[]) => {
@@ -142,7 +143,7 @@ export async function evaluate(options: EvaluateOptions): Promise<Evaluation> {
 
 /** Trains a forest on the first half of the transactions. */
 function forestOf(all: readonly FeatureSubject[]): Model {
-  const subjects = all.slice(0, all.length >> 1)
+  const subjects = describePayments(all.slice(0, all.length >> 1))
   return { id: 'isolation-forest', ...trainModel({ subjects, settings: forestSettings, trainedAtMs: 0 }) }
 }
 

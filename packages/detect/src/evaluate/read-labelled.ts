@@ -1,30 +1,18 @@
 import { createHash } from 'node:crypto'
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { fillMissing, mediansOf } from '../models/model.ts'
-import type { FeatureSubject } from '../read/features/feature-subject.ts'
+import { type FeatureSubject, subjectsOf } from '../read/features/feature-subject.ts'
 import type { Rows } from '../read/features/tree-table.ts'
+import { BlockFiles } from '../read/sources/block-files.ts'
 import { readRecords } from '../read/sources/exports/read-records.ts'
+import { ExportContext } from '../read/tables/export-context.ts'
+import { isAttackLabel, labelNames } from '../read/tables/label-column.ts'
 import type { TransactionField } from '../read/transactions/known-fields.ts'
 import { plainForm } from '../read/transactions/plain-form.ts'
-
-/** Common names of the label column. */
-const labelNames =
-  /^(class|label|y|target|flag|(is_?)?(fraud|anomaly|attack|phishing|scam|illicit|malicious|suspicious))$/i
 
 /** Words in the names of columns that are never features: they identify rows, or leak the label through their time. */
 const excludedWords =
   /^(unix|block|tx|from|to)*(time|timestamp|date|datetime|block|number|nonce|index|hash|address)$|^(account|age|id|from|to)$/
-
-const trueWords = new Set(
-  '1 1.0 1,0 true yes y t wahr ja vrai oui fraud fraudulent phishing phish scam anomaly attack hack exploit illicit malicious suspicious spam bad'.split(
-    ' ',
-  ),
-)
-const falseWords = new Set(
-  '0 0.0 0,0 -1 false no n f falsch nein faux non normal legitimate legit licit benign ordinary regular clean safe good ok'.split(
-    ' ',
-  ),
-)
 
 /** Numbers as spreadsheets write them, by their decimal sign. Whole numbers without separators have both forms. */
 const numberForms = {
@@ -39,7 +27,7 @@ const clearDate = /^\d{4}[-/.]\d\d?[-/.]\d\d?|^\d\d?[ -][a-z]{3,9}\.?[ -]\d{4}|^
 
 type Cells = Record<string, unknown>
 
-/** Labelled rows in chronological order. */
+/** Labelled rows in chronological order. An export that a detector can read has no columns, only transactions. */
 export interface LabelledRows extends Rows {
   readonly names: readonly string[]
   readonly labels: readonly boolean[]
@@ -88,7 +76,47 @@ export async function readLabelled(
     throw unreadable(header.length > 1 ? `there is no column ${label} among ${header.join(', ')}` : String(error))
   }
   if (labelName === undefined) throw unreadable(`${path} is empty`)
-  return toRows(records, origins, labelName)
+  const exported = await readExport(path, { records, origins, labelName }, signal)
+  if ('labels' in exported) return exported
+  const rows = toRows(records, origins, labelName)
+  return { ...rows, notes: [...exported.notes, ...rows.notes] }
+}
+
+/** Reads a table as a detector does, and labels its transactions by their hashes. If that fails, returns only why. */
+async function readExport(
+  path: string,
+  table: { readonly records: readonly Cells[]; readonly origins: readonly string[]; readonly labelName: string },
+  signal = new AbortController().signal,
+): Promise<LabelledRows | Pick<LabelledRows, 'notes'>> {
+  const { records, origins, labelName } = table
+  const context = new ExportContext({})
+  const first = context.cellsOf(records[0] ?? {})
+  if (!first.has('hash') || !first.has('from')) return { notes: [] }
+  const notes: string[] = []
+  const transactions: FeatureSubject[] = []
+  try {
+    const file = new BlockFiles({ path, name: path, onNote: (note, isIncomplete) => isIncomplete && notes.push(note) })
+    for await (const { block } of file.blocks({ signal }))
+      for (const subject of subjectsOf(block)) transactions.push(subject)
+  } catch (error) {
+    if (!isCodedError(error)) throw error
+    return { notes: [`a detector cannot read this file: ${error.message}`] }
+  }
+  signal.throwIfAborted()
+  const attacks = new Set(
+    records
+      .filter((record, row) => labelOf(record[labelName], origins[row] ?? ''))
+      .map((record) => String(context.cellsOf(record).get('hash')).toLowerCase()),
+  )
+  const labels = transactions.map(({ transaction }) => attacks.has(transaction.hash))
+  refuseFewLabels(labels)
+  notes.push('the models use the features of a running detector, and no other column of the file')
+  return { values: new Float32Array(), features: 0, names: [], labels, transactions, notes }
+}
+
+function refuseFewLabels(labels: readonly boolean[]): void {
+  const anomalies = labels.filter(Boolean).length
+  if (anomalies < 10 || labels.length - anomalies < 10) throw unreadable('there are fewer than ten rows of one class')
 }
 
 function toRows(records: readonly Cells[], origins: readonly string[], labelName: string): LabelledRows {
@@ -97,9 +125,8 @@ function toRows(records: readonly Cells[], origins: readonly string[], labelName
   normaliseNumbers(records, origins, numeric)
   const labels = records.map((record, row) => labelOf(record[labelName], origins[row] ?? ''))
   const names = numeric.filter((name) => !isExcluded(name))
-  const anomalies = labels.filter(Boolean).length
   if (names.length === 0) throw unreadable('there is no column of numbers that could be a feature')
-  if (anomalies < 10 || labels.length - anomalies < 10) throw unreadable('there are fewer than ten rows of one class')
+  refuseFewLabels(labels)
 
   const notes: string[] = []
   const leftOut = columns.filter((name) => !names.includes(name))
@@ -208,9 +235,8 @@ function timeOf(value: unknown): number {
 }
 
 function labelOf(value: unknown, origin: string): boolean {
-  const word = String(value).trim().toLowerCase()
-  if (trueWords.has(word)) return true
-  if (falseWords.has(word)) return false
+  const isAttack = isAttackLabel(value)
+  if (isAttack !== undefined) return isAttack
   throw unreadable(`${origin}: ${JSON.stringify(value)?.slice(0, 40)} is not a label`)
 }
 

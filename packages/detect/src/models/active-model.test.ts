@@ -5,11 +5,13 @@ import { expect, test, vi } from 'vitest'
 import { registryIn } from '../../testing/model-registry.ts'
 import { temporaryDirectory } from '../../testing/temporary-directory.ts'
 import { trainedModel } from '../../testing/trained-model.ts'
+import { describePayments } from '../analyse/habits/describe-payments.ts'
 import { ActiveModel } from './active-model.ts'
 import type { ModelRegistry } from './model-registry.ts'
 
 function activeModelOf(registry: ModelRegistry): ActiveModel {
   return new ActiveModel({
+    describe: describePayments,
     settings: { forest: { trees: 1, sampleSize: 2, seed: 1 }, training: { source: 'first', minTransactions: 2 } },
     registry,
     logger: createLogger({ name: 'test', level: 'error' }),

@@ -1,6 +1,6 @@
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import type { Logger } from '@windlass/service/logger'
-import { subjectsOf } from '../read/features/feature-subject.ts'
+import { type FeatureSubject, subjectsOf } from '../read/features/feature-subject.ts'
 import { rowCount } from '../read/features/tree-table.ts'
 import { BlockFiles, sampleName } from '../read/sources/block-files.ts'
 import { readSampleRows } from '../read/sources/sample-rows.ts'
@@ -18,6 +18,8 @@ const maxTransactions = 50_000
 export interface ActiveModelOptions {
   readonly settings: Pick<DetectorSettings, 'forest' | 'training'>
   readonly registry: ModelRegistry
+  /** Gives the transactions of the first training their payments. */
+  readonly describe: (subjects: readonly FeatureSubject[]) => readonly FeatureSubject[]
   readonly logger: Logger
   readonly now: () => number
 }
@@ -45,6 +47,14 @@ export class ActiveModel {
   /** The active isolation forest; `undefined` until the first one is trained. */
   get current(): Model | undefined {
     return this.#active.get('isolation-forest')
+  }
+
+  /** Returns the active isolation forest, or throws `DETECT_MODEL_NOT_READY`. */
+  ready(): Model {
+    if (this.current !== undefined) return this.current
+    throw new CodedError('DETECT_MODEL_NOT_READY', 'no model is trained yet', {
+      hint: 'Try again when /health/ready passes; it reports the progress of the training.',
+    })
   }
 
   /** All active models, the isolation forest first. */
@@ -116,7 +126,7 @@ export class ActiveModel {
   }
 
   async #trainFirst(source: BlockSource, signal: AbortSignal): Promise<TrainedOn> {
-    const { settings, registry, logger, now } = this.#options
+    const { settings, registry, describe, logger, now } = this.#options
     const { forest, training } = settings
     const progress = { source, transactions: 0 }
     this.#training = progress
@@ -141,7 +151,11 @@ export class ActiveModel {
       )
     const trained = isSampleEnough
       ? await inTurns(trainForest(sample, forest, now()), signal)
-      : trainModel({ subjects: read.flatMap(({ block }) => subjectsOf(block)), settings: forest, trainedAtMs: now() })
+      : trainModel({
+          subjects: describe(read.flatMap(({ block }) => subjectsOf(block))),
+          settings: forest,
+          trainedAtMs: now(),
+        })
     const { id, transactions } = await this.activate((await registry.save(trained)).id)
     this.#training = undefined
     logger.info({ model: id, source: source.name, transactions }, 'model trained')

@@ -17,6 +17,8 @@ export const comparisonSchema = z.object({
   rocAuc: z.number(),
   /** The active model, and its ROC-AUC on the same transactions. */
   active: z.object({ id: z.string(), rocAuc: z.number() }),
+  /** Why it did not take over although it did no worse. A user may still activate it. */
+  heldBack: z.string().optional(),
 })
 export type Comparison = Readonly<z.output<typeof comparisonSchema>>
 

@@ -168,13 +168,8 @@ export class ModelRegistry {
   /** Loads a model that this version can score with, or throws `DETECT_MODEL_FEATURES` or like {@link ModelRegistry.load}. */
   async loadUsable(id: string): Promise<Model> {
     const model = await this.load(id)
-    const unknown = model.features.filter((name) => !allFeatureNames.includes(name))
-    if (unknown.length === 0) return model
-    const what = `${id} was trained on features that this version does not compute: ${unknown.join(', ')}`
-    throw new CodedError('DETECT_MODEL_FEATURES', what, {
-      hint: 'Activate a model that this version trained, or train one.',
-      details: { unknown },
-    })
+    refuseUnknownFeatures(model)
+    return model
   }
 
   #activation(kind: ModelKind): Promise<z.output<typeof activationSchema> | undefined> {
@@ -197,6 +192,17 @@ export class ModelRegistry {
   #writeJson(name: string, value: unknown): Promise<void> {
     return this.#files.write(name, Buffer.from(`${JSON.stringify(value)}\n`))
   }
+}
+
+/** @throws CodedError `DETECT_MODEL_FEATURES` if this version cannot score with a model. */
+export function refuseUnknownFeatures({ id, features }: Model): void {
+  const unknown = features.filter((name) => !allFeatureNames.includes(name))
+  if (unknown.length === 0) return
+  const what = `${id} was trained on features that this version does not compute: ${unknown.join(', ')}`
+  throw new CodedError('DETECT_MODEL_FEATURES', what, {
+    hint: 'Activate a model that this version trained, or train one.',
+    details: { unknown },
+  })
 }
 
 /** The file name for the isolation forest is that of the first release, which had no other kind. */

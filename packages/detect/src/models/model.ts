@@ -1,8 +1,9 @@
 import { encodeRows } from '../read/features/encode-rows.ts'
 import type { FeatureSubject } from '../read/features/feature-subject.ts'
-import { type Rows, sortedColumn } from '../read/features/tree-table.ts'
+import { pickRows, type Rows, rowCount, sortedColumn } from '../read/features/tree-table.ts'
 import { type BoostedTrees, scoreBoosted } from './boosted-trees.ts'
 import { type IsolationForest, scoreRows } from './isolation-forest.ts'
+import { scorePaymentRow } from './payment-score.ts'
 
 interface ModelFacts {
   readonly trainedAtMs: number
@@ -43,8 +44,32 @@ export function scoreTransactions(model: Model, subjects: readonly FeatureSubjec
   return { scores: scoreByModel(model, rows), rows }
 }
 
-/** Returns a score between 0 and 1 for each row; higher is more suspicious. Medians replace unknown values. */
+/** Returns whether a model scores payments by their size and their payer's habits. Forests up to version 0.4.0 do not. */
+export function scoresPayments({ kind, features }: TrainedModel): boolean {
+  return kind === 'isolation-forest' && features.includes('over_largest')
+}
+
+/**
+ * Returns a score between 0 and 1 for each row; higher is more suspicious. A mere payment of a known payer gets the score of
+ * that payment. For any other transaction, the trees may raise it.
+ */
 export function scoreByModel(model: TrainedModel, rows: Rows): Float64Array {
+  if (!scoresPayments(model)) return scoreByTrees(model, rows)
+  const scores = new Float64Array(rowCount(rows))
+  const undecided: number[] = []
+  for (let row = 0; row < scores.length; row++) {
+    const { score, isDecisive } = scorePaymentRow(rows, model.features, row)
+    scores[row] = score
+    if (!isDecisive) undecided.push(row)
+  }
+  if (undecided.length === 0) return scores
+  const ofTrees = scoreByTrees(model, undecided.length === scores.length ? rows : pickRows(rows, undecided))
+  for (const [at, row] of undecided.entries()) scores[row] = Math.max(scores[row] as number, ofTrees[at] as number)
+  return scores
+}
+
+/** Returns the scores of the trained part of a model alone. Medians replace unknown values. */
+export function scoreByTrees(model: TrainedModel, rows: Rows): Float64Array {
   const known = fillMissing(rows, model.medians)
   return model.kind === 'isolation-forest' ? scoreRows(model.forest, known) : scoreBoosted(model.forest, known)
 }

@@ -1,11 +1,11 @@
 import { z } from 'zod'
-import { subjectOf } from '../read/features/feature-subject.ts'
+import type { FeatureSubject } from '../read/features/feature-subject.ts'
 import { hashSchema } from '../read/transactions/hex.ts'
-import type { TransactionJson } from '../read/transactions/transaction-json.ts'
 import { contributionSchema } from '../store/scored-transaction.ts'
 import { severities, severityOf } from '../store/severity.ts'
-import { explain } from './explain.ts'
+import { explain, isScoreOfHabit, reasonOf } from './explain.ts'
 import { type Model, scoreTransactions } from './model.ts'
+import { unusualScore } from './payment-score.ts'
 
 export const modelPredictionSchema = z.object({
   hash: hashSchema,
@@ -14,6 +14,10 @@ export const modelPredictionSchema = z.object({
   /** `null` if the transaction is not an anomaly. */
   severity: z.enum(severities).nullable(),
   model: z.string(),
+  explanation: z
+    .string()
+    .optional()
+    .describe("Why the score is unusual, or how a payment compares with its payer's past"),
   /** The list is empty if the score is below the threshold. */
   contributions: z.array(contributionSchema),
   /** Features without a value in the request; the model used their medians. */
@@ -22,26 +26,37 @@ export const modelPredictionSchema = z.object({
 
 export type ModelPrediction = z.output<typeof modelPredictionSchema>
 
+/** From this score on, boosted trees take a transaction for an attack. */
+const attackScore = 0.5
+
+/** Returns the score from which a model finds a transaction anomalous. The user's setting is on the scale of a forest. */
+export function thresholdOf({ kind }: Model, anomalyThreshold = unusualScore): number {
+  return kind === 'boosted-trees' ? attackScore : anomalyThreshold
+}
+
 /** Returns the model's prediction for each transaction of a request, in order. */
 export function predict(options: {
   readonly model: Model
-  readonly anomalyThreshold: number
-  readonly transactions: readonly TransactionJson[]
+  readonly anomalyThreshold?: number | undefined
+  readonly subjects: readonly FeatureSubject[]
 }): ModelPrediction[] {
-  const { model, anomalyThreshold, transactions } = options
-  const { scores, rows } = scoreTransactions(model, transactions.map(subjectOf))
-  return transactions.map(({ hash }, row) => {
+  const { model, anomalyThreshold, subjects } = options
+  const { scores, rows } = scoreTransactions(model, subjects)
+  return subjects.map(({ transaction: { hash }, payment }, row) => {
     const score = scores[row] as number
-    const isAnomaly = score >= anomalyThreshold
+    const isAnomaly = score >= thresholdOf(model, anomalyThreshold)
     const values = rows.values.subarray(row * rows.features, (row + 1) * rows.features)
+    // Only anomalies get contributions, because these take ten times as long as the score.
+    const contributions = isAnomaly ? explain({ model, rows, row }) : []
+    const isExplained = isAnomaly || isScoreOfHabit(model, score, payment)
     return {
       hash,
       score,
       isAnomaly,
       severity: isAnomaly ? severityOf(score) : null,
       model: model.id,
-      // Explain only anomalies, because an explanation takes ten times as long as the score.
-      contributions: isAnomaly ? explain({ model, rows, row }) : [],
+      explanation: isExplained ? reasonOf({ model, score, payment }, () => contributions) : undefined,
+      contributions,
       unknownFeatures: model.features.filter((_, column) => Number.isNaN(values[column])),
     }
   })

@@ -5,6 +5,7 @@ import { loadActive, registryIn } from '../../testing/model-registry.ts'
 import { scoredJson } from '../../testing/scored-json.ts'
 import { temporaryDirectory } from '../../testing/temporary-directory.ts'
 import { trainedModel } from '../../testing/trained-model.ts'
+import { describePayments } from '../analyse/habits/describe-payments.ts'
 import { encodeRows } from '../read/features/encode-rows.ts'
 import { type FeatureSubject, subjectsOf } from '../read/features/feature-subject.ts'
 import { allAtOnce } from '../read/waiting/in-turns.ts'
@@ -40,7 +41,7 @@ async function setUp(options: {
     logger: createLogger({ name: 'test', level: 'error' }),
     now: () => clock.nowMs,
   } as const
-  const model = new ActiveModel({ ...common, registry })
+  const model = new ActiveModel({ describe: describePayments, ...common, registry })
   await model.follow()
   const store = { list: () => labels }
   return { registry, model, clock, trainer: new Trainer({ ...common, model, labels: store, isStandby }) }
@@ -50,7 +51,7 @@ test('trains a model daily and activates it after it did better on later transac
   await using directory = await temporaryDirectory()
   const { registry, model, trainer, clock } = await setUp({
     directory: directory.path,
-    learnedFrom: implausibleSubjects,
+    learnedFrom: implausibleSubjects.slice(0, 1_000),
   })
   trainer.observe(subjects.slice(0, 580))
   await trainer.work(signal)
@@ -156,4 +157,42 @@ test('a requested training that fails is kept with the reason', async () => {
   expect(await registry.trainingRequest()).toMatchObject({
     problem: expect.stringContaining('0 transactions are labelled'),
   })
+})
+
+test("a better model from a fraction of its predecessor's data waits for the user", async () => {
+  await using directory = await temporaryDirectory()
+  const { registry, model, trainer } = await setUp({ directory: directory.path, learnedFrom: implausibleSubjects })
+  trainer.observe(subjects.slice(0, 580))
+  await registry.requestTraining({ kind: 'isolation-forest', requestedAtMs: 1 })
+  await trainer.work(signal)
+  trainer.observe(subjects.slice(580))
+  await trainer.work(signal)
+  expect(model.current?.id).toBe('model-000001')
+  expect((await registry.comparisonOf('model-000002'))?.heldBack).toMatch(/580 transactions, and model-000001 on 1589/)
+  expect((await model.activate('model-000002')).id).toBe('model-000002')
+})
+
+test('boosted trees from labels that no feature explains do not take over, although they do no worse', async () => {
+  await using directory = await temporaryDirectory()
+  // Each transaction has both labels, so every model ranks them by chance.
+  const labels = subjects.slice(0, 100).flatMap((subject, row) =>
+    (['attack', 'benign'] as const).map(
+      (label): Label => ({
+        hash: subject.transaction.hash,
+        label,
+        labelledAtMs: row,
+        transaction: scoredJson(subject, row),
+      }),
+    ),
+  )
+  const { registry, model, trainer } = await setUp({ directory: directory.path, learnedFrom: subjects, labels })
+  trainer.observe(subjects)
+  await registry.requestTraining({ kind: 'boosted-trees', requestedAtMs: 1 })
+  await trainer.work(signal)
+  expect(await registry.comparisonOf('model-000002')).toMatchObject({
+    rocAuc: 0.5,
+    active: { rocAuc: 0.5 },
+    heldBack: expect.stringContaining('near chance'),
+  })
+  expect(model.all).toHaveLength(1)
 })

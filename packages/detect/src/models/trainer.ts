@@ -11,7 +11,7 @@ import type { LabelStore } from '../store/label-store.ts'
 import { storedTransactionOf } from '../store/scored-transaction.ts'
 import type { ActiveModel } from './active-model.ts'
 import { rocAuc } from './metrics.ts'
-import { type Model, scoreByModel } from './model.ts'
+import { type Model, scoreByModel, scoreByTrees } from './model.ts'
 import { type ModelKind, modelKindSchema } from './model-records.ts'
 import { seededRandom } from './random.ts'
 import { labelModelFeatures, trainForest, trainOnLabels } from './train-model.ts'
@@ -38,8 +38,17 @@ const trainedShare = 0.65
 /** Minimum number of attacks, and of benign transactions, in both parts. With fewer, ROC-AUC is mostly noise. */
 const minLabels = 5
 
+/** A lower ROC-AUC is near chance, however many rows it was measured on. */
+const minRocAuc = 0.6
+/** One random ranking in twenty is this many standard deviations better than chance. */
+const luckyDeviations = 1.645
+/** A model needs this share of its predecessor's transactions to take over by itself. */
+const minDataShare = 0.5
+
 /** Number of models to keep, not counting older active ones. */
 const keptModels = 20
+
+const paymentFeatures: ReadonlySet<string> = new Set(['payment_usd', 'unpriced_amount', 'only_pays'])
 
 export interface TrainerOptions {
   readonly settings: Pick<DetectorSettings, 'forest' | 'training'>
@@ -198,7 +207,7 @@ export class Trainer {
 
   /**
    * Activates a model unless it ranks the labelled rows worse than the active one of its kind or, without one, than the
-   * active forest.
+   * active forest. A model near chance, or with little data, is not activated either.
    */
   async #decide(candidate: Model, rows: Rows, labels: readonly boolean[]): Promise<void> {
     const { model, logger, now } = this.#options
@@ -206,19 +215,26 @@ export class Trainer {
     if (active === undefined) return
     const isForest = candidate.kind === 'isolation-forest'
     const names = isForest ? transactionFeatureNames : allFeatureNames
-    const measure = (one: Model) =>
-      rocAuc({ scores: scoreByModel(one, chooseColumns(rows, names, one.features)), labels })
+    // Two forests differ only in their trees, and a mixture of rows is no payment.
+    const score = isForest ? scoreByTrees : scoreByModel
+    const measure = (one: Model) => rocAuc({ scores: score(one, chooseColumns(rows, names, one.features)), labels })
+    const area = measure(candidate)
     const comparison = {
       atMs: now(),
       measuredOn: isForest ? labels.length / 2 : labels.length,
       against: isForest ? 'mixed transactions' : 'labelled attacks',
-      rocAuc: measure(candidate),
+      rocAuc: area,
       active: { id: active.id, rocAuc: measure(active) },
+      heldBack: nearChanceReason(area, labels) ?? littleDataReason(candidate, active),
     } as const
     await model.registry.setComparison(candidate.id, comparison)
     const isWorse = comparison.rocAuc < comparison.active.rocAuc
-    if (!isWorse) await model.activate(candidate.id)
-    logger.info({ model: candidate.id, comparison }, isWorse ? 'the new model is worse' : 'activated the new model')
+    const takesOver = !isWorse && comparison.heldBack === undefined
+    if (takesOver) await model.activate(candidate.id)
+    logger.info(
+      { model: candidate.id, comparison },
+      takesOver ? 'activated the new model' : 'the new model stays inactive',
+    )
   }
 
   async #dropOldModels(): Promise<void> {
@@ -232,6 +248,19 @@ export class Trainer {
   }
 }
 
+/** Says if guessing could reach a ROC-AUC on these labels. Its variance is that of the Mann-Whitney statistic. */
+function nearChanceReason(area: number, labels: readonly boolean[]): string | undefined {
+  const positives = labels.filter(Boolean).length
+  const deviation = Math.sqrt((labels.length + 1) / (12 * positives * (labels.length - positives)))
+  const needed = Math.max(minRocAuc, 0.5 + luckyDeviations * deviation)
+  return area >= needed ? undefined : `it is near chance, and needs a ROC-AUC of ${needed.toFixed(3)}`
+}
+
+function littleDataReason(candidate: Model, active: Model): string | undefined {
+  if (candidate.kind !== active.kind || candidate.transactions >= minDataShare * active.transactions) return undefined
+  return `it was trained on ${candidate.transactions} transactions, and ${active.id} on ${active.transactions}`
+}
+
 /** Returns all features of labelled transactions, in chain order, and which of them are attacks. */
 function rowsOfLabels(labels: readonly Label[]): { readonly rows: Rows; readonly isAttack: readonly boolean[] } {
   const ordered = labels
@@ -243,7 +272,9 @@ function rowsOfLabels(labels: readonly Label[]): { readonly rows: Rows; readonly
   const rows = encodeRows(restored, allFeatureNames)
   const values = rows.values.map((value, at) => {
     const stored = ordered[Math.floor(at / rows.features)]?.transaction.features
-    return stored?.[allFeatureNames[at % rows.features] ?? ''] ?? value
+    const name = allFeatureNames[at % rows.features] ?? ''
+    // A stored transaction has neither calldata nor logs, so the payment of a label without these features is unknown.
+    return stored?.[name] ?? (paymentFeatures.has(name) ? Number.NaN : value)
   })
   return { rows: { values, features: rows.features }, isAttack: ordered.map(({ label }) => label === 'attack') }
 }

@@ -24,7 +24,7 @@ const initialStatuses = [200, 500, 503]
 export interface AddRoutesOptions {
   readonly app: ServerApp
   readonly detector: Detector
-  readonly config: Pick<DetectorConfig, 'role' | 'monitors' | 'ownAddresses'>
+  readonly config: DetectorConfig
   readonly metrics: DetectorMetrics
   readonly predictions: PredictionCache
   readonly labels: LabelStore
@@ -66,7 +66,7 @@ export function addRoutes(options: AddRoutesOptions): void {
   addPredictRoutes(app, model, predictions)
   addAnomalyRoutes(app, { anomalies, labels, find }, config.monitors?.map(({ name }) => name) ?? [])
   addUndoneBlocksRoute(app, scorer.droppedBlocks)
-  addModelRoutes(app, model, now)
+  addModelRoutes(app, model, { settings: config, now })
   addLabelRoutes(app, { anomalies, labels, find }, { apiKeys, ownAddresses: config.ownAddresses, now })
   addTestAlertRoute(app, { monitors: config.monitors ?? [], anomalies, webhooks, now })
   addAlertStreamRoute(app, anomalies, options.signal)

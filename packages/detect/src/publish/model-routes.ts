@@ -2,13 +2,17 @@ import { describeError } from '@windlass/errors/describe-error'
 import { z } from 'zod'
 import type { ActiveModel } from '../models/active-model.ts'
 import type { Model } from '../models/model.ts'
+import { encodeModel } from '../models/model-bytes.ts'
 import { modelKindSchema } from '../models/model-records.ts'
+import { thresholdOf } from '../models/predict.ts'
 import { transactionFeatures } from '../read/features/transaction-features.ts'
+import type { DetectorSettings } from '../schemas/detector-config.ts'
 import { parseRequest, route, type ServerApp } from './requests.ts'
 import {
   type ModelBody,
   type ModelSummaryBody,
   type ModelsBody,
+  modelFileSchema,
   modelSchema,
   modelsSchema,
   removedModelSchema,
@@ -22,6 +26,10 @@ const query = z.object({ kind: modelKindSchema.default('isolation-forest') })
 
 const listed = route('reader', 'Lists the trained models', { answer: modelsSchema })
 const shown = route('reader', 'Shows a model', { params, answer: modelSchema })
+const exported = route('reader', 'Returns the file of a model; the ID `active` stands for the active forest', {
+  params,
+  answer: modelFileSchema,
+})
 const trained = route(
   'admin',
   'Requests the training of a model, which becomes active if it does no worse than the present one',
@@ -32,7 +40,11 @@ const rolledBack = route('admin', 'Activates the previously active model', { que
 const removed = route('admin', 'Deletes a model', { params, answer: removedModelSchema })
 
 /** Adds the routes of the model registry. */
-export function addModelRoutes(app: ServerApp, model: ActiveModel, now: () => number): void {
+export function addModelRoutes(
+  app: ServerApp,
+  model: ActiveModel,
+  { settings, now }: { readonly settings: DetectorSettings; readonly now: () => number },
+): void {
   const { registry } = model
   const describe = async (one: Model): Promise<ModelSummaryBody> => {
     const { id, kind, trainedAtMs, transactions, seed, forest } = one
@@ -71,6 +83,13 @@ export function addModelRoutes(app: ServerApp, model: ActiveModel, now: () => nu
   })
 
   app.get<{ Params: ModelParams }>('/api/v1/models/:id', shown, ({ params }) => answer(registry.load(params.id)))
+
+  app.get<{ Params: ModelParams }>('/api/v1/models/:id/file', exported, async ({ params: { id } }) => {
+    const one = id === 'active' ? model.ready() : await registry.load(id)
+    const { assets, ownAddresses, anomalyThreshold } = settings
+    const base64 = Buffer.from(encodeModel(one)).toString('base64')
+    return { id: one.id, base64, threshold: thresholdOf(one, anomalyThreshold), assets, ownAddresses }
+  })
 
   app.post<{ Params: ModelParams }>('/api/v1/models/:id/activate', activated, ({ params }) =>
     answer(model.activate(params.id)),

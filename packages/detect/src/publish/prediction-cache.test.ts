@@ -2,14 +2,14 @@ import { expect, test } from 'vitest'
 import { trainedModel } from '../../testing/trained-model.ts'
 import { transactionMessages } from '../../testing/transaction-messages.ts'
 import { loadWatches } from '../analyse/monitors/watches.ts'
-import { recordJudge } from '../analyse/record-verdict.ts'
+import { RecordJudge } from '../analyse/record-verdict.ts'
 import { transactionJsonSchema } from '../read/transactions/transaction-json.ts'
 import { PredictionCache } from './prediction-cache.ts'
 
 const transactions = (await transactionMessages()).map((message) => transactionJsonSchema.parse(message))
 const [one, other] = transactions.slice(0, 2) as [(typeof transactions)[0], (typeof transactions)[0]]
 
-const judge = recordJudge({ alertsPerDay: 50 }, [])
+const judge = new RecordJudge({ pipeline: { alertsPerDay: 50 } })
 
 test('caches a prediction for the same model and the same fields of the transaction', async () => {
   const lookUps: string[] = []
@@ -52,7 +52,7 @@ test('a shared prediction does not outlive a change of monitors', async () => {
     const replica = new PredictionCache({
       anomalyThreshold: 1,
       cache,
-      judge: recordJudge({ alertsPerDay: 50 }, watches),
+      judge: new RecordJudge({ pipeline: { alertsPerDay: 50, watches } }),
       onLookUp: (result) => void lookUps.push(result),
     })
     expect(await replica.predict(model, [failed])).toMatchObject([{ isAnomaly: false, monitors: [{ name }] }])

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import type { JudgeRecord, Prediction } from '../analyse/record-verdict.ts'
+import type { Prediction, RecordJudge } from '../analyse/record-verdict.ts'
 import type { Model } from '../models/model.ts'
 import { type ModelPrediction, predict } from '../models/predict.ts'
 import { RecentEntries } from '../models/recent-entries.ts'
@@ -14,18 +14,18 @@ const maxKeyLength = 1_000
 type LookUpResult = 'hit' | 'miss' | 'error'
 
 export interface PredictionCacheOptions {
-  readonly anomalyThreshold: number
+  readonly anomalyThreshold: number | undefined
   readonly onLookUp: (result: LookUpResult, count: number) => void
-  readonly judge: JudgeRecord
+  readonly judge: RecordJudge
   /** The predictions of models alone. Rules and monitors may differ between replicas and releases, so their verdict is never shared. */
   readonly cache?: SharedCache | undefined
 }
 
-/** Computes predictions and caches the latest ones, for the same model and the same fields of a transaction. */
+/** Computes predictions and caches the latest ones, as long as the models, the histories and the labels stay the same. */
 export class PredictionCache {
   readonly #options: PredictionCacheOptions
   /** Asked first, because a request to the shared cache takes longer than a prediction. */
-  readonly #latest = new RecentEntries<Prediction>({ minKept: 5_000 })
+  readonly #latest = new RecentEntries<{ readonly basis: string; readonly prediction: Prediction }>({ minKept: 5_000 })
 
   constructor(options: PredictionCacheOptions) {
     this.#options = options
@@ -34,35 +34,43 @@ export class PredictionCache {
   /** Returns a prediction for each transaction, in order; at once unless the shared cache has to be asked. */
   predict(model: Model, transactions: readonly TransactionJson[]): Prediction[] | Promise<Prediction[]> {
     const { anomalyThreshold, onLookUp, cache, judge } = this.#options
-    const keys = transactions.map((transaction) => keyOf(model, transaction))
-    const known = keys.map((key) => this.#latest.get(key))
-    const remember = (index: number, ofModel: ModelPrediction) => {
-      const prediction = judge(ofModel, transactions[index] as TransactionJson)
-      this.#latest.set(keys[index] as string, prediction)
-      return prediction
-    }
-    const complete = (failure: LookUpResult, onComputed?: (index: number, ofModel: ModelPrediction) => void) => {
-      const unknown = transactions.filter((_, index) => known[index] === undefined)
-      if (unknown.length < known.length) onLookUp('hit', known.length - unknown.length)
-      if (unknown.length === 0) return known as Prediction[]
-      onLookUp(failure, unknown.length)
-      const computed = predict({ model, anomalyThreshold, transactions: unknown }).values()
-      return known.map((prediction, index) => {
-        if (prediction !== undefined) return prediction
-        const ofModel = computed.next().value as ModelPrediction
-        onComputed?.(index, ofModel)
-        return remember(index, ofModel)
+    const { basis } = judge
+    const predictions: Prediction[] = []
+    const open = transactions.flatMap((transaction, index) => {
+      const key = keyOf(model, transaction)
+      const known = this.#latest.get(key)
+      if (known?.basis !== basis) return [{ index, key, record: judge.inspect(transaction) }]
+      predictions[index] = known.prediction
+      return []
+    })
+    /** Completes the predictions, and returns those of the model that `shared` lacks, by their place in `open`. */
+    const complete = (shared: readonly (string | null)[] | undefined) => {
+      const subjects = open.filter((_, at) => !shared?.[at]).map(({ record }) => record.subject)
+      if (subjects.length < transactions.length) onLookUp('hit', transactions.length - subjects.length)
+      if (subjects.length > 0) onLookUp(shared === undefined ? 'error' : 'miss', subjects.length)
+      const computed = (subjects.length === 0 ? [] : predict({ model, anomalyThreshold, subjects })).values()
+      return open.flatMap(({ index, key, record }, at) => {
+        const text = shared?.[at]
+        const ofModel: ModelPrediction = text ? JSON.parse(text) : computed.next().value
+        const prediction = judge.conclude(ofModel, record)
+        predictions[index] = prediction
+        this.#latest.set(key, { basis, prediction })
+        return text ? [] : [{ at, ofModel }]
       })
     }
-    if (cache === undefined || !known.includes(undefined)) return complete('miss')
-    const sharedKeys = keys.map((key) => digestOf(`${anomalyThreshold};${key}`))
+    if (cache === undefined || open.length === 0) {
+      complete([])
+      return predictions
+    }
+    // The payment holds all that the model knows of the history.
+    const sharedKeys = open.map(({ key, record }) =>
+      digestOf(`${anomalyThreshold};${key};${JSON.stringify(record.subject.payment)}`),
+    )
     return cache.get(sharedKeys).then((shared) => {
-      for (const [index, text] of shared?.entries() ?? []) if (text) known[index] ??= remember(index, JSON.parse(text))
-      const added = new Map<string, string>()
-      const predictions = complete(shared === undefined ? 'error' : 'miss', (index, ofModel) =>
-        added.set(sharedKeys[index] as string, JSON.stringify(ofModel)),
+      const added = complete(shared).map(
+        ({ at, ofModel }) => [sharedKeys[at] as string, JSON.stringify(ofModel)] as const,
       )
-      if (added.size > 0) cache.set(added)
+      if (added.length > 0) cache.set(new Map(added))
       return predictions
     })
   }

@@ -22,7 +22,7 @@ export async function streamStatus(
   const { current } = model
   const monitors = detector.sight?.statuses
   const sources = joinSources(detector.sources.map((source) => sourceStatus(detector, source)))
-  const notes = [...priceNotes, ...detector.sources.flatMap(({ state }) => state.notes ?? [])]
+  const notes = [...priceNotes, ...detector.seeder.notes, ...detector.sources.flatMap(({ state }) => state.notes ?? [])]
   const failedChecks = checks.filter(({ isDegraded }) => isDegraded)
   const found = [
     ...failedChecks.flatMap(({ name, reason }) => condition('impaired', `${name}: ${reason}`)),

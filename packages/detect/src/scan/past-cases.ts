@@ -2,6 +2,7 @@ import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
 import { z } from 'zod'
 import { paymentsJson } from '../analyse/alert-details.ts'
+import { paymentDescriber } from '../analyse/habits/describe-payments.ts'
 import { assetsByChain, type Token } from '../analyse/history/assets.ts'
 import { chainEventOf } from '../analyse/history/chain-event.ts'
 import { beneficiaryOf } from '../analyse/lessons.ts'
@@ -103,9 +104,10 @@ async function readTransactions(
   const assetsOf = assetsByChain(tokens)
   const source = new BlockFiles({ ...exportOptionsOf(file), path: file.path, name: 'import', assets: tokens, onNote })
   const unscored = { source: source.name, model: 'none', score: 0, scoredAtMs: 0, blockHash: null }
+  const describe = paymentDescriber({ assets: tokens })
   const found = new Map<string, ScoredTransactionJson>()
   for await (const { block } of source.blocks({ signal })) {
-    const subjects = subjectsOf(block)
+    const subjects = subjectsOf(block).map(describe)
     for (const [row, subject] of subjects.entries()) {
       const { transaction } = subject
       if (!labels.has(transaction.hash)) continue

@@ -67,12 +67,15 @@ export class BlockJournal {
   /** Restores the old numbers in their regions, latest change first. */
   undo(regions: readonly { readonly numbers: Float64Array }[]): void {
     if (this.#length === 0) return
-    const { numbers } = this
+    const numbers = this.#numbers
     const starts: number[] = []
-    for (let at = 0; at < numbers.length; at += 3 + (numbers[at + 2] as number)) starts.push(at)
+    for (let at = 0; at < this.#length; at += 3 + (numbers[at + 2] as number)) starts.push(at)
     for (const start of starts.reverse()) {
-      const [region = 0, offset = 0, length = 0] = numbers.subarray(start, start + 3)
-      regions[region]?.numbers.set(numbers.subarray(start + 3, start + 3 + length), offset)
+      const region = regions[numbers[start] as number]?.numbers
+      if (region === undefined) continue
+      const offset = numbers[start + 1] as number
+      const length = numbers[start + 2] as number
+      for (let at = 0; at < length; at++) region[offset + at] = numbers[start + 3 + at] as number
     }
   }
 }

@@ -22,6 +22,7 @@ interface NamedRegion extends Region {
   readonly name: string
   /** For each page, the journal that contains its old numbers. */
   readonly savedIn: Uint32Array
+  readonly pageLength: number
   readonly resize: Resize | undefined
 }
 
@@ -36,6 +37,9 @@ export class State {
   #journal = 1
   /** The last block that can no longer be undone. */
   #settledBlock = -1
+
+  readonly #tentative = new BlockJournal(-1)
+  #isTentative = false
 
   /** @param isFinal Whether no block is ever undone, as in a file. */
   constructor({ isFinal = false }: { readonly isFinal?: boolean } = {}) {
@@ -57,7 +61,8 @@ export class State {
     const numbers = new Float64Array(length)
     const savedIn = new Uint32Array(Math.ceil(length / pageLength))
     const saveOld = (offset: number, count: number) => {
-      if (this.#isFinal) return
+      if (this.#isTentative) this.#tentative.add(index, numbers, offset, count)
+      if (this.#isFinal || this.#isTentative) return
       const last = Math.floor((offset + count - 1) / pageLength)
       for (let page = Math.floor(offset / pageLength); page <= last; page++) {
         if (savedIn[page] === this.#journal) continue
@@ -66,7 +71,7 @@ export class State {
         this.#current.add(index, numbers, start, Math.min(pageLength, length - start))
       }
     }
-    this.#regions.push({ name, numbers, saveOld, savedIn, resize })
+    this.#regions.push({ name, numbers, saveOld, savedIn, pageLength, resize })
     return { numbers, saveOld }
   }
 
@@ -80,7 +85,9 @@ export class State {
       settled = this.#journals.shift()
       this.#settledBlock = settled?.block ?? -1
     }
-    this.#current = settled?.reuseFor(block) ?? new BlockJournal(block)
+    // A journal that has grown while a file was added would leave no room for others.
+    const spare = settled !== undefined && settled.capacity <= maxJournalNumbers / 8 ? settled : undefined
+    this.#current = spare?.reuseFor(block) ?? new BlockJournal(block)
     this.#journals.push(this.#current)
   }
 
@@ -99,11 +106,40 @@ export class State {
     this.#journal++
   }
 
-  /** Undoes the changes of the current block, or all changes if no block has started. */
-  discardChanges(): void {
-    this.#current.undo(this.#regions)
-    this.#current.reuseFor(this.#current.block)
-    this.#journal++
+  /** Runs an action, and then undoes all that it has changed. The action must not start a block or call this method. */
+  tentatively<Result>(action: () => Result): Result {
+    this.#isTentative = true
+    try {
+      return action()
+    } finally {
+      this.#isTentative = false
+      this.#tentative.undo(this.#regions)
+      this.#tentative.reuseFor(-1)
+    }
+  }
+
+  /**
+   * Returns a snapshot with only those records of the tables whose first two numbers are chosen, and the most records that
+   * one table has in it. Regions of a single number are included too. A state with larger tables can restore it.
+   */
+  extract(isChosen: (key0: number, key1: number) => boolean): {
+    readonly snapshot: Uint8Array
+    readonly records: number
+  } {
+    let records = 0
+    const tables = this.#regions.filter(({ resize }) => resize !== undefined)
+    const singles = this.#regions.filter(({ numbers }) => numbers.length === 1)
+    const regions = tables.map(({ name, numbers, pageLength }) => {
+      const starts: number[] = []
+      for (let at = 0; at < numbers.length; at += pageLength)
+        if ((numbers[at] !== 0 || numbers[at + 1] !== 0) && isChosen(numbers[at] as number, numbers[at + 1] as number))
+          starts.push(at)
+      const chosen = new Float64Array(starts.length * pageLength)
+      for (const [index, at] of starts.entries()) chosen.set(numbers.subarray(at, at + pageLength), index * pageLength)
+      records = Math.max(records, starts.length)
+      return { name, numbers: chosen }
+    })
+    return { snapshot: writeSnapshot({ settledBlock: -1, regions: [...regions, ...singles], journals: [] }), records }
   }
 
   /** Returns the complete state, compressed. */

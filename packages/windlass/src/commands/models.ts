@@ -89,7 +89,7 @@ function trainedLine(model: ModelsBody['models'][number]): string {
   const { id, active, comparison } = model
   if (active) return `${id} was trained and scores from now on`
   if (comparison === undefined)
-    return `${id} was trained; it takes over where it does no worse on the next transactions`
+    return `${id} was trained; it is compared with the active model after 1,000 more transactions`
   return `${id} was trained and stays inactive: ${comparisonText(comparison)}`
 }
 
@@ -98,7 +98,7 @@ function modelLines({ models, training }: ModelsBody): readonly string[] {
     if ('unreadable' in model) return [model.id, 'unreadable', '-', '-', model.unreadable]
     const { id, active, kind, trainedAtMs, transactions, comparison } = model
     const state = active ? `${kind}, active` : kind
-    const compared = comparison === undefined ? '-' : comparisonText(comparison)
+    const compared = comparison === undefined ? 'not compared' : comparisonText(comparison)
     return [id, state, new Date(trainedAtMs).toISOString(), `${transactions}`, compared]
   })
   const waiting = training && `a new model was asked for at ${new Date(training.requestedAtMs).toISOString()}`
@@ -111,6 +111,8 @@ function modelLines({ models, training }: ModelsBody): readonly string[] {
 
 type Comparison = NonNullable<Extract<ModelsBody['models'][number], { active: boolean }>['comparison']>
 
-function comparisonText({ rocAuc, active }: Comparison): string {
-  return `ROC-AUC ${rocAuc.toFixed(3)}, ${active.id} ${active.rocAuc.toFixed(3)}`
+function comparisonText({ rocAuc, active, against, heldBack }: Comparison): string {
+  const measure = against === 'labelled attacks' ? against : 'shuffled columns, not frauds'
+  const figures = `ROC-AUC ${rocAuc.toFixed(3)}, ${active.id} ${active.rocAuc.toFixed(3)}, on ${measure}`
+  return heldBack === undefined ? figures : `${figures}; ${heldBack}`
 }

@@ -15,7 +15,7 @@ export function addDetectorCommands(program: Command, run: Run): void {
 const severities = ['low', 'medium', 'high', 'critical']
 
 function addCanaryCommands(program: Command, run: Run): void {
-  program
+  const scan = program
     .command('scan')
     .argument(
       '[what...]',
@@ -28,9 +28,7 @@ function addCanaryCommands(program: Command, run: Run): void {
     .option('--monitor <name>', 'like --monitors-only, for this monitor; may be repeated', collect)
     .option('--address <address>', 'also monitor this contract; may be repeated', collect)
     .addOption(new Option('--min-severity <severity>', 'leave out the alerts below it').choices(severities))
-    .option('--chain <chain>', 'name or ID of the chain of a file that names none (default: Ethereum)')
-    .addOption(unitOption())
-    .option('--column <name=meaning>', "what a file's column holds, such as Date=time; may be repeated", collect)
+  describingFile(scan)
     .option('-f, --file <file>', 'stack file with the monitors (default: windlass.yaml, if there is one)')
     .option('--env <name>', 'environment of that stack file')
     .option('--component <name>', 'name of the detector, if there are several')
@@ -55,6 +53,13 @@ function addModelCommands(models: Command, run: Run): void {
     .option('--timeout <seconds>', 'time limit for the training', seconds, 60)
     .description('train a model on the latest transactions, and activate it unless it scores worse')
     .action(run(async () => (await load()).trainModel))
+
+  describingFile(asking(models.command('score')))
+    .argument('<export>', 'file or folder of transactions or transfers')
+    .option('--model <model>', 'ID of the model (default: the active isolation forest)')
+    .option('--history <export>', 'earlier transactions, which show the habits of the payers')
+    .description('score each transaction of a file against those before it')
+    .action(run(async () => (await import('../commands/score-file.ts')).scoreFile))
 
   asking(models.command('activate'))
     .argument('<model>', 'ID of the model')
@@ -87,7 +92,7 @@ function addLabelCommands(labels: Command, run: Run): void {
     .description('label a transaction')
     .action(run(async () => (await load()).addLabel))
 
-  asking(labels.command('import'))
+  describingFile(asking(labels.command('import')))
     .argument('<cases>', 'file of transactions or their hashes, with a column such as label or is_fraud')
     .addOption(
       new Option('--label <label>', 'label of all rows; with a label column, import only these rows').choices([
@@ -97,9 +102,6 @@ function addLabelCommands(labels: Command, run: Run): void {
     )
     .option('--note <text>', 'reason for the labels')
     .option('--author <name>', 'who gives the labels')
-    .option('--chain <chain>', 'name or ID of the chain of a file that names none (default: Ethereum)')
-    .addOption(unitOption())
-    .option('--column <name=meaning>', "what a file's column holds, such as Date=time; may be repeated", collect)
     .description('label the past cases in a file')
     .action(run(async () => (await import('../commands/import-labels.ts')).importLabels))
 
@@ -127,9 +129,15 @@ function kindOption(): Option {
     .default('isolation-forest')
 }
 
-function unitOption(): Option {
-  return new Option('--unit <unit>', "whether a file's amounts are whole tokens or base units such as wei").choices([
-    'whole',
-    'base',
-  ])
+/** Adds the options that say how an export is read. */
+function describingFile(command: Command): Command {
+  return command
+    .option('--chain <chain>', 'name or ID of the chain of a file that names none (default: Ethereum)')
+    .addOption(
+      new Option('--unit <unit>', "whether a file's amounts are whole tokens or base units such as wei").choices([
+        'whole',
+        'base',
+      ]),
+    )
+    .option('--column <name=meaning>', "what a file's column holds, such as Date=time; may be repeated", collect)
 }

@@ -53,6 +53,7 @@ export const examples: Readonly<Record<string, readonly [string, string]>> = {
   models: ['list', 'train'],
   'models list': ['', '--env production'],
   'models train': ['', '--kind boosted-trees'],
+  'models score': ['wallet.csv', 'today.csv --history month.csv --json'],
   'models activate': ['MODEL', 'MODEL --env production'],
   'models rollback': ['', '--kind boosted-trees'],
   'models delete': ['MODEL', 'MODEL --env production'],

@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { comparisonSchema, modelKindSchema, trainingSchema } from '../../models/model-records.ts'
+import { detectorSettingsSchema } from '../../schemas/detector-config.ts'
 
 export { trainingSchema }
 
@@ -40,6 +41,16 @@ export const modelSchema = modelSummarySchema.extend({
       formula: z.string().optional(),
     }),
   ),
+})
+
+/** A model with all that is needed to score transactions elsewhere. */
+export const modelFileSchema = z.object({
+  id: z.string(),
+  base64: z.string(),
+  /** The score from which a transaction is an anomaly. */
+  threshold: z.number(),
+  assets: detectorSettingsSchema.shape.assets,
+  ownAddresses: detectorSettingsSchema.shape.ownAddresses,
 })
 
 export type ModelSummaryBody = z.output<typeof modelSummarySchema>

@@ -1,6 +1,7 @@
 import type { MonitorMatch } from '@windlass/interfaces/monitor-match'
 import type { Block, CallFailure, ChainBlock, Transaction } from '../transactions/transaction.ts'
 import { type TransactionJson, transactionOf } from '../transactions/transaction-json.ts'
+import type { Payment } from './payment.ts'
 
 /** A transaction with context from its block; fields are `undefined` if the source does not provide them. */
 export interface FeatureSubject {
@@ -11,12 +12,14 @@ export interface FeatureSubject {
   /** Position of the transaction in its block, if a message names it. */
   readonly index?: number | undefined
   /** Number of transactions from the same sender in the block, including this one. */
-  readonly sentInBlock?: number
+  readonly sentInBlock?: number | undefined
   /**
    * Number of transactions to the same recipient in the block, including this one. Contract creations share a
    * recipient.
    */
-  readonly receivedInBlock?: number
+  readonly receivedInBlock?: number | undefined
+  /** What it pays. The analysis adds this, from the history of the chain. */
+  readonly payment?: Payment | undefined
   /** What was read from the node for monitors. */
   readonly readings?: Readings | undefined
 }

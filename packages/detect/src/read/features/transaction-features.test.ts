@@ -85,10 +85,17 @@ describe('over the mainnet sample', async () => {
     expect([0, 2, 3, 4].map((type) => types.get(type)?.length)).toEqual([292, 1285, 7, 5])
   })
 
-  test('all features are known and finite', () => {
+  test('all features but those of habits are known and finite', () => {
     const rows = encodeRows(subjects)
     expect(rowCount(rows)).toBe(1589)
-    expect(rows.values.every(Number.isFinite)).toBe(true)
+    const unknown = transactionFeatures.filter(({ read }) => !subjects.map(read).every(Number.isFinite))
+    expect(unknown.map(({ name }) => name)).toEqual([
+      'new_recipient',
+      'over_usual',
+      'over_largest',
+      'pace',
+      'recipient_pace',
+    ])
   })
 
   test('the counts within a block add up to its transactions', () => {

@@ -1,4 +1,5 @@
 import type { FeatureSubject } from './feature-subject.ts'
+import type { Habit } from './payment.ts'
 import { digitsOf, roundness } from './roundness.ts'
 import { typedShare } from './typed-payment.ts'
 
@@ -21,6 +22,17 @@ function feature<const Name extends string>(name: Name, unit: string, formula: s
 /** Defines a feature that is missing for the rows of an export without gas. */
 function gasFeature<const Name extends string>(name: Name, unit: string, formula: string, read: Feature['read']) {
   return feature(name, unit, formula, (subject) => (subject.transaction.gas === 0n ? Number.NaN : read(subject)))
+}
+
+/** Defines a feature that is missing until the habits of the payer are known. */
+function habitFeature<const Name extends string>(
+  name: Name,
+  formula: string,
+  ratio: Exclude<keyof Habit, 'isNewRecipient'>,
+) {
+  return feature(name, 'log10 ratio', `log10(${formula})`, ({ payment }) =>
+    Math.log10(payment?.habit?.[ratio] ?? Number.NaN),
+  )
 }
 
 /**
@@ -95,6 +107,28 @@ export const transactionFeatures = [
     'log2(transactions to the same recipient in the block)',
     ({ receivedInBlock }) => Math.log2(receivedInBlock ?? Number.NaN),
   ),
+  feature('payment_usd', 'log10 dollars', 'log10(1 + dollars of the payment); 0 without a price', ({ payment }) =>
+    Math.log10(1 + (payment?.usd ?? 0)),
+  ),
+  feature('unpriced_amount', 'log10 units', 'log10(1 + amount of the payment); 0 with a price', ({ payment }) =>
+    payment === undefined || payment.usd !== undefined ? 0 : Math.log10(1 + payment.amount),
+  ),
+  feature(
+    'only_pays',
+    '0 or 1',
+    '1 for a plain payment, or coins for a contract that the sender has paid before',
+    ({ payment }) => Number(payment?.isWholeEffect === true),
+  ),
+  feature(
+    'new_recipient',
+    '0 or 1',
+    '1 if the payer had not paid the recipient before the current day',
+    ({ payment }) => Number(payment?.habit?.isNewRecipient),
+  ),
+  habitFeature('over_usual', "payment / geometric mean of the payer's payments", 'overUsual'),
+  habitFeature('over_largest', "payment / the payer's largest comparable payment", 'overLargest'),
+  habitFeature('pace', "the payer's total of the day / that of its busiest day", 'pace'),
+  habitFeature('recipient_pace', "the day's total for the recipient / the payer's busiest day", 'recipientPace'),
 ]
 
 /** Further features that only models from labels use: how a person or a program chose the numbers. */

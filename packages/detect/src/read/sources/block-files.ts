@@ -1,3 +1,5 @@
+import { createHash } from 'node:crypto'
+import { open, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { CodedError } from '@windlass/errors/coded-error'
@@ -6,6 +8,7 @@ import { ExportContext, type ExportOptions } from '../tables/export-context.ts'
 import { missingTimeHint } from '../tables/join-blocks.ts'
 import { type BlockPaths, findBlockPaths } from './block-paths.ts'
 import { ExportReader, mayHoldTransfers, unreadable } from './exports/export-reader.ts'
+import { attacksIn } from './exports/labelled-attacks.ts'
 import type { BlockSource, SourcedBlock, SourceEvents, SourceState } from './source.ts'
 
 /** Special path for the sample of mainnet blocks that ships with the detector. */
@@ -45,6 +48,41 @@ export class BlockFiles implements BlockSource {
   /** Whether this is the sample that ships with the detector. */
   get isSample(): boolean {
     return this.#options.path === sampleName
+  }
+
+  /** Whether these are any of the data that ship with the detector. */
+  get isBundled(): boolean {
+    return samplePaths.has(this.#options.path)
+  }
+
+  /** Returns a source that reads the same files again, without repeating the notes about them. */
+  reopened(): BlockFiles {
+    const { events: _events, onNote: _onNote, ...options } = this.#options
+    return new BlockFiles(options)
+  }
+
+  /** Returns the SHA-256 of the content of all files, as 0x and hex digits. */
+  async digest(signal: AbortSignal): Promise<string> {
+    const hash = createHash('sha256')
+    for (const path of await this.#regularFiles()) {
+      await using file = await open(path)
+      for await (const chunk of file.createReadStream({ signal, autoClose: false })) hash.update(chunk)
+    }
+    return `0x${hash.digest('hex')}`
+  }
+
+  /** Returns the hashes of the rows that a label column marks as attacks. */
+  async attackHashes(signal: AbortSignal): Promise<ReadonlySet<string>> {
+    const hashes = new Set<string>()
+    for (const path of await this.#regularFiles()) for await (const hash of attacksIn(path, signal)) hashes.add(hash)
+    return hashes
+  }
+
+  /** Leaves out pipes, which can be read only once. */
+  async #regularFiles(): Promise<string[]> {
+    const { paths } = await listFiles(this.#options.path)
+    const stats = await Promise.all(paths.map((path) => stat(path)))
+    return paths.filter((_, index) => stats[index]?.isFile())
   }
 
   /**

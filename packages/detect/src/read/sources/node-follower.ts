@@ -100,6 +100,11 @@ export class NodeFollower implements BlockSource {
     this.gapFiller = options.gapMonitors && new GapFiller({ ...shared, monitors: options.gapMonitors })
   }
 
+  /** The chain that the nodes serve, once one has answered. */
+  get identity(): ChainIdentity | undefined {
+    return this.#identity
+  }
+
   get state(): SourceState {
     const height = this.#chain.last?.height ?? this.#resumedHeight
     const { monitors, now } = this.#options

@@ -45,7 +45,8 @@ export function parseTransfer(
   const isFungible = cells.get('tokenId') === undefined
   if (!isFungible) topics.push(wordOf(parseCell(cells, 'tokenId', quantitySchema)))
   const data = isFungible ? wordOf(parseAmount(cells, asset, options)) : '0x'
-  return { ...detail, kind: 'token-transfer', log: { address: asset, topics, data } }
+  // With the spread first, V8 gives each row a hidden class of its own, which takes more memory than the row.
+  return { kind: 'token-transfer', log: { address: asset, topics, data }, ...detail }
 }
 
 function parseCoinTransfer(cells: Cells, detail: Detail, options: AmountOptions): CoinTransferRow {
@@ -67,8 +68,8 @@ function parseCoinTransfer(cells: Cells, detail: Detail, options: AmountOptions)
   // Other tables of transfers name their asset.
   if (isTrace && valueWei > 0n) refuseHiddenToken(cells, options.context, { isWhole: true })
   return {
-    ...detail,
     kind: 'coin-transfer',
+    ...detail,
     from,
     to,
     valueWei,
@@ -128,5 +129,6 @@ function parseAsset(cells: Cells, context: ExportContext): string | undefined {
 
 /** Encodes a number as a word of a log. Spam tokens with assumed decimals can exceed one, so it is capped. */
 function wordOf(value: bigint): string {
-  return `0x${(value < maxWord ? value : maxWord).toString(16).padStart(64, '0')}`
+  // Unlike a concatenation, `join` returns a flat string, which does not keep its parts in memory.
+  return ['0x', (value < maxWord ? value : maxWord).toString(16).padStart(64, '0')].join('')
 }

@@ -1,0 +1,43 @@
+import { isAtLeast } from '@windlass/interfaces/alert-choice'
+import { habitWords, isScoreOfHabit } from '../../models/explain.ts'
+import type { Model } from '../../models/model.ts'
+import { paymentScore, unusualScore } from '../../models/payment-score.ts'
+import type { Payment } from '../../read/features/payment.ts'
+import { severityOf } from '../../store/severity.ts'
+import { lossLevels, type Surroundings } from '../detectors/detector.ts'
+import { type Finding, modelKind } from '../finding.ts'
+import { parseAddress, shortAddress } from '../history/address.ts'
+import type { ChainEvent } from '../history/chain-event.ts'
+import { isForgeable } from '../history/trust.ts'
+
+/** Below that of the rules, which explain the same loss better. */
+const suspicion = 2
+
+/** Returns a finding if one of the user's listed addresses makes a payment of some value that is far beyond its habits. */
+export function unusualPayment(
+  { model, payment }: { readonly model: Model; readonly payment: Payment | undefined },
+  event: ChainEvent,
+  { isListed, history, assets }: Surroundings,
+): Finding | undefined {
+  const score = payment?.habit === undefined ? 0 : paymentScore(payment)
+  if (score < unusualScore || !isScoreOfHabit(model, score, payment)) return undefined
+  const { amount, habit, usd = Number.POSITIVE_INFINITY } = payment
+  const from = parseAddress(payment.payer)
+  const to = parseAddress(payment.recipient)
+  const token = payment.token === undefined ? undefined : parseAddress(payment.token)
+  const movement = { from, to, token, amount }
+  if (!isListed(from) || usd < lossLevels.theft || isForgeable(movement, from, { event, history, assets }))
+    return undefined
+  return {
+    detector: model.id,
+    attackKind: modelKind,
+    actor: from,
+    suspicion,
+    harm: Number(usd >= lossLevels.large && isAtLeast(severityOf(score), 'high')),
+    lossUsd: payment.usd,
+    roles: { victim: from, recipient: to, token },
+    movement,
+    explain: (amountText) =>
+      `${shortAddress(from)} sent ${amountText(movement)} to ${shortAddress(to)}: ${habitWords(habit)}.`,
+  }
+}
