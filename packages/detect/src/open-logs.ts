@@ -3,6 +3,7 @@ import type { Logger } from '@windlass/service/logger'
 import { ModelRegistry } from './models/model-registry.ts'
 import { directoryFiles } from './read/files/shared-files.ts'
 import type { DetectorConfig } from './schemas/detector-config.ts'
+import { buffered } from './store/buffered-score-log.ts'
 import type { SharedCache } from './store/redis/shared-cache.ts'
 import { ScoreFiles } from './store/score-files.ts'
 import type { ScoreLog } from './store/score-log.ts'
@@ -53,7 +54,8 @@ export async function openScoreLog(
     const { ScoreTopic } = await import('./store/kafka/score-topic.ts')
     return reported(new ScoreTopic({ source, clientName, days }), logger)
   }
-  if (role === 'all') return reported(new ScoreFiles({ directory: join(dataDir, 'scores'), days, now }), logger)
+  if (role === 'all')
+    return reported(buffered(new ScoreFiles({ directory: join(dataDir, 'scores'), days, now })), logger)
   return shared && reported(redisScores(shared), logger)
 }
 

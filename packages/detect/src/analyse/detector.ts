@@ -27,6 +27,8 @@ import { Seeder } from './seeding/seeder.ts'
 
 /** Restoring a history and reaching a node may take this long without counting as blindness. */
 const toleratedStartMs = 5_000
+/** How long a file is scored before other work gets its turn. */
+const fileTurnMs = 10
 
 export interface DetectorOptions {
   readonly sources: readonly Source[]
@@ -231,6 +233,7 @@ export class Detector {
       await batch.commit()
       uncommitted = undefined
     }
+    let turnEndsMs = 0
     let failures = 0
     let retryAtMs = 0
     try {
@@ -245,7 +248,10 @@ export class Detector {
         if (subjects.length > 0) this.#chainIds.set(source.name, chainId ?? this.#chainIds.get(source.name))
         const described = await this.scorer.score({ source, analysis, batch, signal, models: await this.#models() })
         // A file that is in memory must not keep live sources and the API waiting.
-        if (source.kind === 'blocks') await nextTurn()
+        if (source.kind === 'blocks' && performance.now() >= turnEndsMs) {
+          await nextTurn()
+          turnEndsMs = performance.now() + fileTurnMs
+        }
         if (workOf(source) !== 'scoring' || this.areRulesOff) trainer.observe(described)
         const facts = { source: source.name, height: block?.height, transactions: subjects.length }
         logger.debug(facts, 'batch scored')

@@ -1,16 +1,18 @@
 import type { FeatureSubject } from '../../read/features/feature-subject.ts'
-import type { DetectorSettings } from '../../schemas/detector-config.ts'
 import { State } from '../../store/state.ts'
-import { assetsByChain } from '../history/assets.ts'
+import { assetsByChain, type Token } from '../history/assets.ts'
 import { chainEventOf } from '../history/chain-event.ts'
 import { Lessons } from '../lessons.ts'
-import { OwnAddresses } from '../own-addresses.ts'
+import { type NamedAddress, OwnAddresses } from '../own-addresses.ts'
 import { Habits } from './habits.ts'
 import { withPayment } from './payments.ts'
 
 const records = 131_072
 
-export type PaymentSettings = Pick<DetectorSettings, 'assets' | 'ownAddresses'>
+export interface PaymentSettings {
+  readonly assets?: readonly Token[] | undefined
+  readonly ownAddresses?: readonly NamedAddress[] | undefined
+}
 
 /** Returns a function that gives transactions their payments as a pipeline does. It remembers those that it has seen. */
 export function paymentDescriber(settings: PaymentSettings): (subject: FeatureSubject) => FeatureSubject {
