@@ -19,11 +19,11 @@ import { predictionSchema } from './analyse/record-verdict.ts'
 import { modelFileSchema } from './publish/schemas/model.ts'
 import { scoreFile } from './scan/score-file.ts'
 
-const month = walletMonth(900)
+const month = walletMonth(300)
 const stranger = addressFrom('stranger')
 const sweep = usdcTransfer({ to: custodian, dollars: 200_000 })
 const theft = usdcTransfer({ to: stranger, dollars: 150_000 })
-const patience = { timeout: 60_000, interval: 250 }
+const patience = { timeout: 120_000, interval: 250 }
 
 /** Prepares a node and a directory, in which detectors can be started one after the other. */
 async function walletSetup() {

@@ -131,7 +131,7 @@ export class WalletChain implements AsyncDisposable {
     const sent = this.#blocks[height]
     const transactions = (sent ? [sent] : []).map(({ hash, from, to, input, value, gas, gasPrice, nonce }) => {
       const numbers = { value: hex(value), gas: hex(gas), gasPrice: hex(gasPrice), nonce: hex(nonce), type: '0x0' }
-      return isFull ? { hash, from, to, input, blockNumber: hex(height), ...numbers } : hash
+      return isFull ? { hash, from, to, input, blockNumber: hex(height), transactionIndex: '0x0', ...numbers } : hash
     })
     const hashes = { hash: this.#hashAt(height), parentHash: this.#hashAt(height - 1) }
     return { ...hashes, number: hex(height), timestamp: hex(sent?.timestamp ?? monthEndSeconds), transactions }

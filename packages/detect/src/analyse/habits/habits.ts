@@ -117,7 +117,8 @@ export class Habits {
     increase(numbers, payer + payerField.meanLog, deviation / Math.min(payments, usualPayments))
     increase(numbers, payer + dayField.total, size)
     raise(numbers, payer + payerField.largest, size)
-    if (isNewRecipient) raise(numbers, payer + payerField.largestToNew, size)
+    // At the start of a history, the payer's regular recipients look new too.
+    if (isNewRecipient && payments > minPayments) raise(numbers, payer + payerField.largestToNew, size)
   }
 }
 

@@ -17,6 +17,8 @@ const transferSelector = '0xa9059cbb'
 const transferInputLength = 138
 /** The type of EIP-7702. */
 const delegationType = 4
+/** A first call of a contract with a smaller share of the usual payment has another purpose than to pay. */
+const minShareOfUsual = 0.01
 /** Who gets this share of the value back is trading, not paying. */
 const tradeShare = 0.5
 
@@ -43,7 +45,8 @@ export function withPayment(event: ChainEvent, assets: Assets, history?: Payment
     const score = paymentScore({ usd, habit })
     if (score <= highest) continue
     highest = score
-    const isRepeatedCall = wasPaidBefore && token === undefined && isSameAddress(from, sender)
+    const isPurpose = wasPaidBefore || (habit?.overUsual ?? 0) >= minShareOfUsual
+    const isCallThatPays = isPurpose && token === undefined && isSameAddress(from, sender)
     payment = {
       payer: fullAddress(from),
       recipient: fullAddress(to),
@@ -51,7 +54,7 @@ export function withPayment(event: ChainEvent, assets: Assets, history?: Payment
       amount,
       usd,
       isWholeEffect:
-        movements.length === 1 && approvals.length === 0 && (isRepeatedCall || isPlainPayment(subject.transaction)),
+        movements.length === 1 && approvals.length === 0 && (isCallThatPays || isPlainPayment(subject.transaction)),
       habit,
     }
   }

@@ -24,7 +24,7 @@ export interface Payment {
   readonly amount: number
   /** `undefined` if the asset has no price. */
   readonly usd: number | undefined
-  /** Whether the transaction only pays, or sends coins with a call of a contract that its sender has paid before. */
+  /** Whether the transaction only pays, or is a call whose only known effect is that it pays coins. */
   readonly isWholeEffect: boolean
   /** `undefined` if too few payments of the payer are known. */
   readonly habit: Habit | undefined

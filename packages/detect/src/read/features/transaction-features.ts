@@ -116,7 +116,7 @@ export const transactionFeatures = [
   feature(
     'only_pays',
     '0 or 1',
-    '1 for a plain payment, or coins for a contract that the sender has paid before',
+    '1 for a plain payment, or a call whose only known effect is that it pays coins',
     ({ payment }) => Number(payment?.isWholeEffect === true),
   ),
   feature(
