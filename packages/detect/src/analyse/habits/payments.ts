@@ -12,6 +12,7 @@ import type { Lessons } from '../lessons.ts'
 import type { OwnAddresses } from '../own-addresses.ts'
 import type { Habits } from './habits.ts'
 
+const weiPerCoin = 1e18
 const transferSelector = '0xa9059cbb'
 /** The selector and two words, in hex. */
 const transferInputLength = 138
@@ -34,9 +35,10 @@ export function withPayment(event: ChainEvent, assets: Assets, history?: Payment
   const { subject, sender, movements, approvals, atSeconds } = event
   let payment: Payment | undefined
   let highest = 0
-  for (const movement of movements) {
+  const endowment = endowmentOf(event)
+  for (const movement of endowment ? [endowment, ...movements] : movements) {
     const { from, to, token } = movement
-    const amount = paidAmount(movement, event)
+    const amount = movement === endowment ? movement.amount : paidAmount(movement, event)
     if (amount <= 0) continue
     const usd = assets.usdOf({ token, amount })
     const { habit, wasPaidBefore = false } = history
@@ -46,7 +48,7 @@ export function withPayment(event: ChainEvent, assets: Assets, history?: Payment
     if (score <= highest) continue
     highest = score
     const isPurpose = wasPaidBefore || (habit?.overUsual ?? 0) >= minShareOfUsual
-    const isCallThatPays = isPurpose && token === undefined && isSameAddress(from, sender)
+    const isCallThatPays = isPurpose && !endowment && token === undefined && isSameAddress(from, sender)
     payment = {
       payer: fullAddress(from),
       recipient: fullAddress(to),
@@ -91,6 +93,12 @@ function addTo(
     allowance: (lessons.allowanceOf(movement, assets) * size) / amount,
     isToAttacker: lessons.tracks(to),
   })
+}
+
+/** Returns the coins that a new contract gets, which no movement shows. Address zero stands for the contract. */
+function endowmentOf({ sender, target, subject: { transaction } }: ChainEvent): Movement | undefined {
+  if (target !== undefined || transaction.isFailed) return undefined
+  return { from: sender, to: addressZero, token: undefined, amount: Number(transaction.valueWei) / weiPerCoin }
 }
 
 /** Returns how much of a transfer its payer loses: nothing if the money only passes through, or if it is part of a trade. */
