@@ -35,7 +35,7 @@ export function unusualPayment(
     suspicion,
     harm: Number(usd >= lossLevels.large && isAtLeast(severityOf(score), 'high')),
     lossUsd: payment.usd,
-    roles: { victim: from, recipient: to, token },
+    roles: { victim: from, thief: to, token },
     movement,
     explain: (amountText) =>
       `${shortAddress(from)} sent ${amountText(movement)} to ${shortAddress(to)}: ${habitWords(habit)}.`,
