@@ -5,6 +5,7 @@ import { expect, test } from 'vitest'
 import { goodBody, simulatedResource } from '../../../testing/simulated-body.ts'
 import { stackOf, workload } from '../../../testing/simulated-release.ts'
 import { simulate } from '../../../testing/simulation.ts'
+import { withFailedChecks } from '../../records/failed-checks.ts'
 import { breakingMigrationWarnings, rollbackDestination } from '../../records/rollback-destination.ts'
 
 interface Call {
@@ -147,3 +148,23 @@ test('a rollback to a version that has failed on the migrated data is never advi
     expect.stringContaining('Release 1 will probably fail'),
   ])
 })
+
+test.each([
+  [1, 1],
+  [2, 'migrate may have migrated data since then'],
+])(
+  'a rollback skips a broken release by itself only if that has merely repeated its migration (schema %i)',
+  async (schema, result) => {
+    const api = await checkedApi(() => 200, { version: 1, schema: 1 })
+    for (const version of [2, 3]) await api.deploy({ version, schema })
+    const paragraph = withFailedChecks(undefined, [
+      { name: '/items of api', what: 'it answers 503', isInherited: false },
+    ])
+    const releases = (await api.releases()).map((release) =>
+      release.number === 2 ? { ...release, paragraph } : release,
+    )
+    const choose = () => rollbackDestination({ releases }).number
+    if (typeof result === 'string') expect(choose).toThrow(result)
+    else expect(choose()).toBe(result)
+  },
+)
