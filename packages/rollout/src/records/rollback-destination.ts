@@ -7,6 +7,7 @@ import { isRepeatedMigration } from '../plan/data/repeated-migration.ts'
 import { breakingMigrationAfter, failedChecksOf, isBroken } from './failed-checks.ts'
 import { appliedRelease, currentRelease, type DamagedRecord, isHalfway, lastDeployed, lastWorking } from './history.ts'
 import type { Release } from './release.ts'
+import type { Verdicts } from './verdicts.ts'
 
 interface RollbackChoice {
   readonly releases: readonly Release[]
@@ -52,6 +53,21 @@ export function breakingMigrationWarnings(releases: readonly Release[], destinat
   return [
     `Release ${destination.number} will probably fail: the version before release ${breaking.number} failed on the data that this migrated. Unless you have restored that data, deploy a correction or use --restore.`,
   ]
+}
+
+/** Warns of a destination that let clients down without failing, and names the last release before it that did not. */
+export function doubtfulReleaseWarnings(
+  releases: readonly Release[],
+  destination: Release,
+  verdictOf: Verdicts,
+): readonly string[] {
+  const doubtOf = (release: Release) =>
+    verdictOf(release)?.unverified.find(({ kind }) => ['route', 'client-errors', 'frequent-errors'].includes(kind))
+  const doubt = doubtOf(destination)
+  if (doubt === undefined || isBroken(destination)) return []
+  const sound = lastWorking(releases.filter((one) => one.number < destination.number && !doubtOf(one)))
+  const alternative = sound ? ` The last release without such a problem is ${sound.number}.` : ''
+  return [`Release ${destination.number} was not verified: ${doubt.what.split('. ')[0]}.${alternative}`]
 }
 
 function nearestDestination(options: RollbackChoice): Release | undefined {

@@ -5,7 +5,7 @@ import { change } from '../change/change.ts'
 import { verifyRelease } from '../intent/release/verify-release.ts'
 import { restartIntent } from '../intent/replica-intents.ts'
 import { failedChecksOf, isBroken } from '../records/failed-checks.ts'
-import { brokenReleaseWarnings, rollbackDestination } from '../records/rollback-destination.ts'
+import { brokenReleaseWarnings, doubtfulReleaseWarnings, rollbackDestination } from '../records/rollback-destination.ts'
 import { readVerdicts } from '../records/verdicts.ts'
 
 const ends = (outcome: string) => ({ verdict: { outcome } })
@@ -102,6 +102,17 @@ test('a rollback skips a broken release and says so, unless the user names it or
   expect(choose({ releases: releases.slice(1) })).toEqual([2, known])
   expect(choose({ releases: whileBroken })).toEqual([1])
   expect(choose({ releases: whileBroken, isEmergency: true })).toEqual([1, `${known} The rollback skips it.`])
+})
+
+test('a rollback to a release whose page was gone names the last one that had it', async () => {
+  const site = await simulatedSite(({ version }) => (version === 1 ? 200 : 404), { observeMs: 2_000 })
+  await site.deploy(2)
+  await site.deploy(3)
+  const releases = await site.releases()
+  const verdictOf = await readVerdicts({ ...site.context, records: site.target.records })
+  expect(doubtfulReleaseWarnings(releases, rollbackDestination({ releases }), verdictOf)).toEqual([
+    'Release 2 was not verified: http://shop.test/ answers 404 instead of 200. The last release without such a problem is 1.',
+  ])
 })
 
 test('the user must name a target that lies beyond other outputs', async () => {

@@ -16,8 +16,10 @@ import { releaseToRepair, rollBackWithData } from '@windlass/rollout/roll-back-d
 import {
   breakingMigrationWarnings,
   brokenReleaseWarnings,
+  doubtfulReleaseWarnings,
   rollbackDestination,
 } from '@windlass/rollout/rollback-destination'
+import { migratedVerdict, readVerdicts } from '@windlass/rollout/verdicts'
 import { currentNameOf } from '@windlass/stack/former-name'
 import { stackSchema } from '@windlass/stack/stack'
 import { type CommandContext, type CommandResult, done, exitCode, usageError } from '../command.ts'
@@ -151,6 +153,11 @@ async function chooseDestination(
     warnings: [
       ...brokenReleaseWarnings(choice, release),
       ...(flags.restore ? [] : breakingMigrationWarnings(releases, release)),
+      ...doubtfulReleaseWarnings(
+        releases,
+        release,
+        await readVerdicts({ records, signal }).catch(() => migratedVerdict),
+      ),
       ...damaged.map(({ error }) => error.message),
       ...(flags.dryRun && !flags.restore ? backups.map(newerDataNote) : []),
     ],

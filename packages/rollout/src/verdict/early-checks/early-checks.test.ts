@@ -168,3 +168,13 @@ test.each([
     else expect(choose()).toBe(result)
   },
 )
+
+test('a migration is not blamed for an old version that failed before it', async () => {
+  let brokenVersion = 0
+  const { deploy } = await checkedApi(({ version }) => (version === brokenVersion ? 500 : 200), {
+    version: 1,
+    schema: 1,
+  })
+  brokenVersion = 1
+  expect(await deploy({ version: 2, schema: 2 })).toMatchObject({ remarks: [], verdict: { outcome: 'verified' } })
+})

@@ -50,8 +50,12 @@ export class OldVersionChecks {
     if (tests.length === 0) return
     const history = await readBaseline(target.records, signal)
     const asked = await Promise.all(tests.map((test) => askWithRetries(context, test, { observation, history })))
-    const known = asked.filter((one) => history.workingRoutes?.[historyKeyOf(one)] !== undefined)
-    const passed = asked.filter(provesWork).map((one) => ({ component: one.backends[0], service: serviceOf(one) }))
-    this.results.set(job.resource, { hasFailed: known.some(isFailure), passed })
+    const failures = asked.filter((one) => isFailure(one) && history.workingRoutes?.[historyKeyOf(one)] !== undefined)
+    const proofs = failures.length > 0 ? [] : asked.filter(provesWork)
+    this.results.set(job.resource, {
+      // The data is not to blame for what failed before the job too.
+      hasFailed: failures.some(({ id }) => history.routesBeforeChange?.includes(id)),
+      passed: proofs.map((one) => ({ component: one.backends[0], service: serviceOf(one) })),
+    })
   }
 }
