@@ -268,6 +268,8 @@ export interface ShownAlert {
 export interface ReleaseRow {
   readonly number: number
   readonly status: string
+  /** Whether a check is known to fail on it. */
+  readonly isBroken?: true | undefined
   readonly what: string
   readonly commit?: { readonly hash: string; readonly subject: string; readonly hasEdits: boolean } | undefined
   /** The changes of the release: `node: image 1.4 → 1.5`. */
