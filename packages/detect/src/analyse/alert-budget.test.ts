@@ -47,6 +47,17 @@ test('in the first minutes, weak evidence raises only one alert, strong evidence
   expect(attacks(5)).toEqual([true, true, true, true])
 })
 
+test('the most suspicious of few transactions is an anomaly only if it is rare itself', () => {
+  const isAlert = (oneIn: number) => {
+    const budget = new AlertBudget({ state: new State(), alertsPerDay })
+    const decide = (suspicion: number, index: number) =>
+      budget.decide({ suspicion, rank: undefined, isReported: () => false, atSeconds: 1_700_000_000 + 180 * index })
+    for (let index = 0; index < 60; index++) decide(0.3, index)
+    return decide(Math.log10(oneIn), 60).isAlert
+  }
+  expect([25, 60].map(isAlert)).toEqual([false, true])
+})
+
 test('thefts displace attacks that are routine, but not rare ones', () => {
   const budget = new AlertBudget({ state: new State(), alertsPerDay })
   const isAlert = (evidence: { harm?: number; isRoutine?: boolean }) =>

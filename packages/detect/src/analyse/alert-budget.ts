@@ -14,6 +14,8 @@ const eagerness = 4
 
 /** A transaction is never an anomaly if a larger share of all transactions is as suspicious. */
 const maxAnomalyShare = 0.025
+/** The same limit for the candidate's own estimate: among few transactions, even the most suspicious may be common. */
+const minAnomalySuspicion = -Math.log10(maxAnomalyShare)
 
 /** Known attacks may overdraw the budget by this many times the accrued alerts, plus this share of a day's budget. */
 const overdraftFactor = 4
@@ -149,7 +151,9 @@ export class AlertBudget {
     const overdraft = isKnownAttack && !isWeak ? allowed : 0
     const isRare =
       isKnownAttack ||
-      (due >= 1 + reserve && tail <= Math.min(maxAnomalyShare, share * eagerness ** (due - 1 - reserve)))
+      (due >= 1 + reserve &&
+        suspicion >= minAnomalySuspicion &&
+        tail <= Math.min(maxAnomalyShare, share * eagerness ** (due - 1 - reserve)))
     if (due + overdraft < 1 || !isRare || isReported()) return { tail, isAlert: false, isWeak }
     numbers[spent] = (numbers[spent] as number) + 1
     this.#thefts.saveOld(0, 1)
