@@ -5,5 +5,5 @@ test("a wallet's export leads to a screened withdrawal, one page for a new sweep
   const reader = new Reader()
   await reader.follow(readGuide('docs/detector/wallet.md'))
   const [, ...pages] = (await reader.run('windlass logs receiver')).split('PAGE')
-  expect(pages).toEqual([expect.stringContaining('0x15d3'), expect.stringContaining('0x9965')])
+  expect(pages).toEqual([expect.stringContaining('0x15d3'), expect.stringContaining('sent 400 ETH to 0x9965')])
 })

@@ -120,6 +120,10 @@ function inspectCoins(event: ChainEvent, movement: Movement, surroundings: Surro
     // Without nonces, an exchange looks like a wallet until many of its payments were seen.
     const mayBeExchange =
       wallet.sentWithoutNonce > 0 && !isAllOf(balance, amount) && (lossUsd ?? Infinity) < lossLevels.fortune / 10
+    // What went to the previous recipient counts as evidence, but this recipient did not get it.
+    const isShared = isSplit && inRow > 0
+    const received = isShared ? paid : amount
+    const otherPart = isShared ? ` after ${coinsText(inRow, assets)} to ${shortAddress(previous)},` : ''
     return {
       actor: sender,
       suspicion,
@@ -129,9 +133,9 @@ function inspectCoins(event: ChainEvent, movement: Movement, surroundings: Surro
       lossUsd: isBusy ? lossUsd : undefined,
       roles: { victim: sender, thief: to },
       assumedNew: { address: to },
-      movement: { amount, token: undefined },
+      movement: { amount: received, token: undefined },
       explain: () =>
-        `${shortAddress(sender)} sent ${coinsText(amount, assets)} to ${shortAddress(to)}, ${isNew ? unseenAddress : untrusted}, and was seen to pay at most ${coinsText(largest, assets)} before.`,
+        `${shortAddress(sender)} sent ${coinsText(received, assets)} to ${shortAddress(to)}, ${isNew ? unseenAddress : untrusted},${otherPart} and was seen to pay at most ${coinsText(largest, assets)} before.`,
     }
   }
   return undefined

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { scoredJson } from '../../../testing/scored-json.ts'
-import { alertsOf, call, shop, stranger, token, transferLog, wallet } from '../../../testing/small-chain.ts'
+import { alertsOf, call, coin, shop, stranger, token, transferLog, wallet } from '../../../testing/small-chain.ts'
 import type { Label } from '../../store/label.ts'
 import { chainEventOf } from '../history/chain-event.ts'
 import { beneficiaryOf, lessonsOf } from '../lessons.ts'
@@ -78,6 +78,21 @@ describe('a dismissed sweep', () => {
     expect(indexesAfter(chain, options)).toEqual([0, 1])
     expect(indexesAfter(chain, { ...options, ownAddresses: [] })).toEqual([])
   })
+})
+
+test('a theft after dismissed sweeps of coins states what the thief got', () => {
+  const send = (to: string, coins: bigint) => ({ from: wallet, to, wei: coins * coin, chainId: 1, after: 60 })
+  const usual = Array.from({ length: 25 }, (_, index) => send(`0x${`${index + 30}`.repeat(20)}`, 1n))
+  const chain = [...usual, send(cold, 500n), send(cold, 500n), send(thief, 400n)]
+  const sweep = alertsAfter(chain).find(({ index }) => index === usual.length)
+  const alerts = alertsAfter(chain, labelled('benign', sweep)).filter(({ index }) => index >= usual.length)
+  expect(alerts).toMatchObject([
+    {
+      detector: 'drained-wallet',
+      explanation: expect.stringMatching(/sent 400 ETH to 0xbbbb.* after 1,000 ETH to 0xcccc/),
+      amounts: [{ amount: '400' }],
+    },
+  ])
 })
 
 test('funds that move between own addresses are no loss, unless they only pass through', async () => {
