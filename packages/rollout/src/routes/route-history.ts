@@ -54,9 +54,9 @@ export function isWithdrawn({ state, status = 0, hasLostRoute, isBlocked, defect
 /** Judges a result by the earlier ones: a route that has never done better is accepted as it is. */
 export function withHistory(asked: AskedRoute, history: RouteHistory): AskedRoute {
   const judged = onDecisiveWay(asked, history)
-  const { isBesideCheck, state, status = 0 } = judged
+  const { isBesideCheck, state } = judged
   // The checks of a route say what else its clients need.
-  const counts = !isBesideCheck || provesWork(judged) || (state === 'regressed' && status >= 500 && status !== 503)
+  const counts = !isBesideCheck || provesWork(judged) || state === 'regressed'
   return counts ? judged : { ...judged, state: 'unserved', status: undefined, detour: undefined }
 }
 

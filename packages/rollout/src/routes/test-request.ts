@@ -31,7 +31,7 @@ export interface TestSubject {
   readonly route?: EntryRoute | undefined
   readonly check?: ResolvedCheck | undefined
   readonly checkSetting?: CheckSetting | undefined
-  /** Whether it is the default request of a route that has checks. It then counts only while it works, and once it gets a server error. */
+  /** Whether it is the default request of a route that has checks. It then counts only while it works, and once its response gets worse. */
   readonly isBesideCheck?: boolean
   /** Whether it is the default request of a route to a node. */
   readonly isJsonRpc?: boolean

@@ -4,6 +4,7 @@ export type Failures = Pick<RequestCounts, 'requests' | 'failed'>
 
 /** Chance explains a certain difference this rarely. A release looks hundreds of times, at several kinds of failures. */
 const certainChance = 0.000_01
+const singleLookChance = 0.001
 /** A difference that chance explains this rarely is worth counting more requests. */
 const suspiciousChance = 0.2
 /** With fewer failures nothing is certain. */
@@ -30,6 +31,11 @@ export function chanceOf(next: Failures, old: Failures): number {
 export function failsMore(next: Failures, old: Failures): boolean {
   if (old.requests === 0) return next.failed >= fewestFailures && next.failed / next.requests > 0.01
   return gradeOf(next, old) === 'certain'
+}
+
+/** Whether clearly more calls fail after a change. Its counts are compared only once, so chance has fewer opportunities. */
+export function hasRisen(next: Failures, old: Failures): boolean {
+  return next.failed >= fewestFailures && chanceOf(next, old) < singleLookChance
 }
 
 function gradeOf(next: Failures, old: Failures): Worsening['grade'] | undefined {

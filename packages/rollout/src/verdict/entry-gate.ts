@@ -343,5 +343,6 @@ class EntryGate implements StartedCheck {
 function factsWithPast(last: AskedRoute, before: AskedRoute | undefined): string {
   if (before === undefined || !isFailure(last)) return last.facts
   if (isFailure(before)) return `${last.facts}, and it did not work before this release either`
+  if (last.defect) return `${last.facts}. Correct it, or use \`windlass rollback\``
   return last.state === 'hangs' ? `${last.facts}, but it answered before this release` : last.facts
 }

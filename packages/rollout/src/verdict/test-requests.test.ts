@@ -212,14 +212,14 @@ test('only the new version has to pass a check', async () => {
 })
 
 test.each([
-  [200, 500, 'failed'],
-  [200, 404, 'verified'],
-  [404, 500, 'verified'],
-])('beside a passing check, a front page that turns from %i into %i is %s', async (before, after, outcome) => {
+  [200, 500, 'failed', 'healthy'],
+  [200, 302, 'not-verified', 'degraded'],
+  [404, 500, 'verified', 'healthy'],
+])('beside a passing check, a front page that turns from %i into %i is %s', async (before, after, outcome, state) => {
   const respond = (state: SiteState) => (state.request.path === '/' ? becomes(after, before)(state) : 200)
   const { deploy, health } = await simulatedSite(respond, withChecks([{ get: '/items' }]))
   expect(await deploy(2)).toMatchObject({ verdict: { outcome, testRequests: { untested: undefined, notes: [] } } })
-  expect(await health()).toMatchObject({ state: 'healthy' })
+  expect(await health()).toMatchObject({ state })
 })
 
 test('a check that has never passed rolls nothing back', async () => {

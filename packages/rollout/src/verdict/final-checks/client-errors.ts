@@ -2,7 +2,7 @@ import type { ClientResponse } from '@windlass/target/entry-route'
 import { readVerdicts } from '../../records/verdicts.ts'
 import { type ClientErrors, clientErrorsText } from '../../routes/measurement.ts'
 import { hasIngress } from '../../routes/test-request.ts'
-import { type Failures, failsMore } from '../../traffic/compare-versions.ts'
+import { type Failures, hasRisen } from '../../traffic/compare-versions.ts'
 import { reachOf, type VerifiedRun } from '../verified-run.ts'
 import type { CheckResult, FinalCheck } from './final-check.ts'
 
@@ -96,7 +96,7 @@ function countsOf(responses: readonly ClientResponse[]): Failures {
 function resultOf(errors: ClientErrors, { stage, plan, afterMigrations }: VerifiedRun): CheckResult {
   const { backend: subject, before, after } = errors
   if (before.requests === 0) return { state: 'not-applicable' }
-  if (!failsMore(after, before)) return { state: 'passed' }
+  if (!hasRisen(after, before)) return { state: 'passed' }
   const isOutdated = [...(afterMigrations?.values() ?? [])].some(({ hasFailed }) => hasFailed)
   const isBack = plan.intent?.kind === 'rollback' && plan.intent.to === before.release
   const mayReturn = stage === 'release' && before.release !== undefined && !isOutdated && !isBack
