@@ -186,7 +186,7 @@ describe('while a release runs in the background', () => {
       const { stdout } = await place.done(['history'])
       expect(stdout.split('\n')[1]).toMatch(/^RELEASE +STATUS +WHEN +TOOK +WHAT +BY$/)
       expect(stdout.split('\n')[2]).toMatch(
-        /^1 +deployed +20\S+Z +\d+\.\d s +deploy +windlass up by .+ \(process \d+\)$/,
+        /^1 +deployed, verified +20\S+Z +\d+\.\d s +deploy +windlass up by .+ \(process \d+\)$/,
       )
     })
 

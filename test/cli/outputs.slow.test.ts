@@ -63,7 +63,7 @@ test('a job hands its outputs to a service, which restarts when they change and 
   expect([failed.exitCode, failed.stdout]).toEqual([3, expect.stringContaining('did not write the output address')])
   expect(await given()).toBe('0x2 second-key')
 
-  expect((await place.done(['history'])).stdout).toMatch(/^4 +deployed .* deploy, continuing 3 /m)
+  expect((await place.done(['history'])).stdout).toMatch(/^4 +deployed, verified .* deploy, continuing 3 /m)
   expect((await place.done(['rollback'])).stdout).toContain('a rollback to release 2 that skipped contracts')
   expect(await given()).toBe('0x1 first-key')
 
