@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { describePayments } from '../analyse/habits/describe-payments.ts'
 import { mainnet2017 } from '../evaluate/evaluate.ts'
 import { subjectsOf } from '../read/features/feature-subject.ts'
 import { BlockFiles } from '../read/sources/block-files.ts'
@@ -9,7 +10,7 @@ import { trainModel } from './train-model.ts'
 test('the most unusual transactions are nearly the same with another seed', async () => {
   const source = new BlockFiles({ path: mainnet2017, name: 'mainnet-2017' })
   const blocks = await Array.fromAsync(source.blocks({ signal: new AbortController().signal }))
-  const subjects = blocks.flatMap(({ block }) => subjectsOf(block))
+  const subjects = describePayments(blocks.flatMap(({ block }) => subjectsOf(block)))
   const { forest } = detectorSettingsSchema.parse({})
   const mostUnusual = (seed: number) => {
     const model = { id: 'model-000001', ...trainModel({ subjects, settings: { ...forest, seed }, trainedAtMs: 0 }) }
