@@ -41,7 +41,13 @@ const forms: Readonly<Record<string, Readonly<Record<string, unknown>>>> = {
   monitoring: { kind: 'monitoring' },
   'a watcher': { kind: 'watcher' },
   'an ingress': { kind: 'ingress', host: 'api.example.org', routes: [{ path: '/', component: 'other', port: 'http' }] },
-  manifests: { kind: 'manifests', objects: [{ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'one' } }] },
+  manifests: {
+    kind: 'manifests',
+    objects: [
+      { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'one' } },
+      { apiVersion: 'v1', kind: 'Service', metadata: { name: 'other' }, spec: { ports: [{ port: 80 }] } },
+    ],
+  },
 }
 
 /** Fields that act elsewhere than in what these forms render, each with the place. */
@@ -52,7 +58,7 @@ const actElsewhere: readonly (readonly [RegExp, string])[] = [
   ],
   [/^backup\.copies\.hostKey$/, 'copies to an SFTP server'],
   [/^metrics\.port$|^autoscaling\.peers$/, 'the objects of a monitoring component'],
-  [/^patches\.kind$/, 'the objects that its `merge` changes'],
+  [/^patches\.(kind|name)$/, 'the objects that its `merge` changes'],
   [/^thresholds\.|^namespace$/, 'the alerts and policies for the chains and detectors of a stack'],
   [/^controller\.middlewares$/, 'an ingress with limits, origins or a password'],
   [/^(keys|signers)\.key$/, 'every other use of a Secret, which requires it'],
@@ -60,6 +66,7 @@ const actElsewhere: readonly (readonly [RegExp, string])[] = [
   [/^replace$/, 'a service with several replicas'],
   [/ownFiles/, '`resync` and `restore`'],
   [/^loadTest/, '`load-test`'],
+  [/^routes\.stripPrefix$/, 'a route with another path than /'],
   [/^checks/, 'test requests'],
 ]
 
