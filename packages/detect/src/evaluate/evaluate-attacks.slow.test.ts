@@ -2,6 +2,7 @@ import { hash as digest } from 'node:crypto'
 import { expect, test } from 'vitest'
 import { furtherAttacks } from '../../testing/further-attacks.ts'
 import { scoredJson } from '../../testing/scored-json.ts'
+import { describePayments } from '../analyse/habits/describe-payments.ts'
 import { Pipeline } from '../analyse/pipeline.ts'
 import { trainModel } from '../models/train-model.ts'
 import { type FeatureSubject, subjectsOf } from '../read/features/feature-subject.ts'
@@ -18,7 +19,7 @@ const blocks = await Array.fromAsync(source.blocks({ signal: new AbortController
 const background = blocks.flatMap(({ block }) => subjectsOf(block))
 const settings = { trees: 20, sampleSize: 256, seed: 1 }
 const start = background.length >> 1
-const subjects = background.slice(0, start)
+const subjects = describePayments(background.slice(0, start))
 const models = [{ id: 'model-000001', ...trainModel({ subjects, settings, trainedAtMs: 0 }) }]
 const analyse = (transactions: readonly FeatureSubject[]) =>
   new Pipeline({ alertsPerDay: 50, models }).analyze(transactions)
