@@ -65,8 +65,11 @@ export async function askOnce(
   const hasPods = (name: string) =>
     resources.some((one) => one.component === name && (one.replicas.length > 0 || one.id.startsWith('apps/')))
   const backends = test.route?.isAdopted || test.check?.services ? test.backends.filter(hasPods) : test.backends
-  if (isEntryDown || !backends.every(isServing))
-    return { ...subject, state: 'unserved', facts: `nothing serves ${test.name}` }
+  if (isEntryDown || !backends.every(isServing)) {
+    const hasReplicas = (name: string) => resources.some((one) => one.component === name && one.replicas.length > 0)
+    const mayRecover = !entry?.stopped && backends.every(hasReplicas)
+    return { ...subject, state: 'unserved', mayRecover, facts: `nothing serves ${test.name}` }
+  }
   const sent = await sendRequest(context, test, observation)
   const asked = withHistory(await rejectMisrouted(context, sent), history)
   return 'whySkipped' in request ? asked : withLostTls(context, asked, { request, history })

@@ -40,6 +40,8 @@ export interface Judgement {
   readonly replicaStatus?: number | undefined
   /** Whether a redirect to another path or host was followed. */
   readonly isRedirected?: boolean
+  /** Whether the state is `unserved` only because something is not ready, as opposed to stopped or scaled to zero. */
+  readonly mayRecover?: boolean
   /** Whether the state is `unseen` because a read of the target has failed. */
   readonly isUnread?: true
   readonly defect?: RouteAnswer['defect']

@@ -159,7 +159,8 @@ export function isUndecided({
   if (afterwards.length > 0) return false
   if (last.isRateLimited) return last.checkId !== undefined
   if (last.isUnread) return true
-  return last.state === 'unseen' && (last.route ?? last.checkId) !== undefined && before !== undefined && works(before)
+  const isOutOfReach = last.state === 'unseen' || last.mayRecover === true
+  return isOutOfReach && (last.route ?? last.checkId) !== undefined && before !== undefined && works(before)
 }
 
 /** Reports a request that had to be judged and could not be. A check that lacks its secret is `skipped`, which is only a note. */

@@ -1,4 +1,5 @@
 import type { RouteReply } from '@windlass/target/entry-route'
+import { withCondition } from '@windlass/target/observation'
 import { expect, test } from 'vitest'
 import { goodBody, simulatedResource } from '../../testing/simulated-body.ts'
 import { chainRelease, nodesOf } from '../../testing/simulated-release.ts'
@@ -276,3 +277,31 @@ test.each([
   expect(result).toMatchObject({ state })
   expect(JSON.stringify(Object(result).verdict)).toContain(reason)
 })
+
+test.each([
+  [200, 'verified'],
+  [500, 'failed'],
+])(
+  'a backend that is unready just when the routes are judged is waited for, and with %i is %s',
+  async (status, outcome) => {
+    const { deploy, target } = await simulatedSite(becomes(status), { observeMs: 0 })
+    const observe = target.observe.bind(target)
+    let unreadyLooks = 0
+    const readiness = withCondition({ state: 'progressing', reason: 'NotReady', detail: '', sinceMs: 0 })
+    target.observe = async (options) => {
+      const observation = await observe(options)
+      if (unreadyLooks-- <= 0) return observation
+      const resources = observation.resources.map((one) => ({
+        ...one,
+        replicas: one.replicas.map((replica) => ({ ...replica, readiness })),
+      }))
+      return { ...observation, resources }
+    }
+    const emit = ({ type }: { type: string }) => {
+      if (type === 'phase-finished') unreadyLooks = 1
+    }
+    expect(await deploy(2, { emit })).toMatchObject({
+      verdict: { outcome, testRequests: { total: expect.any(Number) } },
+    })
+  },
+)
