@@ -53,7 +53,7 @@ test('Caddy serves exactly the ready replicas, and a release that breaks a route
 
   writeStack(place, { web: { env: { DEAF: '1' } } })
   const { verdict } = JSON.parse((await place.run(['deploy', '--json'])).stdout)
-  expect(verdict).toMatchObject({ left: 'rolled-back', cause: { component: 'entry' } })
+  expect(verdict).toMatchObject({ left: 'rolled-back', cause: { component: 'web' } })
   await expect.poll(serving).toBe('01')
 
   place.write('home/data/web-0/unready', '')
