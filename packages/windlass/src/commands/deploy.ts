@@ -2,10 +2,10 @@ import { outputsInUse } from '@windlass/rollout/deploy-progress'
 import { readPublicOutputs } from '@windlass/rollout/public-outputs'
 import { pinImages, takeComponents } from '@windlass/stack/with-components'
 import { type CommandContext, type CommandResult, done } from '../command.ts'
+import { deployFile } from '../deploy/deploy-file.ts'
 import { deployResult } from '../deploy/deploy-result.ts'
 import type { DeployFlags } from '../deploy/deploy-stack.ts'
 import { sayWarningLines } from '../deploy/loss-warnings.ts'
-import { deployWithOutputs } from '../deploy/outputs/deploy-outputs.ts'
 import { withRole } from '../failover/clusters.ts'
 import { withImages } from '../images/with-images.ts'
 import { stackFiles } from '../load/text-file.ts'
@@ -52,7 +52,7 @@ export async function deploy(options: DeployArguments, context: CommandContext):
     ? takeComponents(await runningStack(target.records, context.interruption.drain), wanted, only)
     : wanted
   const stack = await withRole({ stack: chosen, target }, options, context)
-  const result = await deployWithOutputs({
+  const result = await deployFile({
     stack,
     target,
     command,

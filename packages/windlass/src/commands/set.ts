@@ -15,7 +15,7 @@ import { parse } from 'yaml'
 import { type CommandContext, type CommandResult, type Execute, exitCode, usageError } from '../command.ts'
 import { deployResult } from '../deploy/deploy-result.ts'
 import { type DeployFlags, deployStack } from '../deploy/deploy-stack.ts'
-import { deployAroundUpgrade } from '../deploy/upgrade/deploy-upgrade.ts'
+import { findUpgrade, settleUpgrade } from '../deploy/upgrade/deploy-upgrade.ts'
 import { commandWords, shellWord } from '../load/command-words.ts'
 import { openRunningTarget, type RunningFlags } from '../load/running-release.ts'
 import { stackFileHere } from '../load/stack-file.ts'
@@ -76,10 +76,10 @@ export async function set(options: SetOptions, context: CommandContext): Promise
   const words = changes.map(changeText).join(', ')
   sayTarget(target, context, 'set', words)
   const intent = { kind: 'set' as const, change: words }
-  const result = await deployAroundUpgrade(
-    { stack, target, command: 'set', intent, flags: options, context, only: changes.map(({ component }) => component) },
-    deployStack,
-  )
+  const only = changes.map(({ component }) => component)
+  const deploy = { stack, target, command: 'set', intent, flags: options, context, only }
+  const upgrade = await findUpgrade(deploy)
+  const result = await settleUpgrade(deploy, upgrade, await deployStack({ ...deploy, stack: upgrade.stackForNow }))
   const deployed = deployResult(result, target, context)
   const notes = changes.flatMap(({ kind, component }) => (kind === 'replicas' ? standbyNotes(stack, component) : []))
   const shown = { ...deployed, lines: [...deployed.lines, ...notes.map((note) => `note: ${note}`)] }

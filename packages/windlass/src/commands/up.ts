@@ -5,9 +5,9 @@ import type { Omissions } from '@windlass/stack/load-stack'
 import { openPorts } from '@windlass/stack/open-ports'
 import type { Stack } from '@windlass/stack/stack'
 import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
+import { deployFile } from '../deploy/deploy-file.ts'
 import { deployResult } from '../deploy/deploy-result.ts'
 import type { DeployFlags } from '../deploy/deploy-stack.ts'
-import { deployWithOutputs } from '../deploy/outputs/deploy-outputs.ts'
 import { errorLines } from '../error-report.ts'
 import { commandWords } from '../load/command-words.ts'
 import { chooseFreePorts } from '../load/port-offset.ts'
@@ -65,7 +65,7 @@ export async function up(flags: UpFlags, context: CommandContext): Promise<Comma
   await using _ = {
     [Symbol.asyncDispose]: async () => opening?.then((served) => served[Symbol.asyncDispose](), failsLater),
   }
-  const result = await deployWithOutputs({
+  const result = await deployFile({
     stack,
     target,
     command: 'up',
@@ -241,7 +241,7 @@ async function deployChanges(
   try {
     const { stack } = await loadWanted(options, context)
     const intent = { kind: 'deploy' } as const
-    const result = await deployWithOutputs({ stack, target, command: 'up', intent, flags: options, context })
+    const result = await deployFile({ stack, target, command: 'up', intent, flags: options, context })
     const isOvertaken =
       result.state === 'deployed' && context.verification?.cutShort?.aborted && !result.remarks?.length
     if (context.isBrief && isOvertaken && result.verdict.unverified.every(({ kind }) => kind === 'unobserved'))

@@ -1,10 +1,11 @@
 import { isDeepStrictEqual } from 'node:util'
-import type { OutputReplacement } from '@windlass/rollout/plan'
+import type { OutputReplacement, Plan } from '@windlass/rollout/plan'
 import type { PublicOutputs } from '@windlass/rollout/public-outputs'
 import type { Stack } from '@windlass/stack/stack'
 import { usageError } from '../../command.ts'
 import { askOrContinue } from '../../operate/agrees.ts'
 import type { DeployOptions } from '../deploy-stack.ts'
+import { sayWarningLines } from '../loss-warnings.ts'
 
 /** Asks whether to replace or to keep the outputs of jobs. Without an answer they are replaced. Throws `WINDLASS_USAGE`. */
 export async function choosesToKeep(
@@ -47,4 +48,24 @@ function addressesIn(outputs: PublicOutputs[string] = {}): readonly string[] {
   return Object.values(outputs)
     .flatMap((value) => value.toLowerCase().match(/\b0x[0-9a-f]{40}\b/g) ?? [])
     .toSorted()
+}
+
+/** Applies the user's answer, also to the command that is advised after a failure. */
+export function withKeptOutputs({ flags, repeatedBy, ...options }: DeployOptions): DeployOptions {
+  return {
+    ...options,
+    flags: { ...flags, keepOutputs: true },
+    repeatedBy: repeatedBy && { ...repeatedBy, arguments: [...repeatedBy.arguments, '--keep-outputs'] },
+  }
+}
+
+/** Returns a function that warns of the outputs that a plan replaces, once for each job. */
+export function replacementAnnouncer({ context }: DeployOptions): (plan: Plan) => void {
+  const announced = new Set<string>()
+  return ({ replacedOutputs = [] }) => {
+    for (const { component, warning } of replacedOutputs) {
+      if (!announced.has(component)) sayWarningLines([warning], context)
+      announced.add(component)
+    }
+  }
 }

@@ -25,8 +25,6 @@ import { interruptUpgrade, lockingWatcher } from './cancel-upgrade.ts'
 import { unchangedPrograms, uncheckedPrograms } from './custom-chains.ts'
 import { prepareUpgrade } from './prepare-upgrade.ts'
 
-type Deploy = (options: DeployOptions) => Promise<DeployResult>
-
 export type UpgradingResult = DeployResult & {
   /** When the whole deploy began, with its builds and earlier releases. */
   readonly startedAtMs?: number
@@ -38,46 +36,58 @@ export type UpgradingResult = DeployResult & {
   }
 }
 
-/**
- * Deploys a stack whose upgrade at a halt height may be left to the watcher: because of `--at-halt`, or because one is prepared
- * already. Then `deploy` gets the stack without that upgrade, which is prepared on top of the result.
- */
-export async function deployAroundUpgrade(options: DeployOptions, deploy: Deploy): Promise<UpgradingResult> {
+/** What a deploy does about an upgrade at a halt height. The watcher performs a `deferred` one, and the deploy itself a `due` one. */
+type UpgradeHandling = { readonly stackForNow: Stack } & (
+  | { readonly state: 'none' | 'due' }
+  | {
+      readonly state: 'deferred'
+      readonly height: number
+      readonly upgrades: Upgrades
+      /** Whether the stack names an upgrade, and does not only keep a prepared one. */
+      readonly isDescribed: boolean
+      readonly waiting: PreparedUpgrade | undefined
+    }
+)
+
+/** Finds an upgrade that is left to the watcher, because of `--at-halt` or because it is prepared already. */
+export async function findUpgrade(options: DeployOptions): Promise<UpgradeHandling> {
   const { stack, target, flags, context } = options
   const hasCustomChain = Object.values(stack.components).some((one) => one.kind === 'chain' && one.facts)
   const stored = { records: target.records, signal: context.interruption.drain }
   if (flags.cancelUpgrade && !flags.dryRun) await interruptUpgrade(options)
   const found = hasCustomChain && !flags.cancelUpgrade ? await readPreparedUpgrade(stored) : undefined
-  if (found === undefined && !flags.atHalt) return deploy(options)
+  if (found === undefined && !flags.atHalt) return { state: 'none', stackForNow: stack }
   const { releases } = await readUsableReleases(stored)
   const waiting = found && !hasBegun(found, releases) ? found : undefined
   const watcher = found && !waiting && !flags.dryRun ? await lockingWatcher(options) : undefined
   if (watcher !== undefined) throw await lockedError(watcher, { target, signal: stored.signal })
   const described = upgradesAhead(stack, releases)
   if (flags.atHalt && !waiting && Object.keys(described).length === 0) refusePassedUpgrade(stack)
-  if (flags.atHalt || (waiting && !(await isDue(options, waiting, described))))
-    return deployAndPrepare(options, deploy, { described, waiting })
-  const result = await deploy(options)
-  if (result.state === 'deployed') await removePreparedUpgrade(stored)
-  return result
+  if (!flags.atHalt && (!waiting || (await isDue(options, waiting, described))))
+    return { state: 'due', stackForNow: stack }
+
+  const upgrades = { ...(waiting && keptUpgrades(options, waiting, described)), ...described }
+  const height = preparableHeight(stack, upgrades)
+  checkNewPrograms(stack, target)
+  if (flags.atHalt && flags.wait === false)
+    throw usageError('--at-halt needs a verified release.', 'Omit --wait false.')
+  const names = Object.keys(described)
+  const stackForNow = withUpgrades(stack, Object.fromEntries(names.map((name) => [name, undefined])))
+  return { state: 'deferred', stackForNow, height, upgrades, isDescribed: names.length > 0, waiting }
 }
 
-async function deployAndPrepare(
+/** Prepares a deferred upgrade on top of the result of a deploy, or forgets one that the deploy has performed. */
+export async function settleUpgrade(
   options: DeployOptions,
-  deploy: Deploy,
-  { described, waiting }: { readonly described: Upgrades; readonly waiting: PreparedUpgrade | undefined },
+  upgrade: UpgradeHandling,
+  result: UpgradingResult,
 ): Promise<UpgradingResult> {
-  const { stack, flags } = options
-  const upgrades = { ...(waiting && keptUpgrades(options, waiting, described)), ...described }
+  const { stack, target, flags, context } = options
+  if (upgrade.state === 'due' && result.state === 'deployed')
+    await removePreparedUpgrade({ records: target.records, signal: context.interruption.drain })
+  if (upgrade.state !== 'deferred') return result
+  const { height, upgrades, isDescribed, waiting } = upgrade
   const components = Object.keys(upgrades)
-  const height = preparableHeight(stack, upgrades)
-  checkNewPrograms(stack, options.target)
-  const now = {
-    ...options,
-    stack: withUpgrades(stack, Object.fromEntries(Object.keys(described).map((name) => [name, undefined]))),
-  }
-  if (flags.atHalt) await refuseEarlyChanges(now, deploy, components)
-  const result = await deploy(now)
   const prepared = { height, components, notes: [] }
   if (result.state === 'planned') return { ...result, prepared }
   if (result.state === 'failed' && waiting && (await isDue(options, waiting, upgrades))) {
@@ -85,7 +95,7 @@ async function deployAndPrepare(
     return { ...result, remarks: [why, ...(result.remarks ?? [])], verdict: { ...result.verdict, next: [] } }
   }
   if (!['deployed', 'unchanged', 'applied'].includes(result.state)) return result
-  const isUntouched = waiting && Object.keys(described).length === 0 && fitsRelease(waiting, result.release.rendered)
+  const isUntouched = waiting && !isDescribed && fitsRelease(waiting, result.release.rendered)
   if (isUntouched) return { ...result, prepared }
   const backup = flags.atHalt ? flags.backup !== false : waiting?.backsUp !== false
   try {
@@ -148,10 +158,9 @@ function keptUpgrades(
   throw wouldCancel(waiting, `the stack file gives ${dropped} no \`upgrade\``, 'Add it again')
 }
 
-/** Someone who writes `--at-halt` does not expect the nodes to change now, and the old program may not bear the change. */
-async function refuseEarlyChanges(now: DeployOptions, deploy: Deploy, components: readonly string[]): Promise<void> {
-  if (now.flags.wait === false) throw usageError('--at-halt needs a verified release.', 'Omit --wait false.')
-  const { plan } = await deploy({ ...now, flags: { ...now.flags, dryRun: true } })
+/** Refuses a plan with `--at-halt` that restarts the nodes now. The user does not expect that, and the old program may not bear it. */
+export function refuseEarlyChanges(upgrade: UpgradeHandling, { plan }: DeployResult): void {
+  const components = upgrade.state === 'deferred' ? Object.keys(upgrade.upgrades) : []
   const early = plan.operations.find(
     ({ kind, component }) => kind === 'replace-replica' && components.includes(component),
   )

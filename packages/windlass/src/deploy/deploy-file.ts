@@ -1,0 +1,92 @@
+import { commandText } from '@windlass/rollout/command'
+import { latestRelease, readRecentReleases } from '@windlass/rollout/history'
+import { holdLocks } from '@windlass/rollout/hold-locks'
+import type { Plan } from '@windlass/rollout/plan'
+import { readPublicOutputs } from '@windlass/rollout/public-outputs'
+import type { DeployResult } from '@windlass/rollout/release-context'
+import { outputNamesOf } from '@windlass/stack/job-outputs'
+import { hasSecretVariables } from '../load/compose-flags.ts'
+import { delayReporter, procedureOf } from '../operate/procedure.ts'
+import { type DeployOptions, deployCommand, deployStack } from './deploy-stack.ts'
+import { OutputStages, usedJobs } from './outputs/output-stages.ts'
+import { settleOutputs } from './outputs/present-outputs.ts'
+import { choosesToKeep, replacementAnnouncer, sameContractRemarks, withKeptOutputs } from './outputs/replace-outputs.ts'
+import { ReleaseSeries } from './release-series.ts'
+import { findUpgrade, refuseEarlyChanges, settleUpgrade, type UpgradingResult } from './upgrade/deploy-upgrade.ts'
+
+/** Deploys a stack file. Most stacks need one release, which {@link deployStack} renders and runs. */
+export async function deployFile(given: DeployOptions): Promise<UpgradingResult> {
+  // An upgrade at a halt height may be left to the watcher. The rest of the stack is deployed now.
+  const whole = withRepeatingCommand(given)
+  const upgrade = await findUpgrade(whole)
+  const options = { ...whole, stack: upgrade.stackForNow }
+  const { stack, target, flags, context } = options
+  if (flags.atHalt) refuseEarlyChanges(upgrade, await planDeploy(options))
+  if (flags.dryRun) return settleUpgrade(whole, upgrade, await planDeploy(options))
+
+  if (Object.values(stack.components).every((component) => outputNamesOf(component).length === 0)) {
+    const startedAtMs = Date.now()
+    return settleUpgrade(whole, upgrade, { ...(await deployStack({ ...options, startedAtMs })), startedAtMs })
+  }
+
+  // A job that runs again replaces its outputs, such as a contract. Ask before taking the lock.
+  const { drain, force } = context.interruption
+  const latest = latestRelease(await readRecentReleases({ records: target.records, signal: drain }))
+  const planned = latest && (await planDeploy(options))
+  const replaced = planned?.plan.replacedOutputs ?? []
+  const announce = replacementAnnouncer(options)
+  if (planned) announce(planned.plan)
+  const keepsOutputs = await choosesToKeep(replaced, options)
+  const chosen = { ...(keepsOutputs ? withKeptOutputs(options) : options), startedAtMs: Date.now() }
+
+  const before = await readPublicOutputs(target, latest, drain)
+  const result = await withLock(chosen, (locked) => runReleases(locked, announce))
+  if (result.state !== 'deployed') return settleUpgrade(whole, upgrade, result)
+  const after = await readPublicOutputs(target, result.release, force)
+  const remarks = [
+    ...(result.remarks ?? []),
+    ...sameContractRemarks(stack, keepsOutputs ? [] : replaced, { before, after }),
+  ]
+  return settleUpgrade(whole, upgrade, { ...result, startedAtMs: chosen.startedAtMs, remarks })
+}
+
+/** Runs the jobs whose outputs are used, and then the rest. A release is rendered before it runs, so it cannot use its own outputs. */
+async function runReleases(options: DeployOptions, announce: (plan: Plan) => void): Promise<DeployResult> {
+  if (usedJobs(options.stack).length === 0) return deployStack(options)
+  const stages = await OutputStages.read(options)
+  const series = new ReleaseSeries()
+  for await (const release of stages.jobReleases(announce)) {
+    const result = await series.deploy(release)
+    if (result.state !== 'deployed' && result.state !== 'unchanged') return result
+    await stages.collectOutputs(release.jobs)
+  }
+  const ofStack = await series.deploy(stages.finalRelease())
+  const further = ofStack.state === 'deployed' ? await stages.releaseAfterRerun() : undefined
+  const last = further ? await series.deploy(further) : ofStack
+  settleOutputs(options.target, last, stages.keptJobs)
+  return series.overallResult(last)
+}
+
+async function planDeploy(given: DeployOptions): Promise<DeployResult> {
+  const options = { ...given, flags: { ...given.flags, dryRun: true } }
+  return usedJobs(options.stack).length === 0 ? deployStack(options) : (await OutputStages.read(options)).preview()
+}
+
+/** Holds the lock from the first build to the last release. */
+function withLock(
+  options: DeployOptions,
+  run: (locked: DeployOptions) => Promise<DeployResult>,
+): Promise<DeployResult> {
+  const { command, target, context, hold, repeatedBy, intent } = options
+  const changeContext = { ...procedureOf(command, target, context, delayReporter(context)), hold }
+  const heading = { what: repeatedBy ? commandText(repeatedBy) : intent.kind, command: repeatedBy, supersedes: true }
+  return holdLocks([changeContext], heading, (held) => run({ ...options, hold: held }))
+}
+
+/** Adds the command that is advised after a failure. */
+function withRepeatingCommand(options: DeployOptions): DeployOptions {
+  const envFiles = hasSecretVariables(options.stack) ? options.context.envFiles : undefined
+  // The arguments of `set` may be secret.
+  const repeatedBy = options.intent.kind === 'deploy' ? deployCommand(options.flags, envFiles) : undefined
+  return { repeatedBy, ...options }
+}
