@@ -1,7 +1,7 @@
 /**
  * How long a client gets no answer from a single replica, in a good release and in one whose new version exits at once.
- * `routed` has two replicas behind Caddy, and a version that is ready but answers 500. `KINDS` selects among `program`, `compose`
- * and `routed`.
+ * `routed` has two replicas behind Caddy, and a version that is ready but answers 500. `KINDS` selects among `program`, `compose`,
+ * `routed` and `side-by-side`, which is like `routed` with one replica and runs only if it is named.
  */
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -49,11 +49,18 @@ export const measure: Benchmark = async (options) => {
     figures[`${kind}: exits at once, s`] = bad
     figures[`${kind}: ratio`] = bad / good
   }
-  if (process.env['KINDS']?.includes('routed') === false) return figures
-  return { ...figures, ...(await routedFigures({ ...options, directory: join(options.directory, 'routed') })) }
+  for (const [kind, settings] of Object.entries(routedSettings)) {
+    // An earlier version does not know the setting.
+    if (!(process.env['KINDS']?.includes(kind) ?? kind === 'routed')) continue
+    const measured = await routedFigures(settings, { ...options, directory: join(options.directory, kind) })
+    for (const [name, value] of Object.entries(measured)) figures[`${kind}: ${name}`] = value
+  }
+  return figures
 }
 
-async function routedFigures({ version, directory }: Parameters<Benchmark>[0]) {
+const routedSettings = { routed: { replicas: 2 }, 'side-by-side': { replace: 'side-by-side' } }
+
+async function routedFigures(settings: object, { version, directory }: Parameters<Benchmark>[0]) {
   const [port, http, https] = [await freePortRange(localPort(1, 1)), await freePort(), await freePort()]
   const windlass = (...words: readonly string[]) =>
     runProgram({ command: process.execPath, args: [programOf(version, 'windlass'), ...words], directory })
@@ -65,7 +72,7 @@ async function routedFigures({ version, directory }: Parameters<Benchmark>[0]) {
     const api = {
       kind: 'service',
       run: [process.execPath, '-e', script],
-      replicas: 2,
+      ...settings,
       ports: { http: port },
       healthPath: '/ready',
     }
@@ -93,9 +100,9 @@ async function routedFigures({ version, directory }: Parameters<Benchmark>[0]) {
     const { status } = JSON.parse((await windlass('history', '3', '--json')).stdout).release
     if (status !== 'rolled-back') throw new Error(`The bad release is ${status}.`)
     return {
-      'routed: duration of a good release, s': goodSeconds,
-      'routed: answers 500, requests': results.length,
-      'routed: answers 500, failed requests': results.filter((isGood) => !isGood).length,
+      'duration of a good release, s': goodSeconds,
+      'answers 500, requests': results.length,
+      'answers 500, failed requests': results.filter((isGood) => !isGood).length,
     }
   } finally {
     await windlass('down', '--yes', '--volumes')

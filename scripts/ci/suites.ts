@@ -119,10 +119,10 @@ export const suites: readonly Suite[] = [
   },
   {
     name: 'test-requests',
-    minutes: 4,
-    sources: ['packages/rollout/src/{routes,verdict}'],
+    minutes: 7,
+    sources: ['packages/rollout/src/{routes,verdict}', 'packages/local/src/state'],
     project: 'exhaustive',
-    tests: ['test/local/{good-releases,test-requests}.exhaustive'],
+    tests: ['test/local/{good-releases,side-by-side,test-requests}.exhaustive'],
     needs: ['caddy'],
     place: 'newest_caddy',
   },

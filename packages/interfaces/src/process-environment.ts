@@ -15,3 +15,6 @@ export const runsForVariable = 'WINDLASS_RUNS_FOR'
 
 /** Lists the parts of a local revision as `NAME@FINGERPRINT`. In a job, those named `for:COMPONENT` cover what it runs for. */
 export const revisionVariable = 'WINDLASS_REVISION'
+
+/** Identifies the code and settings of a service with `replace: side-by-side`. Restarts and rollbacks get the same value again. */
+export const buildIdVariable = 'WINDLASS_BUILD_ID'

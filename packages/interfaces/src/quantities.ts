@@ -27,3 +27,6 @@ export function quantityOf(written: unknown, unit = 1): number {
   const [, number, suffix = ''] = /^([+-]?[\d.]+(?:[eE][+-]?\d+)?)([A-Za-z]*)$/.exec(String(written)) ?? []
   return Number(number) * ((scales[suffix] ?? Number.NaN) / unit)
 }
+
+/** The distance between the ports of two consecutive replicas on one machine. */
+export const portStride = 10

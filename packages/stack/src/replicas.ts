@@ -1,3 +1,5 @@
+import { portStride } from '@windlass/interfaces/quantities'
+
 interface Replicated {
   readonly replicas?: number | undefined
   readonly autoscaling?: { readonly maxReplicas: number } | undefined
@@ -13,12 +15,9 @@ export function quorumOf(replicas: number): number {
   return Math.floor(replicas / 2) + 1
 }
 
-/** Distance between the ports of two consecutive replicas on the same host. */
-const stride = 10
-
 /** Port of a replica on a local target, given that of the first replica. */
 export function localPort(base: number, ordinal: number): number {
-  return base + stride * ordinal
+  return base + portStride * ordinal
 }
 
 /** Name under which the key of a node is stored, in any kind of source: `node-0`. */
@@ -29,4 +28,11 @@ export function nodeKeyName(ordinal: number): string {
 /** Names of the keys for the maximum number of nodes. */
 export function nodeKeyNames(chain: Replicated): readonly string[] {
   return Array.from({ length: mostReplicas(chain) }, (_, ordinal) => nodeKeyName(ordinal))
+}
+
+/** Counts the sets of ports that a component needs on a local target. Two versions of one replica may run side by side. */
+export function portSetCount(
+  component: object & { readonly replicas?: number | undefined; readonly replace?: string | undefined },
+): number {
+  return Math.max(component.replicas ?? 1, component.replace === 'side-by-side' ? 2 : 1)
 }

@@ -80,6 +80,8 @@ export const processSetSchema = z.strictObject({
   /** Variables that hold the value of a secret, with its name. */
   secretVariables: z.record(z.string(), z.string()).optional(),
   replicas: z.array(processReplicaSchema).min(1),
+  /** Set for `replace: side-by-side`. The versions of a single replica run in turn under its own name and ports, and those of `spare`. */
+  sideBySide: z.strictObject({ spare: processReplicaSchema.optional() }).optional(),
   probes: z.strictObject({
     startup: processProbeSchema.optional(),
     ready: processProbeSchema.optional(),
@@ -118,4 +120,9 @@ export const entryAdminSocket = 'admin.sock'
 export function reloadsConfig(body: unknown): boolean {
   const { program, config } = Object(body)
   return program === 'caddy' && config?.admin?.listen === `unix/${entryAdminSocket}`
+}
+
+/** Whether the body of a resource is a single replica whose new version can start beside the old one. */
+export function hasSpareReplica(body: unknown): boolean {
+  return processSetSchema.safeParse(body).data?.sideBySide?.spare !== undefined
 }

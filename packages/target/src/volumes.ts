@@ -279,6 +279,8 @@ export interface VolumeOperations<Restored> {
    */
   exchange(request: ExchangeRequest): Promise<readonly string[]>
 
+  /** Gives a running release the backups that the next one adds. A target that must apply them first omits this. */
+  withAddedBackups?(running: Rendered, next: Rendered): Rendered
   /** Starts one replica with restored data where it reaches nothing. Returns what proves the data, or throws why not. */
   startDrill(request: DrillRequest<Restored>): Promise<string>
   /** Deletes what `startDrill` has created. */

@@ -7,8 +7,8 @@ const server = `require('node:net').createServer().listen(process.env.WINDLASS_S
 const rows = 'home/data/db-0/rows'
 
 /** Starts a database whose rows are backed up. The job `migrate` appends to them. */
-async function startDatabase(place: Place) {
-  const describe = ({ name = 'db', isMigrated = false, env = {}, others = {} }) => {
+async function startDatabase(place: Place, { startsWithBackup = true } = {}) {
+  const describe = ({ name = 'db', isMigrated = false, env = {}, others = {}, hasBackup = true }) => {
     const copies = { to: join(place.directory, 'copies'), password: { from: 'file', path: 'password' } }
     const database = {
       kind: 'database',
@@ -16,7 +16,7 @@ async function startDatabase(place: Place) {
       directory: 'db',
       run: [process.execPath, 'db.cjs'],
       ports: { sql: place.ports.rpc },
-      backup: { method: 'copy', stop: true, copies },
+      backup: hasBackup ? { method: 'copy', stop: true, copies } : undefined,
     }
     const script = `fs.appendFileSync(${JSON.stringify(join(place.directory, rows))}, ' migrated')`
     const migrate = isMigrated ? { kind: 'job', run: [process.execPath, '-e', script], env, needs: [name] } : undefined
@@ -29,7 +29,7 @@ async function startDatabase(place: Place) {
   place.write('password', 'for-tests')
   mkdirSync(join(place.directory, 'db'))
   place.write('db/db.cjs', server)
-  describe({})
+  describe({ hasBackup: startsWithBackup })
   await place.done(['up', '--detach'])
   place.write(rows, 'rows')
   return describe
@@ -151,4 +151,17 @@ test('a rollback over new code returns to the backup, and an undo warns of the n
   const { stderr } = await place.done(['restore', 'db', '--undo'])
   expect(stderr).toContain('Release 2 wrote this data of db, and was rolled back since')
   expect(place.read(rows)).toBe('converted')
+})
+
+test.for([
+  { end: 'passes', others: {}, exitCode: 0 },
+  { end: 'fails', others: { check: { kind: 'job', run: ['false'], retries: 0, needs: ['migrate'] } }, exitCode: 3 },
+])('a deploy that adds `backup` and $end has backed up before its migration', async ({ others, exitCode }) => {
+  await using place = await Place.make()
+  const describe = await startDatabase(place, { startsWithBackup: false })
+  describe({ isMigrated: true, others })
+  expect(await place.run(['deploy'])).toMatchObject({ exitCode })
+  expect(place.read(rows)).toBe('rows migrated')
+  await place.done(['rollback', '--restore'])
+  expect(place.read(rows)).toBe('rows')
 })

@@ -35,3 +35,16 @@ test('secrets come from the shell, else from --env-file, else from a .env that r
   expect(await windlass('up --detach', { SECOND: 'shell' })).toMatch(/^0 .*FIRST in the env file is unquoted/s)
   expect(await get()).toBe('a5,shell,')
 })
+
+test.for([{ prepare: [] }, {}])('--keep-secrets runs the old code with the new password, with %j', async (settings) => {
+  await using place = await Place.make()
+  const { describe, windlass, get } = programProject(place)
+  describe({ ...settings, secrets: { a: { from: 'env', variable: 'PASSWORD' } }, secretEnv: { A: 'a' } })
+  for (const version of ['old', 'new']) {
+    place.write('api/main.js', serverAnswering(`['${version} code', process.env.A]`))
+    await windlass('deploy', { PASSWORD: `${version} password` })
+  }
+  expect(await windlass('rollback --dry-run')).toContain('--keep-secrets')
+  expect(await windlass('rollback --keep-secrets')).toMatch(/^0 /)
+  expect(await get()).toBe('old code,new password')
+})

@@ -169,3 +169,18 @@ test('the command of the boot unit starts a build without any variable, and neve
   expect(await get()).not.toContain(place.directory)
   await stopUnit()
 })
+
+test.for([
+  { file: 'bun.lock', text: '{}' },
+  { file: 'pnpm-workspace.yaml', text: 'packages: [api, web]\npatchedDependencies: { ms: patches/ms.patch }' },
+])('with $file, a build has the manifests of the other members, but not their sources', async ({ file, text }) => {
+  await using place = await Place.make()
+  const { describe, windlass, get } = programProject(place)
+  place.write('package.json', '{ "workspaces": ["api", "web"] }')
+  place.write(file, text)
+  for (const name of ['api/package.json', 'web/package.json', 'web/index.js']) place.write(name, '{}')
+  place.write('api/main.js', serverAnswering("require('node:fs').readdirSync('../web')"))
+  describe({ prepare: [] })
+  await windlass('deploy')
+  expect(await get()).toBe('package.json')
+})

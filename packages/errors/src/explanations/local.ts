@@ -62,6 +62,10 @@ export const localErrors = {
     'A command did not renew its lock in time, for example because the machine was asleep, and another command took it',
     'over. This command stops immediately. Check `windlass history`, then run it again.',
   ],
+  LOCAL_NOT_SIDE_BY_SIDE: [
+    'With `replace: side-by-side`, each version gets another port and another data directory. The program has files in its',
+    'data directory, or Caddy was started by an earlier version and cannot follow it. The hint names the remedy.',
+  ],
   LOCAL_NOT_LISTENING: [
     'No process listens on the port: it has not started yet, or has exited. Anything that depends on it keeps waiting.',
     '`windlass status` and `windlass logs COMPONENT` show which it is.',

@@ -49,6 +49,16 @@ export function localVolumes(context: BackupContext, drillLock: LeaseLock, targe
     withData,
     backedUp: (rendered) => withData(rendered).filter(({ places }) => places.length > 0),
 
+    withAddedBackups: (running, next) => ({
+      ...running,
+      resources: running.resources.map((resource) => {
+        const set = processSetOf(resource)
+        const later = next.resources.find((one) => one.id === resource.id && processSetOf(one).backup)
+        const backup = later && processSetOf(later).backup
+        return backup && !set.backup ? { ...resource, body: { ...set, backup } } : resource
+      }),
+    }),
+
     preparation: () => ({ before: [], after: [] }),
 
     changedAccess(running, next) {

@@ -28,6 +28,7 @@ const directories = [
  * | `status/<id>.json` | supervisor | observed state of that process set |
  * | `status/<replica>.unready` | supervisor | Caddy must pass over the replica |
  * | `status/<replica>.<digest>.ready` | supervisor | Caddy may use the ports of that version |
+ * | `status/port-<n>.starting`, `.moved` | supervisor | Caddy must wait, or use the spare slot |
  * | `supervisor/<n>` | supervisor | claim to be the only supervisor of this directory |
  * | `data/<component>-<ordinal>/` | processes | data of a replica; kept unless volumes are to be deleted |
  * | `volumes/<id>.json` | commands | all data directories that a process set has ever had |

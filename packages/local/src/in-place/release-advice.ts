@@ -37,7 +37,9 @@ export async function releaseAdvice(
   const stored = build ? undefined : readBuiltRelease(path)
   const sources = (build ?? stored)?.sources
   if (sources === undefined || previous?.path === path) return { changes: [], warnings: [] }
-  const written = previous ? await listWritten(previous) : []
+  const { directory, shared } = sources.rule
+  const isMoved = (name: string) => shared.some((path) => isInside(name, path)) && existsSync(join(directory, name))
+  const written = (previous ? await listWritten(previous) : []).filter((name) => !isMoved(name))
   const warnings = [
     ...(build ? sourceWarnings(home, build) : []),
     ...(build && previous ? unsharedWarnings(build, previous) : []),

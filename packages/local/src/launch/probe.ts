@@ -1,3 +1,4 @@
+import { once } from 'node:events'
 import { connect } from 'node:net'
 import { describeError, systemCode } from '@windlass/errors/describe-error'
 import { failureReasons } from '@windlass/interfaces/health'
@@ -6,6 +7,9 @@ import type { ProcessProbe } from '../state/desired-set.ts'
 
 /** The result of one probe; `silent` if there was no answer to judge. */
 export type ProbeResult = { readonly state: 'pass' } | { readonly state: 'fail' | 'silent'; readonly detail: string }
+
+/** Django, Rails and Vite respond like this to a host that they do not know. */
+const refusedHostStatuses = [400, 403, 421]
 
 /** Probes a process once; rejects only when `signal` aborts. */
 export async function probe(options: {
@@ -24,7 +28,7 @@ export async function probe(options: {
   try {
     const signal = AbortSignal.any([options.signal, timeout])
     if (path === '') return await onLoopback((host) => probeConnection(host, port, signal))
-    return judge(path, await loopbackRequest({ port, method: 'GET', path, signal }), options.mask)
+    return judge({ path, port }, await loopbackRequest({ port, method: 'GET', path, signal }), options.mask)
   } catch (error) {
     options.signal.throwIfAborted()
     const failure = systemCode(error) === 'ECONNREFUSED' ? 'connection refused' : describeError(error).message
@@ -49,12 +53,28 @@ function probeConnection(host: string, port: number, signal: AbortSignal): Promi
   })
 }
 
-function judge(path: string, reply: LoopbackReply, mask = (text: string) => text): ProbeResult {
+/** Whether nothing listens on a port of the address that Caddy dials. */
+export async function refusesConnections(port: number): Promise<boolean> {
+  const socket = connect({ port, host: '127.0.0.1' })
+  return once(socket, 'connect')
+    .then(
+      () => false,
+      () => true,
+    )
+    .finally(() => socket.destroy())
+}
+
+function judge(
+  { path, port }: { readonly path: string; readonly port: number },
+  reply: LoopbackReply,
+  mask = (text: string) => text,
+): ProbeResult {
   // As on Kubernetes, a redirect passes.
   if (reply.status >= 200 && reply.status < 400) return { state: 'pass' }
   const reasons = failureReasons(reply.body)
   if (reasons !== undefined) return { state: 'fail', detail: mask(reasons) }
   // The answer is masked first, because the rest of a secret that was cut would not be recognised.
   const quoted = reply.body && `: ${mask(reply.body).slice(0, 200)}`
-  return { state: 'fail', detail: `${path} answers ${reply.status}${quoted}` }
+  const host = refusedHostStatuses.includes(reply.status) ? ` to the host 127.0.0.1:${port}, which it must accept` : ''
+  return { state: 'fail', detail: `${path} answers ${reply.status}${host}${quoted}` }
 }

@@ -4,6 +4,7 @@ import { directoryChanges } from '../files/directory-changes.ts'
 import type { Home } from '../files/home.ts'
 import { readDesiredSets } from '../state/desired-set.ts'
 import { readSetStatuses } from '../state/set-status.ts'
+import { swapOrdinal } from '../state/side-by-side.ts'
 import { readRange, sizeOf } from './file-ranges.ts'
 import { compareParts, type LogPart, logPartsOf, logPathOf } from './log-files.ts'
 import { filesOfRun, lastTimedLines } from './tail-log.ts'
@@ -48,10 +49,12 @@ function earlierLines(
 /** The requested replicas that are wanted or have a status, each once. Only a status has the number of the run. */
 function loggedReplicas(home: Home, options: LogOptions) {
   const logged = new Map<string, { component: string; replica: string; run: number }>()
-  for (const { component, replicas } of [...readDesiredSets(home), ...readSetStatuses(home)])
+  const sets = readDesiredSets(home)
+  const chosen = sets.find(({ component }) => component === options.component)
+  const slot = options.replica === undefined ? undefined : swapOrdinal(chosen, options.replica)
+  for (const { component, replicas } of [...sets, ...readSetStatuses(home)])
     for (const one of replicas) {
-      const isRequested =
-        component === (options.component ?? component) && one.ordinal === (options.replica ?? one.ordinal)
+      const isRequested = component === (options.component ?? component) && one.ordinal === (slot ?? one.ordinal)
       if (isRequested) logged.set(one.name, { component, replica: one.name, run: 'run' in one ? one.run : 0 })
     }
   for (const { component, name, ordinal } of keptLogs(home)) {
@@ -63,9 +66,10 @@ function loggedReplicas(home: Home, options: LogOptions) {
 
 /** The replicas that have a log, also those that no longer run. */
 export function keptLogs(home: Home): readonly { component: string; name: string; ordinal: number }[] {
+  const sets = new Map(readDesiredSets(home).map((set) => [set.component, set]))
   return listFiles(home.logs).flatMap((file) => {
     const [, name, component, ordinal] = /^((.+)-(\d+))\.log$/.exec(file) ?? []
-    return name && component ? [{ component, name, ordinal: Number(ordinal) }] : []
+    return name && component ? [{ component, name, ordinal: swapOrdinal(sets.get(component), Number(ordinal)) }] : []
   })
 }
 

@@ -16,6 +16,9 @@ const cachePath = /(^|\/)(__pycache__|\.next\/cache|node_modules\/\.(cache|vite[
 /** Hardhat and forge update these whenever they run. */
 const compilerCache = /(^|\/)cache\/(\.hardhat-[\w-]+|compile-cache|solidity-files-cache)\.json$/
 
+/** Ponder, Next.js and `forge script` generate these. They are kept like other written files, but need no advice. */
+const generatedFile = /(^|\/)([\w-]+-env\.d\.ts|generated\/schema\.graphql|cache\/.+\.sol\/.+\.json)$/
+
 /** Records every file that the build has left. */
 export async function writeInventory(release: string): Promise<void> {
   const app = appOf(release)
@@ -44,7 +47,10 @@ function matchesStamp(stamp: string, recorded: string | undefined): boolean {
 /** Lists what a program has written in its release outside `node_modules`, relative to its working directory. */
 export async function listWritten({ path, directory }: BuiltRelease): Promise<readonly string[]> {
   const files = await filesBelow(appOf(path), 'node_modules')
-  return files.filter(writtenIn(path)).map((file) => relative(directory, file))
+  return files
+    .filter(writtenIn(path))
+    .map((file) => relative(directory, file))
+    .filter((name) => !generatedFile.test(name))
 }
 
 /** Links and sockets hold no data, and have no stamp. The inode's change time is left out, because pnpm and uv add hard links. */

@@ -87,7 +87,24 @@ export async function planBuild(resource: Resource, options: PlanBuildOptions): 
   const build = { ...inputs, content: contentOf(inputs, options) }
   const mayPredateWorkspaces =
     rule.workspace !== undefined && lastContent !== undefined && lastContent !== build.content
-  return mayPredateWorkspaces ? keepIfUnchanged(build, lastContent, options) : build
+  if (!mayPredateWorkspaces) return build
+  return (await keepWithoutManifests(build, lastContent, options)) ?? keepIfUnchanged(build, lastContent, options)
+}
+
+/** Keeps an unchanged build that version 0.4.0 made without the manifests of other members, so that an upgrade restarts nothing. */
+async function keepWithoutManifests(
+  build: PlannedBuild,
+  content: string,
+  options: PlanBuildOptions,
+): Promise<PlannedBuild | undefined> {
+  const { rule } = build.sources
+  if (!rule.workspace?.manifests.length) return undefined
+  const { sources } = await readSources(
+    options.home,
+    { ...rule, workspace: { ...rule.workspace, manifests: [] } },
+    build.sources,
+  )
+  return contentOf({ ...build, sources }, options) === content ? { ...build, sources, content } : undefined
 }
 
 /** Keeps the digest of an unchanged build that version 0.3.0 made without the workspace, so that an upgrade restarts nothing. */

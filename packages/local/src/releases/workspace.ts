@@ -25,13 +25,27 @@ export async function findWorkspace(directory: string, set: ProcessSet): Promise
   const [root, members] = isMember ? [found, listed] : [own, []]
   if (root === directory) return undefined
   const needed = withDependencies([root, own], members).filter((path) => path !== root && path !== directory)
-  // Yarn 2 and later refuse a lock file that lists a missing member.
-  const needsAll = ifReadable(() => readFileSync(join(root, 'yarn.lock'), 'utf8').includes('\n__metadata:'))
+  const needsAll = await needsAllManifests(root)
   return {
     root: relative(directory, root),
     members: needed.map((path) => relative(directory, path)).toSorted(),
     manifests: needsAll ? members.map((path) => relative(directory, join(path, 'package.json'))).toSorted() : [],
   }
+}
+
+/**
+ * Whether the package manager cannot install a workspace that lacks members: Yarn 2 and later, Bun, and pnpm with patches. Others get
+ * only the needed members, because they would run the install scripts of the rest without their sources.
+ */
+async function needsAllManifests(root: string): Promise<boolean> {
+  const has = (name: string) => existsSync(join(root, name))
+  const hasPatches = (settings: unknown) => settings instanceof Object && 'patchedDependencies' in settings
+  return (
+    ifReadable(() => readFileSync(join(root, 'yarn.lock'), 'utf8').includes('\n__metadata:')) ||
+    ['bun.lock', 'bun.lockb'].some(has) ||
+    hasPatches(packageIn(root)['pnpm']) ||
+    (has(pnpmFile) && hasPatches(await readYaml(join(root, pnpmFile))))
+  )
 }
 
 export function isWorkspaceRoot(directory: string): boolean {

@@ -201,6 +201,23 @@ export function valuesOfRevision(
   )
 }
 
+/** Returns an earlier revision of a resource with the values of secrets that it runs with now. */
+export function withRunningValues(resource: Resource, { home, revisions }: RevisionContext): Resource {
+  const set = resource.body as ProcessSet
+  const running = readDesiredSet(home, resource.id)
+  if (hasOutputs(set)) return resource
+  const parts = { ...partsIn(set.environment) }
+  for (const secret of set.secrets.filter(({ source }) => source.from !== 'literal')) {
+    const value = runningSecret(running, secret.name)
+    if (value !== undefined) parts[partOf(secret)] = revisions.fingerprint(value)
+  }
+  const kept = beyondBaseline(resource.id, parts, revisions)
+  if (digestOf(kept) === digestOf(beyondBaseline(resource.id, partsIn(set.environment), revisions))) return resource
+  const { [revisionVariable]: _, ...environment } = set.environment
+  const body = { ...set, environment }
+  return withParts({ ...resource, body, digest: digestOf(body) }, kept)
+}
+
 /** Returns a plan's warnings about the interpreter and the secrets of a resource that a deploy has prepared. */
 export function revisionWarnings(resource: Resource, options: ReviseOptions): readonly string[] {
   const { home, environment, missing } = options
@@ -266,7 +283,7 @@ export function returningValueWarnings(resource: Resource, context: RevisionCont
     .filter((secret) => wanted[partOf(secret)] !== present[partOf(secret)])
     .map(({ name }) =>
       stored.has(name)
-        ? `${resource.component} gets the earlier value of ${name} again. If that was revoked since, it does not work.`
+        ? `${resource.component} gets the earlier value of ${name} again. If that was revoked since, it does not work. \`rollback --keep-secrets\` keeps the present one.`
         : `${resource.component} does not get the earlier value of ${name} back, but the one that its source has now.`,
     )
     .concat(clients)

@@ -5,12 +5,13 @@ import { type ProcessReplica, type ProcessSet, processSetSchema, reloadsConfig }
 import type { Resource } from '@windlass/target/resource'
 import { dataDirectoryOf, dataDirectoryVariable, type Home, setNameOf } from '../files/home.ts'
 import type { ContainerRuntime } from '../processes/container-runtime.ts'
+import { withAdditions } from './caddy/written-config.ts'
 import { composeReplica } from './compose-replicas.ts'
 import { containerOf, newContainerName } from './container-records.ts'
 import { type DesiredReplica, type Launch, type Probing, revisionOf } from './desired-set.ts'
 import { readBuildRecord, releasePath } from './release-directories.ts'
-import { withResponseLog } from './response-log.ts'
 import type { ResolvedSecret } from './secret-files.ts'
+import { buildVariables } from './side-by-side.ts'
 
 /** The process set in the body of a resource; throws `LOCAL_BODY_INVALID` for any other body. */
 export function processSetOf(resource: Resource): ProcessSet {
@@ -32,11 +33,11 @@ export function configFileOf(home: Home, id: string, set: ProcessSet): { path: s
     home.config,
     `${setNameOf(id)}-${reloadsConfig(set) ? 'reloaded-caddy' : revisionOf(set.config)}.json`,
   )
-  const config = set.program === 'caddy' ? withResponseLog(set.config) : set.config
+  const config = set.program === 'caddy' ? withAdditions(set.config) : set.config
   return { path, text: JSON.stringify(config, null, 2) }
 }
 
-/** The wanted state of each replica of a resource, as the supervisor needs it. */
+/** The wanted state of each replica of a resource, as the supervisor needs it. A spare replica comes last. */
 export function renderReplicas(options: {
   readonly home: Home
   readonly resource: Resource
@@ -51,6 +52,7 @@ export function renderReplicas(options: {
   const { home, resource, set, entry, secrets, probing, maxLogBytes, runtime } = options
   const shared = {
     ...set.environment,
+    ...buildVariables(set),
     [configFileVariable]: configFileOf(home, resource.id, set).path,
     ...Object.fromEntries(secrets.map((secret) => [secret.fileVariable, secret.path])),
   }
@@ -71,7 +73,8 @@ export function renderReplicas(options: {
     lastVote: set.lastVote,
     isBackedUp: set.backup && true,
   }
-  return set.replicas.map((replica: ProcessReplica) => {
+  const spare = set.sideBySide?.spare
+  return [...set.replicas, ...(spare ? [spare] : [])].map((replica: ProcessReplica) => {
     const { compose } = replica
     if (compose && runtime)
       return composeReplica({

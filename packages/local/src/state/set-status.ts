@@ -5,9 +5,13 @@ import { isMarkOf, mixedMark, readyMark, unreadyMark } from '@windlass/interface
 import { type Readiness, type ReportedReadiness, withCondition } from '@windlass/target/observation'
 import { z } from 'zod'
 import { listDocuments, listFiles, readFileIfPresent, writeFileAtomic } from '../files/atomic-file.ts'
+import { ifReadable } from '../files/file-facts.ts'
 import { fileOfName, type Home, setPrefix } from '../files/home.ts'
 import { parserWithMemory, parseUnsynced } from '../files/json-document.ts'
 import { processIdentitySchema } from '../processes/process-identity.ts'
+import { redirectToSpare } from './caddy/port-marks.ts'
+import { type DesiredReplica, type DesiredSet, readDesiredSet } from './desired-set.ts'
+import { predecessorOf } from './side-by-side.ts'
 
 const readinessSchema = z.strictObject({
   state: z.enum(['ready', 'progressing', 'failed', 'unknown']),
@@ -98,12 +102,30 @@ export function writeSetStatus(home: Home, status: SetStatus): void {
   writeFileAtomic(statusPath(home, status.id), JSON.stringify(status), { durable: false })
 }
 
-export function updateMarks(home: Home, { id, replicas }: SetStatus): void {
+export function updateMarks(home: Home, status: SetStatus): void {
+  const { id, replicas } = status
+  const desired = ifReadable(() => readDesiredSet(home, id))
+  const routed = desired && routedReplica(home, desired, status)
+  if (routed) redirectToSpare(home, id, routed.ordinal === 1 ? Object.values(routed.launch.ports) : [])
   setMarks(
     home,
     replicas.map(({ name }) => name),
     marksOf(replicas, replicas.length > 1 ? revisionsOnProbation(home, id) : []),
   )
+}
+
+/** Returns the first replica of a set, or its predecessor as long as the new version is unready or unchecked. */
+function routedReplica(home: Home, desired: DesiredSet, status: SetStatus): DesiredReplica | undefined {
+  const [applied] = desired.applied
+  const predecessor = predecessorOf(desired)
+  if (applied === undefined || predecessor === undefined) return applied
+  const isUnchecked = revisionsOnProbation(home, desired.id).includes(applied.digest) && isReadyIn(status, predecessor)
+  return isReadyIn(status, applied) && !isUnchecked ? applied : predecessor
+}
+
+/** Whether a replica is ready in its desired revision. */
+export function isReadyIn(status: SetStatus | undefined, { revision }: DesiredReplica): boolean {
+  return status?.replicas.some((one) => one.revision === revision && one.readiness.state === 'ready') ?? false
 }
 
 /** This file lists the digests whose replicas get no clients while a replica of another revision is ready. */

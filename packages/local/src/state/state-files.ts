@@ -3,13 +3,13 @@ import { readFileSync } from 'node:fs'
 import { basename, dirname } from 'node:path'
 import { jsonIn } from '@windlass/interfaces/json-text'
 import type { Home } from '../files/home.ts'
+import { withoutAdditions } from './caddy/written-config.ts'
 import { revisionOf } from './desired-set.ts'
-import { withoutResponseLog } from './response-log.ts'
 
 /** File names that only Windlass gives, by directory. Names of configuration files and secrets end with a hash. */
 const names: Partial<Readonly<Record<keyof Home, RegExp>>> = {
   desired: /^processes%2F.+\.json$/,
-  status: /^processes%2F.+\.json(?:\.probation)?$|^engine-outage$|-\d+\.(?:unready|mixed|\w+\.ready)$/,
+  status: /^processes%2F.+\.json(?:\.probation)?$|^engine-outage$|-\d+\.(?:unready|mixed|starting|moved|\w+\.ready)$/,
   volumes: /^processes%2F.+\.json$/,
   records:
     /^(?:(?:release|journal|evidence|action-(?:record|journal|evidence))-\d+|(?:backed-up|copied-to|drilled|lost-data|(?:restore|beside|drill|data-breaks)-of)-[a-z0-9-]+|backups-before-releases|clients-held-by-restores|details-of-releases|baseline|missed-halts|prepared-upgrade|former-homes|signers|stops|settled-votes|go-live|service|start-rules|pulled-images|port-offset|page|verdicts|open-change)\.json$/,
@@ -37,5 +37,5 @@ function hashOf(directory: keyof Home, path: string): string | undefined {
   const content = readFileSync(path)
   if (directory === 'secrets') return createHash('sha256').update(content).digest('hex').slice(0, 8)
   const config = jsonIn(content.toString())
-  return config === undefined ? undefined : revisionOf(withoutResponseLog(config))
+  return config === undefined ? undefined : revisionOf(withoutAdditions(config))
 }

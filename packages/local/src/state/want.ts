@@ -9,6 +9,8 @@ import { writeFileAtomic } from '../files/atomic-file.ts'
 import { ensureHome, fileOfName, type Home, setNameOf } from '../files/home.ts'
 import { backedUpAtMs, recordBackedUp } from './backup-times.ts'
 import { bootCheckFile } from './boot-check-record.ts'
+import { redirectToSpare } from './caddy/port-marks.ts'
+import { updateWrittenConfig } from './caddy/written-config.ts'
 import { recordContainer, recordSharedVolume, sharedDirectoryOf } from './container-records.ts'
 import {
   type DesiredReplica,
@@ -19,12 +21,12 @@ import {
 } from './desired-set.ts'
 import { hiddenValuesFile } from './hidden-values.ts'
 import { configFileOf, holdReplicas } from './render-desired.ts'
-import { addResponseLog } from './response-log.ts'
 import { revisionRecordFile } from './revision-record.ts'
 import { type ResolvedSecret, secretOfFile } from './secret-files.ts'
-import { readSetStatus, setMarks, statusPath } from './set-status.ts'
+import { isReadyIn, readSetStatus, setMarks, statusPath } from './set-status.ts'
+import { chooseSlot } from './side-by-side.ts'
 import { isStateFile } from './state-files.ts'
-import { forgetStop, keepStops } from './stops.ts'
+import { forgetStop, isStopped, keepStops, recordStop } from './stops.ts'
 import { claimedVolumes, claimVolumes } from './volumes.ts'
 
 /*
@@ -32,8 +34,7 @@ import { claimedVolumes, claimVolumes } from './volumes.ts'
  * process cannot interfere. Commands of different processes are separated by the lease.
  */
 
-/** Writes the wanted state of a resource; returns the generation to wait for. */
-export function wantApplied(options: {
+interface Application {
   readonly home: Home
   readonly resource: Resource
   readonly set: ProcessSet
@@ -42,19 +43,22 @@ export function wantApplied(options: {
   readonly replicas: 'all' | 'hold'
   readonly stopped?: readonly KeptStop[] | undefined
   readonly inherited: Readonly<Record<string, string>>
-}): number {
+}
+
+/** Writes the wanted state of a resource; returns the generation to wait for. */
+export function wantApplied(options: Application): number {
   const { home, resource, set, secrets, inherited } = options
   const { id, component, digest } = resource
   ensureHome(home)
   const before = readDesiredSet(home, id)
-  const applied = keepRestarts(options.applied, before)
+  const { applied, replicas } = placeReplicas(options, before)
   for (const secret of secrets) writeFileAtomic(secret.path, secret.value, { durable: true })
   const config = configFileOf(home, id, set)
   writeFileAtomic(config.path, config.text, { durable: true })
-  const replicas = options.replicas === 'hold' ? holdReplicas(applied, before?.replicas ?? []) : applied
   const directories = replicas.map((replica) => replica.launch.dataDirectory)
   claimVolumes(home, id, directories)
   keepStops(home, applied, options.stopped)
+  moveStop(home, before, applied)
   for (const directory of set.backup ? directories : []) mkdirSync(directory, { recursive: true, mode: 0o700 })
   for (const { launch } of replicas) if (launch.container) recordContainer(launch.dataDirectory, launch.container)
   const { runtime, mounts = [] } = applied[0]?.launch.container ?? {}
@@ -63,6 +67,9 @@ export function wantApplied(options: {
   if (runtime) for (const directory of shared) recordSharedVolume(directory, runtime)
   if (set.backup && backedUpAtMs(home, setNameOf(id)) === undefined) recordBackedUp(home, setNameOf(id), Date.now())
   const generation = nextGeneration(home, id, before)
+  // A slot that is left must not hold back a later version.
+  for (const { name } of set.sideBySide?.spare ? options.applied : [])
+    if (!replicas.some((one) => one.name === name)) forgetStop(home, name)
   writeDesiredSet(home, {
     id,
     component,
@@ -77,6 +84,40 @@ export function wantApplied(options: {
   return generation
 }
 
+/** Returns the replicas of the applied version, and those that run for now. */
+function placeReplicas(
+  { home, resource, set, applied: rendered, replicas }: Application,
+  before: DesiredSet | undefined,
+): Record<'applied' | 'replicas', readonly DesiredReplica[]> {
+  const all = keepRestarts(rendered, before)
+  if (set.sideBySide?.spare === undefined)
+    return { applied: all, replicas: replicas === 'hold' ? holdReplicas(all, before?.replicas ?? []) : all }
+  const status = readSetStatus(home, resource.id)
+  const { slot, predecessor } = chooseSlot({
+    candidates: rendered,
+    before,
+    startsBeside: replicas === 'hold',
+    isReady: (replica) => isReadyIn(status, replica),
+  })
+  const applied = all.filter(({ ordinal }) => ordinal === slot)
+  return { applied, replicas: predecessor ? [...applied, predecessor] : applied }
+}
+
+/** Keeps a single replica stopped when it returns from its spare slot. */
+function moveStop(home: Home, before: DesiredSet | undefined, [next]: readonly DesiredReplica[]): void {
+  const last = before?.applied[0]
+  if (!last || !next || last.ordinal === next.ordinal || !isStopped(home, last.name)) return
+  recordStop(home, next.name)
+  forgetStop(home, last.name)
+}
+
+/** Ends the version that runs beside the applied one; returns the generation to wait for. */
+export function wantPredecessorEnded(home: Home, before: DesiredSet): number {
+  const generation = nextGeneration(home, before.id, before)
+  writeDesiredSet(home, { ...before, generation, replicas: before.applied })
+  return generation
+}
+
 /**
  * Sets one replica to the applied version; with `restart` it starts again even if it already runs that. Returns the
  * replica and the generation to wait for.
@@ -88,8 +129,8 @@ export function wantReplaced(
   { restart, suffix = '' }: { readonly restart: boolean; readonly suffix?: string },
 ) {
   const before = readDesiredSet(home, id)
-  if (restart) addResponseLog(before)
-  const found = before?.applied.find((candidate) => candidate.ordinal === ordinal)
+  if (restart) updateWrittenConfig(before)
+  const found = before && [...before.applied, ...before.replicas].find((candidate) => candidate.ordinal === ordinal)
   if (before === undefined || found === undefined) {
     throw new CodedError('LOCAL_REPLICA_UNKNOWN', `Replica ${ordinal} of ${id} has not been applied.`, {
       hint: 'Apply the resource first; `windlass status` shows what is running.',
@@ -162,6 +203,7 @@ export function forgetSet(home: Home, id: string): void {
   }
   deleteOwn(join(home.desired, fileOfName(id)))
   deleteOwn(statusPath(home, id))
+  redirectToSpare(home, id, [])
   const sets = readDesiredSets(home)
   const used = new Set(sets.flatMap(filesUsedBy))
   deleteOwn(home.config, (path) => !used.has(path) && isStateFile(home, path))

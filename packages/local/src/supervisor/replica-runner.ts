@@ -3,9 +3,7 @@ import { describeError } from '@windlass/errors/describe-error'
 import { createWakeup } from '@windlass/interfaces/wakeup'
 import { maskSecrets } from '../code/mask-secrets.ts'
 import { reserveName } from '../compose/reserved-name.ts'
-import { connectContainer } from '../launch/launcher.ts'
 import { beginRun, logPathOf, rotateBySize } from '../logs/log-files.ts'
-import { joinStackNetwork } from '../processes/container-network.ts'
 import { isOfThisBoot } from '../processes/process-identity.ts'
 import { inheritedByVersion } from '../releases/release-programs.ts'
 import { restoreSharedLinks } from '../releases/shared-paths.ts'
@@ -16,6 +14,7 @@ import { recordSetupRepeated } from '../state/lost-setups.ts'
 import { withSecretVariables } from '../state/secret-files.ts'
 import { exitedDetail, type ProcessExit, type ReplicaStatus } from '../state/set-status.ts'
 import { isHeldByVoteGuard, isStopped, isStoppedOutside } from '../state/stops.ts'
+import { closeGate, closeGateDuring, openGate } from './client-gate.ts'
 import { containerChecks } from './container-checks.ts'
 import { recordEngineOutage } from './engine-outage.ts'
 import { endPredecessors } from './guards/compose-obstacle.ts'
@@ -27,8 +26,9 @@ import { withLastLines } from './last-lines.ts'
 import { leaveEntry } from './leave-entry.ts'
 import { hasCrashedWithoutNeed } from './needs-return.ts'
 import { followOutsideEnd } from './outside-stops.ts'
-import { networkNames, prepareProgram } from './prepare-program.ts'
+import { prepareProgram } from './prepare-program.ts'
 import { ProgramPlace } from './program-place.ts'
+import { resumeRun } from './resume-run.ts'
 import {
   adoptProcess,
   drainReplica,
@@ -127,7 +127,7 @@ export class ReplicaRunner {
     if (before === undefined) this.#recordFinished()
     // A process of another revision is about to be stopped.
     if (this.#run === undefined || changed || this.#draining) return
-    if (this.#run.launch === undefined) this.#continueWith(this.#run, wanted)
+    if (this.#run.launch === undefined) resumeRun(this.#context, this.#run, { set: this.#set, wanted })
     if (JSON.stringify(before?.care) !== JSON.stringify(wanted.care)) this.#watch(this.#run, wanted)
   }
 
@@ -146,19 +146,6 @@ export class ReplicaRunner {
     this.#restUntilMs = 0
     this.#budgetFromMs = Date.now()
     this.#loops = 0
-  }
-
-  /** Resumes the supervision of a process that an earlier supervisor started. */
-  #continueWith(run: Run, wanted: DesiredReplica): void {
-    const { launch } = wanted
-    void this.#context.addresses.record(wanted, () => !run.hasEnded)
-    run.launch = launch
-    const { pid } = run.handle.identity
-    const { container } = launch
-    if (container) void connectContainer(container)
-    if (container && !container.compose)
-      void joinStackNetwork(this.#context.home, container, networkNames(this.#set, this.#status.name))
-    if (isOwnProgram(launch)) this.#context.writes.follow(this.#status.name, { pid, launch, isNew: false })
   }
 
   async #work(): Promise<void> {
@@ -225,6 +212,7 @@ export class ReplicaRunner {
         return this.#holdBack(voteObstacle)
       }
       forgetFinished(home, name)
+      closeGate(home, launch)
       const run = beginRun(home, name, this.#status.run)
       const onStarted = (handle: ProcessHandle) => this.#started(wanted, handle, run)
       const inherited = inheritedByVersion(home, this.#set, launch.content)
@@ -284,6 +272,7 @@ export class ReplicaRunner {
     const { signal } = run.watch
     const { care, launch } = wanted
     const onFinding = (finding: HealthFinding) => {
+      if (finding.state === 'ready' && !run.wasReady) openGate(this.#context.home, launch)
       run.wasReady ||= finding.state === 'ready'
       if (finding.state === 'ready') this.#context.writes.started(wanted.name)
       this.#find(finding)
@@ -323,7 +312,8 @@ export class ReplicaRunner {
     if (cause === 'stopped') this.#context.plannedStops.noteStop(this.#set.id, name)
     if (cause === 'exited') void recordEngineOutage(this.#context, run.launch, this.#status.startedAtMs ?? Date.now())
     if (cause === 'stopped' && run.wasReady && !isStopped(home, name)) await leaveEntry(home, this.#set.id)
-    const end = await drainReplica({ ...run, dataDirectory: join(home.data, name), graceMs, stopSignal })
+    const drain = drainReplica({ ...run, dataDirectory: join(home.data, name), graceMs, stopSignal })
+    const end = await closeGateDuring(home, run, drain)
     const byUser = cause === 'exited' ? await followOutsideEnd(this.#context, this.#status, run.launch) : undefined
     if (run.wanted) await rememberData(this.#context, run.wanted)
     // A container that runs after a stop through Docker was started by a user, and `findHold` follows that start.

@@ -1,6 +1,6 @@
 import type { CallReply, CallRequest } from '@windlass/interfaces/caller'
 import { jsonIn } from '@windlass/interfaces/json-text'
-import { configFileVariable } from '@windlass/interfaces/process-environment'
+import { portStride } from '@windlass/interfaces/quantities'
 import { upstreamPort } from '@windlass/target/caddy-upstreams'
 import {
   type EntryRoute,
@@ -9,26 +9,15 @@ import {
   servedName,
   withoutPrefix,
 } from '@windlass/target/entry-route'
-import { z } from 'zod'
-import { readFileIfPresent } from '../files/atomic-file.ts'
 import { type Home, homeAt } from '../files/home.ts'
 import { readLogs } from '../logs/read-logs.ts'
 import { loopbackRequest } from '../processes/loopback-request.ts'
+import { dialledPort } from '../state/caddy/port-marks.ts'
+import { serversOf } from '../state/caddy/written-config.ts'
 import { type DesiredSet, readDesiredSets } from '../state/desired-set.ts'
+import { swapOrdinal } from '../state/side-by-side.ts'
 
 /* The routes are read from the configuration that Caddy runs with, which every release of Windlass has written in this form. */
-
-const handlerSchema = z.object({
-  strip_path_prefix: z.string().optional(),
-  upstreams: z.array(z.object({ dial: z.string() })).optional(),
-  headers: z.object({ request: z.object({ set: z.object({ Host: z.array(z.string()) }) }) }).optional(),
-})
-const routeSchema = z.object({
-  match: z.array(z.object({ host: z.array(z.string()), path: z.array(z.string()) })).optional(),
-  handle: z.array(handlerSchema),
-})
-const serverSchema = z.object({ listen: z.tuple([z.string()]), routes: z.array(routeSchema) })
-const configSchema = z.object({ apps: z.object({ http: z.object({ servers: z.record(z.string(), serverSchema) }) }) })
 
 const searchedLogLines = 500
 
@@ -42,7 +31,7 @@ export function caddyRoutes(root: string): readonly EntryRoute[] {
         const { upstreams, headers } = handle.at(-1) ?? {}
         const [host, path] = [match?.host[0], match?.path[0]?.replace(/\*$/, '')]
         if (upstreams === undefined || host === undefined || path === undefined) return []
-        const ports = upstreams.map(({ dial }) => upstreamPort(dial))
+        const ports = () => upstreams.map(({ dial }) => dialledPort(home, upstreamPort(dial)))
         const prefix = handle.find((one) => one.strip_path_prefix)?.strip_path_prefix ?? '/'
         const sentHost = headers?.request.set.Host[0] ?? servedName(host)
         return [
@@ -51,13 +40,20 @@ export function caddyRoutes(root: string): readonly EntryRoute[] {
             host,
             path,
             isSecure: server === 'secure',
-            backends: sets.filter((other) => listensOn(other, ports)).map(({ component }) => component),
+            backends: sets
+              .filter((other) =>
+                listensOn(
+                  other,
+                  upstreams.map(({ dial }) => upstreamPort(dial)),
+                ),
+              )
+              .map(({ component }) => component),
             address: addressOf(listen[0]),
             isLocal: true,
             resemblesOwnError,
             askReplicas: (request, signal) =>
               askPorts(
-                ports,
+                ports(),
                 {
                   ...request,
                   path: withoutPrefix(prefix, request.path),
@@ -73,19 +69,16 @@ export function caddyRoutes(root: string): readonly EntryRoute[] {
   )
 }
 
-function serversOf({ replicas: [replica] }: DesiredSet): Readonly<Record<string, z.infer<typeof serverSchema>>> {
-  const file = replica?.launch.entry === 'caddy' ? replica.launch.environment[configFileVariable] : undefined
-  if (file === undefined) return {}
-  return configSchema.safeParse(jsonIn(readFileIfPresent(file) ?? '')).data?.apps.http.servers ?? {}
-}
-
 /** Caddy's own errors are empty. Since version 2.10, it also marks each answer of an application with `Via`. */
 function resemblesOwnError({ status, body, via }: RouteAnswer): boolean {
   return [502, 503, 504].includes(status) && body === '' && via === undefined
 }
 
-function listensOn({ replicas }: DesiredSet, ports: readonly number[]): boolean {
-  return replicas.some(({ launch }) => Object.values(launch.ports).some((port) => ports.includes(port)))
+/** A route names the ports of the first slot, also while its replica runs in the spare one. */
+function listensOn(set: DesiredSet, ports: readonly number[]): boolean {
+  const offset = swapOrdinal(set, 0) * portStride
+  const replicas = offset > 0 ? set.applied : set.replicas
+  return replicas.some(({ launch }) => Object.values(launch.ports).some((port) => ports.includes(port - offset)))
 }
 
 function addressOf(listen: string): EntryRoute['address'] {

@@ -4,6 +4,7 @@ import type { CallOptions, CallReply } from '@windlass/interfaces/caller'
 import { type Home, setPrefix } from '../files/home.ts'
 import { loopbackRequest } from '../processes/loopback-request.ts'
 import { readDesiredSet, readDesiredSets } from '../state/desired-set.ts'
+import { swapOrdinal } from '../state/side-by-side.ts'
 
 /**
  * Calls a replica over the loopback interface.
@@ -39,7 +40,7 @@ function portOf(home: Home, options: CallOptions): { name: string; port: number 
   const named = readDesiredSet(home, setPrefix + component)
   const replicas = (named?.component === component ? [named] : readDesiredSets(home))
     .filter((set) => set.component === component)
-    .flatMap((set) => set.replicas)
+    .flatMap((set) => set.replicas.map((one) => ({ ...one, ordinal: swapOrdinal(set, one.ordinal) })))
   const replica = replicas.find((candidate) => candidate.ordinal === ordinal)
   if (replica === undefined) {
     throw new CodedError('LOCAL_REPLICA_UNKNOWN', `${component} has no replica ${ordinal}.`, {

@@ -4,8 +4,8 @@ import { jsonIn } from '@windlass/interfaces/json-text'
 import type { ClientResponse } from '@windlass/target/entry-route'
 import { z } from 'zod'
 import { homeAt } from '../files/home.ts'
+import { responseLogFile } from '../state/caddy/response-log.ts'
 import { readDesiredSets } from '../state/desired-set.ts'
-import { responseLogFile } from '../state/response-log.ts'
 import { caddyRoutes } from './caddy-routes.ts'
 
 /** This is enough for about 30,000 responses. */

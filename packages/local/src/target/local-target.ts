@@ -1,6 +1,5 @@
 import { join } from 'node:path'
 import { CodedError } from '@windlass/errors/coded-error'
-import type { NodeTask } from '@windlass/target/ethereum-operations'
 import type { Rendered } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
 import type { NodeSnapshots } from '../backups/backup-context.ts'
@@ -14,8 +13,6 @@ import { giveBack, wantProject, wantTakeover } from '../compose/want-project.ts'
 import { hashFile, ifReadable } from '../files/file-facts.ts'
 import { protectFromGitClean } from '../files/git-protection.ts'
 import { homeAt, setNameOf, shortPath } from '../files/home.ts'
-import type { EditNotes } from '../in-place/code-advice.ts'
-import type { CodeOptions } from '../in-place/prepare-code.ts'
 import { keptLogs, readLogs } from '../logs/read-logs.ts'
 import { removeStackNetwork } from '../processes/container-network.ts'
 import { findContainerRuntime } from '../processes/container-runtime.ts'
@@ -32,7 +29,7 @@ import {
   storeRelease,
 } from '../revisions/prepared-release.ts'
 import { findRerunCauses } from '../revisions/rerun-causes.ts'
-import { differOnlyInPrograms } from '../revisions/revision.ts'
+import { differOnlyInPrograms, withRunningValues } from '../revisions/revision.ts'
 import {
   findSecretVariable,
   recordAppliedSecrets,
@@ -41,7 +38,7 @@ import {
 } from '../revisions/secret-variables.ts'
 import { untrackedRemarks } from '../revisions/untracked-files.ts'
 import { checkNeeds } from '../server/check-needs.ts'
-import { type ServerFacts, serverFacts } from '../server/server-facts.ts'
+import { serverFacts } from '../server/server-facts.ts'
 import { hasCurrentUnit, installUnit } from '../server/systemd-unit.ts'
 import { appliedSets } from '../state/applied-sets.ts'
 import { backedUpAtMs } from '../state/backup-times.ts'
@@ -67,17 +64,18 @@ import { removeHome } from './home/remove-home.ts'
 import { CpuMeter, surveyHome } from './home/survey-home.ts'
 import { inspectData } from './inspect-data.ts'
 import { createLeaseLock } from './lease-lock.ts'
+import type { LocalOperations } from './local-operations.ts'
 import { acceptLossesOfApplied, findLostSetups, findRepeatedSetups, lostDataWarnings } from './lost-data.ts'
 import { runNodeTask } from './node-task.ts'
 import { forgottenProcessNotes, notesOf } from './notes.ts'
 import { observeHome, watchHome } from './observe.ts'
-import { createOneOff, type OneOff } from './one-off.ts'
+import { createOneOff } from './one-off.ts'
 import { reloadEntry } from './reload-entry.ts'
 import { replaceReplica } from './replace-replica.ts'
 import { replicasToApply, secretsToApply } from './replicas-to-apply.ts'
 import { replicasToLoad } from './replicas-to-load.ts'
-import type { AttachedCommand } from './run-program.ts'
 import { isScheduled, runScheduledJob } from './run-scheduled-job.ts'
+import { refuseUnsafeSlotChange } from './side-by-side-rules.ts'
 import { startReplicas, stopReplicas } from './stop-replicas.ts'
 import { createSupervision } from './supervision.ts'
 
@@ -100,65 +98,9 @@ export interface LocalTargetOptions {
   readonly nodeSnapshots?: NodeSnapshots
 }
 
-export interface PrepareOptions {
-  readonly missing: 'refuse' | 'keep'
-  readonly code?: CodeOptions | undefined
-}
-
-/** The local target, with operations that only a local release has. */
-export interface LocalTarget extends Target, AsyncDisposable {
-  /**
-   * Starts a supervisor if something is applied and none runs. It adopts processes that still run and starts the
-   * others.
-   */
-  supervise(options: { readonly signal: AbortSignal }): Promise<void>
-  /**
-   * Adds the content of programs and images to a release, before it is planned. Throws `LOCAL_SECRET_MISSING` if a secret
-   * has no value, unless a missing one may keep the value that runs.
-   */
-  prepare(rendered: Rendered, options: PrepareOptions): Promise<Rendered>
-  /** Returns a placeholder for `value` in a release. The value is stored separately with the first change. */
-  hide(value: string): string
-  /** Describes what the last prepared release takes over from compose, for the user to confirm. It is empty if nothing runs there. */
-  takeover(): readonly string[]
-  /** Starts those containers of compose again whose successors are gone, and says which. */
-  giveBack(): readonly string[]
-  /** Call this method before a removal. The returned function lists what is left of the compose projects. */
-  remains(): ReturnType<typeof remainsOfProjects>
-  /** Lets systemd continue the release at boot, and supervise it from now on. Returns the name of the unit. */
-  startAtBoot(options: { readonly stack: string; readonly signal: AbortSignal }): Promise<string>
-  serverFacts(): ServerFacts
-  /** Returns the command line that runs `command` in a replica. */
-  commandIn(options: { readonly replica: string; readonly command: readonly string[] }): AttachedCommand
-  /** Names the processes that run without a record, so that no removal ends them. */
-  forgotten(): readonly string[]
-  /** Creates a one-off container of a compose service, and returns what runs and then removes it. */
-  oneOff(options: OneOff): Promise<AttachedCommand>
-  /** Throws if a secret of a release has no value, or its containers cannot run or be backed up. */
-  checkNeeds(rendered: Rendered): void
-  /** Finds the value of a secret's variable as a deploy would. `released` is the latest release. */
-  secretVariable(variable: string, released: Rendered | undefined): string | undefined
-  /** When the last backup of a component began, or since when it has had a schedule. */
-  backedUpAtMs(component: string): number | undefined
-  /** The replicas that have a log, also those that no longer run. */
-  keptLogs(): readonly { readonly component: string; readonly name: string; readonly ordinal: number }[]
-  /** Which files of the release that was prepared last are not deployed. */
-  remarks(): readonly string[]
-  /** Reports what a user would not expect about the code and data of programs. Paths are relative to a directory. */
-  notes(directory: string, edits?: EditNotes): readonly string[]
-  /**
-   * Begins to compare with the stack file as it is now. The returned function resolves once that has changed, or the code of the
-   * release that was prepared last.
-   */
-  watchCode(stackFile: string | undefined): Promise<(signal: AbortSignal) => Promise<void>>
+export interface LocalTarget extends Target, LocalOperations, AsyncDisposable {
   /** Stops a replica and starts it again, as it is. */
   readonly restartReplica: Target['replaceReplica']
-  /** Restarts an Ethereum node with a task, and returns its result: the task's first word, exit code and last lines. */
-  runTask(task: NodeTask): Promise<string>
-  /** Kills every process at once, the supervisor included; data and records stay. */
-  kill(): void
-  /** Deletes data, records and everything else in the home. Throws `LOCAL_STILL_RUNNING` if something runs. */
-  deleteHome(options: { readonly signal: AbortSignal }): Promise<void>
 }
 
 const defaultMaxLogBytes = 10 * 1024 * 1024
@@ -267,6 +209,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
 
     async prepare(rendered, { missing, code = { services: [], excluded: [] } }) {
       prepared = await prepareRelease({ ...revisionContext, resources: rendered.resources, code, values, missing })
+      for (const resource of prepared.resources) refuseUnsafeSlotChange(home, resource)
       workloads = rendered.workloads
       takenOver = undefined
       // An upgrade may have moved Windlass's own programs, which the next boot would miss.
@@ -306,6 +249,11 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
     },
 
     secretVariable: (variable, released) => findSecretVariable(revisionContext, released?.resources ?? [], variable),
+
+    withRunningSecrets: (rendered) => ({
+      ...rendered,
+      resources: rendered.resources.map((one) => withRunningValues(one, revisionContext)),
+    }),
 
     hide: (value) => values.hide(value),
 

@@ -20,6 +20,7 @@ import { type DesiredReplica, type DesiredSet, readDesiredSets } from '../state/
 import { hasFoundDoppelganger } from '../state/doppelgangers.ts'
 import { failedRunOf } from '../state/failed-runs.ts'
 import { decodeReadiness, type ReplicaStatus, readSetStatuses, type SetStatus } from '../state/set-status.ts'
+import { swapOrdinal } from '../state/side-by-side.ts'
 import { isHeldByVoteGuard, isStopped, isStoppedOutside } from '../state/stops.ts'
 import { presentSupervisor, type Supervisor } from '../state/supervisor-claim.ts'
 import { engineOutageAtMs } from '../supervisor/engine-outage.ts'
@@ -68,7 +69,7 @@ async function observeSet(view: SetView): Promise<ObservedResource> {
   const ordinals = [...(desired?.replicas ?? []), ...(status?.replicas ?? [])].map((replica) => replica.ordinal)
   const all = await Promise.all(
     [...new Set(ordinals)]
-      .toSorted((a, b) => a - b)
+      .toSorted((a, b) => swapOrdinal(desired, a) - swapOrdinal(desired, b))
       .map((ordinal) =>
         observeReplica({
           ...view,
@@ -105,7 +106,7 @@ async function observeReplica(view: ReplicaView): Promise<ObservedReplica> {
   const lostData = wanted && isDown ? await lostDataOf(view.home, wanted) : []
   const isPaused = readiness.state === 'ready' && wanted?.launch.container && measured && isFrozen(measured)
   return {
-    ordinal: wanted?.ordinal ?? seen?.ordinal ?? 0,
+    ordinal: swapOrdinal(desired, wanted?.ordinal ?? seen?.ordinal ?? 0),
     name: wanted?.name ?? seen?.name ?? '',
     digest: digestOf(seen ?? wanted, desired),
     readiness: isPaused

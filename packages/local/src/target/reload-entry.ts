@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { CodedError } from '@windlass/errors/coded-error'
 import { entryAdminSocket, reloadsConfig } from '@windlass/target/process-set'
+import { withAdditions } from '../state/caddy/written-config.ts'
 import { readDesiredSet } from '../state/desired-set.ts'
-import { withResponseLog } from '../state/response-log.ts'
 import { wantApplied, wantReplaced } from '../state/want.ts'
 
 // An `import` would also evaluate all of `fetch`.
@@ -22,7 +22,7 @@ export async function reloadEntry(change: Parameters<typeof wantApplied>[0], sig
   const running = reloadsConfig(set) ? readDesiredSet(home, resource.id)?.replicas[0] : undefined
   if (next === undefined || !running?.revision.startsWith(next.revision)) return
   wantApplied({ ...change, applied: [{ ...next, digest: running.digest }] })
-  const response = await load(next.launch.dataDirectory, withResponseLog(set.config), signal).catch(() =>
+  const response = await load(next.launch.dataDirectory, withAdditions(set.config), signal).catch(() =>
     signal.throwIfAborted(),
   )
   // A Caddy that is starting or hangs may have read the former file.

@@ -1,18 +1,27 @@
 import { CodedError } from '@windlass/errors/coded-error'
+import { buildIdVariable } from '@windlass/interfaces/process-environment'
 import type { Home } from '../files/home.ts'
 import { readDesiredSet } from '../state/desired-set.ts'
 import type { ReplicaStatus, SetStatus } from '../state/set-status.ts'
+import { swapOrdinal } from '../state/side-by-side.ts'
 import { isHeldByVoteGuard } from '../state/stops.ts'
-import { wantReplaced } from '../state/want.ts'
+import { wantPredecessorEnded, wantReplaced } from '../state/want.ts'
 import { acceptLosses } from './lost-data.ts'
 
-/** Asks the supervisor to replace a replica. Returns a test of whether its successor has started, which throws if it cannot. */
+/** Asks the supervisor to replace a replica, or to end a predecessor. Returns a test of whether its successor has started, which throws if it cannot. */
 export async function replaceReplica(
   home: Home,
-  { id, ordinal }: { readonly id: string; readonly ordinal: number },
+  { id, ordinal: requested }: { readonly id: string; readonly ordinal: number },
   how: { readonly restart: boolean },
 ): Promise<(status: SetStatus) => boolean> {
-  const { replicas = [] } = readDesiredSet(home, id) ?? {}
+  const set = readDesiredSet(home, id)
+  const { replicas = [] } = set ?? {}
+  const ordinal = swapOrdinal(set, requested)
+  const isSideBySide = set?.applied.length === 1 && set.applied[0]?.launch.environment[buildIdVariable] !== undefined
+  if (isSideBySide && requested === 1 && !how.restart) {
+    const generation = wantPredecessorEnded(home, set)
+    return (status) => status.generation >= generation && status.replicas.length === 1
+  }
   const replaced = replicas.filter((one) => one.ordinal === ordinal)
   if (!how.restart) await acceptLosses(home, { id, replicas }, replaced)
   const { generation, replica } = wantReplaced(home, id, ordinal, how)

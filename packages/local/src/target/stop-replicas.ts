@@ -9,6 +9,7 @@ import { drainContainer } from '../processes/containers.ts'
 import { type DesiredReplica, readDesiredSet } from '../state/desired-set.ts'
 import { forgetDoppelganger, hasFoundDoppelganger } from '../state/doppelgangers.ts'
 import type { ReplicaStatus } from '../state/set-status.ts'
+import { swapOrdinal } from '../state/side-by-side.ts'
 import { forgetStop, isStopped, isStoppedForKey, recordStop } from '../state/stops.ts'
 import { wantReplaced } from '../state/want.ts'
 
@@ -52,7 +53,8 @@ export async function startReplicas(
 async function chosenReplicas({ home, until }: Context, { id, ordinals, signal }: ChosenReplicas) {
   // This replaces a supervisor of an earlier version, which would ignore the records.
   await until(id, () => true, signal)
-  return readDesiredSet(home, id)?.replicas.filter(({ ordinal }) => ordinals.includes(ordinal)) ?? []
+  const set = readDesiredSet(home, id)
+  return set?.replicas.filter(({ ordinal }) => ordinals.includes(swapOrdinal(set, ordinal))) ?? []
 }
 
 /**

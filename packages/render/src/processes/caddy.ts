@@ -116,7 +116,6 @@ function routesOf(
       if (component === undefined) return []
       const upstreams = upstreamsOf(route, components)
       const { addresses, isClient } = upstreams
-      // A single replica is never passed over.
       const isChecked = healthChecks && addresses.length > 1
       const { handlers, dials } = isChecked ? judgedUpstreams(upstreams) : { handlers: [], dials: addresses }
       // Caddy remembers a failure by variable, which may name a good replica by then. Round robin tries the next one anyway.

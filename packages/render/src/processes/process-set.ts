@@ -24,6 +24,7 @@ export function processSet(options: {
   /** Variables with the addresses of other components. */
   readonly connections?: Readonly<Record<string, string>>
   readonly replicas: number
+  readonly isSideBySide?: boolean
   /** Ports of the first replica. */
   readonly ports: ProcessReplica['ports']
   /** Variables of one replica, in addition to those with its name and its own ports. */
@@ -34,6 +35,7 @@ export function processSet(options: {
   readonly container?: ProcessSet['container']
 }): ProcessSet {
   const { name, component } = options
+  const spare = options.replicas === 1 ? replicaOf(options, 1) : undefined
   return {
     kind: 'processes',
     program: component.image,
@@ -44,6 +46,7 @@ export function processSet(options: {
     environment: { ...options.connections, ...component.env },
     secrets: Object.entries(component.secrets).map(([secret, source]) => secretOf(name, secret, source)),
     replicas: Array.from({ length: options.replicas }, (_, ordinal) => replicaOf(options, ordinal)),
+    sideBySide: options.isSideBySide ? { spare } : undefined,
     probes: options.probes ?? {},
     restart: options.restart ?? kept,
     stopGraceMs,

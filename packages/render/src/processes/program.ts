@@ -44,6 +44,7 @@ export function programProcesses(name: string, program: Program, { components, p
       : {
           ports: container ? publishedPorts(ports, program.publish) : ports,
           replicas: program.replicas,
+          isSideBySide: isSideBySide(program),
           probes:
             container && program.healthCommand
               ? { command: commandProbeOf(program.healthCommand) }
@@ -113,11 +114,16 @@ export function programWorkload(program: Program): Pick<Workload, 'replicas' | '
 /** Two versions of a worker, a signer or a service that migrates may not be safe beside each other. */
 function rollingOf(program: Program): Workload['rolling'] {
   if (program.kind === 'job') return { kind: 'once', withinMs: program.deadlineSeconds * 1_000 }
+  if (isSideBySide(program)) return { kind: 'in-turn' }
   if (program.kind === 'database' || program.replicas === 1) return { kind: 'together' }
   const { ports, migrates, signs, replace } = program
   const servesClients = Object.keys(ports).some((name) => name !== 'metrics')
   const takesTurns = replace === undefined ? servesClients && !migrates && !signs : replace === 'one-at-a-time'
   return { kind: takesTurns ? 'in-turn' : 'together' }
+}
+
+function isSideBySide(program: Program): boolean {
+  return program.kind === 'service' && program.replace === 'side-by-side'
 }
 
 function chainUrls({ needs }: Program, components: Stack['components']): TrafficConfig['urls'] {

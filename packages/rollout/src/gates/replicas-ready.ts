@@ -4,6 +4,7 @@ import { firstLine } from '@windlass/interfaces/log-text'
 import { crashOf, hasDoppelganger, isBlockedBy } from '@windlass/target/condition'
 import { objectName } from '@windlass/target/object-traits'
 import type { Observation, ObservedReplica, ObservedResource } from '@windlass/target/observation'
+import { hasSpareReplica } from '@windlass/target/process-set'
 import type { Resource, Workload } from '@windlass/target/resource'
 import { storeAwayAt, storesBeside } from '../plan/data/absent-stores.ts'
 import { failedExtras, replicaCount } from '../plan/replica-state.ts'
@@ -29,6 +30,8 @@ export const replicasReady: Gate<Spec> = async function* (context) {
   // An interrupted release may have taken a store away, so those that this plan leaves alone count too.
   const stores = storesBeside(rendered, resource.id)
   const earlyExits = context.failsEarly ? new EarlyExits(resource.digest) : undefined
+  const mayHavePredecessor = operation.scope.kind === 'replicas' && hasSpareReplica(resource.body)
+  const wanted = mayHavePredecessor ? undefined : (workload?.maxReplicas ?? workload?.replicas)
   for await (const observation of target.watch({ signal })) {
     const observed = observation.resources.find((candidate) => candidate.id === resource.id)
     const ordinals = workload && ordinalsNow(context, workload, observed)
@@ -40,7 +43,7 @@ export const replicasReady: Gate<Spec> = async function* (context) {
     if (stopped) yield { state: 'fail', reason: `${stopped.name} ${stopped.readiness.detail}` }
     else if (excuse) yield { state: 'waiting', reason: excuse }
     else if (crashLoop) yield { state: 'fail', reason: crashLoop, condition: 'CrashLoop' }
-    else yield judgeReplicas({ resource, observed, ordinals, wanted: workload?.maxReplicas ?? workload?.replicas })
+    else yield judgeReplicas({ resource, observed, ordinals, wanted })
   }
 }
 

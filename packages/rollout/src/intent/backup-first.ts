@@ -1,6 +1,7 @@
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
 import { nameIn, namesIn, originalNameOf } from '@windlass/stack/former-name'
+import type { Rendered } from '@windlass/target/resource'
 import type { Volumes } from '@windlass/target/target'
 import type { BackedUpComponent, VolumeRequest } from '@windlass/target/volumes'
 import { hasData } from '../check/read-situation.ts'
@@ -8,6 +9,7 @@ import { changedData } from '../plan/data/changed-data.ts'
 import type { Plan } from '../plan/plan.ts'
 import { strategyOf } from '../plan/plan-strategy.ts'
 import { unfinishedReleases } from '../records/history.ts'
+import type { Release } from '../records/release.ts'
 import { recordBackup, recordEarlierBackup } from '../records/release-backups.ts'
 import type { RolloutEvent } from '../run/rollout-event.ts'
 import { backUp } from './back-up.ts'
@@ -24,7 +26,7 @@ export const backupFirst: Preparation = async (facts) => {
   const { target, signal } = changeContext
   const { volumes, records } = target
   if (volumes === undefined || current === undefined) return
-  const { rendered } = current
+  const rendered = await withAddedBackups(volumes, facts, current)
   const all = volumes.backedUp(rendered)
   const running = namesIn(current.description ?? description)
   const changes = changedData({ rendered: plan.rendered, description }, current, plan.operations)
@@ -40,7 +42,10 @@ export const backupFirst: Preparation = async (facts) => {
   }
   for (const [why, names] of unprotected) {
     const subject = `${names.length > 1 ? 'Each of ' : ''}${names.join(', ')}`
-    say(`${subject} lacks a backup to return to: ${why}. To take one, set \`backup\` and run \`windlass backup\`.`)
+    const advice = volumes.withAddedBackups
+      ? 'Set `backup`, and the deploy takes one first.'
+      : 'To take one, deploy `backup` without this change first.'
+    say(`${subject} lacks a backup to return to: ${why}. ${advice}`)
   }
   for (const backedUp of isDryRun ? all : []) {
     const { component, resource } = backedUp
@@ -95,6 +100,21 @@ export const backupFirst: Preparation = async (facts) => {
     if (plan.intent.kind === 'rollback' && plan.intent.to === current.number) continue
     await recordBackup({ volumes, records, backedUp, request }, owner, { isRetry })
   }
+}
+
+/** Returns the running release with the backups that this one adds, for the components that have data already. */
+async function withAddedBackups(
+  volumes: Volumes,
+  { plan, changeContext }: Parameters<Preparation>[0],
+  current: Release,
+): Promise<Rendered> {
+  if (volumes.withAddedBackups === undefined) return current.rendered
+  const known = volumes.backedUp(current.rendered).map(({ resource }) => resource)
+  const added: string[] = []
+  for (const { component, resource } of volumes.backedUp(plan.rendered))
+    if (!known.includes(resource) && (await hasData(changeContext, current, component))) added.push(resource)
+  const resources = plan.rendered.resources.filter(({ id }) => added.includes(id))
+  return volumes.withAddedBackups(current.rendered, { ...plan.rendered, resources })
 }
 
 /** Takes a backup without which a change must not begin. Throws `WINDLASS_BACKUP_FAILED`. */

@@ -150,7 +150,11 @@ async function dataIntent(changeContext: ChangeContext, rollback: DataRollback, 
   const { records } = target
   const { to, destination, report } = rollback
   const { releases } = await readUsableReleases({ records, signal })
-  const { rendered = destination, description } = latestRelease(releases) ?? {}
+  const { rendered: running = destination, description } = latestRelease(releases) ?? {}
+  // The release that took a backup may also be the one that added the setting.
+  const later = { ...running, resources: releases.toReversed().flatMap((one) => one.rendered.resources) }
+  const withBackups = (earlier: Rendered) => volumesOf(target).withAddedBackups?.(earlier, later) ?? earlier
+  const rendered = withBackups(running)
   const parts = (await backupsFor(to, records, signal)).flatMap(({ component, sinceMs, atMs }) =>
     chooseBackedUp(volumesOf(target).backedUp(rendered), currentNameOf(description, component)).map((backedUp) => ({
       backedUp,
@@ -160,7 +164,7 @@ async function dataIntent(changeContext: ChangeContext, rollback: DataRollback, 
   )
   const restored = parts.map(({ backedUp }) => backedUp.resource)
   const release = {
-    rendered: startedAs(rendered, destination, restored),
+    rendered: withBackups(startedAs(rendered, destination, restored)),
     description,
     isApplied: expectedRelease(releases) !== undefined,
   }

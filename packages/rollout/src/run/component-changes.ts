@@ -26,7 +26,11 @@ export function componentChanges({ operations, rendered, keptStops = [] }: Runna
     // A stopped replica has no gates.
     const isReplaced = (effect === 'updated' || effect === 'restarted') && all.some(({ kind }) => kind === 'gate')
     const keepsRunning = changesOnlyBackup(changes.flatMap(({ difference }) => difference))
-    const hasOutage = isReplaced && !keepsRunning && changes.some((one) => replacesAllProcesses(one, rendered))
+    const takesTurns =
+      isRollingService(workload) && changes.some((one) => one.kind === 'apply' && one.replicas === 'hold')
+    const isBeside = takesTurns && workload?.replicas === 1
+    const hasOutage =
+      isReplaced && !keepsRunning && !isBeside && changes.some((one) => replacesAllProcesses(one, rendered))
     const isHandedBack = changes.every((one) => one.kind === 'remove' && one.givesBack) || undefined
     return {
       component,

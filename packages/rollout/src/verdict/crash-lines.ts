@@ -1,6 +1,8 @@
 import { crashLines } from '@windlass/interfaces/log-text'
 import { crashOf, hasCondition } from '@windlass/target/condition'
 import type { Observation } from '@windlass/target/observation'
+import { isJobWorkload, type Rendered } from '@windlass/target/resource'
+import { counted } from '../plan/describe-plan.ts'
 import { logIn, readMaskedLogs } from '../run/replica-log.ts'
 import type { Failure } from '../run/rollout-event.ts'
 import type { TargetContext } from '../store/target-context.ts'
@@ -23,4 +25,23 @@ export async function withCrashLines(
   const current = hasEnded ? logIn(files, replica.name) : []
   const lines = crashLines(current.length > 0 ? current : previous)
   return { ...failure, detail: [failure.detail, ...lines].join('\n') }
+}
+
+/** Explains an expired wait by the last crash of a new replica that is still not ready. Such a replica is not merely slow. */
+export async function withLastCrash(failure: Failure, rendered: Rendered, context: TargetContext): Promise<Failure> {
+  const desired = rendered.resources.find(({ id }) => id === failure.resource)
+  if (failure.cause !== 'deadline' || desired === undefined || isJobWorkload(rendered, desired.id)) return failure
+  const observation = await context.target.observe({ isQuick: true, signal: context.signal }).catch(() => undefined)
+  const crashed = observation?.resources
+    .find(({ id }) => id === desired.id)
+    ?.replicas.find((one) => one.digest === desired.digest && one.restarts > 0 && one.readiness.state === 'progressing')
+  if (observation === undefined || crashed?.lastEnd === undefined) return failure
+  const { name, ordinal, restarts, lastEnd } = crashed
+  const detail = `${name} was not ready in time, after ${counted(restarts, 'restart')}: it last ${lastEnd.detail}`
+  const hint = restarts === 1 ? failure.hint : undefined
+  return withCrashLines(
+    { ...failure, ordinals: [ordinal], condition: crashCondition, detail, hint },
+    observation,
+    context,
+  )
 }

@@ -2,6 +2,7 @@ import type { Unverified } from '@windlass/facts/gate-state'
 import type { Observation } from '@windlass/target/observation'
 import type { AnyOperation } from '../plan/action-operation.ts'
 import { type RunPlanOptions, runPlan } from '../run/run-plan.ts'
+import { withLastCrash } from './crash-lines.ts'
 import { EarlyChecks } from './early-checks/early-checks.ts'
 import type { FailedResult } from './final-checks/final-check.ts'
 import { type CheckResult, unverifiedAmong } from './final-checks/final-check.ts'
@@ -58,6 +59,8 @@ async function runGates(run: VerifiedRun, early: EarlyChecks): Promise<Seen> {
   const observed = { observeMs: observeMsOf(run), cutShort: run.observe?.cutShort, isUrgent }
   const ran = isObserved(run) ? await new ObservedRun({ ...guarded, ...observed }).run() : await runPlan(guarded)
   if (early.failed && ran.state !== 'failed') return stoppedBy(withRemedy(early.failed, run))
+  if (ran.state === 'failed')
+    return { ran: { ...ran, failure: await withLastCrash(ran.failure, run.plan.rendered, run) }, unverified: [] }
   return { ran, unverified: ran.state === 'completed' ? found : [] }
 }
 

@@ -24,6 +24,7 @@ import { checkReceivers } from './receivers.ts'
 import { checkCycles, checkPortNames, checkReferences } from './references.ts'
 import { checkNamedSecrets, checkPlainSecrets, checkSecrets, checkTestSecrets } from './secrets.ts'
 import { checkClusterForms, checkLocalBackups, checkLocalIngress, checkRateLimits } from './server.ts'
+import { checkSideBySide } from './side-by-side.ts'
 import { type Check, listOf, type System } from './system.ts'
 import { checkBrokers, checkConsumers, checkDetectorRules } from './topics.ts'
 import { checkWatcher } from './watcher.ts'
@@ -53,6 +54,7 @@ const everywhere: readonly Check[] = [
 const onThisMachine: readonly Check[] = [
   checkLocalForm,
   checkLocalPorts,
+  checkSideBySide,
   checkNetworkFiles,
   checkLocalBackups,
   checkBackupCommands,

@@ -6,7 +6,7 @@ import type { Draft } from '../draft.ts'
 import type { StackFinding } from '../finding.ts'
 import { builtinPrograms, isBuiltinProgram, isProgramFile } from '../program.ts'
 import { secretsOf } from '../references.ts'
-import { localPort } from '../replicas.ts'
+import { localPort, portSetCount } from '../replicas.ts'
 import { eachComponent, type Findings, type System } from './system.ts'
 
 const noLocalForm: Partial<Record<ComponentKind, string>> = {
@@ -112,7 +112,7 @@ export function checkLocalPorts(system: System): Findings {
   const holders = new Map<number, string>()
   for (const [name, draft] of system.drafts) {
     if (!('ports' in draft) || draft.ports === undefined || isExternalBroker(draft)) continue
-    const replicas = ('replicas' in draft && draft.replicas) || 1
+    const replicas = portSetCount(draft)
     const publish = 'publish' in draft && draft.run === undefined ? draft.publish : undefined
     for (const [port, base] of Object.entries(publishedPorts(ownPorts(draft), publish)))
       for (let ordinal = 0; ordinal < replicas; ordinal++) {

@@ -27,10 +27,10 @@ export const serviceSchema = z
     ...placementFields('application'),
     replicas: replicasSchema.default(1),
     replace: z
-      .enum(['one-at-a-time', 'together'])
+      .enum(['one-at-a-time', 'together', 'side-by-side'])
       .optional()
       .describe(
-        'On a local target: how replicas are replaced; one at a time if it has ports and neither migrates nor signs',
+        'On a local target: how replicas are replaced; one at a time if it has ports and neither migrates nor signs. `side-by-side` starts a single replica beside its old version',
       ),
     ...programFields,
     ...releaseDirectoryFields,

@@ -1,10 +1,10 @@
 import type { Component } from '../component.ts'
 import { publicationOf, publishedPorts } from '../components/settings/container.ts'
-import { localPort } from '../replicas.ts'
+import { localPort, portSetCount } from '../replicas.ts'
 import type { Stack } from '../stack.ts'
 
 /** An address of this machine, as programs and containers name it. */
-const addressHere = /(?<=(?<![\w.-])(?:localhost|127\.0\.0\.1|host\.docker\.internal):)\d+\b/g
+export const addressHere = /(?<=(?<![\w.-])(?:localhost|127\.0\.0\.1|host\.docker\.internal):)\d+\b/g
 
 /**
  * Adds `offset` to all ports of a stack. Addresses of these ports in its settings move too: otherwise they would lead to the
@@ -30,7 +30,10 @@ export function withMovedPorts(stack: Stack, offset: number): Stack {
 /** The ports of all replicas. */
 export function portsOf({ components }: Stack): number[] {
   return Object.values(components).flatMap((component) => {
-    const ordinals = Array.from({ length: 'replicas' in component ? component.replicas : 1 }, (_, ordinal) => ordinal)
+    const ordinals = Array.from(
+      { length: 'replicas' in component ? portSetCount(component) : 1 },
+      (_, ordinal) => ordinal,
+    )
     const publish = 'publish' in component ? component.publish : undefined
     const ports = portMapsOf(component).flatMap((map) => Object.values(publishedPorts(map, publish)))
     return ports.flatMap((port) => ordinals.map((ordinal) => localPort(port, ordinal)))

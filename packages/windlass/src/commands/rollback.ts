@@ -24,7 +24,7 @@ import { currentNameOf } from '@windlass/stack/former-name'
 import { stackSchema } from '@windlass/stack/stack'
 import { type CommandContext, type CommandResult, done, exitCode, usageError } from '../command.ts'
 import { deployResult } from '../deploy/deploy-result.ts'
-import { readPresentSecrets, withPresentSecrets } from '../deploy/kept-secrets.ts'
+import { withKeptSecrets } from '../deploy/kept-secrets.ts'
 import { sayWarningLines } from '../deploy/loss-warnings.ts'
 import { keepingOutputs } from '../deploy/outputs/kept-outputs.ts'
 import { rollbackReplacements, settleOutputs, withReplacements } from '../deploy/outputs/present-outputs.ts'
@@ -58,7 +58,7 @@ interface RollbackFlags extends RunningFlags, ConsentFlags {
   readonly clients?: ClientHandling | undefined
   /** Whether to back up data that the rollback may migrate. */
   readonly backup?: boolean
-  /** Whether the Secrets of a cluster keep their present values. */
+  /** Whether secrets keep their present values. */
   readonly keepSecrets?: boolean
   readonly yes?: boolean
   readonly timeout?: number | undefined
@@ -143,9 +143,7 @@ async function chooseDestination(
       `No release after ${number} took a backup first.`,
       'Roll back without --restore. If the data was converted, `stop` the component, `restore` a backup, roll back, and `start` it.',
     )
-  const kept = flags.keepSecrets
-    ? await withPresentSecrets(release, await readPresentSecrets(target, releases, signal))
-    : undefined
+  const kept = flags.keepSecrets ? await withKeptSecrets(release, { target, releases }, signal) : undefined
   const wanted = {
     ...returnTo(release),
     ...kept,
@@ -247,7 +245,7 @@ async function resultOfPrograms(rollback: Rollback, result: DeployResult): Promi
   if (isBriefSuccess && (isHalfway || replaced.length > 0))
     next.push('To keep the outputs that serve now, such as a contract, add --keep-outputs.')
   const secrets =
-    flags.keepSecrets && result.state === 'deployed' ? ['The Secrets have kept their present values.'] : []
+    flags.keepSecrets && result.state === 'deployed' ? ['The secrets have kept their present values.'] : []
   return { ...rest, lines: [...lines, ...secrets, ...next], data: { ...data, backups } }
 }
 

@@ -4,7 +4,7 @@ import { changesSecretValues, returningSecrets } from '@windlass/rollout/reverte
 import { withoutContentHash } from '@windlass/rollout/secrets'
 import { digestOf } from '@windlass/target/canonical-json'
 import type { DescribedRelease } from '@windlass/target/holders-of'
-import { isSecretObject, secretNamesOf } from '@windlass/target/object-traits'
+import { isOfCompose, isSecretObject, secretNamesOf } from '@windlass/target/object-traits'
 import { type Rendered, type Resource, storedValuesAnnotation } from '@windlass/target/resource'
 import { usageError } from '../command.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
@@ -25,20 +25,25 @@ export function keepSecretsAdvice({ operations, rendered }: Plan, running: Rende
     : []
 }
 
-/** Queries a cluster for the revisions in `releases` that it has applied. Throws `WINDLASS_USAGE` for another target. */
-export async function readPresentSecrets(
-  target: OpenedTarget,
-  releases: readonly DescribedRelease[],
+/** Returns an earlier release with the secrets that run now. Throws `WINDLASS_USAGE` if one cannot be kept. */
+export async function withKeptSecrets(
+  release: DescribedRelease,
+  { target, releases }: { readonly target: OpenedTarget; readonly releases: readonly DescribedRelease[] },
   signal: AbortSignal,
-): Promise<PresentSecrets> {
+): Promise<DescribedRelease> {
   const { storedValues } = target
-  if (storedValues === undefined)
-    throw usageError('--keep-secrets applies only to the Secrets of a cluster.', 'Roll back without it.')
+  const { rendered, description } = release
+  if (rendered.resources.some(({ body }) => isOfCompose(body)))
+    throw usageError(
+      '--keep-secrets cannot tell the secrets of a compose project from its other variables.',
+      'Nothing was changed. Deploy the earlier files with the present secrets instead.',
+    )
+  if (storedValues === undefined) return { rendered: target.withRunningSecrets?.(rendered) ?? rendered, description }
   const digests = new Map((await target.observe({ signal })).resources.map(({ id, digest }) => [id, digest]))
   const applied = releases
     .flatMap(({ rendered }) => rendered.resources)
     .filter(({ id, digest }) => digests.get(id) === digest)
-  return { applied, storedValues, signal }
+  return withPresentSecrets(release, { applied, storedValues, signal })
 }
 
 /** Returns an earlier release with the present values of its Secrets. Throws `WINDLASS_USAGE` if one cannot be kept. */

@@ -91,7 +91,7 @@ export function addChangingCommands(program: Command, run: Run): void {
     .option('--restore', 'also restore the backups from before later migrations; newer data is set aside', false)
     .addOption(clientsOption())
     .option('--no-backup', 'do not back up data that the rollback may migrate')
-    .option('--keep-secrets', 'in a cluster: keep the present values of Secrets', false)
+    .option('--keep-secrets', 'keep the present values of secrets', false)
     .option('--emergency', 'delete and recreate all workloads; nothing serves meanwhile', false)
     .option('--yes', 'do not ask before --restore replaces data', false)
     .description('roll back to an earlier release, verified like a deploy')

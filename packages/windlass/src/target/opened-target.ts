@@ -2,7 +2,8 @@ import type { Capabilities } from '@windlass/cluster/capabilities'
 import type { ClusterTarget } from '@windlass/cluster/cluster-target'
 import type { ForwardEvent, ForwardOptions } from '@windlass/cluster/forward-port'
 import type { ClusterQuestions } from '@windlass/cluster/open-cluster'
-import type { LocalTarget, PrepareOptions } from '@windlass/local/local-target'
+import type { PrepareOptions } from '@windlass/local/local-operations'
+import type { LocalTarget } from '@windlass/local/local-target'
 import type { ReplacedData } from '@windlass/local/replaced-data'
 import type { Stack } from '@windlass/stack/stack'
 import type { Deadlines } from '@windlass/target/deadlines'
@@ -28,6 +29,7 @@ export interface OpenedTarget extends Target, AsyncDisposable {
   readonly forgotten?: LocalTarget['forgotten']
   readonly keptLogs?: LocalTarget['keptLogs']
   readonly notes?: LocalTarget['notes']
+  readonly withRunningSecrets?: LocalTarget['withRunningSecrets']
   readonly hide?: LocalTarget['hide']
   readonly takeover?: LocalTarget['takeover']
   readonly giveBack?: LocalTarget['giveBack']

@@ -1,5 +1,6 @@
 import { routedWorkload } from '@windlass/stack/checked-workloads'
 import type { Component } from '@windlass/stack/component'
+import { stackSchema } from '@windlass/stack/stack'
 import { isOfCompose } from '@windlass/target/object-traits'
 import type { Observation } from '@windlass/target/observation'
 import { reloadsConfig } from '@windlass/target/process-set'
@@ -81,7 +82,21 @@ function serviceWarnings(plan: Plan, description: unknown, { resources }: Observ
     const mayHaveClients = isInProject ? serving.length > 0 : isService && hasPort
     if (!hasOutage || !mayHaveClients) return []
     return replicas.length === 1
-      ? `${component} has one replica, so it will be down while it is replaced.`
+      ? `${component} has one replica, so it will be down while it is replaced.${sideBySideAdvice(description, component)}`
       : `${component} will be down, because its replicas are replaced together.`
   })
+}
+
+/** Names the setting that avoids the outage of a routed service, unless the service cannot have it. */
+function sideBySideAdvice(description: unknown, name: string): string {
+  const components = stackSchema.safeParse(description).data?.components ?? {}
+  const service = components[name]
+  const isRouted = Object.values(components).some(
+    (one) => one.kind === 'ingress' && one.routes.some(({ component }) => component === name),
+  )
+  if (!isRouted || service?.kind !== 'service') return ''
+  const { replace, signs, storage, backup } = service
+  return replace || signs || storage || backup
+    ? ''
+    : ' With `replace: side-by-side`, the old version serves until the new one is ready.'
 }

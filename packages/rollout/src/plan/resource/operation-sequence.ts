@@ -35,6 +35,13 @@ export interface ApplyCause {
   readonly effect?: Effect
 }
 
+interface Replacement {
+  readonly ordinals: readonly number[]
+  /** The number of other replicas that must be ready meanwhile. */
+  readonly quorum: number
+  readonly reason?: string
+}
+
 /** Collects the operations of one resource, each step after the one before it. */
 export function operationSequence(options: ChangeStep) {
   const { context, resource, workload, change } = options
@@ -105,15 +112,14 @@ export function operationSequence(options: ChangeStep) {
     /** Removes the resource, which the same plan recreates. */
     remove: (reason: string): void => remove(reason, context.recreate ? 'give-up-lost' : undefined),
 
-    /** `quorum` is the number of other replicas that must be ready during a replacement. */
-    replace({ ordinals, quorum }: { readonly ordinals: readonly number[]; readonly quorum: number }): void {
+    replace({ ordinals, quorum, reason }: Replacement): void {
       add(
         ...ordinals.map(
           (ordinal): Operation => ({
             id: `replace:${resource.id}:${ordinal}`,
             kind: 'replace-replica',
             ...operationOn(resource, after),
-            reason: replaceReason(context, resource, ordinal),
+            reason: reason ?? replaceReason(context, resource, ordinal),
             safety: programSafety(),
             ordinal,
             quorum,

@@ -14,7 +14,7 @@ import { type ApplyCause, type ChangeStep, operationSequence, type ResourcePlan 
 import { resumedOrdinals } from './outside-stops.ts'
 import { type ResourceChange, resourceChange } from './resource-change.ts'
 import { planRollingUpdate } from './rolling-waves.ts'
-import { skipsTurns } from './service-turns.ts'
+import { predecessorOrdinal, skipsTurns, startsBeside } from './service-turns.ts'
 
 export function planResource(options: ResourceStep): ResourcePlan {
   const { context, resource } = options
@@ -44,6 +44,7 @@ export function planResource(options: ResourceStep): ResourcePlan {
   if (staysFailed(known)) return { operations: [], exits: options.after }
   if (context.heldIds.has(resource.id)) return putBackAroundReplicas(known)
   if (hadFailed(known) && context.restoresServiceFirst) return putBack(known)
+  if (startsBeside(known)) return planSideBySide(known)
   if (workload?.rolling.kind === 'in-turn' && workload.replicas > 1 && !skipsTurns(known))
     return planRolling({ ...known, workload, quorum: 1 })
   if (workload?.rolling.kind !== 'one-at-a-time') return planTogether(known)
@@ -155,6 +156,16 @@ function planTogether(options: ChangeStep): ResourcePlan {
   if (cause) sequence.apply(cause, 'all')
   sequence.replace({ ordinals: withResumedOf(observed, comparison?.failed ?? []), quorum: 0 })
   if (sequence.changes() || !isSettled(options, comparison)) sequence.gate({ kind: 'component' })
+  return sequence.end()
+}
+
+/** Starts a version beside the one that serves, and ends that one afterwards. Even `--wait false` has to wait in between. */
+function planSideBySide(options: ChangeStep): ResourcePlan {
+  const sequence = operationSequence({ ...options, context: { ...options.context, gates: 'changed' } })
+  const reason = `the other version of ${options.resource.component} stops`
+  sequence.apply({ reason: 'changes beside the version that serves' }, 'hold')
+  sequence.gate({ kind: 'replicas', ordinals: [0], moved: [0] })
+  sequence.replace({ ordinals: [predecessorOrdinal], quorum: 0, reason })
   return sequence.end()
 }
 

@@ -1,7 +1,9 @@
-import { processSetSchema } from '@windlass/target/process-set'
+import { isDeepStrictEqual } from 'node:util'
+import { hasSpareReplica, processSetSchema } from '@windlass/target/process-set'
 import type { Workload } from '@windlass/target/resource'
 import type { FieldChange } from '../plan.ts'
-import { changesSinceApplied, type ResourceStep } from '../plan-context.ts'
+import { appliedVersion, changesSinceApplied, type ResourceStep } from '../plan-context.ts'
+import { serves } from '../replica-state.ts'
 
 /** Whether a workload is a service on one machine whose replicas are replaced one at a time. It has no quorum to keep. */
 export function isRollingService(workload: Workload | undefined): boolean {
@@ -28,4 +30,16 @@ export function skipsTurns({ context, resource, workload }: ResourceStep): boole
       .flatMap(({ ports }) => Object.values(ports))
       .some((port) => Object.values(addresses).some((address) => address.endsWith(`:${port}`))),
   )
+}
+
+/** While two versions of one replica run side by side, the applied one has the ordinal 0, and the other one this. */
+export const predecessorOrdinal = 1
+
+/** Whether a single replica starts beside a version that serves. A change of its ports or their number replaces it in place. */
+export function startsBeside({ context, resource }: ResourceStep): boolean {
+  const observed = context.observed.get(resource.id)
+  if (!hasSpareReplica(resource.body) || observed?.stopped || !observed?.replicas.some(serves)) return false
+  const isSettled = observed.replicas.length === 1 && observed.replicas[0]?.digest === resource.digest
+  const portsOf = (body: unknown) => processSetSchema.safeParse(body).data?.replicas.map(({ ports }) => ports)
+  return !isSettled && isDeepStrictEqual(portsOf(appliedVersion(context, resource.id)?.body), portsOf(resource.body))
 }

@@ -111,10 +111,21 @@ function unobserved(options: VerifiedRun, after: Observation): readonly Unverifi
   )
   const skipped = `${urgent} does not wait to see that its replicas stay up for ${observeMs / 1000} s`
   // Without a probe, a program that always crashes is ready for a moment after each start.
-  const restarted = started.filter(({ first }) => first.restarts > 0).map(({ first }) => first.name)
+  const restarted = started
+    .filter(({ first }) => first.restarts > earlierRestarts(before, first))
+    .map(({ first }) => first.name)
   const what = restarted.length > 0 ? `${restarted.join(', ')} had to restart, and ${skipped}` : skipped
   const kind = options.observe?.urgent === undefined && restarted.length === 0 ? 'first-start' : 'unobserved'
   return started.length > 0 ? [{ what, command: 'windlass verify', kind }] : []
+}
+
+/** Counts the restarts of a replica that was killed together with its supervisor, including the one that this has caused. */
+function earlierRestarts({ resources }: Observation, { name, digest }: ObservedReplica): number {
+  const earlier = resources
+    .flatMap(({ replicas }) => replicas)
+    .find((one) => one.name === name && one.digest === digest)
+  const condition = earlier?.readiness.condition
+  return earlier && condition?.kind === 'down' && condition.hasNoSupervisor ? earlier.restarts + 1 : 0
 }
 
 /** Lists the changes of a release that no replica runs. A verification checks the changes of the running release. */

@@ -1,0 +1,45 @@
+import { basename } from 'node:path'
+import { CodedError } from '@windlass/errors/coded-error'
+import type { Resource } from '@windlass/target/resource'
+import { dataDirectoryOf, type Home } from '../files/home.ts'
+import { followsSpare, upstreamPortsOf } from '../state/caddy/upstream-gate.ts'
+import { routesOf } from '../state/caddy/written-config.ts'
+import { readDesiredSet, readDesiredSets } from '../state/desired-set.ts'
+import { processSetOf } from '../state/render-desired.ts'
+import { swapOrdinal } from '../state/side-by-side.ts'
+import { inspectData } from './inspect-data.ts'
+
+/** Throws `LOCAL_NOT_SIDE_BY_SIDE` if a new version would leave its data or its clients behind in the other slot. */
+export function refuseUnsafeSlotChange(home: Home, resource: Resource): void {
+  const { id, component, digest } = resource
+  const { sideBySide, replicas } = processSetOf(resource)
+  const running = readDesiredSet(home, id)
+  const slot = swapOrdinal(running, 0)
+  if (running === undefined || running.digest === digest || (sideBySide?.spare === undefined && slot === 0)) return
+
+  const directory = dataDirectoryOf(home, id, slot)
+  if (inspectData(home, { kind: 'directory', name: basename(directory) }) === 'filled') {
+    const move = slot === 0 ? '' : `stop it, move them to ${dataDirectoryOf(home, id, 0)}, and `
+    throw refused(
+      `${component} has files in its data directory ${directory}, which its next version would not see`,
+      `If it needs them, ${move}remove \`replace: side-by-side\`. Otherwise delete them, and let it write elsewhere.`,
+    )
+  }
+
+  const ports = Object.values(replicas[0]?.ports ?? {})
+  const outdated = readDesiredSets(home).find((set) =>
+    routesOf(set).some((route) => {
+      const [port = 0, ...others] = upstreamPortsOf(route)
+      return others.length === 0 && ports.includes(port) && !followsSpare(route)
+    }),
+  )
+  if (outdated)
+    throw refused(
+      `an earlier version of Windlass has started ${outdated.component}, so it cannot follow ${component} to another port`,
+      `Run \`windlass restart ${outdated.component}\`, and deploy again.`,
+    )
+}
+
+function refused(reason: string, hint: string): CodedError {
+  return new CodedError('LOCAL_NOT_SIDE_BY_SIDE', `Nothing was changed: ${reason}.`, { hint })
+}

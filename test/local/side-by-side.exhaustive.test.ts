@@ -1,0 +1,128 @@
+import { once } from 'node:events'
+import { existsSync, writeFileSync } from 'node:fs'
+import { request } from 'node:http'
+import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import { beforeEach, expect, test } from 'vitest'
+import { needsProgram } from '../support/harness/needs-program.ts'
+import { Place } from '../support/harness/place.ts'
+
+const host = 'index.example.test'
+
+/** Listens at once, but is unready and has no rows for INDEX_MS, or until the file INDEXED exists. */
+const indexerProgram = `
+const { WINDLASS_HTTP_PORT: port, STATUS = 200, INDEX_MS = 1500, INDEXED, VERSION, SCHEMA } = process.env
+const startedMs = Date.now()
+http.createServer(async (request, response) => {
+  const query = (await request.toArray()).join('')
+  const isIndexed = INDEXED ? fs.existsSync(INDEXED) : Date.now() - startedMs > INDEX_MS
+  if (request.url === '/ready') return response.writeHead(isIndexed ? 200 : 503).end()
+  response.writeHead(Number(STATUS)).end(isIndexed ? [query, VERSION, SCHEMA].join(' ') : 'empty')
+}).listen(port, '127.0.0.1')`
+
+function indexerAt(place: Place) {
+  const { rpc, api, trafficMetrics } = place.ports
+  const query = async () => {
+    const sent = request({ host: '127.0.0.1', port: api, method: 'POST', headers: { host }, agent: false })
+    const [response] = await once(sent.end('rows'), 'response')
+    return `${response.statusCode} ${(await response.toArray()).join('')}`
+  }
+  return {
+    query,
+    write(env: object, settings: object = { replace: 'side-by-side' }) {
+      const indexer = {
+        kind: 'service',
+        run: [process.execPath, '-e', indexerProgram],
+        ports: { http: rpc },
+        healthPath: '/ready',
+        env: { SCHEMA: '$(WINDLASS_BUILD_ID)', ...env },
+        ...settings,
+      }
+      const listen = { address: '127.0.0.1', http: api, https: trafficMetrics }
+      const entry = { kind: 'ingress', host, listen, routes: [{ component: 'indexer', port: 'http' }] }
+      place.write('windlass.yaml', JSON.stringify({ name: 'index', components: { indexer, entry } }))
+    },
+    /** Runs a command, and returns its result with the distinct responses that a client has got meanwhile. */
+    async during(...words: string[]) {
+      const responses = new Set<string>()
+      let isDone = false
+      const ended = place.run(words).finally(() => {
+        isDone = true
+      })
+      for (; !isDone; await delay(50)) responses.add(await query())
+      return { ...(await ended), responses: [...responses.add(await query())] }
+    },
+  }
+}
+
+const rowsOf = (version: string) => expect.stringMatching(new RegExp(`^200 rows ${version} `))
+
+beforeEach((context) => needsProgram(context, 'caddy'))
+
+test('edits, a typo and a rollback fail no request, and each build keeps its id', async () => {
+  await using place = await Place.make()
+  const { write, during, query } = indexerAt(place)
+  write({ VERSION: 'a' }, {})
+  await place.done(['up', '--detach'])
+  write({ VERSION: 'b' }, {})
+  expect((await place.run(['plan'])).stdout).toContain('`replace: side-by-side`')
+
+  write({ VERSION: 'b' })
+  expect((await place.run(['plan'])).stdout).not.toMatch(/will be down|may fail/)
+  expect(await during('deploy', '--strict')).toMatchObject({ exitCode: 0, responses: [rowsOf('a'), rowsOf('b')] })
+  const second = await query()
+  expect(second).toMatch(/ [0-9a-f]{12}$/)
+  expect(JSON.parse((await place.done(['deploy', '--json'])).stdout).state).toBe('unchanged')
+
+  write({ VERSION: 'typo', STATUS: '500' })
+  const typo = await during('deploy', '--json')
+  expect(typo).toMatchObject({ exitCode: 3, responses: [second] })
+  expect(JSON.parse(typo.stdout).verdict.left).toBe('rolled-back')
+
+  write({ VERSION: 'c' })
+  expect(await during('deploy', '--strict')).toMatchObject({ exitCode: 0, responses: [second, rowsOf('c')] })
+  expect(await query()).not.toContain(second.slice(-12))
+  expect(await during('rollback', '--strict')).toMatchObject({ exitCode: 0, responses: [rowsOf('c'), second] })
+  await place.done(['restart', 'indexer'])
+  expect(await query()).toBe(second)
+  await place.done(['health'])
+
+  await place.done(['stop', 'indexer'])
+  write({ VERSION: 'd' }, {})
+  await place.done(['deploy'])
+  expect(await query()).toBe('502 ')
+  await place.done(['start', 'indexer'])
+  expect(await query()).toEqual(rowsOf('d'))
+})
+
+test('the old version serves after a deploy has given up, and the next one continues', async () => {
+  await using place = await Place.make()
+  const { write, during } = indexerAt(place)
+  write({ VERSION: 'a' })
+  await place.done(['up', '--detach'])
+  write({ VERSION: 'b', INDEXED: join(place.directory, '.indexed') })
+  expect(await during('deploy', '--no-rollback', '--timeout', '5')).toMatchObject({
+    exitCode: 1,
+    responses: [rowsOf('a')],
+  })
+  place.write('.indexed', '')
+  expect(await during('deploy', '--strict')).toMatchObject({ exitCode: 0, responses: [rowsOf('a'), rowsOf('b')] })
+
+  const file = join(place.home, 'data', 'indexer-1', 'rows.db')
+  writeFileSync(file, 'rows')
+  write({ VERSION: 'c' })
+  expect(await place.run(['deploy'])).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringContaining('has files in its data'),
+  })
+  expect(existsSync(file)).toBe(true)
+})
+
+test('without the setting, a replica that has never been ready gets no clients', async () => {
+  await using place = await Place.make()
+  const { write, during } = indexerAt(place)
+  write({ VERSION: 'a' }, {})
+  await place.done(['up', '--detach'])
+  write({ VERSION: 'b', INDEX_MS: '7000' }, {})
+  expect(await during('deploy')).toMatchObject({ exitCode: 0, responses: [rowsOf('a'), '502 ', rowsOf('b')] })
+})
