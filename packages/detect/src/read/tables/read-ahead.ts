@@ -1,6 +1,9 @@
 import { maxSortedRows } from './order-rows.ts'
 import { noHeight, noTime, type Row } from './row.ts'
 
+/** A table with more rows is streamed if possible, because joining it at once takes about three times the memory. */
+const largeTableRows = 100_000
+
 interface ReadAhead {
   /** All rows of the table, including those that were read ahead. */
   readonly rows: AsyncIterable<Row>
@@ -33,6 +36,7 @@ export async function readAhead(table: AsyncGenerator<Row>): Promise<ReadAhead> 
     if (failure !== undefined) throw failure.error
     yield* table
   }
-  const isLarge = start.length > maxSortedRows
-  return { rows: allRows(), canStreamByTime: hasOnlyTimes && (isOrdered || !isLarge), isLarge }
+  const canBeSorted = start.length <= maxSortedRows
+  const isLarge = start.length > largeTableRows
+  return { rows: allRows(), canStreamByTime: hasOnlyTimes && (isOrdered || canBeSorted), isLarge }
 }
