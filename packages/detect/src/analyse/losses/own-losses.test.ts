@@ -183,3 +183,10 @@ test('a dismissed payment to an attacker hides no larger one of the user', () =>
   const labels = [...attack.labels(), ...labelled('benign', alertsAfter([pay(thief, 5)], attack)[0]).labels()]
   expect(indexesAfter([pay(thief, 5), pay(thief, 900, shop), pay(thief, 900)], { labels: () => labels })).toEqual([2])
 })
+
+test('after a flood, a monitor still reports a loss to a new recipient, and folds its repeat and dust', async () => {
+  const flood = Array.from({ length: 30 }, (_, index) => pay(`0x${`${index + 20}`.repeat(20)}`, 5))
+  const chain = [pay(cold, 3e6), ...flood, pay(thief, 2_000), pay(thief, 2_000)].map((one) => ({ ...one, after: 1 }))
+  const indexes = indexesAfter(chain, { ownAddresses: [], watches: await loadWatches([hot]) })
+  expect(indexes.filter((index) => index >= 25)).toEqual([31])
+})

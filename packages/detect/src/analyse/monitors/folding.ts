@@ -24,7 +24,7 @@ const fields = firstField + 4
 const firstSent = firstField + 1
 const worstSent = firstField + 2
 
-const purposes = { rule: 0, outflow: 1, repeats: 2, overdraft: 3 } as const
+const purposes = { rule: 0, outflow: 1, repeats: 2, overdraft: 3, lossRoute: 4 } as const
 
 /** Identifies a monitor, and one of its rules or tokens. Both stay the same if other monitors are added. */
 export type RuleKey = readonly [monitor: number, rule: number]
@@ -57,9 +57,14 @@ export class Folding {
   /**
    * Decides whether a match raises an alert or goes into a summary. One that is much worse than those sent is never folded.
    *
-   * @param match `identity` is the same for matches that repeat each other.
+   * @param match `identity` is the same for matches that repeat each other. The first match of a period with its
+   *   `lossRoute` is never folded either.
    */
-  rank(key: RuleKey, atSeconds: number, match: Measured & { readonly identity: number }): Ranking {
+  rank(
+    key: RuleKey,
+    atSeconds: number,
+    match: Measured & { readonly identity: number; readonly lossRoute?: number | undefined },
+  ): Ranking {
     const { numbers } = this.#table
     const ofRule = this.#open(key, purposes.rule, atSeconds)
     numbers[ofRule + seenAtField] = atSeconds
@@ -84,11 +89,22 @@ export class Folding {
     )
     const weight = match.weight ?? (growths.length === 0 ? 0 : Math.max(...growths))
     const isRepeat = (numbers[ofRepeats + alerts] as number) >= repeatsInPeriod && !exceeds(repeatsKey)
-    if (!isWorse && (sent >= alertsInPeriod || isRepeat))
+    const isNewLoss = match.lossRoute !== undefined && this.#addLossRoute([key[0], match.lossRoute], start)
+    if (!isWorse && !isNewLoss && (sent >= alertsInPeriod || isRepeat))
       return { foldedUntilSeconds: start + periodSeconds, isWorse, weight }
     for (const at of [ofRule, ofRepeats]) numbers[at + alerts] = (numbers[at + alerts] as number) + 1
     for (const scope of [repeatsKey, key]) for (const size of sizes) this.#addSentSize(scope, size, start)
     return { foldedUntilSeconds: undefined, isWorse, weight }
+  }
+
+  /** Notes a route for the period, and returns whether it is new in it. */
+  #addLossRoute(key: RuleKey, start: number): boolean {
+    const { numbers } = this.#table
+    const at = this.#open(key, purposes.lossRoute, start)
+    const isNew = numbers[at + startedAt] !== start
+    numbers[at + seenAtField] = start
+    numbers[at + startedAt] = start
+    return isNew
   }
 
   #sentSize(

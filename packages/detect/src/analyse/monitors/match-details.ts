@@ -13,6 +13,8 @@ export interface Seen extends Measured, Pick<Evidence, 'roles' | 'movement' | 'o
   readonly text: string
   /** The details that distinguish a match from others, besides the addresses in its roles. */
   readonly particulars?: string
+  /** Set for a real loss of some value, and the same for all losses of that asset to the same recipients. */
+  readonly lossRoute?: number | undefined
   /** Absent for an outflow, which `movement` describes. */
   readonly details?: readonly MatchDetail[]
 }

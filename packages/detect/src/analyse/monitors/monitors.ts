@@ -5,7 +5,7 @@ import { isAddressMonitor } from '../../schemas/monitor-config.ts'
 import type { Severity } from '../../store/severity.ts'
 import type { State } from '../../store/state.ts'
 import { detailsOf } from '../alert-details.ts'
-import type { Evidence, Surroundings } from '../detectors/detector.ts'
+import { type Evidence, lossLevels, type Surroundings } from '../detectors/detector.ts'
 import { maxShareOfBalance } from '../detectors/profit.ts'
 import { amountText, percentText, recipientsText } from '../detectors/words.ts'
 import { type Address, fullAddress, isSameAddress, parseAddress, shortAddress } from '../history/address.ts'
@@ -13,6 +13,7 @@ import type { Amount, Assets } from '../history/assets.ts'
 import type { ChainEvent } from '../history/chain-event.ts'
 import { isVoid, largestOf, netOf, partyIn } from '../history/ledger.ts'
 import { type Recipient, recipientsOf } from '../history/recipients.ts'
+import { isForgeable } from '../history/trust.ts'
 import { involves } from './causes.ts'
 import { controlEvents } from './control-events.ts'
 import { controlKinds } from './controls.ts'
@@ -33,6 +34,8 @@ const criticalOutflowShare = 0.5
 const emptiedShare = 1 - 1e-12
 /** Prices are rough: a contract that gets this share of what it pays has probably traded. */
 const tradedShare = 0.5
+/** Without a price, a loss of a smaller share of the balance may be folded even if its recipient is new. */
+const notableShare = 0.01
 const unknownTokensRule = 1
 /** A monitor keeps its stored state if these fields change. */
 const notInKeys = { monitorIndex: undefined, decoder: undefined, decodeWith: undefined }
@@ -138,12 +141,12 @@ export class Monitors {
     { atSeconds, assets }: { readonly atSeconds: number; readonly assets: Assets },
   ): Match {
     const { name: monitor, contract, address } = watch
-    const { rule, sizes, weight, text, severity, movement, particulars } = seen
+    const { rule, sizes, weight, text, severity, movement, particulars, lossRoute } = seen
     const roles = { contract, ...seen.roles }
     const addresses = Object.values(roles).map((one) => one && fullAddress(one))
     const identity = keyOf(JSON.stringify([rule, addresses, particulars]))
     const details = seen.details ?? [{ kind: 'outflow', arguments: detailsOf(seen, assets).amounts?.[0] }]
-    const ranking = this.#folding.rank([watch.key, rule], atSeconds, { identity, sizes, weight })
+    const ranking = this.#folding.rank([watch.key, rule], atSeconds, { identity, sizes, weight, lossRoute })
     const isLasting = hasLastingCondition(watch) && details[0]?.kind !== 'revert'
     if (isLasting) this.#conditions.open(watch.key, atSeconds, ranking.foldedUntilSeconds)
     return {
@@ -290,12 +293,17 @@ export class Monitors {
         critical: Number(isCritical),
         emptied: Number(share >= emptiedShare),
       }
+      const usd = assets.usdOf(movement)
+      const isNotable = usd === undefined ? -amount >= notableShare * balance : usd >= lossLevels.theft
+      const isReal = !paid.some((one) => isForgeable(one, contract, { event, history, assets }))
+      const route = [token, recipient, ...recipients.map((one) => one.address)].map((one) => one && fullAddress(one))
       return [
         {
           // Anyone can log transfers of ever new tokens, so the unknown ones share one rate.
           rule: tokens !== undefined || assets.named(movement).name !== null ? rule : unknownTokensRule,
           sizes: new Map(Object.entries(sizes)),
-          weight: assets.usdOf(movement) ?? Math.min(1, -amount / balance),
+          lossRoute: isNotable && isReal ? keyOf(route.join()) : undefined,
+          weight: usd ?? Math.min(1, -amount / balance),
           severity: isCritical ? 'critical' : 'high',
           text: `lost ${ownerAmountText(movement, assets)}, ${part}, ${place}${inReturn}${inAll}`,
           roles: { recipient: isUnseen ? undefined : recipient, token },
