@@ -27,7 +27,8 @@ describe.each(['xai', 'anomaly', 'lucid'])('the guide of %s', (name) => {
       const { clusters } = JSON.parse((await place.done(['check', '--env', 'test', '--json'])).stdout)
       return clusters[0].needs.map(({ what }: { what: string }) => what)
     }
-    const rows = [...page.matchAll(/^\| (.+?) \| (`.+`) \| .+ \|$/gm)]
+    const [steps = ''] = page.split('## If you run the original')
+    const rows = [...steps.matchAll(/^\| (.+?) \| (`.+`) \| .+ \|$/gm)]
     const before = (await needsWith('')).join()
     for (const [, addOns = '', settings = ''] of rows) {
       const after = (await needsWith(settings)).join()

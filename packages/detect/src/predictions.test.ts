@@ -100,3 +100,32 @@ test('the list of alerts filters by time and address, and names what it ignores'
       body: { message: expect.stringContaining('since: a time such as') },
     })
 })
+
+test('a short request is judged by the model, and large numbers keep their digits', async () => {
+  await using directory = await temporaryDirectory()
+  await using detector = await started(directory.path, { role: 'api', anomalyThreshold: 0.6 })
+  const post = async (route: string, body: string) => {
+    const headers = { 'content-type': 'application/json', connection: 'close' }
+    return (await fetch(`${detector.url}/api/v1/${route}`, { method: 'POST', headers, body })).json()
+  }
+  const short = (value: bigint | string) => `{"hash": "0x123", "value": ${value}, "gas": 21000.0, "gasPrice": 20.0}`
+  expect(await post('predict', short('100.0'))).toMatchObject({
+    hash: '0x123',
+    anomaly_score: expect.any(Number),
+    missingFields: expect.arrayContaining(['from', 'to']),
+    note: expect.stringContaining('no habits, rules or monitors'),
+  })
+  // Rounded, the largest amount would be 2^256, which is refused.
+  expect(await post('predict/batch', `{"transactions": [${short('1e+27')}, ${short(2n ** 256n - 1n)}]}`)).toMatchObject(
+    {
+      predictions: [{ is_anomaly: true }, { is_anomaly: true }],
+    },
+  )
+  for (const value of [2n ** 256n, '1.5', '10000000000000000000.5'])
+    expect(await post('predict', short(value))).toMatchObject({ message: expect.stringMatching(/^value: /) })
+  expect(await post('predict', JSON.stringify({ from: theft.from, to: theft.to, calldata: '0x' }))).toMatchObject({
+    message: expect.stringMatching(/^calldata: not a field/),
+  })
+  expect(await post('predict', short(`${'['.repeat(50_000)}{"a": 1e30}${']'.repeat(50_000)}`))).toHaveProperty('code')
+  expect(await detector.text('/metrics')).toContain('http_requests_total')
+})

@@ -179,7 +179,6 @@ describe('on the mainnet sample', () => {
     })
 
     test.each<[string, object, RegExp]>([
-      ['a JSON number of wei above 2^53', { value: 2 ** 53 }, /value: .*in quotes.*2\^53/],
       ['a fraction', { value: 1.5 }, /value: /],
       ['a negative amount', { value: '-1' }, /value: /],
       ['a number above 256 bits', { value: (2n ** 256n).toString() }, /value: .*2\^256/],

@@ -30,6 +30,7 @@ test.for([
   ['50 USDC', 'medium', small],
   ['one ether', 'medium', { ...small, input: '0x', value: `${10n ** 18n}` }],
   ['a million USDC', 'critical', usdcTransfer({ to: addressFrom('shop'), dollars: 1e6 })],
+  ['millions of an exchange', 'medium', { ...usdcTransfer({ to: addressFrom('shop'), dollars: 7e7 }), nonce: 800_000 }],
   ['an approval', 'critical', { ...small, input: small.input.replace('a9059cbb', '095ea7b3') }],
   ['a delegation', 'critical', { ...small, authorizationList: [{}] }],
   ['an undecoded call', 'critical', { ...small, input: '0x12345678' }],

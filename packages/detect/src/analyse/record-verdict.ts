@@ -12,6 +12,7 @@ import type { Label } from '../store/label.ts'
 import { scoredTransactionSchema } from '../store/scored-transaction.ts'
 import { type Severity, severities } from '../store/severity.ts'
 import { lossLevels } from './detectors/detector.ts'
+import { sentByExchange } from './detectors/drained-wallet.ts'
 import { minPayments } from './habits/habits.ts'
 import { isPlainPayment } from './habits/payments.ts'
 import { limitMatches } from './monitors/match-details.ts'
@@ -19,7 +20,14 @@ import { aboutRecipient, Pipeline, type PipelineOptions, type Preview } from './
 
 const severitySchema = z.enum(severities)
 
+/** These addresses stand in for a sender and a recipient that a request leaves out. */
+export const unknownParties = { from: `0x${'f1'.repeat(20)}`, to: `0x${'f2'.repeat(20)}` } as const
+const parties = ['from', 'to'] as const
+
 export const predictionSchema = modelPredictionSchema.extend({
+  hash: z.string().describe('The hash of the request'),
+  is_anomaly: z.boolean().describe('The same as `isAnomaly`'),
+  anomaly_score: z.number().describe('The same as `score`'),
   labelModel: modelPredictionSchema
     .pick({ model: true, isAnomaly: true, explanation: true })
     .extend({ score: z.number() })
@@ -90,6 +98,8 @@ interface InspectedRecord extends Preview {
 
 const notes = {
   modelOnly: 'Only the model judged. `windlass scan` also applies the rules for thefts and your monitors.',
+  noParties: 'Without `from` and `to`, only the amount and the gas were judged: no habits, rules or monitors.',
+  unreadCall: 'No payment was recognised in this call. If it moves funds, send the `logs` of a simulation too.',
   noHistory: 'Judged without history, balances or inner calls, so thefts and outflows can be missed.',
   history: "Judged without a node's balances or inner calls.",
   profiles: 'This replica knows only the history of own and monitored addresses.',
@@ -136,6 +146,10 @@ export class RecordJudge {
   /** Reads the history of a request's chain. Of several, the one that knows its payer best counts. */
   inspect(request: TransactionJson): InspectedRecord {
     const subject = subjectOf(request)
+    if (missingParties(request).length > 0) {
+      const { subject: described } = this.#withoutHistory.preview(subject)
+      return { subject: described, alert: undefined, matches: [], request, history: undefined }
+    }
     const { chainId } = subject.transaction
     const ofChain = this.#options.histories?.().filter((history) => mayBeOfChain(history, chainId)) ?? []
     const live = ofChain.filter(({ kind }) => kind !== 'file')
@@ -158,7 +172,10 @@ export class RecordJudge {
     const { request, subject, alert, matches } = record
     const knowsPayer = subject.payment?.habit !== undefined
     const history = record.history ? { source: record.history.source, kind: record.history.kind, knowsPayer } : null
-    if (this.#options.modelOnlyPredictions) return { ...prediction, history, note: notes.modelOnly }
+    if (this.#options.modelOnlyPredictions) {
+      const { isAnomaly, score } = prediction
+      return { ...prediction, is_anomaly: isAnomaly, anomaly_score: score, history, note: notes.modelOnly }
+    }
     const model = this.#labelModel
     const [learned] = model ? predict({ model, subjects: [subject] }) : []
     const found = [
@@ -170,7 +187,10 @@ export class RecordJudge {
     ]
     const severity = severities.findLast((one) => found.includes(one)) ?? null
     const needed = request.input === '0x' ? fieldsOfPayment : fieldsOfCall
-    const missingFields: string[] = needed.filter((field) => request[field] === undefined)
+    const missingFields: string[] = [
+      ...missingParties(request),
+      ...needed.filter((field) => request[field] === undefined),
+    ]
     // A reverted transaction has no logs.
     const mayHaveFailed = (request.status ?? '') === '' && !request.logs?.length
     if (mayHaveFailed) missingFields.push('status')
@@ -179,6 +199,8 @@ export class RecordJudge {
       hash: prediction.hash,
       score: prediction.score,
       isAnomaly: severity !== null,
+      is_anomaly: severity !== null,
+      anomaly_score: prediction.score,
       severity,
       model: prediction.model,
       explanation: prediction.explanation,
@@ -206,10 +228,12 @@ export class RecordJudge {
     }
   }
 
-  #limitsOf({ history, subject: { payment } }: InspectedRecord): string {
+  #limitsOf({ request, history, subject: { payment } }: InspectedRecord): string {
+    if (missingParties(request).length > 0) return notes.noParties
     if (history === undefined) return notes.noHistory
     const { kind, isIncomplete, staleSinceMs } = history
     const limits = [
+      !payment && (request.input ?? '0x') !== '0x' && request.logs === undefined && notes.unreadCall,
       notes.history,
       kind === 'profiles' && notes.profiles,
       staleSinceMs && `No consumer has updated it since ${new Date(staleSinceMs).toISOString()}.`,
@@ -219,6 +243,10 @@ export class RecordJudge {
     ]
     return limits.filter(Boolean).join(' ')
   }
+}
+
+function missingParties(request: TransactionJson): string[] {
+  return parties.filter((party) => request[party] === unknownParties[party])
 }
 
 /** A source that names no chain is priced as Ethereum, as is a private chain. */
@@ -238,6 +266,8 @@ function severityOfScore(severity: Severity | null, { transaction, payment }: Fe
   if (severity === null || !isAtLeast(severity, 'high') || !isPlainPayment(transaction)) return severity
   if (payment === undefined) return 'medium'
   const { usd, habit } = payment
+  // An exchange or an issuer pays millions every day, so only its habits can show that an amount is unusual.
+  if (habit === undefined && Number(transaction.nonce) > sentByExchange) return 'medium'
   // Without a price, only the habits of its payer can show that an amount is large.
   const isSmall = usd === undefined ? habit === undefined : usd < lossLevels.large
   return isSmall || (habit !== undefined && paymentScore(payment) < unusualScore) ? 'medium' : severity

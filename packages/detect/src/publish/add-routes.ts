@@ -55,7 +55,7 @@ export function addRoutes(options: AddRoutesOptions): void {
     reply.code(report.state === 'pass' ? 200 : 503)
     return report
   })
-  addMetricsRoute(app, { path: '/api/metrics', metrics })
+  for (const path of ['/api/metrics', '/metrics']) addMetricsRoute(app, { path, metrics })
   if (apiKeys.length > 0) requireApiKeys(app, { keys: apiKeys })
   addOpenApiRoute(app, { path: '/api/v1/openapi.json', title: 'Windlass detector', version: '1' })
   app.get(streamStatusPath, { config: { unlimited: true } }, options.status)

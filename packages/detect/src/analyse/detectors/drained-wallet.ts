@@ -31,7 +31,7 @@ const minSendersOfExchange = 10
 const minPayouts = 20
 /** Number of such payments for a large exchange, which has sent more than `sentByExchange` transactions. */
 const payoutsOfExchange = 1_000
-const sentByExchange = 100_000
+export const sentByExchange = 100_000
 /** A smaller share of the transactions of a wallet does not show its usual amounts. */
 const minSeenShare = 0.01
 /** Minimum ratio to its largest payment. */
