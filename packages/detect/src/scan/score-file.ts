@@ -23,6 +23,8 @@ interface ScoredRow {
   readonly hash: string
   /** Unix time in seconds. */
   readonly timestamp: string
+  /** Who pays whom; `usd` is absent without a price. */
+  readonly payment: { readonly payer: string; readonly recipient: string; readonly usd: number | undefined } | undefined
   readonly score: number
   readonly isAnomaly: boolean
   /** Only anomalies are explained. */
@@ -89,6 +91,7 @@ export async function scoreFile({ input, historyPath, model: stored, signal }: S
       transactions.push({
         hash: transaction.hash,
         timestamp: `${transaction.timestampSeconds}`,
+        payment: payment && { payer: payment.payer, recipient: payment.recipient, usd: payment.usd },
         score,
         isAnomaly,
         explanation,

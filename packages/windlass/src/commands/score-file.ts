@@ -36,12 +36,17 @@ export async function scoreFile(flags: ScoreFlags, context: CommandContext): Pro
   return { exitCode: scored.isComplete ? exitCode.done : exitCode.failed, data: scored, lines: scoredLines(scored) }
 }
 
+function anomalyLines({ score, hash, timestamp, payment, explanation }: ScoredFile['transactions'][number]): string[] {
+  const time = new Date(1_000 * Number(timestamp)).toISOString()
+  const dollars = payment?.usd === undefined ? '' : ` ${Math.round(payment.usd).toLocaleString('en')} dollars`
+  const paid = payment === undefined ? '' : ` ${payment.payer} paid ${payment.recipient}${dollars}`
+  return [`${score.toFixed(3)} ${hash}`, `  ${explanation}`, `  ${time}${paid}`]
+}
+
 function scoredLines({ model, transactions, notes }: ScoredFile): string[] {
   const anomalies = transactions.filter(({ isAnomaly }) => isAnomaly).sort((one, other) => other.score - one.score)
   return [
-    ...anomalies
-      .slice(0, shownAnomalies)
-      .flatMap(({ score, hash, explanation }) => [`${score.toFixed(3)} ${hash}`, `  ${explanation}`]),
+    ...anomalies.slice(0, shownAnomalies).flatMap(anomalyLines),
     ...notes.map((note) => `note: ${note}`),
     `${model} finds ${anomalies.length} of ${transactions.length} transactions unusual; --json lists every score`,
   ]

@@ -1,3 +1,4 @@
+import { isAtLeast } from '@windlass/interfaces/alert-choice'
 import {
   alertSummarySchema,
   evidenceLines,
@@ -42,7 +43,9 @@ export function groupOf({
   severity,
   replay,
 }: Pick<ListedAlert, 'replay' | 'detector' | 'own' | 'monitors' | 'severity'>): string {
-  return JSON.stringify([detector, monitors, severity, own !== undefined, replay])
+  // A theft from one wallet must not wait behind that from another.
+  const wallets = monitors === undefined && isAtLeast(severity, 'high') ? own : undefined
+  return JSON.stringify([detector, monitors, severity, wallets ?? own !== undefined, replay])
 }
 
 /** Limits the messages that each group of alerts gets in one interval. */
