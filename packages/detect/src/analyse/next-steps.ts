@@ -3,6 +3,8 @@ import { detectors } from './detectors/detectors.ts'
 const nextSteps: Readonly<Record<string, string>> = {
   'known-attacker': 'Warn the payer, and report the address to the exchanges that its money reaches.',
   'similar-attack': 'Compare the call with the confirmed attack, and confirm or dismiss this alert.',
+  'unusual-outflow':
+    'Check these payments against your own records; if they are missing, move what is left to a new wallet.',
   'block-time': 'Check whether the producers of blocks and your own node keep up.',
   volume: 'Check your source first; then look for what the new transactions have in common.',
   fees: 'Raise the fees of your own transactions if they must not wait.',

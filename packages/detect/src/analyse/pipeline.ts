@@ -11,7 +11,9 @@ import { ChainForecast } from './chain-forecast.ts'
 import { isLarge } from './detectors/detector.ts'
 import { type Finding, forecastKind, modelFinding, type ScoredByModel } from './finding.ts'
 import { Habits } from './habits/habits.ts'
+import { allOwnAddresses, Outflows } from './habits/outflows.ts'
 import { withPayment } from './habits/payments.ts'
+import { unusualOutflow } from './habits/unusual-outflow.ts'
 import { unusualPayment } from './habits/unusual-payment.ts'
 import { isService } from './history/account.ts'
 import { type Assets, type AssetsOfChain, assetsByChain, type Token } from './history/assets.ts'
@@ -52,6 +54,7 @@ interface Described {
   readonly subject: FeatureSubject
   /** Whether a file has already added it to the history. */
   readonly isSeeded: boolean
+  readonly teachesNothing: boolean
 }
 
 export interface PipelineOptions {
@@ -103,6 +106,8 @@ export class Pipeline {
   readonly #state: State
   readonly #own: OwnAddresses
   readonly #habits: Habits
+  /** Absent without listed addresses. */
+  readonly #outflows: Outflows | undefined
   readonly #history: History
   readonly #rules: Rules
   readonly #forecast: ChainForecast
@@ -134,6 +139,7 @@ export class Pipeline {
     this.#rules = new Rules({ state, history: this.#history, records: active, alertsPerDay, own, assets: this.#assets })
     this.#own = own
     this.#habits = new Habits(state, active)
+    this.#outflows = options.ownAddresses?.length ? new Outflows(state, active) : undefined
     this.counted = new CountedTransactions(state)
     this.#forecast = new ChainForecast({ state, alertsPerDay })
     this.#ranks = Array.from({ length: maxModels }, (_, index) => new RankSketch(state, `model-ranks-${index}`, 1))
@@ -182,19 +188,24 @@ export class Pipeline {
     const isSeeded = !this.counted.addLive(read.transaction)
     const teachesNothing = isSeeded || this.#rules.lessons.isAttack(read.transaction.hash)
     const subject = teachesNothing ? this.#state.tentatively(() => this.#addPayments(event)) : this.#addPayments(event)
-    return { event, subject, isSeeded }
+    return { event, subject, isSeeded, teachesNothing }
   }
 
-  #judge({ event, subject, isSeeded }: Described, scored: readonly ScoredByModel[], row: number): Analysis {
+  #judge(
+    { event, subject, isSeeded, teachesNothing }: Described,
+    scored: readonly ScoredByModel[],
+    row: number,
+  ): Analysis {
     const { transaction, payment } = subject
     this.#useAssetsOf(transaction)
     const { surroundings } = this.#rules
     const { model, scores } = scored[0] as ScoredByModel
     const unusual = this.#forecast.add(event)
     const deviation = unusual && { ...unusual, attackKind: forecastKind + unusual.kind }
+    const outflow = teachesNothing ? this.#state.tentatively(() => this.#addOutflows(event)) : this.#addOutflows(event)
     const attack = isBookkeeping(transaction)
       ? undefined
-      : this.#rules.find(event, unusualPayment({ model, payment }, event, surroundings))
+      : this.#rules.find(event, [unusualPayment({ model, payment }, event, surroundings), outflow])
     const typed = this.#isFirstPayment(event) ? typedShare(transaction) : 0
     const modelScore = scores[row] as number
     const finding = attack ?? deviation ?? modelFinding(event, this.#history, { scored, row, payment })
@@ -214,7 +225,10 @@ export class Pipeline {
     this.#readLabels()
     const event = this.#eventOf({ transaction })
     const isAttack = isMarkedAsAttack || this.#rules.lessons.isAttack(transaction.hash)
-    if (!isAttack) this.#addPayments(event)
+    if (!isAttack) {
+      this.#addPayments(event)
+      this.#addOutflows(event)
+    }
     // A past payment to a look-alike must not make it trusted.
     const found = this.#state.tentatively(() => this.#rules.find(event))
     this.#rules.learn(event, found && aboutRecipient.has(found.detector) ? found : undefined, isAttack)
@@ -227,7 +241,7 @@ export class Pipeline {
     const event = this.#eventOf(read)
     return this.#state.tentatively(() => {
       const subject = this.#addPayments(event)
-      const attack = isBookkeeping(read.transaction) ? undefined : this.#rules.find(event)
+      const attack = isBookkeeping(read.transaction) ? undefined : this.#rules.find(event, [this.#addOutflows(event)])
       const matches = this.#monitors?.inspect(event, this.#rules.surroundings) ?? []
       const isShown = attack !== undefined && this.#isWorthShowing(attack) && !this.#rules.isDismissed(attack, event)
       return { subject, alert: isShown ? this.#rules.alertOf(attack, event) : undefined, matches }
@@ -243,7 +257,7 @@ export class Pipeline {
 
   /** Returns the part of the history that is about own and monitored addresses, for {@link restore}. */
   extractProfiles(): ReturnType<State['extract']> {
-    return this.#state.extract((head, tail) => this.#own.has({ head, tail }))
+    return this.#state.extract((head, tail) => head === allOwnAddresses.head || this.#own.has({ head, tail }))
   }
 
   #addPayments(event: ChainEvent): FeatureSubject {
@@ -252,6 +266,12 @@ export class Pipeline {
       ownAddresses: this.#own,
       lessons: this.#rules.lessons,
     })
+  }
+
+  #addOutflows(event: ChainEvent): Finding | undefined {
+    if (this.#outflows === undefined) return undefined
+    const { lessons, surroundings } = this.#rules
+    return unusualOutflow(event, { outflows: this.#outflows, own: this.#own, lessons, surroundings })
   }
 
   #readLabels(): void {

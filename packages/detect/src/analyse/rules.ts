@@ -98,8 +98,8 @@ export class Rules {
     this.#surroundings = this.#surroundings.map((surroundings) => ({ ...surroundings, assets }))
   }
 
-  /** Returns the strongest finding, which may be a model's. The user's losses that it does not include follow as its fallbacks. */
-  find(event: ChainEvent, ofModel?: Finding): Finding | undefined {
+  /** Returns the strongest finding, which may be one of `ofHabits`. The user's other losses follow as its fallbacks. */
+  find(event: ChainEvent, ofHabits: readonly (Finding | undefined)[] = []): Finding | undefined {
     this.#atSeconds = event.atSeconds
     const found: Finding[] = []
     for (let index = 0; index < detectors.length; index++) {
@@ -108,8 +108,10 @@ export class Rules {
         evidence && this.#withLosses({ ...evidence, detector: detectors[index]?.name ?? '', attackKind: index }, event)
       if (finding !== undefined) found.push(finding)
     }
-    const unusual = ofModel && this.#withLosses(ofModel, event)
-    if (unusual !== undefined) found.push(unusual)
+    for (const finding of ofHabits) {
+      const unusual = finding && this.#withLosses(finding, event)
+      if (unusual !== undefined) found.push(unusual)
+    }
     const strongest = this.#withLessons(largestOf(found, weightOf), event)
     if (strongest === undefined || found.length < 2) return strongest
     return found

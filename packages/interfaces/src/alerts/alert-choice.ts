@@ -22,6 +22,7 @@ export const alertKinds = [
   'poisoned-payment',
   'sandwich',
   'similar-attack',
+  'unusual-outflow',
   'sweeper',
   'token-drain',
   'wash-trading',

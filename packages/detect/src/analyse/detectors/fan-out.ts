@@ -9,6 +9,8 @@ const minEqual = 4
 /** Minimum number of payments if the amounts differ. */
 const minUnequal = 12
 const anyAmount = 0
+/** An own address that has paid new addresses for this long pays customers. `unusual-outflow` watches their total. */
+const routineSeconds = 86_400
 
 /** Detects an address that splits its money into payments to new addresses, as after a theft or a mixer. */
 export const fanOut: Detector = {
@@ -20,13 +22,14 @@ export const fanOut: Detector = {
 function inspectMovement(
   movement: Movement,
   event: ChainEvent,
-  { history, repeat }: Surroundings,
+  { history, repeat, isListed }: Surroundings,
 ): Evidence | undefined {
   const { sender, atSeconds } = event
   if (isDust(movement, event) || !isSameAddress(movement.from, sender)) return undefined
   if (history.accountOf(movement.to).firstSeenAt > 0) return undefined
   const account = history.accountOf(sender)
   const all = repeat(sender, anyAmount)
+  if (isListed(sender) && atSeconds - all.startedAt > routineSeconds) return undefined
   // Count each amount in two overlapping logarithmic bins, so that no bin edge separates nearly equal amounts.
   const place = Math.log(movement.amount) / Math.log(1.1)
   const one = repeat(sender, 2 * Math.floor(place) + 1)

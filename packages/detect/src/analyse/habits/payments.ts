@@ -102,7 +102,7 @@ function endowmentOf({ sender, target, subject: { transaction } }: ChainEvent): 
 }
 
 /** Returns how much of a transfer its payer loses: nothing if the money only passes through, or if it is part of a trade. */
-function paidAmount({ from, token, amount }: Movement, { ledger }: ChainEvent): number {
+export function paidAmount({ from, token, amount }: Movement, { ledger }: ChainEvent): number {
   const payer = partyIn(ledger, from)
   if (payer === undefined || payer.gainedUsd > tradeShare * payer.lostUsd) return 0
   return Math.min(amount, -netOf(payer, token))
