@@ -38,12 +38,14 @@ interface OutflowContext {
  * far more in a day than usual. Must be called before the transaction is added to the history.
  */
 export function unusualOutflow(event: ChainEvent, context: OutflowContext): Finding | undefined {
-  const { own, surroundings } = context
+  const { own, lessons, surroundings } = context
   const { history, assets } = surroundings
   const findings: Finding[] = []
   for (const movement of event.movements) {
     const { from, to, token } = movement
     if (!own.isListed(from) || own.isInternal(movement)) continue
+    // `known-attacker` reports these payments, and they must raise no limit.
+    if (lessons.tracks(to)) continue
     const amount = paidAmount(movement, event)
     if (amount <= 0 || isForgeable(movement, from, { event, history, assets })) continue
     if (assets.usdOf(movement) === undefined && isTradeOrCollectible(movement, event)) continue
@@ -68,8 +70,7 @@ function inspectPayment(payment: Movement, event: ChainEvent, context: OutflowCo
   const unpriced = usd === undefined ? (token ?? addressZero) : undefined
   const key = { payer: from, unpriced, atSeconds: event.atSeconds }
   const { received, trusted } = outflows.addToRecipient(key, to, size)
-  if (!lessons.tracks(to) && received <= Math.max(trusted, unitSize * lessons.allowanceOf(payment, assets)))
-    return undefined
+  if (received <= Math.max(trusted, unitSize * lessons.allowanceOf(payment, assets))) return undefined
 
   const ofPayer = outflows.of(key)
   const { today, isKnown } = ofPayer
