@@ -28,7 +28,7 @@ const payerField = {
 } as const
 
 /** Identifies the outflows of one payer in dollars, or in one asset without a price. */
-export interface OutflowKey {
+interface OutflowKey {
   readonly payer: Address
   /** The asset if it has no price, with address zero for the coin. */
   readonly unpriced: Address | undefined
