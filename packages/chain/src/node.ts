@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { isCodedError } from '@windlass/errors/coded-error'
 import { rulesAt } from '@windlass/interfaces/consensus-rules'
-import { type NodeStatus, nodeStatusPath } from '@windlass/interfaces/node-status'
+import { type NodeStatus, nodeDetailsHeader, nodeStatusPath } from '@windlass/interfaces/node-status'
 import { version } from '@windlass/interfaces/version'
 import { isLoopback } from '@windlass/service/allowed-callers'
 import { addHealthRoutes, addMetricsRoute } from '@windlass/service/health-routes'
@@ -23,6 +23,7 @@ import { startMining } from './node/mining.ts'
 import { createNodeHealth } from './node/node-health.ts'
 import { openNodeLedger } from './node/node-ledger.ts'
 import type { ProgramSettings } from './node/program-settings.ts'
+import { createProductionReader } from './node/recent-blocks.ts'
 import { serveJsonRpc } from './node/serve-json-rpc.ts'
 import { addSnapshotRoute } from './node/serve-snapshot.ts'
 import { openPoolJournal } from './pool/journal.ts'
@@ -51,18 +52,23 @@ export async function startNode(options: {
   readonly signal: AbortSignal
   /** Returns the time in milliseconds since the epoch. */
   readonly clock?: () => number
+  /** Connects the node to its peers, by default over TCP. */
+  readonly connect?: typeof startNetwork | undefined
 }): Promise<RunningNode> {
-  const { config, logger, signal, clock = Date.now } = options
+  const { config, logger, signal, clock = Date.now, connect = startNetwork } = options
   const { name, dataDir, listenHost } = config
   await using opened = new AsyncDisposableStack()
   const metrics = createMetrics(nodeMetrics)
   const health = createNodeHealth(config, clock)
 
   const metricsServer = opened.use(createHttpServer({ logger, host: listenHost, port: config.metricsPort }))
-  let describe: RunningNode['status'] | undefined
+  let describe: ((hasDetails: boolean) => Promise<NodeStatus>) | undefined
   addHealthRoutes(metricsServer.app, health)
   addMetricsRoute(metricsServer.app, { path: '/metrics', metrics })
-  metricsServer.app.get(nodeStatusPath, async (_request, reply) => describe?.() ?? reply.code(503).send())
+  metricsServer.app.get(
+    nodeStatusPath,
+    async ({ headers }, reply) => describe?.(nodeDetailsHeader in headers) ?? reply.code(503).send(),
+  )
   let streamSnapshot: (() => AsyncGenerator<Uint8Array>) | undefined
   addSnapshotRoute(metricsServer, () => streamSnapshot?.())
   const metricsAddress = await metricsServer.listen({ signal })
@@ -109,12 +115,12 @@ export async function startNode(options: {
   )
 
   const network = opened.use(
-    await startNetwork({
+    await connect({
       ledger,
       pool,
       dataDir,
       identityKeyFile: config.identityKeyFile,
-      listen: { host: listenHost, port: config.p2pPort },
+      listen: { host: config.p2pHost ?? listenHost, port: config.p2pPort },
       bootstrapPeers: config.bootstrapPeers,
       announcedAddresses: config.announcedAddresses,
       maxPeers: config.maxPeers,
@@ -151,7 +157,13 @@ export async function startNode(options: {
   const hashes = () => mining.hashes
   readAtScrape({ metrics, ledger, pool, network, checkpoints, dataDir, clock, maxLagBlocks, hashes })
   const status = () => describeNode({ name, ledger, pool, network, mining: mining.active })
-  describe = status
+  const readProduction = createProductionReader(ledger)
+  describe = async (hasDetails) => {
+    if (!hasDetails) return status()
+    const [basics, production] = await Promise.all([status(), readProduction()])
+    const otherChains = [...network.otherChains]
+    return { ...basics, details: { ...production, signer: mining.signer, omitted: pool.mostOmitted(), otherChains } }
+  }
   opened.use(health.watch({ ledger, network, listeners: rpc.checks }))
   const urls = { rpc: rpc.http.url, webSocket: rpc.webSocket.url, metrics: metricsAddress.url }
   logger.info({ ...urls, height: Number(ledger.head.header.number) }, 'started')

@@ -97,7 +97,13 @@ export async function startSimulation({ chain, nodes, random }: SimulationOption
       const running = await joinNetwork({
         transport: honest ? attached : dishonestTransport(attached, random),
         ...{ ledger, clock, random, logger: quiet },
-        pool: { add: async () => ({ state: 'known' }), onAdded: () => () => {} },
+        pool: {
+          add: async () => ({ state: 'known' }),
+          onAdded: () => () => {},
+          get: () => undefined,
+          all: () => [],
+          pendingFor: () => [],
+        },
         bootstrapPeers: peerIds.slice(0, nodes.length).map(network.addressOf),
         maxPeers: nodes.length,
         onPeerRefused(reason, id) {

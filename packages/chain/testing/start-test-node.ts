@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { ConsensusRules } from '@windlass/interfaces/consensus-rules'
 import { healthReportSchema } from '@windlass/interfaces/health'
-import { type NodeStatus, nodeStatusSchema } from '@windlass/interfaces/node-status'
+import { type NodeStatus, nodeDetailsHeader, nodeStatusSchema } from '@windlass/interfaces/node-status'
 import { createLogger } from '@windlass/service/logger'
 import { z } from 'zod'
 import { type RunningNode, startNode } from '../src/node.ts'
@@ -24,6 +24,7 @@ export interface TestNodeOptions {
   readonly mining?: boolean
   readonly consensus?: Partial<ConsensusRules>
   readonly settings?: Partial<NodeConfig>
+  readonly connect?: Parameters<typeof startNode>[0]['connect']
 }
 
 export interface TestNode extends RunningNode {
@@ -54,8 +55,10 @@ export async function startTestNode(options: TestNodeOptions): Promise<TestNode>
     config: { ...config, p2pPort: 0, rpcPort: 0, wsPort: 0, metricsPort: 0 },
     logger,
     signal,
+    connect: options.connect,
   })
-  const get = async (path: string): Promise<unknown> => (await fetch(`${node.metrics.url}${path}`)).json()
+  const headers = { [nodeDetailsHeader]: 'true' }
+  const get = async (path: string): Promise<unknown> => (await fetch(`${node.metrics.url}${path}`, { headers })).json()
   const status = async () => nodeStatusSchema.parse(await get('/status'))
   return {
     ...node,

@@ -151,4 +151,8 @@ export interface BlockProducer {
   readonly stopped: Promise<void>
 }
 
-export type StartProducer = () => BlockProducer
+export interface StartProducer {
+  (): BlockProducer
+  /** The address that signs the blocks, if they are signed. */
+  readonly signer?: string
+}

@@ -12,8 +12,8 @@ import { readBytes, readMessage } from './rlp-fields.ts'
 import type { GossipMessage, GossipVerdict } from './transport.ts'
 
 /** Limits of one message. */
-const maxBatchTransactions = 512
-const maxBatchBytes = 256 * 2 ** 10
+export const maxBatchTransactions = 512
+export const maxBatchBytes = 256 * 2 ** 10
 /** Transactions that arrive within this time share a message, which costs far less than one message each. */
 const flushAfterMs = 25
 
@@ -21,7 +21,7 @@ const flushAfterMs = 25
 export function createTransactionGossip(options: {
   /** Its rules change when a fork starts. */
   readonly ledger: { readonly common: Common }
-  readonly pool: NetworkPool
+  readonly pool: Pick<NetworkPool, 'add' | 'onAdded'>
   readonly peerBans: Pick<PeerBans, 'report'>
   readonly publish: (message: Uint8Array) => void
 }) {
@@ -65,30 +65,10 @@ export function createTransactionGossip(options: {
      * Validates a gossiped batch by adding it to the pool. What was new and valid in it is forwarded. A batch of
      * transactions that no node accepts is an offence.
      */
-    async validate({ from, data }: GossipMessage): Promise<GossipVerdict> {
-      let items: readonly Uint8Array[]
-      try {
-        const list = readMessage(data, { min: 1, max: maxBatchTransactions, levels: 1 })
-        items = list.map((item) => readBytes(item, { max: maxTransactionBytes }))
-      } catch {
-        peerBans.report(from, 'unreadable-message')
-        return 'reject'
-      }
-      const added: Uint8Array[] = []
-      let invalid = 0
-      for (const bytes of items) {
-        const transaction = decode(bytes, ledger.common)
-        const state = transaction === undefined ? 'refused' : await add(transaction)
-        if (state === 'added') added.push(bytes)
-        if (state !== 'refused' || !isInvalid(bytes, transaction, ledger.common)) continue
-        invalid++
-        await nextTurn()
-      }
-      // Nodes of earlier releases forward a message with a single valid transaction.
-      if (invalid === items.length) {
-        peerBans.report(from, 'invalid-transactions')
-        return 'reject'
-      }
+    async validate(message: GossipMessage): Promise<GossipVerdict> {
+      const result = await addBatch(message, { ledger, peerBans, add })
+      if (result === 'reject') return result
+      const { added, invalid } = result
       if (added.length === 0) return 'ignore'
       if (invalid === 0) return 'accept'
       publish(RLP.encode(added))
@@ -100,6 +80,42 @@ export function createTransactionGossip(options: {
       flush()
     },
   }
+}
+
+/** Passes each transaction of a peer's batch to `add`. Reports the peer and returns `reject` if the whole batch is invalid. */
+export async function addBatch(
+  { from, data }: GossipMessage,
+  options: {
+    readonly ledger: { readonly common: Common }
+    readonly peerBans: Pick<PeerBans, 'report'>
+    readonly add: (transaction: TypedTransaction) => Promise<PoolAddResult['state']>
+  },
+): Promise<'reject' | { readonly added: Uint8Array[]; readonly invalid: number }> {
+  const { ledger, peerBans, add } = options
+  let items: readonly Uint8Array[]
+  try {
+    const list = readMessage(data, { min: 1, max: maxBatchTransactions, levels: 1 })
+    items = list.map((item) => readBytes(item, { max: maxTransactionBytes }))
+  } catch {
+    peerBans.report(from, 'unreadable-message')
+    return 'reject'
+  }
+  const added: Uint8Array[] = []
+  let invalid = 0
+  for (const bytes of items) {
+    const transaction = decode(bytes, ledger.common)
+    const state = transaction === undefined ? 'refused' : await add(transaction)
+    if (state === 'added') added.push(bytes)
+    if (state !== 'refused' || !isInvalid(bytes, transaction, ledger.common)) continue
+    invalid++
+    await nextTurn()
+  }
+  // Nodes of earlier releases forward a message with a single valid transaction.
+  if (invalid === items.length) {
+    peerBans.report(from, 'invalid-transactions')
+    return 'reject'
+  }
+  return { added, invalid }
 }
 
 function decode(bytes: Uint8Array, common: Common): TypedTransaction | undefined {

@@ -19,4 +19,4 @@ export type NetworkLedger = Pick<
 >
 
 /** The part of a transaction pool that the network uses. */
-export type NetworkPool = Pick<TransactionPool, 'add' | 'onAdded'>
+export type NetworkPool = Pick<TransactionPool, 'add' | 'onAdded' | 'get' | 'all' | 'pendingFor'>

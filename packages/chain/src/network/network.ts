@@ -1,5 +1,6 @@
 import { setMaxListeners } from 'node:events'
 import { describeError } from '@windlass/errors/describe-error'
+import type { OtherChain } from '@windlass/interfaces/node-status'
 import { createWakeup, type Wakeup } from '@windlass/interfaces/wakeup'
 import type { Logger } from '@windlass/service/logger'
 import { weightOf } from '../consensus/engine.ts'
@@ -14,6 +15,7 @@ import { pause } from './pause.ts'
 import { createAddressBook, type DialTarget } from './peers/address-book.ts'
 import { createPeerBans } from './peers/peer-bans.ts'
 import { createPeerTable, type Peer } from './peers/peer-table.ts'
+import { createPoolAnnouncer, servePoolExchange } from './pool-exchange.ts'
 import { createRefusedBlocks } from './refused-blocks.ts'
 import { createStatusExchange, type PeerRefusalReason, type StatusExchange } from './status-exchange.ts'
 import { statusProtocol } from './status-message.ts'
@@ -74,18 +76,22 @@ export async function joinNetwork(options: NetworkOptions) {
 
   const parts = { transport, ledger, peers, peerBans, book, refusedBlocks, tasks, maxPeers, logger, now, signal }
   const { onPeerRefused } = options
+  const announcePool = createPoolAnnouncer({ ...parts, pool })
   const statusExchange = createStatusExchange({
     ...parts,
     onPeerRefused,
     onStatus() {
       syncWakeup.wake()
       dialWakeup.wake()
+      announcePool()
     },
   })
   const gossip = createGossip({ ...parts, pool, wakeSync: syncWakeup.wake })
-  const connections = { ...parts, statusExchange, wakeup: dialWakeup }
+  const otherChains = new Map<string, OtherChain>()
+  const connections = { ...parts, statusExchange, otherChains, wakeup: dialWakeup }
   const exchange = await startBlockExchange(parts)
   const clockWatch = await startClockWatch(parts)
+  await servePoolExchange({ ...parts, pool })
   await acceptConnections(connections)
 
   const leave = (): void => {
@@ -138,6 +144,10 @@ export async function joinNetwork(options: NetworkOptions) {
     get standalone(): boolean {
       return book.standalone
     },
+    /** The bootstrap addresses that led to a node of another chain when they were last dialed. */
+    get otherChains(): readonly OtherChain[] {
+      return options.bootstrapPeers.flatMap((address) => otherChains.get(address) ?? [])
+    },
     get ownTotalDifficulty(): bigint {
       return ownTotalDifficulty
     },
@@ -164,6 +174,8 @@ export async function joinNetwork(options: NetworkOptions) {
 
 interface ConnectionsOptions extends Omit<NetworkParts, 'ledger' | 'refusedBlocks'> {
   readonly statusExchange: StatusExchange
+  /** The chains of refused bootstrap peers, by address. */
+  readonly otherChains: Map<string, OtherChain>
   /** Woken when there may be a peer to dial. */
   readonly wakeup: Wakeup
 }
@@ -205,22 +217,26 @@ async function acceptConnections(options: ConnectionsOptions): Promise<void> {
  * ended, after `signal` aborted.
  */
 async function seekConnections(options: ConnectionsOptions): Promise<void> {
-  const { transport, statusExchange, peers, book, maxPeers, wakeup, logger, now, signal } = options
+  const { transport, statusExchange, peers, book, otherChains, maxPeers, wakeup, logger, now, signal } = options
   const dialing = new Map<string, Promise<void>>()
 
-  const connect = async (address: string): Promise<void> => {
+  const connect = async (address: string, isBootstrap: boolean): Promise<void> => {
     const connection = await transport.connect(address, { timeoutMs: dialTimeoutMs, signal })
     // Bootstrap lists may name every node.
     if (connection === undefined) return book.ownAddress(address)
     const refusal = await statusExchange.handshake(connection)
+    const chain = statusExchange.otherChainOf(connection.peerId)
+    if (chain && isBootstrap) otherChains.set(address, { address, ...chain })
+    else otherChains.delete(address)
     if (refusal === undefined) book.reached(address, connection.peerId)
     else book.postpone(address, refusal === 'no-room' ? noRoomRetryMs : otherChainRetryMs)
   }
   const dial = async ({ address, bootstrap, failures }: DialTarget): Promise<void> => {
     try {
-      await connect(address)
+      await connect(address, bootstrap)
     } catch (error) {
       book.failed(address)
+      otherChains.delete(address)
       const isReported = bootstrap && (failures === 0 || (failures + 1) % failuresBetweenReports === 0)
       const fields = { address, failures: failures + 1, reason: describeError(error).message }
       if (!signal.aborted) logger[isReported ? 'info' : 'debug'](fields, 'cannot reach peer yet')

@@ -8,7 +8,13 @@ test('a node behind a proxy shares its announced addresses and not those that it
   await using directory = await temporaryDirectory()
   await using network = await startNetwork({
     ledger: heldLedger(),
-    pool: { add: async () => ({ state: 'known' }), onAdded: () => () => {} },
+    pool: {
+      add: async () => ({ state: 'known' }),
+      onAdded: () => () => {},
+      get: () => undefined,
+      all: () => [],
+      pendingFor: () => [],
+    },
     dataDir: directory.path,
     listen: { host: '127.0.0.1', port: 0 },
     announcedAddresses: ['/dns4/node-0.example/tcp/8545'],

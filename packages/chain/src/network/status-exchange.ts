@@ -1,5 +1,7 @@
 import { equalsBytes } from '@ethereumjs/util'
 import { describeError } from '@windlass/errors/describe-error'
+import type { OtherChain } from '@windlass/interfaces/node-status'
+import { LRUCache } from 'lru-cache'
 import { bytesToHex } from '../crypto/bytes-to-hex.ts'
 import type { NetworkParts } from './network-parts.ts'
 import { reachableFrom, readLearnedAddress } from './peers/peer-addresses.ts'
@@ -28,6 +30,7 @@ export function createStatusExchange(options: StatusExchangeOptions) {
   const chainId = BigInt(ledger.rules.chainId)
   const genesisHash = ledger.genesis.hash()
   const timeouts = new Map<string, number>()
+  const otherChains = new LRUCache<string, Omit<OtherChain, 'address'>>({ max: 100 })
 
   const ownStatus = async (connection: PeerConnection): Promise<Status> => {
     const { head } = ledger
@@ -68,15 +71,18 @@ export function createStatusExchange(options: StatusExchangeOptions) {
     const { headHash: hash, height, totalDifficulty } = status
     const { head, shared } = await verifiedHead(ledger, { hash, height, totalDifficulty })
     const refusal = refusalOf(status, connection)
-    if (refusal !== 'banned' && refusal !== 'other-genesis' && refusal !== 'other-chain-id')
+    const isOtherChain = refusal === 'other-genesis' || refusal === 'other-chain-id'
+    otherChains.delete(id)
+    if (refusal !== 'banned' && !isOtherChain)
       for (const text of status.addresses) {
         const learned = readLearnedAddress(text, { remote: connection.address })
         if (learned !== undefined) book.learn(learned.address, learned.peerId)
       }
     if (refusal !== undefined) {
       options.onPeerRefused(refusal, id)
-      const level = refusal === 'other-genesis' || refusal === 'other-chain-id' ? 'warn' : 'debug'
+      const level = isOtherChain ? 'warn' : 'debug'
       const theirs = { genesisHash: bytesToHex(status.genesisHash), chainId: Number(status.chainId) }
+      if (isOtherChain) otherChains.set(id, theirs)
       logger[level]({ peer: id, address: connection.address, reason: refusal, theirs }, 'peer refused')
       return refusal
     }
@@ -125,6 +131,8 @@ export function createStatusExchange(options: StatusExchangeOptions) {
   }
   return {
     handshake,
+    /** Returns the chain of a peer whose last status named another one. */
+    otherChainOf: (peerId: string) => otherChains.get(peerId),
     /** Answers the handshake of a peer. */
     async answer(exchange: IncomingExchange): Promise<void> {
       const { connection } = exchange

@@ -84,6 +84,8 @@ export async function startMining(options: MiningOptions) {
       if (!signal.aborted) logger.error({ err: error }, 'mining ended')
     })
   return {
+    /** The address with which this node signs Clique blocks. */
+    signer: producer?.signer,
     get active(): boolean {
       return miner !== undefined
     },

@@ -1,6 +1,7 @@
 import type { Common } from '@ethereumjs/common'
 import type { TypedTransaction } from '@ethereumjs/tx'
 import { Address, createAddressFromString } from '@ethereumjs/util'
+import type { OmittedTransaction } from '@windlass/interfaces/node-status'
 import { bytesToHex } from '../crypto/bytes-to-hex.ts'
 import { underRules } from '../ledger/encoding/transaction-encoding.ts'
 import type { HeadChange, Ledger } from '../ledger/ledger.ts'
@@ -8,6 +9,7 @@ import { WorkQueue } from '../ledger/work-queue.ts'
 import { Turn } from '../turn-time.ts'
 import { checkSender, checkStateless } from './check-transaction.ts'
 import { feeOffer, maxCostWei, outbids } from './fees.ts'
+import { Omissions } from './omissions.ts'
 import { selectTransactions } from './select-transactions.ts'
 import { type PoolEntry, SenderQueue } from './sender-queue.ts'
 
@@ -19,6 +21,8 @@ const defaultMaxBytes = 64 * 2 ** 20
 /** Fraction of the maximum pool size that one sender may use. */
 const senderFraction = 0.25
 const defaultLifetimeMs = 3 * 3_600_000
+/** Fraction of its lifetime in which a transaction after a missing nonce is announced again. */
+const announcedFraction = 0.1
 const expiryCheckMs = 60_000
 /** Prefix of the code of an account that delegates to a contract (EIP-7702). */
 const delegationPrefix = '0xef0100'
@@ -52,6 +56,7 @@ export class TransactionPool implements AsyncDisposable {
   readonly #entries = new Map<string, PoolEntry>()
   readonly #queues = new Map<string, SenderQueue>()
   readonly #admission = new Admission()
+  readonly #omissions = new Omissions()
   readonly #listeners = new Set<(transaction: TypedTransaction) => void>()
   readonly #unsubscribe: () => void
   /** Adds the transactions of dropped blocks to the pool again, one head change at a time. */
@@ -88,6 +93,25 @@ export class TransactionPool implements AsyncDisposable {
   /** Returns all pending transactions, in no particular order. */
   all(): readonly TypedTransaction[] {
     return [...this.#entries.values()].map(({ transaction }) => transaction)
+  }
+
+  /**
+   * Returns the transactions that have been pending for `minAgeMs`, to announce them again. Old ones after a missing nonce are
+   * left out: peers would otherwise keep returning them to each other after they have expired.
+   */
+  pendingFor(minAgeMs: number): readonly TypedTransaction[] {
+    const nowMs = this.#clock()
+    const isDue = ({ transaction, sender, arrivedAtMs }: PoolEntry): boolean => {
+      const ageMs = nowMs - arrivedAtMs
+      const isExecutable = transaction.nonce < (this.#queues.get(sender)?.nextNonce ?? 0n)
+      return ageMs >= minAgeMs && (isExecutable || ageMs < this.#lifetimeMs * announcedFraction)
+    }
+    return [...this.#entries.values()].filter(isDue).map(({ transaction }) => transaction)
+  }
+
+  /** Returns the executable, sufficiently priced transaction that the most blocks with room have left out. */
+  mostOmitted(): OmittedTransaction | undefined {
+    return this.#omissions.worst(this.#queues.values(), this.#clock())
   }
 
   async add(transaction: TypedTransaction): Promise<PoolAddResult> {
@@ -229,6 +253,7 @@ export class TransactionPool implements AsyncDisposable {
       for (const entry of queue.entries()) if (entry.transaction.nonce < queue.stateNonce) this.#remove(entry)
     this.#removeUnpayable(drained)
     this.#removeExpired()
+    this.#omissions.count(change.head, this.#queues.values())
     if (dropped.length > 0) this.#returning = this.#returning.then(() => this.#return(dropped))
     const { common } = this.#ledger
     if (common === this.#common) return

@@ -78,6 +78,10 @@ export const nodeSettingsSchema = z.strictObject({
     .boolean()
     .optional()
     .describe('Whether JSON-RPC may change the votes of this Clique signer; off by default'),
+  signerVotes: z
+    .record(addressSchema, z.boolean())
+    .optional()
+    .describe('Votes of this Clique signer at its start, by address: true to add a signer, false to remove one'),
 })
 
 /**
@@ -96,11 +100,8 @@ export const nodeConfigSchema = z.strictObject({
     .optional()
     .describe('File with the private key that signs blocks of a Clique chain: hex digits or a keystore file'),
   signerPasswordFile: z.string().optional().describe('File with the password of the keystore file'),
-  signerVotes: z
-    .record(addressSchema, z.boolean())
-    .optional()
-    .describe('Votes of this Clique signer at its start, by address: true to add a signer, false to remove one'),
   listenHost: z.string().default('127.0.0.1').describe('Address on which all ports are opened'),
+  p2pHost: z.string().optional().describe('Address on which the port for peers is opened instead'),
   p2pPort: tcpPortSchema.default(8545).describe('Port for peers'),
   rpcPort: tcpPortSchema.default(8546).describe('Port for JSON-RPC over HTTP'),
   wsPort: tcpPortSchema.default(8547).describe('Port for JSON-RPC over WebSocket'),

@@ -4,6 +4,9 @@ import { consensusRulesSchema } from './consensus-rules.ts'
 /** Path on a node's metrics port that serves a {@link NodeStatus}. */
 export const nodeStatusPath = '/status'
 
+/** A request with this header also gets `details`. Commands and watchers up to 0.4.0 reject a status with unknown fields. */
+export const nodeDetailsHeader = 'windlass-details'
+
 const hashSchema = z.string().regex(/^0x[0-9a-f]{64}$/)
 /** An amount of work as decimal digits: it exceeds 2^53. */
 const workSchema = z.string().regex(/^\d+$/)
@@ -20,6 +23,39 @@ export const nodePeerSchema = z.strictObject({
    */
   chain: z.enum(['shared', 'refused', 'unknown']),
 })
+
+const nodeDetailsSchema = z.object({
+  /** The executable, sufficiently priced transaction that the most blocks with room have left out. */
+  omitted: z.object({ hash: z.string(), blocks: z.int(), ageMs: z.number() }).optional(),
+  /** Bootstrap peers that were refused for their genesis block or chain ID. */
+  otherChains: z.array(z.object({ address: z.string(), genesisHash: z.string(), chainId: z.number() })),
+  /** Means over the recent blocks of a proof-of-work chain; omitted while there are too few. */
+  pace: z.object({ blockSeconds: z.number(), hashesPerSecond: z.number() }).optional(),
+  /** The address with which this node signs Clique blocks, once the chain allows it. */
+  signer: z.string().optional(),
+  /** The signers of a Clique chain after its head. */
+  signers: z
+    .array(
+      z.object({
+        address: z.string(),
+        /** Its newest block; omitted if it has signed none of the recent ones. */
+        lastHeight: z.int().optional(),
+        lastTimestampSeconds: z.int().optional(),
+        /** Its recent turns since then, which others have taken. */
+        missedTurns: z.int(),
+        maySignNext: z.boolean(),
+      }),
+    )
+    .optional(),
+  /** The Clique votes in the chain that have no majority yet. */
+  votes: z.array(z.object({ candidate: z.string(), authorize: z.boolean() })).optional(),
+})
+
+export type NodeDetails = z.infer<typeof nodeDetailsSchema>
+export type OmittedTransaction = NonNullable<NodeDetails['omitted']>
+export type OtherChain = NodeDetails['otherChains'][number]
+export type MiningPace = NonNullable<NodeDetails['pace']>
+export type CliqueSigner = NonNullable<NodeDetails['signers']>[number]
 
 /** The report of Windlass's own node about itself. */
 export const nodeStatusSchema = z.strictObject({
@@ -64,6 +100,7 @@ export const nodeStatusSchema = z.strictObject({
   }),
   /** Heights at which the rules change, including past ones. */
   upgradeHeights: z.array(z.int().min(1)),
+  details: nodeDetailsSchema.optional(),
 })
 
 export type NodeStatus = z.infer<typeof nodeStatusSchema>
