@@ -117,6 +117,31 @@ test('a late witness stops a started node, and stop works for a hold and after d
   expect(await network.doubleVotes()).toEqual([])
 })
 
+test('a node that has started is held if a spare votes before it does', { timeout: 900_000 }, async (context) => {
+  needsProgram(context, 'minid')
+  await using network = await CosmosNetwork.start()
+  await using place = await Place.make()
+  const { sentry, validator } = network.components(place)
+  const loads = 'test -e "$WINDLASS_DATA_DIR/loading" && exec tail -f /dev/null; exec "$@"'
+  const run = ['sh', '-c', loads, 'start', ...validator.run]
+  const components = { validator: { ...validator, run, needs: [], env: sentry.env, observeBlocks: 1 } }
+  place.write('windlass.yaml', JSON.stringify({ name: 'cosmos', components }))
+  copyHome(network, place, 'validator-0')
+  await place.done(['up', '--detach'])
+  // Its own votes after a start do not hold it.
+  await place.done(['restart', 'validator', '--yes'])
+
+  const replica = () => readSetStatus(homeAt(place.home), 'processes/validator')?.replicas[0]
+  const { process: running, run: runs = 0 } = replica() ?? {}
+  place.write('home/data/validator-0/loading', '')
+  if (running) killGroup(running)
+  await expect.poll(replica).toMatchObject({ run: runs + 1 })
+  await using _ = await network.startSpare()
+  await expect.poll(replica).toMatchObject({ run: runs + 1, process: null })
+  expect(await outcomeOf(place, ['health'])).toEqual([2, expect.stringContaining('its key has voted elsewhere')])
+  expect(await network.doubleVotes()).toEqual([])
+})
+
 test('a change fails if the chain records a duplicate vote meanwhile', { timeout: 900_000 }, async (context) => {
   needsProgram(context, 'minid')
   await using network = await CosmosNetwork.start()

@@ -45,7 +45,7 @@ interface Start {
 
 /**
  * Guards every start of a CometBFT signer: stops the replica if something else has voted with its key. Any other result, and any
- * failure of the check, lets it start. A witness that answers late can still stop it.
+ * failure of the check, lets it start. The check continues until the node has voted, and can still stop it.
  */
 export async function guardVotes(context: RunnerContext, start: Start): Promise<StartObstacle | undefined> {
   const { home, log, unattended } = context

@@ -88,6 +88,20 @@ test.each([
   expect(answers.map(({ state }) => state)).toEqual([firstState, 'yes'])
 })
 
+test.each<[string, (chain: SimulatedCosmos) => unknown, string[]]>([
+  ['a spare votes', (chain) => chain.setSpare(true), ['no', 'yes']],
+  ['the node votes', (chain) => chain.run('restart'), ['no']],
+  ['the witnesses fail', ({ faults }) => Object.assign(faults, { first: 'refuses', second: 'hangs' }), ['no']],
+])('the guard keeps asking after a clear answer, and then %s', async (_, happen, states) => {
+  const chain = await running({ hasVoteFile: true })
+  chain.crash()
+  const start = { replica: 'a-0', endedAtMs: chain.simulation.clock.nowMs(), isAtBoot: false }
+  const answers = Array.fromAsync(checkStart(chain.changeContext, start))
+  await passBlocks(chain, 3)
+  await happen(chain)
+  expect((await answers).map(({ state }) => state)).toEqual(states)
+})
+
 test('a sentry with a recent head proves nothing unless it adds a block', async () => {
   const chain = await running({ references: undefined, sentrySyncMs: 1 })
   await chain.run('stop')

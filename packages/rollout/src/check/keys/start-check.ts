@@ -4,6 +4,7 @@ import { holdsVotingKeys } from '../../gates/voter-witnesses.ts'
 import { chainGateOf } from '../../plan/chain-gate.ts'
 import { readUsableReleases } from '../../records/history.ts'
 import type { TargetContext } from '../../store/target-context.ts'
+import { readVoteHeight, watchUntilFirstVote } from './first-vote.ts'
 
 interface ProcessStart {
   readonly replica: string
@@ -25,7 +26,8 @@ const afterStart: Polling = { totalMs: 30_000, pauseMs: 2_000, isEnough: isConcl
 
 /**
  * Asks whether something else has voted with the key of a replica whose process is about to start. The first answer comes within
- * 3 s and decides the start. If it lacks a witness, a second one follows while the process runs.
+ * 3 s and decides the start. If it lacks a witness, a second one follows while the process runs. A further answer
+ * reports a foreign vote that appears before the node's own first vote.
  */
 export async function* checkStart(
   context: TargetContext,
@@ -43,18 +45,31 @@ export async function* checkStart(
   const rendered =
     versions.findLast(({ resources }) => resources.some(({ digest }) => digest === observed?.digest)) ?? versions.at(-1)
   const spec = chainGateOf(rendered?.workloads.find(({ resource }) => resource === observed?.id))
-  if (!rendered || !holdsVotingKeys(spec)) return
+  if (!observed || !rendered || !holdsVotingKeys(spec)) return
 
   const { replica, endedAtMs, isAtBoot } = start
-  const search = { replica, rendered, observation, spec }
+  const search = { replica, rendered, observation, spec, component: observed.component }
   const first = isAtBoot
     ? await pollWitnesses(context, { ...search, endedAtMs }, atBoot)
     : await findForeignVote(context, { ...search, endedAtMs })
   if (first === undefined) return
+  const startHeight = readVoteHeight(context, replica)
   yield first
-  if (isConclusive(first)) return
-  const late = await pollWitnesses(context, { ...search, hasStarted: true }, afterStart)
-  if (late) yield late
+  if (first.state === 'yes') return
+
+  const ended = new AbortController()
+  const running = { ...context, signal: AbortSignal.any([signal, ended.signal]) }
+  // The two run side by side: one waits long for slow witnesses, and the other must not be delayed by them.
+  const watch = startHeight === undefined ? undefined : watchUntilFirstVote(running, search, startHeight)
+  const slow = isConclusive(first) ? undefined : pollWitnesses(running, { ...search, hasStarted: true }, afterStart)
+  try {
+    const late = await Promise.race([slow, Promise.resolve(watch).then((vote) => vote ?? slow)])
+    if (late) yield late
+    const vote = late?.state === 'yes' ? undefined : await watch
+    if (vote) yield vote
+  } finally {
+    ended.abort()
+  }
 }
 
 function isConclusive(answer: VoteComparison): boolean {
