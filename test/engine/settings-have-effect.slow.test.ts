@@ -159,6 +159,12 @@ describe('a setting without effect on this machine', () => {
     expect(notes).toEqual([])
   })
 
+  test('is a warning if it is a backup that was written for this environment', async () => {
+    const overrides = { components: { api: { backup: { method: 'snapshot' } } } }
+    const { problems } = await check({ local: { target: 'local', overrides }, test: { target: targets.kubernetes } })
+    expect(problems).toMatchObject([{ severity: 'warning', hint: expect.stringContaining('No backup is made') }])
+  })
+
   test('is part of one note if another environment uses it', async () => {
     const { problems, notes } = await check({ local: { target: 'local' }, test: { target: targets.kubernetes } })
     expect(problems).toEqual([])

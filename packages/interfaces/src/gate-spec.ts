@@ -76,6 +76,8 @@ export interface ChainGateSpec {
   readonly beaconPort?: string
   /** Named port that answers health and metrics. */
   readonly metricsPort: string
+  /** Multiaddresses of the nodes outside the stack that Windlass's own nodes dial. */
+  readonly outsidePeers?: readonly string[] | undefined
   readonly minPeers: number
   readonly maxLagBlocks: number
   /** Minimum number of synced nodes; a rollout must never go below it. */

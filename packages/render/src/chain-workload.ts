@@ -43,6 +43,7 @@ export function chainWorkload(
     blockTimeSeconds: slowestBlockTimeSeconds(chain),
     observeBlocks: chain.observeBlocks,
     upgradeHeights: chain.consensus.upgrades.map((upgrade) => upgrade.height),
+    outsidePeers: chain.peers,
   } as const
   // A node may read its state for minutes before it answers.
   const turnoverMs = (drainSeconds + startupSeconds) * 1_000

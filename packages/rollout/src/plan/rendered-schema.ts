@@ -13,6 +13,7 @@ const chainGateSchema = z.strictObject({
   rpcPort: z.string(),
   beaconPort: z.string().exactOptional(),
   metricsPort: z.string(),
+  outsidePeers: z.array(z.string()).optional(),
   minPeers: z.int().min(0),
   maxLagBlocks: z.int().min(0),
   quorum: z.int().min(0),

@@ -3,7 +3,7 @@ import type { Component } from '../component.ts'
 import { valueAt } from '../path.ts'
 import { unknownComponent } from '../problem.ts'
 import { adoptedImageHint } from '../references.ts'
-import { quorumOf } from '../replicas.ts'
+import { nodeKeyName, quorumOf } from '../replicas.ts'
 import { parseStack, type Stack } from '../stack.ts'
 import { editOf, type StackChange } from './change.ts'
 import { withComponents } from './with-components.ts'
@@ -28,6 +28,8 @@ export function changeStack(options: {
   const component = stack.components[change.component]
   if (component === undefined) throw unknownComponent(change.component, Object.keys(stack.components), 'release')
   if (change.kind === 'replicas') checkReplicas(change.component, component, change.replicas)
+  if (change.kind === 'replicas' && stack.target === 'local' && exists)
+    checkSignerKeys(component, change.replicas, exists)
   if (change.kind === 'image' && (component.kind === 'chart' || component.kind === 'manifests'))
     throw new CodedError('STACK_INVALID', `${change.component} has no \`image\` of its own.`, {
       hint: adoptedImageHint,
@@ -61,6 +63,18 @@ function checkReplicas(name: string, component: Component, replicas: number): vo
       details: { component: name, replicas: component.replicas, quorum },
     },
   )
+}
+
+/** Rejects a new node whose signer key is missing, because it would crash. */
+function checkSignerKeys(component: Component, replicas: number, exists: (path: string) => boolean): void {
+  if (component.kind !== 'chain' || component.signers?.from !== 'file') return
+  for (let ordinal = component.replicas; ordinal < replicas; ordinal++) {
+    const path = `${component.signers.path}/${nodeKeyName(ordinal)}`
+    if (!exists(path))
+      throw new CodedError('STACK_INVALID', `The signer key of a new node is missing: ${path}.`, {
+        hint: 'Write a private key of 64 hex digits into that file, for example with `openssl rand -hex 32`.',
+      })
+  }
 }
 
 function outOfBounds(name: string, replicas: number, maxReplicas: number): CodedError {

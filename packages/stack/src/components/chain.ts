@@ -10,6 +10,7 @@ import { checkClients, ethereumFields, publicNetworks } from './ethereum.ts'
 import { nameSchema, portNameSchema } from './name.ts'
 import { chainAutoscalingSchema } from './settings/autoscaling.ts'
 import { backupSchema } from './settings/backup.ts'
+import { peerFields } from './settings/peers.ts'
 import { placementFields } from './settings/placement.ts'
 import { checksSchema } from './settings/request-check.ts'
 import { secretSourceSchema } from './settings/secret.ts'
@@ -54,6 +55,7 @@ export const chainSchema = z
     signers: secretSourceSchema
       .optional()
       .describe('Private key with which each node signs the blocks of a Clique chain, under the same names as `keys`'),
+    ...peerFields,
     observeBlocks: z
       .int()
       .min(0)
@@ -106,6 +108,12 @@ export const chainSchema = z
 export function chainIdOf({ genesis, consensus, network }: z.infer<typeof chainSchema>): number {
   if (network !== undefined) return typeof network === 'string' ? publicNetworks[network].chainId : network.chainId
   return genesis === undefined ? consensus.chainId : genesisChainId(genesis)
+}
+
+/** Returns the hashes per second that the settings allow all nodes of a chain together. */
+export function hashRateLimitOf({ config, replicas }: z.infer<typeof chainSchema>): number {
+  const { enabled, maxHashesPerSecond } = nodeSettingsSchema.parse(config).mining
+  return enabled ? replicas * maxHashesPerSecond : 0
 }
 
 export { publicNetworks }

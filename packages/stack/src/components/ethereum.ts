@@ -170,6 +170,8 @@ const ownFields = {
   genesis: undefined,
   signers: undefined,
   keys: undefined,
+  peers: undefined,
+  p2pHost: undefined,
 }
 
 /** Reports what the clients of a chain do not understand, or what they lack. */

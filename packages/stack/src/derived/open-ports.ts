@@ -1,6 +1,7 @@
 import { isOnLoopback, type PublishedPort } from '@windlass/interfaces/container-settings'
 import type { Component } from '../component.ts'
 import { publicationOf } from '../components/settings/container.ts'
+import { localPort } from '../replicas.ts'
 import type { Stack } from '../stack.ts'
 
 /** The ports of a local stack that other machines can reach, as `name 0.0.0.0:8080/tcp`. */
@@ -23,6 +24,11 @@ function publishedBy(component: Component): readonly PublishedPort[] {
       protocol: 'tcp',
     }))
   }
+  if (component.kind === 'chain' && component.p2pHost !== undefined)
+    return Array.from({ length: component.replicas }, (_, ordinal) => {
+      const inside = localPort(component.ports.p2p, ordinal)
+      return { address: component.p2pHost, port: String(inside), inside, protocol: 'tcp' }
+    })
   if (!('publish' in component) || component.run !== undefined) return []
   return Object.entries(component.ports).flatMap(([name, inside]) => {
     const { address = '127.0.0.1', port = inside, udp } = publicationOf(component.publish, name)

@@ -47,7 +47,10 @@ export function unusedFindings(options: {
       const there = Object.assign({}, component, other.target === target ? {} : form, ofBroker)
       return !unusedSettings(there, written, other.target).some((one) => formatPath(one) === formatPath(path))
     })
-  const noted = unused.filter(isUsedElsewhere)
+  // A backup that was written for this environment is expected to run here.
+  const isOwnBackup = ({ name, path }: (typeof unused)[number]) =>
+    formatPath(path) === 'backup' && here.placeOf(['components', name, ...path])[0] === 'environments'
+  const noted = unused.filter((one) => isUsedElsewhere(one) && !isOwnBackup(one))
   const ofEnvironment = ['environments', environment]
   return {
     warnings: [

@@ -15,7 +15,7 @@ const ofClusters = paths(
   volumeUsage withdraw repairs.grow repairs.revert network.configMap form class controller connectionsPerClient`,
 )
 const ofThisMachine = paths(
-  'run directory files prepare shared rerunOn replace stopSignal publish listen healthChecks graceful backup.stop backup.offlineLoad beacon.run network.files',
+  'run directory files prepare shared rerunOn replace stopSignal publish listen p2pHost healthChecks graceful backup.stop backup.offlineLoad beacon.run network.files',
 )
 /** On one machine, schedules and backups need a watcher. */
 const ofWatchers = paths('backup schedule')

@@ -1,6 +1,7 @@
 import type { NodeConfig, NodeConfigInput } from '@windlass/chain/schemas/node-config'
 import { variableOfKey } from '@windlass/interfaces/process-environment'
 import { originalNameOf } from '@windlass/stack/former-name'
+import { outsidePeersOf, peersOfVariable, peersVariable } from '@windlass/stack/peers'
 import { nodeKeyNames } from '@windlass/stack/replicas'
 import { keyedSource, type SecretSource } from '@windlass/stack/secret'
 import { chainWorkload } from '../../chain-workload.ts'
@@ -75,6 +76,8 @@ function nodePods(context: ComponentContext<'chain'>, storage: ComponentStorage)
   const secrets = componentSecrets(context, chain.secrets)
   const keys = nodeKeys(context, { source: chain.keys, use: 'keys', variable: 'identityKeyFile' })
   const signers = nodeKeys(context, { source: chain.signers, use: 'signers', variable: 'signerKeyFile' })
+  // The variable would replace the list in the configuration file, which includes its peers.
+  const { [peersVariable]: _, ...withoutPeers } = chain.env
   const template = podTemplate({
     context,
     pod: chain.pod,
@@ -86,7 +89,7 @@ function nodePods(context: ComponentContext<'chain'>, storage: ComponentStorage)
         ...keys.env,
         ...signers.env,
         ...secrets.env,
-        ...plainVariables(chain.env),
+        ...plainVariables(peersOfVariable(chain) ? withoutPeers : chain.env),
       ],
       ports: portsOf(chain),
       probes: probeActions({ probes: chain.probes, ports: chain.ports }),
@@ -117,7 +120,11 @@ function nodePods(context: ComponentContext<'chain'>, storage: ComponentStorage)
       rpcPort: chain.ports.rpc,
       wsPort: chain.ports.ws,
       metricsPort: chain.ports.metrics,
-      bootstrapPeers: [...bootstrapPeers, ...(stack.elsewhere?.[name] ?? []).flatMap(({ peer }) => peer ?? [])],
+      bootstrapPeers: [
+        ...bootstrapPeers,
+        ...(stack.elsewhere?.[name] ?? []).flatMap(({ peer }) => peer ?? []),
+        ...outsidePeersOf(chain),
+      ],
     }
   }
 }

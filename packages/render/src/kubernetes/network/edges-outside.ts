@@ -1,5 +1,6 @@
 import type { ComponentOf } from '@windlass/stack/component'
 import type { Egress } from '@windlass/stack/egress'
+import { outsidePeersOf, parsePeer } from '@windlass/stack/peers'
 import type { Elsewhere, Stack } from '@windlass/stack/stack'
 import { linkLocalBlock, privateBlocks, unroutedBlocks } from '../../object/unrouted-blocks.ts'
 import { type AddressBlock, type Edge, everyAddress, everyPodOf, type OwnPods, tcp } from './edge.ts'
@@ -37,6 +38,12 @@ export function otherClusterEdges(from: OwnPods, others: Elsewhere[string] = [])
   if (ports.size === 0) return []
   const to = { kind: 'addresses', cidr: everyAddress, except: [linkLocalBlock] } as const
   return [{ from, to, ports: tcp(...ports), why: 'its nodes in other clusters' }]
+}
+
+/** Connections of a chain to its peers outside the stack. */
+export function outsidePeerEdges(from: OwnPods, chain: ComponentOf<'chain'>): readonly Edge[] {
+  const hosts = outsidePeersOf(chain).flatMap((address) => parsePeer(address) ?? [])
+  return hostEdges({ from, hosts, title: 'its outside peers', why: 'its peers outside the stack' })
 }
 
 /** Connections to existing brokers, on the ports of their bootstrap addresses. */

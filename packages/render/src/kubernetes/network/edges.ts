@@ -27,6 +27,7 @@ import {
   externalBrokerEdges,
   kubernetesApiEdges,
   otherClusterEdges,
+  outsidePeerEdges,
   publicEdges,
 } from './edges-outside.ts'
 import { watcherEdges, watcherEntryEdges } from './watcher-edges.ts'
@@ -81,7 +82,7 @@ function componentEdges(stack: Stack, name: string, component: Component): reado
     ...(component.pod.rights.length > 0 ? kubernetesApiEdges(pods) : []),
     ...egressEdges(pods, component.egress),
     ...(component.kind === 'detector' ? detectorEdges(pods, component) : []),
-    ...(component.kind === 'chain' ? publicEdges(pods, component) : []),
+    ...(component.kind === 'chain' ? [...publicEdges(pods, component), ...outsidePeerEdges(pods, component)] : []),
     ...namedEdges(stack, name, component),
     ...watcherEdges(stack, name, component),
     ...otherClusterEdges(pods, stack.elsewhere?.[name]),
