@@ -80,7 +80,9 @@ describe('while a release runs in the background', () => {
       expect(first).toBe(`windlass status → local (home)`)
       expect(judgement).toBe('healthy: release 1 (local) is deployed')
       expect(header).toMatch(/^REPLICA +STATE +RELEASE +FOR +RESTARTS +MEMORY +HEIGHT +PEERS +ADDRESSES$/)
-      expect(rows.map((row) => row.split(/ +/).slice(0, 3))).toEqual(replicas.map((name) => [name, 'ready', '1']))
+      const table = rows.slice(0, rows.indexOf(''))
+      expect(table.map((row) => row.split(/ +/).slice(0, 3))).toEqual(replicas.map((name) => [name, 'ready', '1']))
+      expect(stdout).toContain(`peers: [/ip4/127.0.0.1/tcp/${place.ports.p2p},`)
       expect(rows[0]).toMatch(new RegExp(` \\d+ MiB +\\d+ +2 +127\\.0\\.0\\.1 .*rpc ${place.ports.rpc},`))
     })
 

@@ -144,6 +144,10 @@ export const rolloutErrors = {
     'A replica runs another revision than the last release describes, because that release was interrupted or not',
     'rolled back. It could start in either revision, so nothing was restarted. Deploy again or roll back first.',
   ],
+  ROLLOUT_DIFFICULTY_TOO_HIGH: [
+    'At the present hash rate, a scheduled minimum difficulty would make blocks take more than ten times their target.',
+    'Nothing was done. Schedule a lower one, or add hash rate first; `--accept-consensus-risk` deploys it anyway.',
+  ],
   ROLLOUT_UPGRADE_TOO_SOON: [
     'A rule change is scheduled at a height that the chain may reach before every node has the new rule; the remaining',
     'nodes would fork. Nothing was done. The hint names the earliest safe height; `--accept-consensus-risk` deploys',

@@ -1,12 +1,13 @@
 import { healthPaths, healthReportSchema } from '@windlass/interfaces/health'
-import { anyNodeStatusSchema, nodeStatusPath } from '@windlass/interfaces/node-status'
+import { anyNodeStatusSchema, nodeDetailsHeader, nodeStatusPath } from '@windlass/interfaces/node-status'
 import type { AskNode } from './node-report.ts'
 import { callReplica, jsonBody } from './replica-call.ts'
 
 /** Windlass's own node, or a program that answers like it. */
 export const askWindlassNode: AskNode = async (options) => {
   const port = options.spec.metricsPort
-  const get = (path: string) => callReplica({ ...options, port, request: { method: 'GET', path } })
+  const headers = { [nodeDetailsHeader]: 'true' }
+  const get = (path: string) => callReplica({ ...options, port, request: { method: 'GET', path, headers } })
   const [answer, ready] = await Promise.all([get(nodeStatusPath), get(healthPaths.ready)])
   if (answer.state === 'silent') return answer
   const status = anyNodeStatusSchema.safeParse(jsonBody(answer.reply))

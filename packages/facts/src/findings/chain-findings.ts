@@ -16,6 +16,7 @@ import { keepingPeers, whyPowerLost } from '../judge/node-baseline.ts'
 import { describeOldHead, hasOldHead, missingOf, type NodeView, networkHeightOf, phaseOf } from '../judge/node-phase.ts'
 import { bestHeightOf, compareChains } from '../judge/same-hash.ts'
 import { seesNetwork } from '../judge/sees-network.ts'
+import { whyStalled } from '../judge/stall-cause.ts'
 import { lackOfPower, powerOf, whyNotSigning } from '../judge/voting-power.ts'
 import type { ObservedChain } from './ask-chains.ts'
 import { listed, type NodeFinding } from './node-finding.ts'
@@ -34,6 +35,8 @@ export function stallFindings(chain: ObservedChain): readonly NodeFinding[] {
   if (lack !== undefined)
     return [{ ...found, facts: `${stall ? describeStall(stall) : 'no block is made'}: ${lack}`, likely: tooFewVoters }]
   if (stall === undefined) return []
+  const why = whyStalled(chain)
+  if (why !== undefined) return [{ ...found, facts: `${describeStall(stall)}; ${why}` }]
   return [{ ...found, facts: describeStall(stall), likely: spec.custom ? customStall : spec.source && ethereumStall }]
 }
 

@@ -51,11 +51,15 @@ type NodeCause =
   | 'key-slashed'
   | 'no-blocks'
   | 'not-answering'
+  | 'not-joined'
   | 'not-seen'
+  | 'other-chain'
   | 'power-lost'
   | 'reference-differs'
+  | 'signer-absent'
   | 'stalled-network'
   | 'stands-still'
+  | 'transaction-omitted'
 
 /** `node-0, node-1 and node-2` */
 export function listed(names: readonly string[]): string {

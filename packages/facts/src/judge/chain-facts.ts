@@ -1,5 +1,5 @@
 import type { ChainGateSpec } from '@windlass/interfaces/gate-spec'
-import type { AnyNodeStatus } from '@windlass/interfaces/node-status'
+import type { AnyNodeStatus, NodeDetails } from '@windlass/interfaces/node-status'
 import { askVoters, type Voter } from '../ask/described-node.ts'
 import type { NodeReport } from '../ask/node-report.ts'
 import { sourceOf } from '../ask/node-source.ts'
@@ -86,6 +86,16 @@ export function answeringNodes(facts: ChainFacts): AnsweringNode[] {
   return facts.nodes.filter((node) => node.state === 'answers')
 }
 
+/** Returns the status of the node with the highest head. */
+export function newestStatus(facts: ChainFacts): AnyNodeStatus | undefined {
+  return answeringNodes(facts).toSorted((a, b) => b.status.height - a.status.height)[0]?.status
+}
+
+/** Returns the details of the highest node that has any. Only Windlass's own node does, after 0.4.0. */
+export function newestDetails(facts: ChainFacts): NodeDetails | undefined {
+  return newestStatus({ ...facts, nodes: answeringNodes(facts).filter(({ status }) => status.details) })?.details
+}
+
 /** Heights of a node's newest blocks, and of the block that it last refused, since other nodes may hold that block. */
 function comparedHeights(status: AnyNodeStatus): number[] {
   const top = Array.from({ length: comparedDepthBlocks + 1 }, (_, depth) => status.height - depth)
@@ -119,6 +129,8 @@ export interface NodeProgress {
   readonly distanceSlots: number
   /** Time when the node's head last rose; if it never did, when the node first answered. */
   readonly advancedAtMs: number
+  /** Time since which its network has had a newer block and its own head has not risen. */
+  readonly behindSinceMs: number | undefined
   /** Whether its head was seen to rise. */
   readonly hasRisen: boolean
   /** Best head of the network at that time, that of the reference node included. */

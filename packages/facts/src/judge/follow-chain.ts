@@ -85,6 +85,7 @@ function followNode(options: {
     height,
     distanceSlots,
     advancedAtMs: rose ? nowMs : known.advancedAtMs,
+    behindSinceMs: since(networkHeightOf(facts) > height, rose ? undefined : known.behindSinceMs),
     hasRisen: known !== undefined && (known.hasRisen || height > known.height),
     bestHeightThen: rose ? Math.max(bestHeight, facts.referenceHeight ?? 0) : known.bestHeightThen,
     inStepHeight: inStep ? Math.min(inStepHeight ?? height, height) : inStepHeight,
@@ -109,5 +110,7 @@ export function motionOf(node: AnsweringNode, progress: ChainProgress, spec: Cha
   // An execution client that names a stage of its sync is at work. Only the nodes beside it show that it should be done.
   const head = node.status.beacon?.stage ? (progress.bestHeight ?? 0) : networkHeightOf(progress.latest)
   const isLeft = head - known.bestHeightThen > spec.maxLagBlocks
-  return isLeft && stillMs >= chainSpanMs('standstill', spec) ? 'still' : undefined
+  // A node cannot advance before a newer block exists.
+  const behindMs = progress.watchedMs - (known.behindSinceMs ?? progress.watchedMs)
+  return isLeft && behindMs >= chainSpanMs('standstill', spec) ? 'still' : undefined
 }

@@ -35,7 +35,9 @@ import {
 import { longSyncOf } from './long-sync.ts'
 import { type EarlierNodes, type NodeBaselines, whyPowerLost } from './node-baseline.ts'
 import { type NodeView, networkHeightOf, phaseOf } from './node-phase.ts'
-import { agreement, judgeSameHash } from './same-hash.ts'
+import { whyNotJoined } from './outside-peers.ts'
+import { agreement, compareChains, judgeSameHash } from './same-hash.ts'
+import { whyStalled } from './stall-cause.ts'
 import { lackOfPower, whyNotSigning } from './voting-power.ts'
 
 interface ChainJudgement {
@@ -44,6 +46,8 @@ interface ChainJudgement {
   readonly scope: GateScope
   /** Ordinals of the nodes that must be healthy; they are compared with the others. */
   readonly subjects: readonly number[]
+  /** Ordinals of the nodes that a rollback leaves alone. It does not fail for their lag. */
+  readonly bystanders?: readonly number[] | undefined
   readonly stalledNetwork: 'fail' | 'accept'
   /** Longest time that the description allows a replica to stop and start again. */
   readonly turnoverMs?: number | undefined
@@ -93,7 +97,7 @@ export function judgeChain(options: ChainJudgement): GateReport {
   const { progress, spec, scope } = options
   const syncs = new Map(
     answeringNodes(progress.latest).flatMap((node): [number, string][] => {
-      const sync = longSyncOf(node, progress, viewOf(node, options))
+      const sync = longSyncOf(node, progress, viewOf(node, options)) ?? lagOfBystander(node, options)
       return sync === undefined ? [] : [[node.ordinal, sync]]
     }),
   )
@@ -124,7 +128,8 @@ export function judgeChain(options: ChainJudgement): GateReport {
     const otherwise = mayMineOnDemand
       ? 'a development node must mine at intervals, as with `--block-time 1` for anvil or `mining: { interval: 1000 }` for Hardhat'
       : 'no node is at fault'
-    const why = lackOfPower({ facts: progress.latest, spec }, []) ?? otherwise
+    const chain = { facts: progress.latest, spec }
+    const why = lackOfPower(chain, []) ?? whyStalled(chain) ?? otherwise
     return { state: 'fail', reason: `${describeStall(stall)}; ${why}`, facts, excuse: 'stalled-network' }
   }
   if (scope.kind === 'network') return { ...judgeNetwork(progress, spec), facts }
@@ -137,6 +142,15 @@ export function judgeChain(options: ChainJudgement): GateReport {
   if (syncs.size > 0) return { state: 'pass', reason: [...syncs.values()].join('; '), facts, unverified }
   const accepted = stall ? `, despite a stall: ${describeStall(stall)}` : ''
   return { state: 'pass', reason: `one chain at height ${progress.bestHeight ?? 0}${accepted}`, facts, unverified }
+}
+
+/** Describes a bystander that is on the chain of the others, but has not caught up in the time that a node gets for that. */
+function lagOfBystander(node: AnsweringNode, { progress, spec, bystanders }: ChainJudgement): string | undefined {
+  if (!bystanders?.includes(node.ordinal) || progress.watchedMs < chainSpanMs('standstill', spec)) return undefined
+  const lagBlocks = (progress.bestHeight ?? 0) - node.status.height
+  if (lagBlocks <= spec.maxLagBlocks || whyRejecting(node, progress.latest)) return undefined
+  if (compareChains(node, answeringNodes(progress.latest)) === 'diverges') return undefined
+  return `${node.name}, which was not changed, is still ${lagBlocks} blocks behind the best head`
 }
 
 /** Lists what a pass of all nodes does not cover. */
@@ -152,6 +166,7 @@ function unverifiedOf(
     ...nodes.flatMap(({ name, ordinal }) => about(`sync of ${name}`, syncs.get(ordinal))),
     ...[uncompared ?? [], lossesOf(options)].flat().map((what) => ({ what, ...check })),
     ...about(`reference of ${nodes[0]?.name}`, describeDispute(options.progress.latest)),
+    ...about(`peers of ${nodes[0]?.name}`, whyNotJoined({ facts: options.progress.latest, spec: options.spec })),
     ...about(`stall of ${nodes[0]?.name}`, stall && describeStall(stall)),
   ]
 }

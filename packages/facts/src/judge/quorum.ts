@@ -1,7 +1,17 @@
 import { countsPower } from '../ask/chain-spec.ts'
 import { answeringNodes, type ChainFacts } from './chain-facts.ts'
 import { whyNotServing } from './chain-problems.ts'
-import { type AskedChain, hasAllPower, hasHalted, lackOfPower, powerOf, voterOf, whyNotVoting } from './voting-power.ts'
+import { majorityOf, type SignerState, signerName, signersOf } from './clique-signers.ts'
+import {
+  type AskedChain,
+  hasAllPower,
+  hasHalted,
+  isBlockOverdue,
+  lackOfPower,
+  powerOf,
+  voterOf,
+  whyNotVoting,
+} from './voting-power.ts'
 
 /** A group is a set of replicas that stand in for each other. */
 export interface Group {
@@ -12,6 +22,8 @@ export interface Group {
   readonly chain?: AskedChain | undefined
   /** The members with these ordinals will serve by the time of the stop, whatever their state is now. */
   readonly returning?: readonly number[] | undefined
+  /** If set, a Clique signer outside the group counts only if it has signed after this time. */
+  readonly signedAfterMs?: number | undefined
 }
 
 /** A need says why a group cannot spare some members. */
@@ -44,6 +56,8 @@ export interface Leaving {
  */
 export function whyNeeded(group: Group, stop: Leaving): Need | undefined {
   const { chain } = group
+  const signers = chain && isLasting(stop) ? signersOf(chain) : undefined
+  if (chain && signers) return lostSigners(group, { ...chain, signers }, stop)
   const lost = chain && countsPower(chain.spec) ? lostPower(group, chain, stop) : lostMajority(group, stop)
   return lost ?? lostAvailability(group, stop)
 }
@@ -81,6 +95,47 @@ function maySignSilently(member: Member, facts: ChainFacts): boolean {
   const candidates = facts.voters?.filter((voter) => !named.includes(voter)) ?? []
   if (mayServe(member)) return candidates.some(({ isSigning }) => isSigning !== false)
   return member.state === 'progressing' && candidates.length > 0 && candidates.every(({ isSigning }) => isSigning)
+}
+
+/** A Clique chain that makes blocks must keep more than half of its signers, wherever they run. */
+function lostSigners(
+  group: Group,
+  chain: AskedChain & { readonly signers: readonly SignerState[] },
+  stop: Leaving,
+): Need | undefined {
+  const { members, signedAfterMs = 0 } = group
+  const { signers, facts } = chain
+  const isOneNode = members.length === 1 && signers.length === 1
+  if (isOneNode || isBlockOverdue(chain)) return undefined
+  const { leaving, staying } = divide(group, stop)
+  const holds = (some: readonly Member[], { replicas }: SignerState) => some.some(({ name }) => replicas.includes(name))
+  const own = signers.filter(({ state, replicas }) => replicas.length > 0 && state !== 'absent')
+  const kept = own.filter((signer) => holds(signer.state === 'signing' ? staying : staying.filter(mayServe), signer))
+  const others = signers.filter(({ state, replicas }) => replicas.length === 0 && state === 'signing')
+  // A member that does not name its key may be any of the other signers, and may have signed just before it stopped.
+  const named = answeringNodes(facts).filter(({ status }) => status.details)
+  const unnamed = members.filter(({ ordinal }) => !named.some((node) => node.ordinal === ordinal))
+  const maySign = (member: Member) => unnamed.includes(member) && (mayServe(member) || member.state === 'progressing')
+  const takesSigner =
+    own.some((signer) => holds(leaving, signer) && !kept.includes(signer)) ||
+    (others.length > 0 && leaving.some(maySign))
+  const proven = others.filter(({ lastTimestampSeconds = 0 }) => lastTimestampSeconds * 1_000 > signedAfterMs)
+  const remaining = kept.length + Math.max(0, proven.length - unnamed.length)
+  const needed = majorityOf(signers)
+  if (!takesSigner || remaining >= needed) return undefined
+  const missing = signers.filter((one) => !proven.includes(one) && !kept.includes(one) && !holds(leaving, one))
+  const reason = [
+    `${remaining} of ${signers.length} signers would remain, and the chain needs ${needed}`,
+    ...missing.map(
+      (signer) => `${signerName(signer)} ${signer.state === 'absent' ? 'is absent' : 'has yet to sign again'}`,
+    ),
+    ...staying.flatMap((member) => whyAbsent(member, group) ?? []),
+  ].join('; ')
+  return {
+    of: 'power',
+    reason,
+    mayPass: remaining + missing.filter(({ state }) => state !== 'absent').length >= needed,
+  }
 }
 
 /** A chain without voting power must keep the number of its nodes that it needs, if it has them now. */
@@ -129,6 +184,11 @@ function mayBeAtWork(member: Member, group: Group): boolean {
   return (
     whyAbsent(member, group) === undefined || (mayServe(member) && node?.state === 'silent' && node.isUnseen === true)
   )
+}
+
+/** Whether the members stay away until a user brings them back. */
+export function isLasting({ outcome }: Leaving): boolean {
+  return outcome === 'stay-stopped' || outcome === 'removed'
 }
 
 function comesBack({ outcome }: Leaving): boolean {

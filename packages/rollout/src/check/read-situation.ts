@@ -2,6 +2,7 @@ import { collectChainFacts } from '@windlass/facts/chain-facts'
 import { countsPower } from '@windlass/facts/chain-spec'
 import { sourceOf } from '@windlass/facts/node-source'
 import { maySign } from '@windlass/interfaces/signing'
+import { valueAt } from '@windlass/stack/path'
 import { type Claim, claimId, claimsExcept, type Holder, sharedClaims } from '@windlass/target/claim'
 import { type DescribedRelease, holdersOf } from '@windlass/target/holders-of'
 import type { Observation, ObservedResource } from '@windlass/target/observation'
@@ -201,11 +202,12 @@ async function askChains(
   const asked = wanted.rendered.workloads.map(async (workload) => {
     const observed = observation.resources.find(({ id }) => id === workload.resource)
     const spec = chainGateOf(workload)
-    if (!spec || !observed?.replicas.length || sourceOf(spec).knowsReadiness) return []
+    const isClique = valueAt(wanted.description, ['components', workload.component, 'genesis', 'config', 'clique'])
+    if (!spec || !observed?.replicas.length || (sourceOf(spec).knowsReadiness && !isClique)) return []
     // A node that has yet to be created has signed nothing.
     const running = lastDeployed(releases)?.rendered.workloads.find(({ resource }) => resource === observed.id)
     const members = membersOf(running ?? workload, observed)
-    if (members.length === 1 && !countsPower(spec)) return []
+    if (members.length === 1 && !countsPower(spec) && !isClique) return []
     const chain = await askMembers(context, { ...workload, component: observed.component }, members)
     return chain ? [[observed.id, chain] as const] : []
   })

@@ -1,8 +1,9 @@
 import { countsPower } from '@windlass/facts/chain-spec'
 import { type Member, mayServe, type Need, whyNeeded } from '@windlass/facts/quorum'
 import type { Workload } from '@windlass/target/resource'
-import { membersOf, quorumOf, takesTurns } from '../plan/members.ts'
+import { membersOf, quorumOf } from '../plan/members.ts'
 import type { Obstacle } from '../plan/plan.ts'
+import { needsQuorum } from '../plan/stops.ts'
 import { flagOf } from '../store/consent.ts'
 import type { LeftMigration } from './data/migration-rule.ts'
 import type { PlanEffects, PlannedStop } from './plan-effects.ts'
@@ -36,8 +37,8 @@ export const stopRules: Record<'abandoned-migration' | 'lost-quorum', StopRule> 
 
   /** No replica stops while its chain or its clients cannot spare it. */
   *'lost-quorum'(plan, situation) {
-    for (const workload of plan.rendered.workloads.filter(takesTurns)) {
-      const stops = plan.stops.filter(({ resource, keepsQuorum }) => keepsQuorum && resource === workload.resource)
+    for (const workload of plan.rendered.workloads) {
+      const stops = plan.stops.filter((stop) => needsQuorum(stop, workload))
       const risks = stops.flatMap(
         (stop, index) => quorumRisk(stop, stops.slice(0, index), { workload, situation }) ?? [],
       )

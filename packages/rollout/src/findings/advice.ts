@@ -40,6 +40,11 @@ export function nextSteps(finding: Finding): readonly Step[] {
   return [{ what: `It needs ${stoppedNeed}, which is stopped.`, command: commandOf('start', stoppedNeed) }, ...steps]
 }
 
+/** Whether a step proposes a rollback whose destination and consents have yet to be found. */
+export function isUncheckedRollback({ command }: Step): boolean {
+  return command?.name === 'rollback' && command.consents.length === 0
+}
+
 /** Puts the likely reason of a finding and its steps into words. */
 export function adviceOn(finding: Finding, words: CommandWords, steps = nextSteps(finding)): Advice {
   return {

@@ -50,6 +50,33 @@ export const chainCauses = {
     run('Read the logs of the nodes.', 'logs', workload),
     run('Deploy the fix; a stalled chain needs this option.', 'deploy', '--accept-stalled-network'),
   ),
+  'signer-absent': row(
+    { severity: 'degraded', notify: 'if-lasting', runbook: 'chain-stalled', topic: 'separate', effectRank: 4 },
+    'Its node is stopped, cut off or removed, or runs with another key.',
+    task('Have its node started, or vote it out with `config.signerVotes` on more than half of the signers.'),
+    run('See who signs.', 'status'),
+  ),
+  'not-joined': row(
+    { severity: 'degraded', notify: 'if-lasting', runbook: 'chain-peers-low', topic: 'separate' },
+    'The outside peers are down, their addresses are wrong, or their peer ports are closed.',
+    task(
+      'Compare `peers` with what `windlass status` prints for the other stack, which needs `p2pHost` on one machine.',
+    ),
+    run('See why the connections fail.', 'logs', workload),
+  ),
+  'other-chain': row(
+    { severity: 'degraded', notify: 'if-lasting', runbook: 'chain-peers-low', whileHealthy: 'note', topic: 'separate' },
+    'The two stacks differ in `genesis` or `consensus`, or the address belongs to another network.',
+    task(
+      'Correct `peers`, or give both stacks the same `genesis` or `consensus`. The one that changes needs empty data.',
+    ),
+  ),
+  'transaction-omitted': row(
+    { severity: 'degraded', notify: 'if-lasting', runbook: 'chain-pool-stuck', topic: 'separate' },
+    'The nodes that produce blocks run 0.4.0 or earlier and never received it, or their pools are full.',
+    task('Update the nodes that produce blocks, or send the transaction to one of them.'),
+    run('Look for errors of these nodes.', 'logs', workload),
+  ),
   'blocks-missed': row(
     { severity: 'degraded', notify: 'at-once', runbook: null, topic: 'running-replica' },
     'Its signer fails or is slow, its clock is wrong, or its votes reach the network too late.',
@@ -147,6 +174,7 @@ export const chainCauses = {
     },
     'It has missed an upgrade, has computed another state than its network, or is cut off by peers that hang.',
     run('Read its last error.', 'logs', replica),
+    run('If its log shows no error, its peers may hang. Restart it.', 'restart', replica),
     task(
       'If it needs an upgrade, deploy the new program. After a wrong app hash, rebuild its data with `windlass resync`: a rollback keeps it.',
     ),

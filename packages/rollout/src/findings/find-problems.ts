@@ -1,5 +1,6 @@
 import type { ObservedChain } from '@windlass/facts/ask-chains'
 import { nodeFindings, stallFindings } from '@windlass/facts/chain-findings'
+import { ownNodeFindings } from '@windlass/facts/own-node-findings'
 import { sharedKeyFindings, stoppedKeyFindings } from '@windlass/facts/shared-key-findings'
 import { firstLine } from '@windlass/interfaces/log-text'
 import { stoppedNames } from '../gates/reported-keys.ts'
@@ -20,13 +21,14 @@ import { endpointFindings } from './subjects/network-findings.ts'
 import { resourceFindings, strandedFindings } from './subjects/resource-findings.ts'
 import { routeFindings } from './subjects/route-findings.ts'
 import { unseenVoteFindings, withSignerFindings } from './subjects/signer-findings.ts'
+import { withStallRemedy } from './subjects/stall-remedies.ts'
 import { usageFindings } from './subjects/usage-findings.ts'
 
 /** All problems and risks that a snapshot shows, each once. */
 export function findProblems(snapshot: ReleaseSnapshot): readonly Finding[] {
   const rendered = expectedRelease(snapshot.releases ?? [])?.rendered
   const findings = withSignerFindings(findingsIn(snapshot), snapshot).map((finding) =>
-    withStoppedNeed(withContinuation(finding, snapshot), snapshot),
+    withStoppedNeed(withContinuation(withStallRemedy(finding, snapshot), snapshot), snapshot),
   )
   const workloads = findings.length > 0 ? workloadsOf(rendered, snapshot.observation) : []
   const owners = new Map(
@@ -98,7 +100,7 @@ function stopFindings({ observation, replacedByCompose: replaced = [] }: Release
 }
 
 function chainFindings(chain: ObservedChain): readonly Finding[] {
-  const findings = [...stallFindings(chain), ...nodeFindings(chain)].map(withSeverity)
+  const findings = [...stallFindings(chain), ...nodeFindings(chain), ...ownNodeFindings(chain)].map(withSeverity)
   if (!chain.spec.external) return findings
   // No replica shows that such a chain has lost all of its nodes.
   const isDown = chain.facts.nodes.every((node) => node.state === 'silent' && !node.isUnseen)

@@ -1,6 +1,7 @@
 import { describeError } from '@windlass/errors/describe-error'
 import type { ObservedChain } from '@windlass/facts/ask-chains'
 import { askValidatorKeys, type KeyReport } from '@windlass/facts/ask-keys'
+import { whyTooDifficult } from '@windlass/facts/block-pace'
 import { withDeadline } from '@windlass/facts/clock'
 import type { Unverified } from '@windlass/facts/gate-state'
 import { observeRunningChains } from '@windlass/facts/running-chains'
@@ -13,7 +14,7 @@ import { type Baseline, readBaseline } from '../gates/baseline-record.ts'
 import { holdsVotingKeys } from '../gates/voter-witnesses.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
 import { type DeployProgress, readDeployProgress } from '../records/deploy-progress.ts'
-import { expectedRelease, readRecentReleases } from '../records/history.ts'
+import { expectedRelease, readRecentReleases, readUsableReleases } from '../records/history.ts'
 import { type Release, watcherIn } from '../records/release.ts'
 import { readAbandonedChange } from '../records/standing-change.ts'
 import type { NodeVersions, Verdict } from '../records/verdict-schema.ts'
@@ -38,6 +39,8 @@ import { askUpgrades, type UpgradesSeen } from './subjects/upgrade-findings.ts'
 
 /** A snapshot of a release. A part is `undefined` if it could not be read, or was not requested. */
 export interface ReleaseSnapshot {
+  /** The whole history. It is read only if a difficulty stalls a chain, to find the release before that rule. */
+  readonly allReleases?: readonly Release[] | undefined
   readonly atMs: number
   readonly releases: readonly Release[] | undefined
   readonly observation: Observation | undefined
@@ -246,6 +249,9 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
     (isWhole || options.asksDetectors) && !options.sparesWatcher ? askOwnWatcher() : undefined,
   ])
   const expected = releases && expectedRelease(releases)
+  const readAll = (limited: AbortSignal) =>
+    readUsableReleases({ records: target.records, signal: limited, good: Infinity })
+  const isTooDifficult = chains?.some(({ facts }) => whyTooDifficult(facts))
   const snapshot: ReleaseSnapshot = {
     atMs: clock.nowMs(),
     replacedByCompose: replacedByCompose(target, expected, observation),
@@ -253,6 +259,7 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
       expected?.status === 'running' ? undefined : expected && secondInstanceFindings(target, expected, observation),
     upgrades,
     releases,
+    allReleases: isTooDifficult ? (await attempt('the history', readAll))?.releases : undefined,
     observation,
     chains,
     endpoints,

@@ -21,6 +21,7 @@ import { findProblems } from './find-problems.ts'
 import type { Finding } from './finding.ts'
 import { positionOf } from './followers.ts'
 import { judgeHealth, type ReleaseHealth } from './health.ts'
+import { type NetworkStatus, networksIn } from './networks.ts'
 import { type ReleaseSnapshot, type SnapshotOptions, takeSnapshot } from './snapshot.ts'
 
 /** One replica, as a row of a table. */
@@ -71,6 +72,8 @@ export interface ReleaseStatusReport {
   readonly replicas: readonly ReplicaStatus[]
   /** The workloads of a cluster that have no rollout, or lack all their pods; omitted if there are none. */
   readonly workloads?: readonly WorkloadStatus[] | undefined
+  /** The chains of Windlass's own nodes; omitted if there are none. */
+  readonly networks?: readonly NetworkStatus[] | undefined
   /** The status of each monitor; omitted if there are none. */
   readonly monitors?: ReleaseSnapshot['monitors']
   readonly alarms?: ReleaseSnapshot['alarms']
@@ -123,12 +126,14 @@ export async function sightOfMonitor(
 export function statusIn(seen: ReleaseSnapshot, releases = seen.releases ?? []): ReleaseStatusReport {
   const workloads = seen.observation ? workloadRows(expectedRelease(releases)?.rendered, seen.observation) : []
   const findings = findProblems(seen).filter(({ state }) => state !== 'healthy')
+  const networks = networksIn(seen)
   return {
     health: judgeHealth(seen),
     findings,
     problems: essentialFindings(findings),
     replicas: [...replicaRows(seen, releases), ...externalRows(seen)],
     workloads: workloads.length > 0 ? workloads : undefined,
+    networks: networks.length > 0 ? networks : undefined,
     monitors: seen.monitors,
     alarms: seen.alarms,
     topics: seen.topics,

@@ -89,6 +89,21 @@ describe('the chain gate', () => {
     })
   })
 
+  it('counts a standstill only from the first newer block', () => {
+    const looks = [recorded(0, three([100, 100, 100])), recorded(second(30), three([100, 110, 110]))]
+    expect(judge(looks)).toMatchObject({ state: 'waiting' })
+    expect(judge([...looks, recorded(second(60), three([100, 120, 120]))])).toMatchObject({ state: 'fail' })
+  })
+
+  it('does not fail a rollback for a lagging node that it has not changed', () => {
+    const looks = [recorded(0, three([100, 100, 90])), recorded(second(30), three([115, 115, 90]))]
+    expect(judge(looks, { bystanders: [1, 2] })).toMatchObject({
+      state: 'pass',
+      unverified: [{ what: expect.stringContaining('node-2, which was not changed, is still 25 blocks behind') }],
+    })
+    expect(judge(looks, { bystanders: [1] })).toMatchObject({ state: 'fail' })
+  })
+
   it('does not count the time of a restart against a node', () => {
     const starting = (best: number) => [answering(0, { height: 90, peers: 0 }), ...three([best, best, best]).slice(1)]
     const away = recorded(second(15), [silent(0), ...starting(108).slice(1)])

@@ -26,6 +26,7 @@ export const chain: Gate<ChainGateSpec> = async function* (context) {
   let names = namesOf(observed)
   const ordinals = Array.from({ length: workload ? replicaCount(workload, observed) : 0 }, (_, ordinal) => ordinal)
   const recorded = gate.custom && (await readBaseline(target.records, signal)).nodes
+  const bystanders = ordinals.filter((ordinal) => context.restored?.includes(ordinal) === false)
   let progress: ChainProgress | undefined
   while (!signal.aborted) {
     // A node that is still being created has no name yet. If the target cannot be observed, continue without the name.
@@ -54,7 +55,17 @@ export const chain: Gate<ChainGateSpec> = async function* (context) {
     // A node that has failed is not just slow to start.
     const hasFailed = seen?.replicas.some((one) => subjects.includes(one.ordinal) && one.readiness.state === 'failed')
     const turnoverMs = hasFailed ? undefined : workload?.turnoverMs
-    const report = judgeChain({ progress, spec, scope, subjects, stalledNetwork, turnoverMs, earlier, recorded })
+    const report = judgeChain({
+      progress,
+      spec,
+      scope,
+      subjects,
+      bystanders,
+      stalledNetwork,
+      turnoverMs,
+      earlier,
+      recorded,
+    })
     const harm =
       scope.kind === 'network' ? undefined : await harmOfRelease({ ...context, recorded }, facts, subjects, report)
     yield harm === undefined ? report : { ...harm, facts: chainGateFacts(facts, gate, []) }

@@ -17,6 +17,8 @@ export interface GateContext<Spec extends GateSpec = GateSpec> extends TargetCon
   readonly disputed?: Set<string> | undefined
   /** A gate that fails for a shared validator key adds the nodes that report it. */
   readonly keySharers?: KeyedNode[] | undefined
+  /** Ordinals of the replicas that a rollback replaces; omitted for other changes, and if it replaces all at once. */
+  readonly restored?: readonly number[] | undefined
   /** Whether a few equal exits fail a replica before its restart budget is used up. */
   readonly failsEarly?: boolean | undefined
   readonly operation: OperationOf<'gate'> & { readonly gate: Spec }

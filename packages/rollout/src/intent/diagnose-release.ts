@@ -1,8 +1,7 @@
 import { withDeadline } from '@windlass/facts/clock'
 import { errorLines } from '@windlass/interfaces/log-text'
 import { checkedAdvice, repetition } from '../change/checked-advice.ts'
-import { type Advice, adviceOn, type CommandWords, nextSteps } from '../findings/advice.ts'
-import type { Step } from '../findings/cause-row.ts'
+import { type Advice, adviceOn, type CommandWords, isUncheckedRollback, nextSteps } from '../findings/advice.ts'
 import { hasTrait, isCause } from '../findings/causes.ts'
 import { diagnoseFailure } from '../findings/diagnose-failure.ts'
 import { essentialFindings } from '../findings/essential-findings.ts'
@@ -74,8 +73,7 @@ export async function diagnoseRelease(options: DiagnoseOptions): Promise<Release
     .filter((finding) => workload === undefined || (finding.workload ?? workload) === workload)
   const silent = detectors.filter(({ status }) => status === undefined)
   const explained = await Promise.all(findings.map((finding) => withLastErrors(options, finding)))
-  const isRollback = ({ command }: Step) => command?.name === 'rollback'
-  const rollback = explained.flatMap(nextSteps).some(isRollback) ? await checkedRollback(options) : []
+  const rollback = explained.flatMap(nextSteps).some(isUncheckedRollback) ? await checkedRollback(options) : []
   return {
     // A consumer that falls behind is a problem long before it affects health.
     state: worstState([...problems, ...findings]),
@@ -83,7 +81,7 @@ export async function diagnoseRelease(options: DiagnoseOptions): Promise<Release
     symptoms: explained.map((finding) => {
       const { facts, continuedBy, ...rest } = finding
       const steps = nextSteps(finding).flatMap((step) =>
-        isRollback(step) ? rollback.map((command) => ({ ...step, command })) : step,
+        isUncheckedRollback(step) ? rollback.map((command) => ({ ...step, command })) : step,
       )
       return {
         ...rest,

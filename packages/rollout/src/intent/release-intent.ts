@@ -13,6 +13,7 @@ import { commandOf, commandText } from '../store/command.ts'
 import type { ReleaseEnd, ReleaseIntent, WantedRelease } from './release/release-context.ts'
 import { describedNow, draftRelease, type RollOutOptions } from './release/roll-out.ts'
 import { rerunEvent, skippedBuildAdvice } from './release/rollback-jobs.ts'
+import { resyncAdvice } from './resync-advice.ts'
 import { rollBackWithData } from './roll-back-data.ts'
 
 export type ReleaseOptions = RollOutOptions & Pick<ChangeHeading, 'command'>
@@ -87,7 +88,10 @@ async function adviseAfter(
     return [...withData, ...withBuilds, ...further, correction(intent), ...lastResort]
   }
   const starts = options.resumes ? await startsByName({ target, signal }, intent) : []
-  if (state === 'rollback-failed') return [...starts, ...withData, ...withBuilds, correction(intent)]
+  if (state === 'rollback-failed') {
+    const resyncs = await resyncAdvice({ target, signal }, wanted.rendered)
+    return [...starts, ...withData, ...withBuilds, ...resyncs, correction(intent)]
+  }
   const pastBroken = working === good ? [] : back(`leave release ${good?.number}, which is broken too`)
   return [...starts, correction(intent), ...(state === 'failed' ? back('go back') : pastBroken), ...withData]
 }

@@ -1,6 +1,8 @@
+import { sourceOf } from '@windlass/facts/node-source'
 import type { Member } from '@windlass/facts/quorum'
 import type { ObservedResource } from '@windlass/target/observation'
 import type { Workload } from '@windlass/target/resource'
+import { chainGateOf } from './chain-gate.ts'
 import { isRollingService } from './resource/service-turns.ts'
 
 /** Returns the members of a workload in the order of their ordinals. */
@@ -31,4 +33,10 @@ export function quorumOf(workload: Workload | undefined): number {
 /** Whether the replicas of a workload stand in for each other, so that they are stopped in turn. */
 export function takesTurns(workload: Workload | undefined): workload is Workload {
   return quorumOf(workload) > 0 || (workload?.rolling.kind === 'in-turn' && !isRollingService(workload))
+}
+
+/** Whether a workload is a single node of Windlass. It has no other replicas, but signers outside its stack may need it. */
+export function isSingleNode(workload: Workload | undefined): boolean {
+  const spec = chainGateOf(workload)
+  return workload?.rolling.kind === 'together' && spec !== undefined && sourceOf(spec).knowsReadiness
 }

@@ -1,7 +1,8 @@
-import type { Leaving } from '@windlass/facts/quorum'
+import { isLasting, type Leaving } from '@windlass/facts/quorum'
 import type { Observation } from '@windlass/target/observation'
-import type { Rendered } from '@windlass/target/resource'
-import type { AnyOperation } from './action-operation.ts'
+import type { Rendered, Workload } from '@windlass/target/resource'
+import type { AnyOperation, RunnablePlan } from './action-operation.ts'
+import { isSingleNode, takesTurns } from './members.ts'
 import { replicaCount } from './replica-state.ts'
 
 /** A stop is the effect of an operation that ends replicas of one resource at the same time. */
@@ -24,7 +25,10 @@ export function stopsOf(operation: AnyOperation, rendered: Rendered, observation
       const count = workload ? replicaCount(workload, observed) : Number.POSITIVE_INFINITY
       const surplus = all.filter((ordinal) => ordinal >= count)
       const isRolling = operation.replicas === 'hold'
-      return [...stop(surplus, 'removed', isRolling), ...stop(isRolling ? [] : all, 'updated', false)]
+      return [
+        ...stop(surplus, 'removed', isRolling || isSingleNode(workload)),
+        ...stop(isRolling ? [] : all, 'updated', false),
+      ]
     }
     case 'replace-replica':
       return stop([operation.ordinal], 'updated', operation.quorum > 0)
@@ -54,6 +58,23 @@ export function stopsOf(operation: AnyOperation, rendered: Rendered, observation
     case 'drill':
       return []
   }
+}
+
+/** Whether the quorum rule judges a stop of this workload. */
+export function needsQuorum(stop: Stop, workload: Workload): boolean {
+  if (stop.resource !== workload.resource || !stop.keepsQuorum) return false
+  return (isSingleNode(workload) && isLasting(stop)) || takesTurns(workload)
+}
+
+/** Lists the replicas of a resource that a rollback replaces one by one; `undefined` for any other plan. */
+export function restoredOrdinals(
+  { intent, operations }: Pick<RunnablePlan, 'intent' | 'operations'>,
+  resource: string,
+): readonly number[] | undefined {
+  const own = operations.filter((operation) => operation.resource === resource)
+  const replaced = ordinalsOf(own.filter((operation) => operation.kind === 'replace-replica'))
+  const replacesAll = own.some((operation) => operation.kind === 'apply' && operation.replicas !== 'hold')
+  return intent?.kind === 'rollback' && replaced.length > 0 && !replacesAll ? replaced : undefined
 }
 
 function ordinalsOf(replicas: readonly { readonly ordinal: number }[]): readonly number[] {

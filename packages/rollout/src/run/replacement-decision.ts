@@ -1,13 +1,13 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { countsPower } from '@windlass/facts/chain-spec'
-import { type Member, mayServe, type Need, needInWords, whyNeeded } from '@windlass/facts/quorum'
+import { type Group, type Member, mayServe, type Need, needInWords, whyNeeded } from '@windlass/facts/quorum'
 import type { Observation, ObservedReplica } from '@windlass/target/observation'
 import { askMembers } from '../gates/ask-members.ts'
 import type { AnyOperation, AnyOperationOf, RunnablePlan } from '../plan/action-operation.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
 import type { CheckedPlan } from '../plan/clearance.ts'
-import { membersOf, quorumOf, takesTurns } from '../plan/members.ts'
-import { stopsOf } from '../plan/stops.ts'
+import { isSingleNode, membersOf, quorumOf, takesTurns } from '../plan/members.ts'
+import { needsQuorum, stopsOf } from '../plan/stops.ts'
 import type { TargetContext } from '../store/target-context.ts'
 import { untilReplicaHalts } from './halted-replica.ts'
 
@@ -53,6 +53,8 @@ export async function* replacementDecisions(
 
 /** A donor that has just been copied needs some time until it serves again. */
 const returnMs = 120_000
+/** A Clique signer of another stack may just have stopped, so a stop waits up to this long to see it sign again. */
+const proofMs = 90_000
 
 /**
  * Waits until the replicas that an operation stops can be spared, because hours may have passed since the plan was checked.
@@ -64,10 +66,14 @@ export async function awaitQuorum(
   report: (reason: string) => void,
 ): Promise<void> {
   const { target, clock, signal, plan } = context
-  if (!plan.rendered.workloads.some(takesTurns) || plan.clearance?.mayLoseQuorum) return
-  const untilMs = clock.nowMs() + returnMs
+  const hasQuorum = plan.rendered.workloads.some((workload) => isSingleNode(workload) || takesTurns(workload))
+  if (!hasQuorum || plan.clearance?.mayLoseQuorum) return
+  const startedAtMs = clock.nowMs()
+  const untilMs = startedAtMs + returnMs
   for (; ; await clock.sleep({ ms: askAgainMs, signal })) {
-    const need = await quorumRecheck.needOf(operation, context, await target.observe({ isQuick: true, signal }))
+    const signedAfterMs = clock.nowMs() - startedAtMs < proofMs ? startedAtMs : undefined
+    const observation = await target.observe({ isQuick: true, signal })
+    const need = await quorumRecheck.needOf(operation, { ...context, signedAfterMs }, observation)
     if (need === undefined) return
     if (!need.mayPass || clock.nowMs() >= untilMs)
       throw new CodedError('ROLLOUT_QUORUM', `${operation.component} would lose its quorum now: ${need.reason}.`, {
@@ -87,26 +93,30 @@ async function presentState({ target, signal }: TargetContext): Promise<Observat
 /** The nodes are asked too, because a target notices a lost machine only some time after the loss. */
 async function needNow(
   operation: AnyOperation,
-  context: WaitContext,
+  context: WaitContext & Pick<Group, 'signedAfterMs'>,
   observation: Observation,
 ): Promise<Need | undefined> {
-  const { plan } = context
+  const { plan, signedAfterMs } = context
   const isUpdate = operation.kind === 'replace-replica'
   // An update still waits for as many others as its plan names, even with the consent.
   if (plan.clearance?.mayLoseQuorum && !isUpdate) return undefined
   const stop = stopsOf(operation, plan.rendered, observation).find(({ keepsQuorum }) => keepsQuorum)
   const workload = plan.rendered.workloads.find(({ resource }) => resource === stop?.resource)
-  if (stop === undefined || !takesTurns(workload)) return undefined
+  if (stop === undefined || workload === undefined || !needsQuorum(stop, workload)) return undefined
   const observed = membersOf(
     workload,
     observation.resources.find(({ id }) => id === stop.resource),
   )
   const leaving = observed.filter(({ ordinal }) => stop.ordinals.includes(ordinal))
   const spec = chainGateOf(workload)
-  if (!(spec && countsPower(spec)) && (observed.length === 1 || !leaving.some(mayServe))) return undefined
+  const isAlone = observed.length === 1 && !isSingleNode(workload)
+  if (!(spec && countsPower(spec)) && (isAlone || !leaving.some(mayServe))) return undefined
   const members = isUpdate ? markUnreliable(observed, operation, { plan, observation }) : observed
   const chain = await askMembers(context, workload, members)
-  const need = whyNeeded({ members, chain, quorum: isUpdate ? operation.quorum : quorumOf(workload) }, stop)
+  const need = whyNeeded(
+    { members, chain, signedAfterMs, quorum: isUpdate ? operation.quorum : quorumOf(workload) },
+    stop,
+  )
   return need && { ...need, reason: needInWords(need, leaving.map(({ name }) => name).join(', ')) }
 }
 

@@ -12,6 +12,7 @@ import type { AnyOperation, AnyOperationOf, RunnablePlan, VolumeOperation } from
 import { chainGateOf } from '../plan/chain-gate.ts'
 import { membersOf } from '../plan/members.ts'
 import type { OperationOf } from '../plan/plan.ts'
+import { restoredOrdinals } from '../plan/stops.ts'
 import { holdClient, releaseClient } from '../store/held-clients.ts'
 import { type ReleaseNumbers, runAnyGate } from '../traffic/canary-gates.ts'
 import { backUpNodes } from './back-up-nodes.ts'
@@ -342,7 +343,8 @@ async function passGate(
   const gate = { target, clock, signal, numbers, earlier, disputed, keySharers, rendered: plan.rendered, operation }
   const wait = migrationWaitOf(context)
   const hasOwnTime = context.deadlines?.gateMs !== undefined || wait?.migrations.isExpected(operation)
-  const judged = runAnyGate({ ...gate, failsEarly: !hasOwnTime && mayFailEarly(plan, operation.resource) })
+  const restored = restoredOrdinals(plan, operation.resource)
+  const judged = runAnyGate({ ...gate, restored, failsEarly: !hasOwnTime && mayFailEarly(plan, operation.resource) })
   const reports = wait?.migrations.concerns(operation) ? awaitingMigrations(judged, { ...wait, operation }) : judged
   for await (const report of reports) {
     if (report.state === 'pass') {

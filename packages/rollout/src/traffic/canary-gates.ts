@@ -35,7 +35,10 @@ const longestUseMs = 40_000
  */
 export function runAnyGate(
   context: Context &
-    Pick<GateContext, 'failsEarly'> & { readonly operation: AnyGate; readonly numbers?: ReleaseNumbers | undefined },
+    Pick<GateContext, 'failsEarly' | 'restored'> & {
+      readonly operation: AnyGate
+      readonly numbers?: ReleaseNumbers | undefined
+    },
 ): AsyncIterable<GateReport> | readonly never[] {
   const { operation, numbers } = context
   const { gate } = operation

@@ -80,6 +80,7 @@ async function fullStatus(options: RunningFlags, context: CommandContext) {
     health: report.health,
     rows: report.replicas.map((row) => ({ ...row, readiness: withoutCondition(row.readiness) })),
     workloads: report.workloads,
+    networks: report.networks,
     monitors: report.monitors,
     alarms: report.alarms,
     topics: report.topics,

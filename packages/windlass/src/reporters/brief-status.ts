@@ -1,4 +1,4 @@
-import { adviceOn, type CommandWords, nextSteps } from '@windlass/rollout/advice'
+import { adviceOn, type CommandWords, isUncheckedRollback, nextSteps } from '@windlass/rollout/advice'
 import type { Overview } from '@windlass/rollout/overview'
 import { partsOfFinding } from '@windlass/rollout/paragraph'
 import { checksBesideProblems } from '@windlass/rollout/shown-checks'
@@ -12,6 +12,7 @@ import { buildLines } from './build-lines.ts'
 import { roughDurationText } from './duration-text.ts'
 import { keyLines } from './key-lines.ts'
 import { monitorLines } from './monitor-lines.ts'
+import { networkLines } from './network-lines.ts'
 import { alarmLines, healthLines } from './status-lines.ts'
 import { tableLines } from './text-layout.ts'
 
@@ -39,6 +40,7 @@ export function briefStatusLines(overview: Overview, words: CommandWords): reado
     ...overview.halts.map(haltLine),
     ...(rows.length > 0 ? tableLines([header, ...rows]) : []),
     ...versionLines(health.versions),
+    ...networkLines(overview),
     ...keyLines(health.keys),
     ...monitorLines(monitors),
     ...(overview.topics ?? []),
@@ -134,7 +136,7 @@ function problemLines(problem: Overview['problems'][number], words: CommandWords
   const { what } = partsOfFinding({ finding: problem.facts })
   const { component } = problem
   // Only `diagnose` finds out whether a rollback is possible.
-  const helpful = nextSteps(problem).filter(({ command }) => command?.name !== 'rollback' && command?.name !== 'status')
+  const helpful = nextSteps(problem).filter((one) => !isUncheckedRollback(one) && one.command?.name !== 'status')
   const [step] = adviceOn(problem, words, helpful).steps
   const next = step?.command ? `${step.what.replace(/\.$/, '')}: ${step.command}` : step?.what
   return [

@@ -5,6 +5,7 @@ import { type ReportedReadiness, stoppedReason } from '@windlass/target/observat
 import { durationText } from './duration-text.ts'
 import { keyLines } from './key-lines.ts'
 import { monitorLines } from './monitor-lines.ts'
+import { networkLines } from './network-lines.ts'
 import { tableLines } from './text-layout.ts'
 
 const bytesPerMiB = 2 ** 20
@@ -28,6 +29,7 @@ export function statusLines(report: ReleaseStatusReport): readonly string[] {
     ...alarmLines(report),
     ...tables.flatMap((rows) => (rows.length > 1 ? ['', ...tableLines(rows)] : [])),
     ...(health.versions ? ['', ...versionLines(health.versions)] : []),
+    ...(report.networks ? ['', ...networkLines(report)] : []),
     ...keyLines(health.keys),
     ...(monitors.length > 0 ? ['', ...monitorLines(monitors)] : []),
     ...(report.topics ? ['', ...report.topics] : []),

@@ -4,6 +4,7 @@ import { type ConsensusDifference, consensusDifference } from '@windlass/stack/c
 import { parseStack, type Stack } from '@windlass/stack/stack'
 import type { StackRule } from './release-facts.ts'
 import { retroactiveChange } from './rule-changes.ts'
+import { slowChainHint } from './upgrade-guard.ts'
 
 /**
  * Refuses a release that would judge existing blocks of a chain by other rules: rolled out node by node, it would split
@@ -16,13 +17,18 @@ export const consensusRule: StackRule = {
       consensusDifference(parseStack(description), facts.stack),
     )
     if (found === undefined) return undefined
-    return found.head === undefined
-      ? headUnknown(found.change, facts.stack)
-      : consensusChange(found.change, found.head, facts.stack)
+    const { change, head } = found
+    if (head === undefined) return headUnknown(change, facts.stack)
+    const chain = (await facts.chains()).find(({ component }) => component === change.component)
+    return consensusChange(change, { head, wayOut: slowChainHint(chain?.facts) }, facts.stack)
   },
 }
 
-function consensusChange({ component, key, fromHeight }: ConsensusDifference, head: number, stack: Stack): CodedError {
+function consensusChange(
+  { component, key, fromHeight }: ConsensusDifference,
+  { head, wayOut }: { readonly head: number; readonly wayOut: string },
+  stack: Stack,
+): CodedError {
   const upgradeKey = upgradeKeyFor(key)
   return new CodedError(
     'WINDLASS_CONSENSUS_CHANGE',
@@ -31,7 +37,7 @@ function consensusChange({ component, key, fromHeight }: ConsensusDifference, he
       hint:
         upgradeKey === undefined
           ? newChainHint(key, stack)
-          : `Schedule it: add {height: …, ${upgradeKey}: …} with a height above ${head} to ${component}.consensus.upgrades.`,
+          : `${wayOut}Schedule it: add {height: …, ${upgradeKey}: …} with a height above ${head} to ${component}.consensus.upgrades.`,
       details: { component, key, fromHeight, head },
     },
   )

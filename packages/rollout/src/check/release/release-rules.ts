@@ -8,6 +8,7 @@ import { buildsExist } from './build-rule.ts'
 import { cacheModeRule, cachePasswordRule } from './cache-rules.ts'
 import { entryClassRule, gatewayRule, kindRule, permissionRule } from './cluster-rules.ts'
 import { consensusRule } from './consensus-rule.ts'
+import { difficultyForecast, difficultyRule } from './difficulty-rules.ts'
 import { networkRule, passwordRule, recipientRule } from './ethereum-rules.ts'
 import { gatesCanLogIn, referencesAgree } from './gate-rules.ts'
 import { genesisRule } from './genesis-rule.ts'
@@ -20,6 +21,7 @@ import {
 } from './halt-rules.ts'
 import { imagesExist } from './image-rule.ts'
 import { renameRule, sameStackRule } from './name-rules.ts'
+import { overwrittenVariables, signerVotesNeeded } from './own-node-rules.ts'
 import { programsExist } from './program-rule.ts'
 import type { Occasion, ReleaseFacts, ReleaseRule, StackRule } from './release-facts.ts'
 import { dataFitsPrograms, restoresAreFinished } from './restore-rules.ts'
@@ -36,6 +38,10 @@ const stackRules: readonly StackRule[] = [
   networkRule,
   consensusRule,
   genesisRule,
+  difficultyRule,
+  difficultyForecast,
+  signerVotesNeeded,
+  overwrittenVariables,
   upgradedProgramRule,
   newProgramRule,
   addressRule,

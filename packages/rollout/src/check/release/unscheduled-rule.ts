@@ -1,7 +1,11 @@
+import { heightAfter, secondsUntil } from '@windlass/facts/block-pace'
+import { newestDetails, newestStatus } from '@windlass/facts/chain-facts'
+import { spanText } from '@windlass/facts/node-phase'
 import { type StackChange, unscheduledRule, upgradeKeyFor } from '@windlass/stack/change'
 import type { Stack } from '@windlass/stack/stack'
 import { statusOf } from '../../findings/status.ts'
 import type { TargetContext } from '../../store/target-context.ts'
+import { rolloutBlocks, slowChainHint } from './upgrade-guard.ts'
 
 /** Every node must have the new rule before the chain reaches its height. */
 const leadMinutes = 30
@@ -23,13 +27,19 @@ export async function refuseUnscheduledRule(
   const rule = upgradeKeyFor(key)
   if (rule === undefined) return
 
-  const { replicas } = await statusOf({ target, clock, signal })
-  const heads = replicas.filter((row) => row.component === component).flatMap(({ height }) => height ?? [])
-  const { blockTimeSeconds, upgrades } = chain.consensus
-  const fastestSeconds = Math.min(blockTimeSeconds, ...upgrades.flatMap((one) => one.blockTimeSeconds ?? []))
-  const height =
-    Math.max(...heads, ...upgrades.map((one) => one.height)) + Math.ceil((leadMinutes * 60) / fastestSeconds)
-  const upgrade = `{height: ${heads.length > 0 ? height : 'FUTURE_HEIGHT'}, ${rule}: ${JSON.stringify(value)}}`
+  const { health } = await statusOf({ target, clock, signal })
+  const { facts, spec } = health.chains.find((one) => one.component === component) ?? {}
+  const head = facts && newestStatus(facts)?.height
+  const schedule = { head: head ?? 0, rules: chain.consensus, pace: facts && newestDetails(facts)?.pace }
+  const height = Math.max(
+    heightAfter(schedule, leadMinutes * 60),
+    // The rollout must fit even if the command is run some blocks later.
+    schedule.head + (spec ? 2 * rolloutBlocks(chain, spec) : 0),
+    ...chain.consensus.upgrades.map((one) => one.height + 1),
+  )
+  const upgrade = `{height: ${head === undefined ? 'FUTURE_HEIGHT' : height}, ${rule}: ${JSON.stringify(value)}}`
   const command = setCommand(component, `consensus.upgrades=${upgrade}`)
-  throw unscheduledRule(change, `Schedule it at least ${leadMinutes} minutes ahead: ${command}`)
+  const lead =
+    head === undefined ? `at least ${leadMinutes} minutes` : `about ${spanText(1_000 * secondsUntil(schedule, height))}`
+  throw unscheduledRule(change, `${slowChainHint(facts)}Schedule it ${lead} ahead: ${command}`)
 }

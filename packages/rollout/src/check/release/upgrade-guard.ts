@@ -1,5 +1,6 @@
 import { CodedError } from '@windlass/errors/coded-error'
-import { answeringNodes } from '@windlass/facts/chain-facts'
+import { whyTooDifficult } from '@windlass/facts/block-pace'
+import { answeringNodes, type ChainFacts } from '@windlass/facts/chain-facts'
 import type { ChainGateSpec } from '@windlass/interfaces/gate-spec'
 import type { Rendered, Workload } from '@windlass/target/resource'
 import { chainGateOf } from '../../plan/chain-gate.ts'
@@ -30,12 +31,19 @@ export const upgradeGuard: ReleaseRule = {
       const { component } = workload
       const message = `The rules of ${component} would change at height ${tooSoon.join(', ')}, but the chain is already at ${height}: a node that gets the change too late forks.`
       return new CodedError('ROLLOUT_UPGRADE_TOO_SOON', message, {
-        hint: `Schedule the change at height ${earliest} or later, so that the rollout reaches every node in time.`,
+        hint: `${slowChainHint(chain?.facts)}Schedule the change at height ${earliest} or later, so that the rollout reaches every node in time.`,
         details: { component, height, earliest, heights: tooSoon },
       })
     }
     return undefined
   },
+}
+
+/** Returns the start of a hint for a chain that is too slow to reach a later height in useful time; otherwise an empty text. */
+export function slowChainHint(facts: ChainFacts | undefined): string {
+  const why = facts && whyTooDifficult(facts)
+  if (why === undefined) return ''
+  return `At present, ${why}. To withdraw that rule now and discard the blocks mined under it, deploy without it, with --accept-stalled-network --accept-consensus-risk. Otherwise: `
 }
 
 /** Upgrade heights that only one of the two releases has. */
@@ -52,7 +60,7 @@ const marginBlocks = 5
 const replaceSeconds = 15
 
 /** Number of blocks that the chain produces while a rollout reaches all nodes. */
-export function rolloutBlocks(workload: Workload, spec: ChainGateSpec): number {
+export function rolloutBlocks(workload: Pick<Workload, 'replicas'>, spec: ChainGateSpec): number {
   const secondsPerReplica = replaceSeconds + 2 * spec.observeBlocks * spec.blockTimeSeconds
   return Math.ceil((workload.replicas * secondsPerReplica) / spec.blockTimeSeconds) + marginBlocks
 }

@@ -50,10 +50,22 @@ export function planResource(options: ResourceStep): ResourcePlan {
   if (workload?.rolling.kind !== 'one-at-a-time') return planTogether(known)
   // A rollback may return to a release with an upgrade, whose height the chain has long passed.
   const isUpgrade = context.runsOneTimeSteps && haltUpgradeOf(workload, context.previous) !== undefined
-  if (observed && isUpgrade) return planHaltUpgrade({ ...known, workload })
+  if (observed && (isUpgrade || changesRulesOfStalledChain(options))) return planHaltUpgrade({ ...known, workload })
   const chain = chainGateOf(workload)
   const ignoresPower = chain !== undefined && countsPower(chain) && context.consents.has('quorum-loss')
   return planRolling({ ...known, workload, quorum: ignoresPower ? 0 : workload.rolling.quorum })
+}
+
+/**
+ * Whether the user forces other rules on a chain that may be stalled, which every rollback accepts. A node that got them alone
+ * would mine blocks that the others refuse.
+ */
+function changesRulesOfStalledChain({ context, resource, workload }: ResourceStep): boolean {
+  if (!context.consents.has('stalled-network') || !context.consents.has('consensus-risk')) return false
+  const before = context.previous?.workloads.find((one) => one.resource === resource.id)
+  if (before === undefined) return false
+  if (chainGateOf(before)?.upgradeHeights.join() !== chainGateOf(workload)?.upgradeHeights.join()) return true
+  return changesSinceApplied(context, resource).some(({ path }) => path.includes('consensus.upgrades'))
 }
 
 /** Whether an update in place is not enough for a workload. */

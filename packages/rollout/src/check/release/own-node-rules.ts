@@ -1,0 +1,71 @@
+import type { ObservedChain } from '@windlass/facts/ask-chains'
+import { majorityOf, signerName, signersOf } from '@windlass/facts/clique-signers'
+import { configFileVariable, variableOfKey } from '@windlass/interfaces/process-environment'
+import type { ComponentOf } from '@windlass/stack/component'
+import { valueAt } from '@windlass/stack/path'
+import { peersOfVariable, peersVariable } from '@windlass/stack/peers'
+import type { Stack } from '@windlass/stack/stack'
+import type { StackRule } from './release-facts.ts'
+
+/** Lists the chains of a stack that run Windlass's own node. */
+export function ownChainsOf({ components }: Stack): readonly (readonly [string, ComponentOf<'chain'>])[] {
+  return Object.entries(components).flatMap(([name, component]) =>
+    component.kind === 'chain' && component.client === 'windlass' ? [[name, component] as const] : [],
+  )
+}
+
+/** Warns of variables under the `env` of a chain that Windlass overwrites. In a cluster, those of the user take precedence. */
+export const overwrittenVariables: StackRule = {
+  exempts: ['rollback', 'halt'],
+  riskOf({ stack, rendered }) {
+    if (stack.target !== 'local') return undefined
+    const warnings = ownChainsOf(stack).flatMap(([name, chain]) => {
+      const body = rendered.resources.find(({ component }) => component === name)?.body
+      const isOverwritten = (variable: string) =>
+        [configFileVariable, variableOfKey('dataDir')].includes(variable) ||
+        valueAt(body, ['replicas', 0, 'environment', variable]) !== undefined
+      return Object.keys(chain.env)
+        .filter(isOverwritten)
+        .flatMap((variable) => {
+          const subject = `${name}.env.${variable} has no effect, because`
+          if (variable !== peersVariable) return `${subject} Windlass sets it for each node. Remove it.`
+          return peersOfVariable(chain) ? [] : `${subject} it is not a JSON list of multiaddresses. Use \`peers\`.`
+        })
+    })
+    return { unverified: [], warnings }
+  },
+}
+
+/** Says which votes a Clique chain needs when its number of nodes changes. */
+export const signerVotesNeeded: StackRule = {
+  async riskOf({ stack, current, chains }) {
+    const warnings: string[] = []
+    for (const [name, { replicas, signers }] of ownChainsOf(stack)) {
+      const before = current?.rendered.workloads.find(({ component }) => component === name)?.replicas ?? replicas
+      if (signers === undefined || before === replicas) continue
+      const chain = (await chains()).find(({ component }) => component === name)
+      if (chain) warnings.push(...voteWarnings(chain, before, replicas))
+    }
+    return { unverified: [], warnings }
+  },
+}
+
+function voteWarnings(chain: ObservedChain, before: number, after: number): readonly string[] {
+  const { component, facts } = chain
+  const signers = signersOf(chain)
+  if (signers === undefined) return []
+  const voters = `${majorityOf(signers)} of the ${signers.length} signers`
+  const vote = (address: string, isFor: boolean) =>
+    `\`windlass set config ${component} signerVotes.${address}=${isFor}\``
+  if (after > before)
+    return [
+      `A new key of ${component} signs nothing until ${voters} vote for it: ${vote('ADDRESS', true)}. \`windlass status\` shows its address.`,
+    ]
+  const removed = facts.nodes.filter(({ ordinal }) => ordinal >= after).map(({ name }) => name)
+  return signers
+    .filter(({ replicas }) => replicas.length > 0 && replicas.every((name) => removed.includes(name)))
+    .map(
+      (signer) =>
+        `${signerName(signer)} loses its node, and counts as an absent signer until ${voters} vote it out: ${vote(signer.address, false)}.`,
+    )
+}

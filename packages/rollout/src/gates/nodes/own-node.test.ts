@@ -1,0 +1,89 @@
+import { heightAfter, secondsUntil } from '@windlass/facts/block-pace'
+import { ownNodeFindings } from '@windlass/facts/own-node-findings'
+import { type Leaving, type Member, whyNeeded } from '@windlass/facts/quorum'
+import { consensusRulesSchema } from '@windlass/interfaces/consensus-rules'
+import type { NodeDetails } from '@windlass/interfaces/node-status'
+import { expect, test } from 'vitest'
+import { answering, hashOf, recorded } from '../../../testing/recorded-facts.ts'
+import { chainGate as spec } from '../../../testing/simulated-release.ts'
+
+/** `keys` has the key of each replica, or `-` for a stopped one. An absent signer is in upper case. */
+function clique(keys: string, signerKeys: string, atMs = 0) {
+  const signers = [...signerKeys].map((key) => ({
+    address: key.toLowerCase(),
+    lastHeight: 90,
+    lastTimestampSeconds: 1,
+    missedTurns: key === key.toLowerCase() ? 0 : 3,
+    maySignNext: true,
+  }))
+  const nodes = [...keys].flatMap((signer, ordinal) =>
+    signer === '-'
+      ? []
+      : answering(ordinal, { height: 100, status: { details: { signer, signers, otherChains: [] } } }),
+  )
+  const members = [...keys].map(
+    (key, ordinal): Member => ({ ordinal, name: `node-${ordinal}`, state: key === '-' ? 'stopped' : 'ready' }),
+  )
+  const chain = { component: 'node', resource: 'node', spec, facts: recorded(atMs, nodes) }
+  return { members, chain, quorum: keys.length === 1 ? 0 : Math.floor(keys.length / 2) + 1 }
+}
+
+const stop: Leaving = { ordinals: [0], outcome: 'stay-stopped' }
+
+test.each<[string, string, Leaving['outcome'], boolean]>([
+  ['abc', 'abc', 'stay-stopped', false],
+  ['abc', 'abcd', 'stay-stopped', false],
+  ['abc', 'abcD', 'stay-stopped', true],
+  ['abc', 'abcD', 'removed', true],
+  ['abc', 'abcD', 'restarted', false],
+  ['abc', 'abcD', 'updated', false],
+  ['ab-', 'abc', 'stay-stopped', true],
+  ['axy', 'a', 'stay-stopped', true],
+  ['xa', 'a', 'stay-stopped', false],
+  ['aa', 'a', 'stay-stopped', false],
+  ['a', 'a', 'stay-stopped', false],
+  ['a', 'abc', 'stay-stopped', false],
+  ['a', 'abC', 'stay-stopped', true],
+  ['a', 'Abc', 'stay-stopped', false],
+  ['a', 'ab', 'updated', false],
+])('with the keys %s and the signers %s, node-0 %s is refused: %s', (keys, signers, outcome, isRefused) => {
+  expect(whyNeeded(clique(keys, signers), { ...stop, outcome }) !== undefined).toBe(isRefused)
+})
+
+test('a stop waits for new blocks of outside signers, but not on a halted chain', () => {
+  expect(whyNeeded({ ...clique('a', 'abc'), signedAfterMs: 5_000 }, stop)).toMatchObject({ mayPass: true })
+  expect(whyNeeded(clique('a', 'abC', 600_000), stop)).toBeUndefined()
+})
+
+test('health reports only an absent signer', () => {
+  expect(ownNodeFindings(clique('abc', 'abcd').chain)).toEqual([])
+  expect(ownNodeFindings(clique('abc', 'abcD').chain)).toMatchObject([
+    { facts: 'the signer d is absent: 3 of 4 sign, and the chain needs 3' },
+  ])
+})
+
+const otherChains = [{ address: 'partner', genesisHash: hashOf(0, 'b'), chainId: 1337 }]
+
+test.each<[number, Partial<NodeDetails>, object[]]>([
+  [1, { omitted: { hash: '0x1', blocks: 10, ageMs: 30_000 } }, [{ cause: 'transaction-omitted' }]],
+  [1, { omitted: { hash: '0x1', blocks: 9, ageMs: 90_000 } }, []],
+  [1, { omitted: { hash: '0x1', blocks: 20, ageMs: 5_000 } }, []],
+  [0, {}, [{ cause: 'not-joined' }]],
+  [0, { otherChains }, [{ state: undefined, facts: expect.stringContaining('partner has another genesis') }]],
+  [1, { otherChains }, [{ state: 'healthy' }]],
+])('the findings of a node with %i outside peers and %j', (peers, details, findings) => {
+  const facts = recorded(0, [answering(0, { height: 9, peers, status: { details: { otherChains: [], ...details } } })])
+  const chain = { component: 'node', resource: 'node', spec: { ...spec, outsidePeers: ['partner'] }, facts }
+  expect(ownNodeFindings(chain)).toMatchObject(findings)
+})
+
+test('the time until a height follows recent blocks, and then the scheduled difficulty', () => {
+  const rules = consensusRulesSchema.parse({
+    blockTimeSeconds: 2,
+    upgrades: [{ height: 111, minimumDifficultyHexDigits: 5 }],
+  })
+  const schedule = { head: 100, rules, pace: { blockSeconds: 3, hashesPerSecond: 4_096 } }
+  expect([110, 112].map((height) => secondsUntil(schedule, height))).toEqual([30, 30 + 2 * 256])
+  expect([15, 300].map((seconds) => heightAfter(schedule, seconds))).toEqual([105, 112])
+  expect(secondsUntil({ ...schedule, head: 110 }, 111)).toBe(256)
+})

@@ -1,0 +1,164 @@
+import { join } from 'node:path'
+import { bytesToHex } from 'viem'
+import { expect, test, vi } from 'vitest'
+import { cliqueGenesis, cliqueSigners } from '../../packages/chain/testing/clique-chain.ts'
+import { outcomeOf } from '../support/chains/other-chains.ts'
+import { Place } from '../support/harness/place.ts'
+
+const patiently = { timeout: 240_000, interval: 5_000 }
+
+function writeChain(place: Place, settings: object): void {
+  const { p2p, rpc, metrics } = place.ports
+  const node = { kind: 'chain', observeBlocks: 1, ports: { p2p, rpc, ws: rpc + 1, metrics }, ...settings }
+  place.write('windlass.yaml', JSON.stringify({ name: 'stall', components: { node } }))
+}
+
+/** Waits until `diagnose` prints a text, and runs the first command after it. Returns the words of that command. */
+async function followDiagnosis(place: Place, text: string): Promise<readonly string[]> {
+  const advice = await vi.waitFor(async () => {
+    const { stdout } = await place.run(['diagnose'])
+    expect(stdout).toContain(text)
+    return stdout.slice(stdout.indexOf(text))
+  }, patiently)
+  const words = /^ +windlass (.*)/m.exec(advice)?.[1]?.split(' ') ?? []
+  await place.done(words)
+  return words
+}
+
+async function expectNewBlocks(place: Place): Promise<void> {
+  const height = await place.node(0).getBlockNumber()
+  await expect.poll(() => place.node(0).getBlockNumber(), patiently).toBeGreaterThan(height + 3n)
+}
+
+test('a needed signer stops only with consent, and the advice starts it', async () => {
+  await using place = await Place.make()
+  const signers = cliqueSigners(4)
+  for (const [ordinal, { privateKey }] of signers.entries())
+    place.write(`signers/node-${ordinal}`, bytesToHex(privateKey))
+  const genesis = cliqueGenesis({ signers, timestampSeconds: 0, config: { clique: { period: 1, epoch: 30_000 } } })
+  writeChain(place, { genesis, signers: { from: 'file', path: 'signers' } })
+  await place.done(['up', '--detach'])
+  await expect
+    .poll(() => outcomeOf(place, ['health']), patiently)
+    .toEqual([1, expect.stringContaining(`${signers[3]?.address} is absent`)])
+
+  const refusal = [1, expect.stringContaining('2 of 4 signers would remain')]
+  expect(await outcomeOf(place, ['stop', 'node-2', '--yes'])).toEqual(refusal)
+  expect(await outcomeOf(place, ['scale', 'node', '2'])).toEqual(refusal)
+  const scale = async (...words: string[]) => (await outcomeOf(place, ['scale', 'node', ...words, '--dry-run']))[1]
+  expect(await scale('2', '--accept-quorum-loss')).toContain(`signerVotes.${signers[2]?.address}=false`)
+  expect(await scale('4')).toContain('until 3 of the 4 signers vote for it')
+  expect(await scale('5')).toContain('signers/node-4')
+  await place.done(['restart', 'node-2', '--yes'])
+
+  await place.done(['stop', 'node-2', '--yes', '--accept-quorum-loss'])
+  expect(await followDiagnosis(place, 'the network is stalled')).toContain('start')
+  await expectNewBlocks(place)
+})
+
+test('too high a difficulty needs consent, and the advice withdraws it', async () => {
+  await using place = await Place.make()
+  const consensus = { blockTimeSeconds: 2, initialDifficultyHexDigits: 2.5 }
+  writeChain(place, { consensus, config: { mining: { maxHashesPerSecond: 170 } } })
+  await place.done(['up', '--detach'])
+  await expectNewBlocks(place)
+  const schedule = (height: bigint, digits: number) => [
+    'set',
+    'config',
+    'node',
+    `consensus.upgrades={height: ${height}, minimumDifficultyHexDigits: ${digits}}`,
+  ]
+  const forecast = expect.stringContaining('means a block every')
+  expect(await outcomeOf(place, [...schedule(900n, 2.6), '--dry-run'])).toEqual([0, forecast])
+  expect(await outcomeOf(place, schedule(900n, 6))).toEqual([1, forecast])
+
+  await place.done([...schedule((await place.node(0).getBlockNumber()) + 60n, 6), '--accept-consensus-risk'])
+  expect(await followDiagnosis(place, 'difficulty 6 means')).toContain('rollback')
+  await expectNewBlocks(place)
+  await place.untilHealthy()
+})
+
+test('a second stack joins through the address that status prints, and another genesis is named', async () => {
+  await using first = await Place.make()
+  await using second = await Place.make()
+  const consensus = { blockTimeSeconds: 1, initialDifficultyHexDigits: 2 }
+  const miner = { replicas: 1, consensus, config: { mining: { maxHashesPerSecond: 300 } } }
+  writeChain(first, miner)
+  await first.done(['up', '--detach'])
+  const peers = /peers: \[(.*)\]/.exec((await first.done(['status'])).stdout)?.slice(1)
+
+  writeChain(second, { ...miner, peers, consensus: { ...consensus, gasLimit: 9_000_000 } })
+  expect((await outcomeOf(second, ['up', '--detach']))[1]).toContain('has another genesis')
+  expect(await outcomeOf(second, ['health'])).toEqual([1, expect.stringContaining('has another genesis')])
+  await second.done(['down', '--volumes', '--yes'])
+
+  const env = { WINDLASS_BOOTSTRAP_PEERS: JSON.stringify(peers), WINDLASS_P2P_PORT: '1' }
+  writeChain(second, { ...miner, env, config: { mining: { enabled: false } } })
+  expect(await outcomeOf(second, ['plan'])).toEqual([0, expect.stringContaining('WINDLASS_P2P_PORT has no effect')])
+  await second.done(['up', '--detach'])
+  await expectNewBlocks(second)
+})
+
+/** A node that gets no blocks while the file CUT exists. A sentry deletes it at its start, as if it had dialed its peers again. */
+const sentriedNode = `const { CUT, POWER, WINDLASS_RPC_PORT } = process.env
+if (POWER === '0') fs.rmSync(CUT, { force: true })
+http.createServer(({ url }, reply) => {
+  const cutAtMs = fs.statSync(CUT, { throwIfNoEntry: false })?.mtimeMs
+  const height = Math.floor((cutAtMs ?? Date.now()) / 1000)
+  const peers = POWER === '0' && !cutAtMs ? 2 : 1
+  reply.end(JSON.stringify({ height, hash: url, network: 'main', peers, power: POWER, total: 100 }))
+}).listen(WINDLASS_RPC_PORT, '127.0.0.1')`
+
+test('the advice restarts a sentry whose only peer is its validator', async () => {
+  await using place = await Place.make()
+  const field = (value: string) => ({ get: '/', value })
+  const facts = {
+    head: { get: '/', height: 'height', time: 'height' },
+    hash: { get: '/{height}', value: 'hash' },
+    network: field('network'),
+    peers: field('peers'),
+    power: field('power'),
+    validators: field('total'),
+  }
+  const node = (rpc: number, power: number) => ({
+    kind: 'chain',
+    client: 'custom',
+    replicas: 1,
+    blockSeconds: 1,
+    facts,
+    run: [process.execPath, '-e', sentriedNode],
+    signs: power > 0,
+    ports: { rpc },
+    env: { CUT: join(place.home, 'cut'), POWER: String(power) },
+  })
+  const components = { sentry: node(place.ports.rpc, 0), validator: node(place.ports.metrics, 10) }
+  place.write('windlass.yaml', JSON.stringify({ name: 'sentried', components }))
+  await place.done(['up', '--detach'])
+  place.write('home/cut', '')
+  expect(await followDiagnosis(place, 'all peers of sentry-0 belong to this stack')).toContain('restart')
+  await place.untilHealthy()
+})
+
+/** A node that crashes on damaged data. With the variable DAMAGES, it damages its data first. */
+const fragileNode = `const file = process.env.WINDLASS_DATA_DIR + '/blocks'
+fs.appendFileSync(file, process.env.DAMAGES ?? 'block')
+if (fs.readFileSync(file, 'utf8').includes('half')) throw new Error('the integrity check has failed')
+http.createServer(({ url }, reply) => reply.end(JSON.stringify({ height: Math.floor(Date.now() / 1000), hash: url })))
+  .listen(process.env.WINDLASS_RPC_PORT, '127.0.0.1')`
+
+test('the advice rebuilds a node whose old version also crashes on its data', async () => {
+  await using place = await Place.make()
+  const facts = { head: { get: '/', height: 'height' }, hash: { get: '/{height}', value: 'hash' } }
+  const run = [process.execPath, '-e', fragileNode]
+  const node = { client: 'custom', facts, run, blockSeconds: 1, signs: false, ports: { rpc: place.ports.rpc } }
+  writeChain(place, node)
+  await place.done(['up', '--detach'])
+  writeChain(place, { ...node, env: { DAMAGES: 'half' } })
+  const { exitCode, stdout, stderr } = await place.run(['deploy'])
+  expect([exitCode, stdout + stderr]).toEqual([5, expect.stringContaining('also crashes on the old version')])
+  const words = /windlass (.*resync .*)/.exec(stdout + stderr)?.[1]?.split(' ') ?? []
+  await place.done([...words, '--yes'])
+  writeChain(place, node)
+  await place.done(['deploy'])
+  await place.untilHealthy()
+})
