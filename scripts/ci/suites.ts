@@ -143,6 +143,13 @@ export const suites: readonly Suite[] = [
     command: 'npm run --silent test:load --',
   },
   {
+    name: 'five-nodes',
+    minutes: 3,
+    sources: ['packages/chain/src/{network,pool}'],
+    project: 'exhaustive',
+    tests: ['packages/chain/src/five-nodes.simulation'],
+  },
+  {
     name: 'kills',
     minutes: 10,
     sources: ['packages/rollout/src/{change,records,run,store}', 'packages/local/src/{processes,state,supervisor}'],
@@ -231,6 +238,20 @@ export const suites: readonly Suite[] = [
     project: 'guides',
     tests: ['test/guides/cosmos'],
     needs: ['minid'],
+  },
+  {
+    name: 'clique-guide',
+    minutes: 12,
+    sources: ['docs/chains/clique.md', 'packages/chain/src/{consensus/clique,network}', 'packages/facts/src/judge'],
+    project: 'guides',
+    tests: ['test/guides/clique'],
+  },
+  {
+    name: 'stall-advice',
+    minutes: 12,
+    sources: ['packages/facts/src/{findings,judge}', 'packages/rollout/src/findings'],
+    project: 'chains',
+    tests: ['test/chains/stall-advice'],
   },
   {
     name: 'ethereum-validator',

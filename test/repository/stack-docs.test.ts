@@ -68,7 +68,8 @@ const stackFiles = globSync(['README.md', 'docs/**/*.md'], { cwd: root }).flatMa
 test.each(stackFiles)('the stack $name of $file is valid', async ({ text }) => {
   const { problems } = await checkStack({
     path: 'windlass.yaml',
-    readFile: async () => text.replace('YOUR_DISK', '/mnt/backups'),
+    readFile: async () =>
+      text.replace('YOUR_DISK', '/mnt/backups').replaceAll(/SIGNER_([A-D])/g, (_, letter) => letter.repeat(40)),
   })
   expect(problems.filter(({ severity }) => severity === 'error')).toEqual([])
 })

@@ -23,8 +23,11 @@ export class Reader {
   readonly #sandbox = realpathSync(mkdtempSync(join(tmpdir(), 'windlass-guide-')))
   readonly #terminals: Terminal[] = []
   readonly directory = join(this.#sandbox, 'project')
+  readonly #launcher: readonly string[]
 
-  constructor() {
+  /** `launcher` starts each shell, for example in another network namespace. */
+  constructor(launcher: readonly string[] = []) {
+    this.#launcher = launcher
     mkdirSync(this.directory)
     writeFileSync(join(this.#sandbox, 'exports'), '')
     onTestFinished(async () => {
@@ -67,7 +70,11 @@ export class Reader {
     const path = (process.env['PATH'] ?? '').split(delimiter).filter((part) => !part.includes('node_modules'))
     const inherited = Object.entries(process.env).filter(([name]) => !testVariables.test(name))
     const env = { ...Object.fromEntries(inherited), PATH: [inject('installedBin'), ...path].join(delimiter) }
-    const terminal = new Terminal(`. "${this.#sandbox}/exports"\n${script}`, { cwd: this.directory, env })
+    const terminal = new Terminal(`. "${this.#sandbox}/exports"\n${script}`, {
+      cwd: this.directory,
+      env,
+      launcher: this.#launcher,
+    })
     this.#terminals.push(terminal)
     return terminal
   }

@@ -2,6 +2,13 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { constants } from 'node:os'
 
+interface TerminalOptions {
+  readonly cwd?: string
+  readonly env?: NodeJS.ProcessEnv
+  /** The command that starts the shell, such as `nsenter`. */
+  readonly launcher?: readonly string[]
+}
+
 /** One command line in a shell, with the output that a terminal would show. */
 export class Terminal {
   output = ''
@@ -10,8 +17,9 @@ export class Terminal {
   readonly #shell: ChildProcess
   #hasEnded = false
 
-  constructor(script: string, options: { readonly cwd?: string; readonly env?: NodeJS.ProcessEnv } = {}) {
-    this.#shell = spawn('bash', ['-o', 'pipefail', '-c', `exec 2>&1\n${script}`], {
+  constructor(script: string, { launcher = [], ...options }: TerminalOptions = {}) {
+    const [program = 'bash', ...words] = [...launcher, 'bash', '-o', 'pipefail', '-c', `exec 2>&1\n${script}`]
+    this.#shell = spawn(program, words, {
       ...options,
       detached: true,
       stdio: ['ignore', 'pipe', 'ignore'],
