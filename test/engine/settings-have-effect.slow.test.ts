@@ -63,6 +63,7 @@ const actElsewhere: readonly (readonly [RegExp, string])[] = [
   [/^controller\.middlewares$/, 'an ingress with limits, origins or a password'],
   [/^(keys|signers)\.key$/, 'every other use of a Secret, which requires it'],
   [/^(signs|migrates)/, 'the safety rules of every plan'],
+  [/^isDeadlineSet$/, 'the Job of a migration, when it is created'],
   [/^replace$/, 'a service with several replicas'],
   [/ownFiles/, '`resync` and `restore`'],
   [/^loadTest/, '`load-test`'],

@@ -14,12 +14,14 @@ import { readLogs } from './access/logs/read-logs.ts'
 import { readOutputs } from './access/read-outputs.ts'
 import { askBackend, backendState } from './access/route-backends.ts'
 import { surveyNamespace } from './access/survey/survey-namespace.ts'
+import { shareReads } from './api/connection/share-reads.ts'
 import { listCollection } from './api/live/collection.ts'
 import { KindInventory } from './api/live/kind-inventory.ts'
 import { type Live, parseResourceId } from './api/live/live-object.ts'
 import { ServedKinds } from './api/live/served-kinds.ts'
 import { SharedInformers } from './api/live/shared-informers.ts'
 import { SilentKinds } from './api/live/silent-kinds.ts'
+import { WatchCache } from './api/live/watch-cache.ts'
 import type { NamespaceScope } from './api/ownership.ts'
 import { probationAnnotation } from './api/ownership.ts'
 import { clusterVolumes } from './backups/cluster-volumes.ts'
@@ -27,6 +29,7 @@ import { applyResource } from './change/apply/apply-resource.ts'
 import { expandClaims } from './change/apply/claim-sizes.ts'
 import { completeAdoption } from './change/apply/complete-adoption.ts'
 import { listSigners, runTask } from './change/ethereum-operations.ts'
+import { followMigration } from './change/migrations/follow-migration.ts'
 import { clusterProbation } from './change/probation.ts'
 import { removeResource } from './change/remove/remove-resource.ts'
 import { replacePod, restartPod, Turns } from './change/replace/replace-replica.ts'
@@ -53,7 +56,7 @@ import {
   leaveForeignBounds,
   type ReleaseInBounds,
 } from './rights/namespace-bounds.ts'
-import { missingPermissions } from './rights/rights.ts'
+import { mayWrite, missingPermissions } from './rights/rights.ts'
 import { KubernetesLock, permittedWrites } from './state/lock/lease-lock.ts'
 import { SecretRecords } from './state/records/secret-records.ts'
 import { SharedRecords } from './state/records/shared-records.ts'
@@ -112,8 +115,10 @@ export function createClusterTarget(options: ClusterTargetOptions): ClusterTarge
       },
     )
   const lock = lockOf(stack)
-  const scope: NamespaceScope = { connection: permittedWrites(connection, lock), namespace, stack, isWatcher }
   const informers = new SharedInformers(connection)
+  const cache = isWatcher ? undefined : new WatchCache(informers)
+  const fenced = permittedWrites(connection, lock)
+  const scope = { connection: cache?.trackWrites(fenced) ?? fenced, namespace, stack, isWatcher, cache }
   const caller = new PodCaller(scope, informers)
   const keeper = new SecretKeeper(scope)
   const storedValues = new StoredValues(scope)
@@ -134,6 +139,8 @@ export function createClusterTarget(options: ClusterTargetOptions): ClusterTarge
     now,
     limits,
   }
+  // Test requests run concurrently and read the same lists. So does the collection of evidence.
+  const sharing = { ...scope, caller, connection: shareReads(scope.connection) }
   const mirror = new Mirror(context)
   const records = new SecretRecords(scope, { randomId: randomUUID })
   const shared = { summary: new SharedRecords(scope, 'summary'), repairs: new SharedRecords(scope, 'repairs') }
@@ -180,16 +187,18 @@ export function createClusterTarget(options: ClusterTargetOptions): ClusterTarge
     watch: ({ signal }) => mirror.watch(signal),
     probeService: (name, signal) => probeService(scope, name, signal),
     serviceBackend: (name, port) => ({
-      askReplicas: (request, signal, onSent) => askBackend(scope, { backend: { name, port }, request, onSent }, signal),
+      askReplicas: (request, signal, onSent) =>
+        askBackend(sharing, { backend: { name, port }, request, onSent }, signal),
       backendState: (signal) => backendState(scope, { name, port }, signal),
     }),
-    entryRoutes: (observation, signal) => entryRoutes(scope, observation, signal),
+    entryRoutes: (observation, signal) => entryRoutes(sharing, observation, signal),
     lacksGateway: (gateway, signal) => lacksGateway(scope, gateway, signal),
     lacksClassOf: (object, signal) => lacksClassOf(scope, object, signal),
     probeReplica: (replica) => probePod(scope, caller, replica),
     drainingPods: (signal) => drainingPods(scope, signal),
     unseenVotes: unseenVotes(scope),
     watchKills: (signal) => killedPods(scope, informers, signal),
+    followMigration: (request) => followMigration(context, request),
     apply,
     volumes: clusterVolumes({
       scope,
@@ -220,12 +229,13 @@ export function createClusterTarget(options: ClusterTargetOptions): ClusterTarge
     probePods: async (request) => (await callPods(scope, request)).map(({ status }) => status),
     readOutputs: (request) => readOutputs(scope, request),
     logs: (request) => readLogs(scope, request),
-    evidence: (request) => evidenceOf(context, request),
+    evidence: (request) => evidenceOf({ ...context, scope: sharing }, request),
     forward: (request) => forwardPort(scope, request),
     leaveForeignBounds: (rendered, readRunning, signal) => leaveForeignBounds({ scope, signal }, rendered, readRunning),
     foreignBounds: (resources, signal) => foreignBounds({ scope, signal }, resources),
     prepare: (rendered, request) => keeper.prepare(rendered, request),
     missingPermissions: (changes, signal) => missingPermissions({ scope, kinds: context.kinds, changes, signal }),
+    mayWrite: (signal) => mayWrite(scope, signal),
     missingImageOf: (cronJob, signal) => missingImageOf(scope, cronJob, signal),
     missingKinds: (resources, signal) => missingKinds(resources, context.kinds, signal),
     async forget({ signal }) {

@@ -1,6 +1,7 @@
 import type { Rendered } from '@windlass/target/resource'
 import { type ChangedSecret, changedSecrets } from './access/changed-secrets.ts'
 import { type Capabilities, readCapabilities } from './api/capabilities.ts'
+import { rememberRefusals } from './api/connection/remember-refusals.ts'
 import { type ConnectionOptions, openConnection } from './api/connection.ts'
 import type { Architectures } from './architectures.ts'
 import type { CheckResult } from './checks/check-result.ts'
@@ -49,7 +50,7 @@ interface ClusterOptions extends ConnectionOptions {
  * `CLUSTER_CONTEXT_UNKNOWN` and the other errors of opening one.
  */
 export async function openCluster({ namespace, stack, limits, ...access }: ClusterOptions): Promise<OpenedCluster> {
-  const connection = await openConnection(access)
+  const connection = rememberRefusals(await openConnection(access))
   const scope = { connection, namespace, stack }
   const target = createClusterTarget({ ...scope, limits })
   return {

@@ -61,6 +61,7 @@ function programDigest(component: Component): string {
     replace: ________,
     checks: _checks,
     rerunOn: _rerunOn,
+    isDeadlineSet: _isDeadlineSet,
     ...program
   } = withoutDefaults(component, defaultsOf(component.kind))
   return digestOf(program).slice(0, 12)

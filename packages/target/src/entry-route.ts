@@ -112,3 +112,8 @@ export function withoutPrefix(prefix: string, path: string): string {
 
 /** Lists the paths of an Ingress whose prefix Traefik strips, separated by commas. */
 export const strippedPathsAnnotation = 'windlass.dev/stripped-paths'
+
+/** Whether an admission webhook, such as that of ingress-nginx, has refused an Ingress because another one has its path. */
+export function refusesDuplicateRoute(message: string): boolean {
+  return /denied.*(already (defined|exists|used|in use)|duplicate)/is.test(message)
+}

@@ -6,6 +6,8 @@ import type { Resource } from './resource.ts'
 export interface ReleaseQueries {
   /** The permissions that the user lacks for these changes, in words: `patch namespaces in the cluster`. */
   missingPermissions?(changes: readonly PlannedChange[], signal: AbortSignal): Promise<readonly string[]>
+  /** Whether the account is one that deploys, and not one that only reads. */
+  mayWrite?(signal: AbortSignal): Promise<boolean>
   /** The kinds of these resources that neither the cluster nor the resources themselves define. */
   missingKinds?(resources: readonly Resource[], signal: AbortSignal): Promise<readonly MissingKind[]>
   /** Whether the cluster lacks the class of an Ingress or a Gateway. */
@@ -100,6 +102,8 @@ export interface MissingKind {
   readonly component: string
   /** What defines the kind, if that is known. */
   readonly provider: string | undefined
+  /** Whether an operator that the release installs may define the kind once it runs. */
+  readonly mayArrive?: true | undefined
 }
 
 /** The commands of a node before and after its upgrade. */

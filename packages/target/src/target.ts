@@ -4,6 +4,7 @@ import type { Claim, DataState, RunningPod } from './claims/claim.ts'
 import type { FieldOwner } from './difference.ts'
 import type { ClientResponse, EntryRoute, RouteReply, RouteRequest } from './entry-route.ts'
 import type { NodeTask, SignerSearch } from './ethereum-operations.ts'
+import type { FollowedMigration, FollowMigrationOptions, MigrationJob } from './migration-job.ts'
 import type { Observation } from './observation.ts'
 import type { ReleaseQueries } from './release-queries.ts'
 import type { AppliedResource, PodChoice, Resource } from './resource.ts'
@@ -16,6 +17,8 @@ export interface ObserveOptions {
   readonly compare?: 'all' | 'present'
   /** Leaves out what can take seconds: memory usage, and reasons for which replicas have to be asked. */
   readonly isQuick?: boolean
+  /** Whether the caller asks repeatedly. The result may then lag by a moment, and lack memory usage. */
+  readonly isPolled?: boolean
   readonly signal: AbortSignal
 }
 
@@ -98,6 +101,7 @@ export interface Target extends Caller, ReleaseQueries {
     readonly takes?: readonly FieldOwner[]
     readonly adopts?: true | undefined
     readonly hasRun?: true | undefined
+    readonly migration?: MigrationJob | undefined
     /** Whether a job that was removed runs even if the target remembers that this revision has completed. */
     readonly runsAgain?: boolean | undefined
     /** Whether the last run of a job counts for this revision too, as long as the data that it has set up exists. */
@@ -151,6 +155,9 @@ export interface Target extends Caller, ReleaseQueries {
   /** Yields the names of replicas that are killed because they do not stop in time, if the target forgets that with them. */
   watchKills?(signal: AbortSignal): AsyncIterable<string>
 
+  /** Follows the attempts of a migration job. A cluster deletes an evicted one together with its log. */
+  followMigration?(options: FollowMigrationOptions): Promise<FollowedMigration>
+
   /** Says where replicas may see other files than their release has, each with the command that would verify it. */
   unverifiedFiles?(options: {
     /** If a rollback has just run, this is when its release began. */
@@ -178,6 +185,7 @@ export interface Target extends Caller, ReleaseQueries {
     readonly isHalted?: boolean | undefined
     /** Whether its controller decides when the successor starts, which may be after this has returned. */
     readonly keepsStrategy?: boolean | undefined
+    readonly migration?: MigrationJob | undefined
     readonly signal: AbortSignal
   }): Promise<void>
 
@@ -191,6 +199,7 @@ export interface Target extends Caller, ReleaseQueries {
     readonly name: string
     /** Whether all replicas restart, each after its successor is ready, if there is room for that. */
     readonly surges?: boolean | undefined
+    readonly migration?: MigrationJob | undefined
     readonly signal: AbortSignal
   }): Promise<void>
 

@@ -67,11 +67,9 @@ describe('a release that the cluster partly rejects', () => {
     expect((await place.commands.run('preflight')).stdout).toMatch(
       /fail .*: The cluster does not support nowhere\.example\.com\/v1 Widget\.\n.*→ Install the CustomResourceDefinitions of nowhere\.example\.com/,
     )
-    const report = await place.fails(change)
-    expect(report).toMatch(
-      /^The cluster does not know the kind of widgets: The cluster does not support nowhere\.example\.com\/v1\/Widget\. /m,
-    )
-    await place.comes({})
+    await place.commands.ends(1, 'plan')
+    expect((await place.commands.run('deploy')).stderr).toContain('Widget, needed by widgets')
+    place.commands.write()
   })
 
   test('changes nothing in a dry run', async () => {

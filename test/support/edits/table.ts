@@ -270,6 +270,7 @@ export const settingsWithoutRow: Readonly<Record<string, string>> = {
   follows: 'It needs a chain, and changes only what is verified.',
   healthCommand: 'It replaces replicas as the probes do.',
   host: otherClient,
+  isDeadlineSet: 'Windlass derives it from `deadlineSeconds`.',
   outputs: 'The dapp guide tests its edits from outside.',
   prepare: code,
   publish: 'It moves a port of this machine, as `ports` does for a program.',

@@ -12,7 +12,8 @@ import type { Observation } from '@windlass/target/observation'
 import type { IIngress } from 'kubernetes-models/networking.k8s.io/v1'
 import { listObjects, readIfAllowed } from '../api/live/collection.ts'
 import type { Live, LiveObject } from '../api/live/live-object.ts'
-import { type NamespaceScope, stackSelector } from '../api/ownership.ts'
+import type { CachedScope } from '../api/live/watch-cache.ts'
+import { stackSelector } from '../api/ownership.ts'
 import {
   type DeclaredRoute,
   type Gateway,
@@ -20,7 +21,7 @@ import {
   routesOfHttpRoute,
   routesOfIngress,
 } from './declared-routes.ts'
-import { askBackend, backendState } from './route-backends.ts'
+import { askBackend, backendState, type CallingScope } from './route-backends.ts'
 
 const ingressApi = 'networking.k8s.io/v1'
 const gatewayApi = 'gateway.networking.k8s.io/v1'
@@ -29,7 +30,7 @@ interface FoundRoute extends DeclaredRoute, Pick<EntryRoute, 'resource' | 'absen
 
 /** Lists the routes of the stack's Ingresses and HTTPRoutes. */
 export async function entryRoutes(
-  scope: NamespaceScope,
+  scope: CallingScope,
   { resources }: Observation,
   signal: AbortSignal,
 ): Promise<readonly EntryRoute[]> {
@@ -83,7 +84,7 @@ function withoutPlainTwins(routes: readonly FoundRoute[]): readonly FoundRoute[]
 
 /** Asks whether the cluster lacks the class of an Ingress or a Gateway. */
 export async function lacksClassOf(
-  scope: NamespaceScope,
+  scope: CachedScope,
   object: unknown,
   signal: AbortSignal,
 ): Promise<SafetyAnswer<{ readonly name: string }>> {
@@ -98,7 +99,7 @@ export async function lacksClassOf(
 }
 
 /** Returns the name of a class that is known to be missing, which explains why a route does not answer. */
-async function absentClassOf(scope: NamespaceScope, object: unknown, signal: AbortSignal): Promise<string | undefined> {
+async function absentClassOf(scope: CachedScope, object: unknown, signal: AbortSignal): Promise<string | undefined> {
   const answer = await lacksClassOf(scope, object, signal)
   return answer.state === 'yes' ? answer.name : undefined
 }
@@ -110,7 +111,7 @@ interface GatewayName {
 
 /** Asks whether the cluster lacks a Gateway. */
 export async function lacksGateway(
-  scope: NamespaceScope,
+  scope: CachedScope,
   gateway: GatewayName,
   signal: AbortSignal,
 ): Promise<SafetyAnswer> {
@@ -120,21 +121,23 @@ export async function lacksGateway(
   return { state: found === 'missing' ? 'yes' : 'no' }
 }
 
-function readGateway(scope: NamespaceScope, { name, namespace = scope.namespace }: GatewayName, signal: AbortSignal) {
+function readGateway(scope: CachedScope, { name, namespace = scope.namespace }: GatewayName, signal: AbortSignal) {
   const path = `/apis/${gatewayApi}/namespaces/${namespace}/gateways/${name}`
   return readIfAllowed<Gateway>({ connection: scope.connection, path, signal })
 }
 
-function listOfStack<Kind extends LiveObject>(
-  scope: NamespaceScope,
+async function listOfStack<Kind extends LiveObject>(
+  scope: CachedScope,
   [api, plural]: readonly [string, string],
   signal: AbortSignal,
 ) {
   const path = `/apis/${api}/namespaces/${scope.namespace}/${plural}`
-  return listObjects<Kind>({ connection: scope.connection, path, labelSelector: stackSelector(scope), signal })
+  const collection = { path, labelSelector: stackSelector(scope), detail: 'whole' } as const
+  const watched = scope.cache?.peek<Kind>({ ...collection, ifAllowed: true })
+  return watched ?? listObjects<Kind>({ ...collection, connection: scope.connection, signal })
 }
 
-async function ingressRoutes(scope: NamespaceScope, signal: AbortSignal): Promise<readonly FoundRoute[]> {
+async function ingressRoutes(scope: CachedScope, signal: AbortSignal): Promise<readonly FoundRoute[]> {
   const ingresses = await listOfStack<Live<IIngress>>(scope, [ingressApi, 'ingresses'], signal)
   const found = ingresses.map(async (ingress) => {
     const entry = {
@@ -147,7 +150,7 @@ async function ingressRoutes(scope: NamespaceScope, signal: AbortSignal): Promis
   return (await Promise.all(found)).flat()
 }
 
-async function gatewayRoutes(scope: NamespaceScope, signal: AbortSignal): Promise<readonly FoundRoute[]> {
+async function gatewayRoutes(scope: CachedScope, signal: AbortSignal): Promise<readonly FoundRoute[]> {
   const httpRoutes = await listOfStack<HttpRoute>(scope, [gatewayApi, 'httproutes'], signal)
   const found = httpRoutes.map(async (httpRoute) => {
     const [parent] = httpRoute.spec.parentRefs ?? []
@@ -189,7 +192,7 @@ interface Order extends LiveObject {
   }
 }
 
-async function issuerError(scope: NamespaceScope, host: string, signal: AbortSignal): Promise<IssuerError | undefined> {
+async function issuerError(scope: CachedScope, host: string, signal: AbortSignal): Promise<IssuerError | undefined> {
   const statusOf = async (api: string, plural: string) => {
     const path = `/apis/${api}/namespaces/${scope.namespace}/${plural}`
     const list = await readIfAllowed<LiveObject & { items: readonly Order[] }>({

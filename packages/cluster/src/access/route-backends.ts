@@ -7,7 +7,8 @@ import type { IService } from 'kubernetes-models/v1'
 import { selects } from '../api/label-selector.ts'
 import { listObjects, readObject } from '../api/live/collection.ts'
 import type { Live } from '../api/live/live-object.ts'
-import { type NamespaceScope, stackSelector } from '../api/ownership.ts'
+import type { CachedScope } from '../api/live/watch-cache.ts'
+import { stackSelector } from '../api/ownership.ts'
 import { PodCaller } from '../pods/call/pod-caller.ts'
 
 /** The Service that a route leads to. */
@@ -19,6 +20,11 @@ export interface Backend {
   readonly port?: number | string | undefined
 }
 
+/** A namespace, with the caller that keeps connections to its pods open. */
+export interface CallingScope extends CachedScope {
+  readonly caller?: PodCaller
+}
+
 interface BackendCall {
   readonly backend: Backend
   readonly request: CallRequest
@@ -27,7 +33,7 @@ interface BackendCall {
 
 /** Asks one ready pod behind a Service. Throws if that cannot be reached. */
 export async function askBackend(
-  stackScope: NamespaceScope,
+  stackScope: CallingScope,
   { backend, request, onSent }: BackendCall,
   signal: AbortSignal,
 ): Promise<readonly CallReply[]> {
@@ -39,7 +45,8 @@ export async function askBackend(
     const { targetRef: pod, addresses } = endpoints?.find(({ conditions }) => conditions?.ready !== false) ?? {}
     const port = ports?.find(({ name }) => (name ?? '') === (servicePort.name ?? ''))?.port
     if (!pod?.name || !pod.uid || !port) continue
-    using caller = new PodCaller(scope)
+    using own = new PodCaller(scope)
+    const caller = (scope.namespace === stackScope.namespace && stackScope.caller) || own
     return [await caller.callPod({ name: pod.name, uid: pod.uid, ip: addresses?.[0], port, request, onSent, signal })]
   }
   return []
@@ -47,7 +54,7 @@ export async function askBackend(
 
 /** Finds out whether the Service of a route exists, and whether it has ready pods or is meant to have none. */
 export async function backendState(
-  stackScope: NamespaceScope,
+  stackScope: CachedScope,
   backend: Backend,
   signal: AbortSignal,
 ): Promise<BackendState> {
@@ -83,16 +90,27 @@ export async function backendState(
 }
 
 /** An HTTPRoute may lead to a Service in another namespace. */
-function scopeOf(backend: Backend, stackScope: NamespaceScope): NamespaceScope {
+function scopeOf(backend: Backend, stackScope: CachedScope): CachedScope {
   return { ...stackScope, namespace: backend.namespace ?? stackScope.namespace }
 }
 
-function readService({ connection, namespace }: NamespaceScope, { name }: Backend, signal: AbortSignal) {
-  return readObject<Live<IService>>({ connection, path: `/api/v1/namespaces/${namespace}/services/${name}`, signal })
+async function readService(scope: CachedScope, { name }: Backend, signal: AbortSignal) {
+  const { connection, namespace, cache } = scope
+  const path = `/api/v1/namespaces/${namespace}/services`
+  const watched = cache?.peek<Live<IService>>({
+    path,
+    labelSelector: stackSelector(scope),
+    detail: 'whole',
+    ifAllowed: true,
+  })
+  const known = watched?.find(({ metadata }) => metadata.name === name)
+  return known ?? readObject<Live<IService>>({ connection, path: `${path}/${name}`, signal })
 }
 
-function listSlices({ connection, namespace }: NamespaceScope, { name }: Backend, signal: AbortSignal) {
+async function listSlices({ connection, namespace, cache }: CachedScope, { name }: Backend, signal: AbortSignal) {
   const path = `/apis/discovery.k8s.io/v1/namespaces/${namespace}/endpointslices`
+  const watched = cache?.peek<Live<IEndpointSlice>>({ path, detail: 'whole' })
+  if (watched) return watched.filter(({ metadata }) => metadata.labels?.['kubernetes.io/service-name'] === name)
   return listObjects<Live<IEndpointSlice>>({
     connection,
     path,

@@ -1,7 +1,7 @@
 import { addAbortListener } from 'node:events'
 import { type Observation, withCondition } from '@windlass/target/observation'
 import type { Informed } from '../api/live/informer.ts'
-import { inventoryName, kindsIn } from '../api/live/kind-inventory.ts'
+import { inventoryCollection, kindsIn } from '../api/live/kind-inventory.ts'
 import type { LiveObject } from '../api/live/live-object.ts'
 import type { SharedInformers } from '../api/live/shared-informers.ts'
 import { observationOf, seenThrough } from './observation.ts'
@@ -14,8 +14,8 @@ const gatherMs = 30
 const busyShare = 0.2
 /** Interval of reviews without changes: time alone can change the result, for example if a pod waits too long. */
 const reviewMs = 2_000
-/** Keep watching this long after the last subscriber leaves; the next one usually follows at once. */
-const lingerMs = 10_000
+/** Keep watching this long after the last subscriber leaves, because the checks after the last gate read from the watches. */
+const lingerMs = 180_000
 /** After this time without the API server, the state is reported as unknown. */
 const unknownAfterMs = 5_000
 
@@ -152,10 +152,7 @@ export class Mirror {
 
   async #followInventory(signal: AbortSignal): Promise<void> {
     const { informers, scope } = this.#context
-    const { namespace, stack } = scope
-    const path = `/api/v1/namespaces/${namespace}/configmaps`
-    const collection = { path, name: inventoryName(stack), detail: 'whole' } as const
-    for await (const { objects, awaySinceMs } of informers.watch(collection, signal)) {
+    for await (const { objects, awaySinceMs } of informers.watch(inventoryCollection(scope), signal)) {
       if (awaySinceMs !== undefined) continue
       const observed = await observedKinds(this.#context, [...objects.values()].flatMap(kindsIn), signal)
       this.#inventoryRead = true

@@ -13,7 +13,7 @@ const annotations = { 'windlass.dev/component': 'api', 'windlass.dev/digest': 'o
 function ofDeployment(rest: Partial<ObservedObjects>, metadata: Partial<LiveObject['metadata']> = {}): ObservedObjects {
   const kind = { apiVersion: 'apps/v1', kind: 'Deployment' }
   const object = { metadata: { ...base, name: 'api', uid: 'deployment', annotations, ...metadata } }
-  const revisions = [{ metadata: owned('api-1', 'deployment') }]
+  const revisions = [{ metadata: { ...owned('api-1', 'deployment'), annotations } }]
   return seenOnly({ applied: [{ kind, object }], revisions, ...rest })
 }
 

@@ -4,11 +4,13 @@ import type { AppliedResource } from '@windlass/target/resource'
 import type { ObserveOptions } from '@windlass/target/target'
 import { appliedFields } from '../api/live/applied-fields.ts'
 import { listCollection, listObjects } from '../api/live/collection.ts'
+import { podMakers } from '../api/live/essential-kinds.ts'
 import type { Kind, KindInventory } from '../api/live/kind-inventory.ts'
 import { isTerminating, resourceIdOf } from '../api/live/live-object.ts'
 import type { ServedKind, ServedKinds } from '../api/live/served-kinds.ts'
 import type { SilentKinds } from '../api/live/silent-kinds.ts'
-import { componentAnnotation, digestAnnotation, fieldManager, isIn, type NamespaceScope } from '../api/ownership.ts'
+import type { CachedScope } from '../api/live/watch-cache.ts'
+import { componentAnnotation, digestAnnotation, fieldManager, isIn } from '../api/ownership.ts'
 import type { Explainer } from '../readiness/explainer.ts'
 import type { ObservedKind, ObservedObjects, PodLimits } from '../readiness/object-index.ts'
 import { differencesOf } from './difference/differences-of.ts'
@@ -17,7 +19,7 @@ import { tightQuota } from './tight-quota.ts'
 import { watchedCollections } from './watched-collections.ts'
 
 export interface ObserveContext {
-  readonly scope: NamespaceScope
+  readonly scope: CachedScope
   readonly kinds: ServedKinds
   readonly silentKinds: SilentKinds
   readonly inventory: KindInventory
@@ -40,17 +42,20 @@ export async function observeNamespace(context: ObserveContext, options: Observe
 /** Reads all objects of a release once. */
 export async function readObjects(
   { scope, kinds, silentKinds, inventory, explainer, now, limits = {} }: ObserveContext,
-  { isQuick = false, signal }: Pick<ObserveOptions, 'isQuick' | 'signal'>,
+  { isQuick = false, isPolled = false, signal }: Pick<ObserveOptions, 'isQuick' | 'isPolled' | 'signal'>,
 ): Promise<ObservedObjects> {
   signal.throwIfAborted()
   const entered = await inventory.read(signal)
   const observed = await observedKinds({ kinds, silentKinds }, entered, signal)
-  const { connection } = scope
+  const { connection, cache } = scope
   const looked = watchedCollections(scope, observed).map(async (watched) => {
-    const { objects, isHidden } = await listCollection({ connection, collection: watched.collection, signal })
+    const request = { connection, collection: watched.collection, signal }
+    // Safety rules and verdicts must not judge replicas by a watch that has silently died.
+    const mayLag = isPolled || !podMakers.includes(watched.kind.kind)
+    const { objects, isHidden } = await (cache && mayLag ? cache.list(request) : listCollection(request))
     return { watched, objects, isHidden }
   })
-  const memory = isQuick ? new Map<string, number>() : memoryOf(scope, { kinds, signal })
+  const memory = isQuick || isPolled ? new Map<string, number>() : memoryOf(scope, { kinds, signal })
   const [sights, memoryBytes] = await Promise.all([Promise.all(looked), memory])
   const seen = seenThrough(sights, { explanations: explainer.explanations, memoryBytes, nowMs: now(), limits })
   if (!isQuick) await explainer.ask(seen)
@@ -87,7 +92,7 @@ const cannotMeasure = [500, 502, 503, 504]
 
 /** Memory usage in bytes by pod name; empty if the cluster does not measure it, or not in time. */
 export async function memoryOf(
-  { connection, namespace }: NamespaceScope,
+  { connection, namespace }: CachedScope,
   options: { readonly kinds: Pick<ServedKinds, 'find'>; readonly signal: AbortSignal; readonly withinMs?: number },
 ): Promise<ReadonlyMap<string, number>> {
   const { kinds, signal, withinMs = measuredWithinMs } = options

@@ -9,6 +9,7 @@ import { type Collection, listObjects } from '../api/live/collection.ts'
 import { informer } from '../api/live/informer.ts'
 import { hasEnded, isTerminating, type Live, type LiveObject } from '../api/live/live-object.ts'
 import type { SharedInformers } from '../api/live/shared-informers.ts'
+import type { CachedScope } from '../api/live/watch-cache.ts'
 import { componentAnnotation, type NamespaceScope, probeLabel, stackSelector } from '../api/ownership.ts'
 import { ordinalOf } from './stateful-set.ts'
 
@@ -200,6 +201,8 @@ interface ForeignWorkload {
   readonly hasPod: (labels: Readonly<Record<string, string>>) => boolean
 }
 
+type Owner = Live<IDeployment> | Live<ICronJob>
+
 const workloadPaths = [
   'apps/v1/deployments',
   'apps/v1/statefulsets',
@@ -210,22 +213,19 @@ const workloadPaths = [
 
 /** The CronJobs of a stack or of one of its components, and the workloads whose pods are not labelled as those of the component. */
 async function foreignWorkloads(
-  scope: NamespaceScope,
+  scope: CachedScope,
   wanted: string | undefined,
   signal: AbortSignal,
 ): Promise<readonly ForeignWorkload[]> {
-  const { connection, namespace, stack } = scope
+  const { connection, namespace, stack, cache } = scope
   const labelSelector = stackSelector(scope)
   const lists = await Promise.all(
     workloadPaths.map((kind) => {
       const path = `/apis/${kind.replace(/[^/]*$/, `namespaces/${namespace}/$&`)}`
-      return listObjects<Live<IDeployment> | Live<ICronJob>>({
-        connection,
-        path,
-        labelSelector,
-        ifAllowed: true,
-        signal,
-      })
+      const collection = { path, labelSelector, detail: 'whole' } as const
+      return (
+        cache?.peek<Owner>(collection) ?? listObjects<Owner>({ ...collection, connection, ifAllowed: true, signal })
+      )
     }),
   )
   return lists.flat().flatMap(({ metadata, spec }): readonly ForeignWorkload[] => {

@@ -32,3 +32,18 @@ export function whyRunIsStuck(
   const conditions = ageMs < schedulingMs ? [] : pods.flatMap(({ status }) => status?.conditions ?? [])
   return conditions.find(({ reason }) => reason === 'Unschedulable')?.message
 }
+
+/** Names the containers that do the work of a Job. All others in its pods are sidecars. */
+export function workContainers({ spec }: Live<IJob>): readonly string[] {
+  const main = spec?.template?.metadata?.annotations?.['kubectl.kubernetes.io/default-container']
+  return main ? [main] : (spec?.template?.spec?.containers ?? []).map(({ name }) => name)
+}
+
+/** Names the sidecars that keep a pod of a Job alive although its work has ended. */
+export function lingeringSidecars(job: Live<IJob>, { status }: Live<IPod>): readonly string[] {
+  const { work = [], sidecars = [] } = Object.groupBy(status?.containerStatuses ?? [], ({ name }) =>
+    workContainers(job).includes(name) ? 'work' : 'sidecars',
+  )
+  if (work.length === 0 || work.some(({ state }) => state?.terminated?.exitCode !== 0)) return []
+  return sidecars.filter(({ state }) => state?.running).map(({ name }) => name)
+}

@@ -18,6 +18,8 @@ export interface ContainerView {
   readonly lastLines?: string | undefined
   /** Why its image could not be pulled, by the last event about it. Since Kubernetes 1.32, the status has it too. */
   readonly pullError?: string | undefined
+  /** The failed probe for which the kubelet has stopped its last run. */
+  readonly fatalProbe?: string | undefined
   /** Its memory limit: `128Mi`. */
   readonly memoryLimit?: string | undefined
   readonly nowMs: number
@@ -138,14 +140,15 @@ function crashLoop(view: ContainerView): Readiness {
  * How the last run of a container ended: `exited with code 3:` and its last lines. The message in the status is not
  * used, since it comes from the program and may contain secrets.
  */
-export function endOf(view: Pick<ContainerView, 'status' | 'lastLines' | 'memoryLimit'>): string {
-  const { status, lastLines, memoryLimit } = view
+export function endOf(view: Pick<ContainerView, 'status' | 'lastLines' | 'memoryLimit' | 'fatalProbe'>): string {
+  const { status, lastLines, memoryLimit, fatalProbe } = view
   const end = status.state?.terminated ?? status.lastState?.terminated
   if (end === undefined) return 'was stopped'
   const { reason = 'Error' } = end
   const limit = reason === 'OOMKilled' && memoryLimit !== undefined ? `, at its memory limit of ${memoryLimit}` : ''
   const why = reason === 'Error' ? '' : ` (${reason}${limit})`
-  const ended = end.signal ? `was killed by signal ${end.signal}${why}` : `exited with code ${end.exitCode}${why}`
+  const exited = end.signal ? `was killed by signal ${end.signal}${why}` : `exited with code ${end.exitCode}${why}`
+  const ended = fatalProbe ? `was stopped because ${fatalProbe}` : exited
   const lines = lastLines?.trim().split('\n').map(logText).join('\n')
   return lines ? `${ended}:\n${lines}` : ended
 }

@@ -12,6 +12,7 @@ import {
   timeMs,
 } from '../api/live/live-object.ts'
 import { type ContainerView, endOf, judgeContainer, judgeSteadiness } from './container.ts'
+import { fatalProbeOf } from './fatal-probe.ts'
 import { failed, failsAfter, progressing, ready, worst } from './judge.ts'
 import { missingObjectIn } from './messages.ts'
 import type { PodExplanation, PodLimits } from './object-index.ts'
@@ -43,11 +44,14 @@ export function podReadiness(view: PodView): Readiness {
   const createdMs = timeMs(pod.metadata.creationTimestamp)
   const { phase, reason = '', message = '' } = pod.status ?? {}
   // The controller of an evicted pod deletes it, which takes long on a full disk: the eviction explains more.
-  if (isTerminating(pod) && (phase !== 'Failed' || view.lostNode !== undefined)) {
+  const isStopping =
+    isTerminating(pod) ||
+    (phase === 'Running' && conditionOf(pod, 'DisruptionTarget')?.status === 'True' && view.lostNode === undefined)
+  if (isStopping && (phase !== 'Failed' || reason === '' || view.lostNode !== undefined)) {
     // A pod on an unresponsive node stops only when the node is back or is known to be gone.
     const detail = view.lostNode === undefined ? 'is being stopped' : `cannot be stopped while ${view.lostNode}`
     const terminating = { kind: 'terminating', isMachineLost: view.lostNode !== undefined } as const
-    return progressing('Terminating', detail, timeMs(pod.metadata.deletionTimestamp), terminating)
+    return progressing('Terminating', detail, timeMs(pod.metadata.deletionTimestamp) || createdMs, terminating)
   }
   if (phase === 'Failed') return progressing(reason || 'Failed', message || endsOf(view) || reason, createdMs)
   const condition = conditionOf(pod, 'Ready')
@@ -124,7 +128,8 @@ function eachContainer(view: PodView, judge: typeof judgeUnready): readonly Read
 }
 
 /** Facts beyond its status that explain why a container ended or does not start. */
-function knownOf({ name, state }: IContainerStatus, { pod, events, explanation }: PodView) {
+function knownOf(status: IContainerStatus, { pod, events, explanation }: PodView) {
+  const { name, state } = status
   const { containers = [], initContainers = [] } = pod.spec ?? {}
   const container = [...containers, ...initContainers].find((candidate) => candidate.name === name)
   const memoryLimit = container?.resources?.limits?.['memory']
@@ -134,6 +139,7 @@ function knownOf({ name, state }: IContainerStatus, { pod, events, explanation }
     refusedMs: refusal && firstSeenMs(refusal),
     pullError: lastEvent(ofPull, ['Failed'])?.message,
     lastLines: explanation?.lastLines?.[name],
+    fatalProbe: fatalProbeOf(pod, status, events),
     memoryLimit: memoryLimit?.toString(),
     unprobedMs: !isService(pod) || isProbed(container) ? 0 : containers.some(isProbed) ? besideProbedMs : unprobedMs,
   }
@@ -225,13 +231,16 @@ function sourcesOf({ spec }: Live<IPod>, message = ''): string {
 export function lastEndOf(
   pod: Live<IPod>,
   explanation: PodExplanation | undefined,
+  events: readonly LiveEvent[] = [],
 ): Pick<ObservedReplica, 'lastEnd' | 'lastRunMs' | 'wasOutOfMemory'> {
   const [latest] = lastingStatuses(pod)
     .flatMap((status) => (status.lastState?.terminated ? [{ status, end: status.lastState.terminated }] : []))
     .toSorted((a, b) => timeMs(b.end.finishedAt) - timeMs(a.end.finishedAt))
   if (latest === undefined) return {}
   const { status, end } = latest
-  const detail = endOf({ status: { ...status, state: {} }, lastLines: explanation?.lastLines?.[status.name] })
+  const previous = { ...status, state: {} }
+  const fatalProbe = fatalProbeOf(pod, previous, events)
+  const detail = endOf({ status: previous, fatalProbe, lastLines: explanation?.lastLines?.[status.name] })
   const atMs = timeMs(end.finishedAt)
   const wasOutOfMemory = end.reason === 'OOMKilled' || undefined
   return { lastEnd: { atMs, detail }, lastRunMs: atMs - timeMs(end.startedAt), wasOutOfMemory }

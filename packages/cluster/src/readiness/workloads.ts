@@ -1,3 +1,4 @@
+import { isMadeByWindlass } from '@windlass/target/object-traits'
 import { type ObservedReplica, type Readiness, stoppedReadiness, withCondition } from '@windlass/target/observation'
 import type { IDaemonSet, IDeployment } from 'kubernetes-models/apps/v1'
 import type { IJob } from 'kubernetes-models/batch/v1'
@@ -15,7 +16,7 @@ import {
 } from '../api/live/live-object.ts'
 import { appliedAtMs, digestAnnotation, restartBudgetAnnotation } from '../api/ownership.ts'
 import { inOrder, presentPods } from '../pods/component-pods.ts'
-import { hasJobEnded } from '../pods/job-runs.ts'
+import { hasJobEnded, lingeringSidecars } from '../pods/job-runs.ts'
 import { type LiveStatefulSet, ordinalOf, revisionOf } from '../pods/stateful-set.ts'
 import {
   hasFoundDoppelganger,
@@ -37,8 +38,12 @@ export const judgeDeployment: WorkloadJudge<Live<IDeployment>> = (deployment, in
   const isHeld = deployment.spec?.paused === true && !deployment.status?.updatedReplicas
   const moves = isObserved(deployment) && !isHeld
   const sets = index.revisionsOf(deployment)
-  const wanted = deployment.metadata.annotations?.[revisionAnnotation]
-  const current = sets.find(({ metadata }) => metadata.annotations?.[revisionAnnotation] === wanted)
+  // If the number of replicas changes too, the controller reports a generation as observed before it has begun the new revision.
+  const current = sets.find(({ metadata }) =>
+    [revisionAnnotation, digestAnnotation].every(
+      (key) => metadata.annotations?.[key] === deployment.metadata.annotations?.[key],
+    ),
+  )
   const replicas = presentPods(index.podsOf(deployment)).map((pod, ordinal) => {
     const revision = sets.find(({ metadata }) => metadata.uid === ownerUid(pod))
     const isCurrent = moves && revision !== undefined && revision === current
@@ -144,10 +149,17 @@ export const judgeJob: WorkloadJudge<Live<IJob>> = (job, index) => {
   const attempts = Math.max(0, pods.length - (job.spec?.completions ?? job.spec?.parallelism ?? 1))
   const replicas = pods.slice(attempts).map((pod, ordinal): ObservedReplica => {
     const replica = observedReplica(job, index, { pod, ordinal })
-    return { ...replica, restarts: replica.restarts + attempts }
+    const readiness = heldBySidecars(job, pod, replica.readiness) ?? replica.readiness
+    return { ...replica, readiness, restarts: replica.restarts + attempts }
   })
   const readiness = jobReadiness(job, replicas)
   return { readiness, replicas: replicasOfJob(job, readiness, replicas) }
+}
+
+function heldBySidecars(job: Live<IJob>, pod: Live<IPod>, { sinceMs }: Readiness): Readiness | undefined {
+  const names = lingeringSidecars(job, pod).join(', ')
+  const detail = `its work is done, but the sidecar ${names} keeps the job alive; make that a native sidecar, or leave it out`
+  return names === '' ? undefined : progressing('SidecarRuns', detail, sinceMs)
 }
 
 /**
@@ -177,7 +189,10 @@ function jobReadiness(job: Live<IJob>, replicas: readonly ObservedReplica[]): Re
   const failure = when('Failed')
   if (failure) {
     const { reason = 'Failed', message = '', lastTransitionTime } = failure
-    return failed(reason, [message, bad?.detail ?? ''].filter(Boolean).join(': '), timeMs(lastTransitionTime))
+    const setting = isMadeByWindlass(job) ? 'deadlineSeconds' : 'activeDeadlineSeconds'
+    const deadline = `was stopped at its \`${setting}\` of ${job.spec?.activeDeadlineSeconds}`
+    const why = reason === 'DeadlineExceeded' ? deadline : message
+    return failed(reason, [why, bad?.detail ?? ''].filter(Boolean).join(': '), timeMs(lastTransitionTime))
   }
   const sinceMs = timeMs(job.status?.startTime ?? job.metadata.creationTimestamp)
   if (bad?.state === 'failed') return bad
@@ -281,7 +296,7 @@ export function observedReplica(workload: LiveObject, index: ObjectIndex, member
     readiness: updates ? progressing('Updating', 'still runs an older revision', found.sinceMs) : found,
     unreachableHosts: found.state === 'ready' ? undefined : unreachableHostsIn(found.detail),
     restarts: restartsOf(pod),
-    ...lastEndOf(pod, explanations.get(uid)),
+    ...lastEndOf(pod, explanations.get(uid), index.eventsOf(pod)),
     memoryBytes: memoryBytes.get(name),
     addresses: {},
   }

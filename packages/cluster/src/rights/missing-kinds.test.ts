@@ -24,3 +24,17 @@ test('kinds are missing that neither the cluster nor a definition in the release
     { apiVersion: 'traefik.io/v1alpha1', kind: 'Middleware', component: 'entry', provider: 'Traefik' },
   ])
 })
+
+test.each([
+  [{ serviceAccountName: 'operator' }, true],
+  [{}, undefined],
+])('beside pods with %j, an unknown kind may arrive: %s', async (spec, mayArrive) => {
+  const resources = [
+    { id: 'example.com/v1/Widget/one', component: 'web', body: {} },
+    { id: 'apps/v1/Deployment/one', component: 'web', body: { spec: { template: { spec } } } },
+  ]
+  const served = { apiVersion: 'apps/v1', kind: 'Deployment', plural: 'deployments', namespaced: true, hasStatus: true }
+  const find = async ({ kind }: { kind: string }) => (kind === served.kind ? served : undefined)
+  const missing = await missingKinds(resources, { find }, new AbortController().signal)
+  expect(missing.map((one) => one.mayArrive)).toEqual([mayArrive])
+})

@@ -2,8 +2,10 @@ import { providerOf } from '@windlass/target/kind-providers'
 import type { MissingKind } from '@windlass/target/release-queries'
 import type { Resource } from '@windlass/target/resource'
 import type { ICustomResourceDefinition } from 'kubernetes-models/apiextensions.k8s.io/v1'
+import { z } from 'zod'
 import { parseResourceId } from '../api/live/live-object.ts'
-import type { ServedKinds } from '../api/live/served-kinds.ts'
+import { groupOf, type ServedKinds } from '../api/live/served-kinds.ts'
+import { ownGroups } from '../api/live/silent-kinds.ts'
 
 /** The kinds of these resources that neither the cluster nor a CustomResourceDefinition among them defines. */
 export async function missingKinds(
@@ -20,7 +22,26 @@ export async function missingKinds(
     if ((await kinds.find({ apiVersion, kind, signal })) === undefined)
       missing.set(key, { apiVersion, kind, component, provider: providerOf(apiVersion) })
   }
-  return [...missing.values()]
+  const unserved = [...missing.keys(), ...defined]
+  const hasOperator = resources.some(
+    (one) => !unserved.some((key) => one.id.startsWith(`${key}/`)) && mayInstallOperator(one),
+  )
+  return [...missing.values()].map((one) => (hasOperator && !one.provider ? { ...one, mayArrive: true } : one))
+}
+
+const apiClientSchema = z.object({
+  spec: z.object({
+    template: z.object({
+      spec: z.object({ serviceAccountName: z.string(), automountServiceAccountToken: z.literal(true).optional() }),
+    }),
+  }),
+})
+
+/** Whether a resource runs pods with their own access to the API, grants such access, or may order an operator from another one. */
+function mayInstallOperator({ id, body }: Pick<Resource, 'id' | 'body'>): boolean {
+  const { apiVersion, kind } = parseResourceId(id)
+  const isCustom = !ownGroups.has(groupOf(apiVersion)) && providerOf(apiVersion) === undefined
+  return isCustom || kind === 'ClusterRoleBinding' || apiClientSchema.safeParse(body).success
 }
 
 function definedKinds(kind: string, body: unknown): readonly string[] {

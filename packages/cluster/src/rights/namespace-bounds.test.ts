@@ -50,7 +50,10 @@ test('with all permissions, everything is applied', async () => {
 test('without permission, the namespace, its quota and its limits are left unchanged', async () => {
   const release = await released('deployments')
   expect(release.rendered.resources).toEqual([{ ...page, needs: [] }])
-  expect(release.warnings).toEqual([expect.stringContaining('Namespace shops, ResourceQuota shop, LimitRange shop')])
+  expect(release.warnings).toEqual([])
+  expect(release.standingWarnings).toEqual([
+    expect.stringContaining('Namespace shops, ResourceQuota shop, LimitRange shop'),
+  ])
 })
 
 test('a priority class that the user may not create, and that is not there, is left out of the pods', async () => {
@@ -81,7 +84,7 @@ test('a priority class that the user may not create, and that is not there, is l
   }
   const missing = await releasedWith({ status: 403, message: 'no PriorityClass with name shops-critical was found' })
   expect(missing.rendered.resources).toMatchObject([{ id: page.id, body: pod({}), digest: digestOf(pod({})) }])
-  expect(missing.warnings).toContainEqual(expect.stringContaining('its pods have the default priority'))
+  expect(missing.standingWarnings).toContainEqual(expect.stringContaining('its pods have the default priority'))
   const present = await releasedWith({ status: 201, message: '' })
   expect(present.rendered.resources).toMatchObject([
     { id: page.id, body: pod({ priorityClassName: 'shops-critical' }) },

@@ -12,8 +12,10 @@ import { missingRights } from './rights.ts'
 /** A release in which objects of its namespace with another manager are described as they are in the cluster. */
 export interface ReleaseInBounds {
   readonly rendered: Rendered
-  /** Warnings for the plan that name these objects. */
+  /** Warnings about the objects of the release that should change, but stay as they are. */
   readonly warnings: readonly string[]
+  /** Warnings about the objects that are left out of every release of this user. */
+  readonly standingWarnings?: readonly string[]
 }
 
 export type BoundResource = Pick<Resource, 'id' | 'component'>
@@ -72,8 +74,9 @@ export async function leaveForeignBounds(
   const needsOf = ({ needs }: Resource) => needs.filter((id) => present.has(id) || !ids.has(id))
   return {
     rendered: { ...rendered, resources: resources.map((resource) => ({ ...resource, needs: needsOf(resource) })) },
-    warnings: [
-      ...keptWarnings(differing.filter((id) => !missing.includes(parseResourceId(id).name))),
+    warnings: keptWarnings(differing.filter((id) => present.has(id))),
+    standingWarnings: [
+      ...keptWarnings(differing.filter((id) => !present.has(id) && !missing.includes(parseResourceId(id).name))),
       ...missing.map(
         (name) => `There is no PriorityClass ${name}, and you may not create it: its pods have the default priority.`,
       ),

@@ -78,6 +78,9 @@ export async function neededRights(options: {
     add(isUnchanged ? rights.map((right) => ({ ...right, optional: true })) : rights)
   }
   add(ownRights)
+  // A disruption budget keeps evictions away from a migration.
+  if (rendered.resources.some(({ id }) => id.startsWith('batch/v1/Job/')))
+    add(rightsTo('policy', 'poddisruptionbudgets', ['create', 'delete'], { optional: true }))
   const readOnlyKinds = [...(options.readOnly ?? [])].map((id) => parseResourceId(id).kind)
   for (const kind of present.filter((one) => !readOnlyKinds.includes(one.kind))) {
     const served = await kinds.find({ ...kind, signal })
@@ -251,4 +254,10 @@ export async function missingPermissions(options: {
   }
   const missing = await missingRights({ scope, signal }, [...needed.values()])
   return rightsInWords(missing, scope.namespace).map(({ words }) => words)
+}
+
+/** Whether the user has any of the rights to write that every release needs. */
+export async function mayWrite(scope: NamespaceScope, signal: AbortSignal): Promise<boolean> {
+  const writes = recording.filter(({ verb }) => verb === 'create')
+  return (await missingRights({ scope, signal }, writes)).length < writes.length
 }

@@ -89,6 +89,7 @@ export const unverifiedKinds = [
   'follower',
   'frequent-errors',
   'held-pods',
+  'interrupted-migration',
   'jailed-key',
   'job-without-service',
   'kept-documents',

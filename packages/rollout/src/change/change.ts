@@ -155,7 +155,7 @@ async function conclude<Plan extends RunnablePlan, Result>(
   { plan, trace, ending }: { readonly plan: Plan; readonly trace: Trace; readonly ending: Ending<Result> },
 ): Promise<Verdict> {
   const { target, lost: signal } = changeContext
-  const after = await target.observe({ isQuick: true, signal }).catch(() => undefined)
+  const after = await target.observe({ isQuick: true, isPolled: true, signal }).catch(() => undefined)
   const judged = withStandingFailure(judge(trace, ending, after), ending.entry ?? {})
   const versions =
     after && trace.ran.state === 'completed'

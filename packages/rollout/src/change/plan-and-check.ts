@@ -24,9 +24,11 @@ export async function planAndCheck<Plan extends RunnablePlan, Result>(
   const plan = isPartial ? rest : checked
   if (!isPartial) refuseObstacles({ obstacles: plan.refusals })
   const rules = [...(draft.rules ?? []), ...withFacts(changeRules, { changeContext, situation: draft.situation })]
-  const { warnings, ...report } = await applyRules<Plan>(rules, plan, options)
+  const { warnings, wouldRefuse, ...report } = await applyRules<Plan>(rules, plan, options)
   if (!isPartial && !options.isDryRun) refuseObstacles(plan)
-  return { draft, report, plan: { ...plan, warnings: [...warnings, ...plan.warnings] } }
+  // An account that only reads plans for another one, which may not be refused.
+  const isRefused = wouldRefuse ? await changeContext.target.mayWrite?.(changeContext.signal) : undefined
+  return { draft, report, plan: { ...plan, isRefused, warnings: [...warnings, ...plan.warnings] } }
 }
 
 /** Throws unless the checker would pass the whole plan of an intent now. Changes nothing. */

@@ -49,7 +49,9 @@ export async function traceRun(changeContext: HeldChangeContext, run: TracedRun)
   const plan = { ...run.plan, operations: run.plan.operations.filter((one) => !postponed.includes(one)) }
   const seen = await runVerified({ ...timed, ...run, plan })
   lost.throwIfAborted()
-  const { ran: ended, unverified: unverifiedChecks } = confirms ? await confirm(timed, confirms, seen) : seen
+  const { ran: ended, unverified: unverifiedChecks } = confirms
+    ? await confirm({ ...timed, before: run.before }, confirms, seen)
+    : seen
   const sharesKey = ended.state === 'failed' && ended.failure.condition === sharedKeyCondition
   const ran = sharesKey ? { ...ended, failure: { ...ended.failure, hint: await run.onSharedKey(keySharers) } } : ended
   const unverified = withoutRepeats([...(run.unverified ?? []), ...unverifiedChecks])

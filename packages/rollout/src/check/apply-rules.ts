@@ -50,7 +50,8 @@ export async function applyRules<Subject>(
   rules: readonly Rule<Subject>[],
   subject: Subject,
   { consents, isDryRun }: { readonly consents: Consents; readonly isDryRun: boolean },
-): Promise<Required<RuleReport>> {
+): Promise<Required<RuleReport> & { readonly wouldRefuse: boolean }> {
+  let wouldRefuse = false
   const unverified: Unverified[] = []
   const warnings: string[] = []
   const checkedReplicas: string[] = []
@@ -65,6 +66,7 @@ export async function applyRules<Subject>(
     }
     if (isDryRun && warnsInDryRun) {
       warnings.push(`${risk.message} The change would be refused. ${risk.hint}`)
+      wouldRefuse = true
       continue
     }
     const alike = rules.slice(index + 1).filter((other) => consent && other.consent === consent)
@@ -74,7 +76,7 @@ export async function applyRules<Subject>(
     const details = consent ? { ...risk.details, consent } : risk.details
     throw new CodedError(risk.code, sentences.join(' '), { hint: risk.hint, cause: risk.cause, details })
   }
-  return { warnings, unverified, checkedReplicas }
+  return { warnings, unverified, checkedReplicas, wouldRefuse }
 }
 
 /** Returns the consents that would lift a refusal. There are none if any part of it cannot be lifted. */

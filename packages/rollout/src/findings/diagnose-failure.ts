@@ -9,6 +9,7 @@ import { isJobWorkload, type Rendered } from '@windlass/target/resource'
 import { harmCondition } from '../gates/earlier-nodes.ts'
 import { serves } from '../plan/replica-state.ts'
 import { drifted } from '../plan/resource/resource-change.ts'
+import { cutOffCondition } from '../run/migration-attempts.ts'
 import type { Failure } from '../run/rollout-event.ts'
 import { runbookOf } from './advice.ts'
 import { type Cause, hasTrait } from './causes.ts'
@@ -97,6 +98,7 @@ function explanationIn(input: DiagnosisInput): Explanation | undefined {
   const { failure, rendered, observation, chains } = input
   // The node has only just started, so it may also lack peers or blocks.
   if (failure.condition === harmCondition) return undefined
+  if (failure.condition === cutOffCondition) return undefined
   if (failure.condition === sharedKeyCondition) return { cause: 'key-shared', facts: failure.detail }
   const observed = observation?.resources.find(({ id }) => id === failure.resource)
   const chain = chains.find(({ resource }) => resource === failure.resource)

@@ -172,6 +172,8 @@ export interface Plan {
   readonly warnings: readonly string[]
   /** Reasons why the plan must not run as it is. */
   readonly obstacles: readonly Obstacle[]
+  /** Whether a dry run has found that a rule would refuse the plan. A warning gives the reason. */
+  readonly isRefused?: boolean | undefined
   /** Resources that had failed before. They do not fail the release unless the plan changes them. */
   readonly failedBefore: FailedBefore
   /** The ids of the resources whose trouble does not fail the release. It is named, and is not verified. */

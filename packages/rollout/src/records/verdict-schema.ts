@@ -55,6 +55,8 @@ export const verdictSchema = z.object({
   cause: causeSchema.optional(),
   /** Says why nothing was undone, if the change has completed and has failed a check. It follows the word "because". */
   whyKept: z.string().optional(),
+  /** Whether the change has stopped at its first new replica, for a failed check that must not be undone. */
+  mustStay: z.boolean().optional(),
   /** These lines of a log show why it has failed. */
   logLines: z.array(z.string()).readonly(),
   /** The state in which a change that did not complete has left the system. */

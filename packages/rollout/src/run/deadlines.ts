@@ -13,6 +13,8 @@ export const defaultDeadlines: Deadlines = {
   gateMs: 90_000,
 }
 
+/** Kubernetes needs a moment to act on the deadline of a Job. The gate waits for that, to report it as the cause. */
+const jobStopMs = 5_000
 const chainGateBlocks = 40
 /** Work on data takes as long as the data needs. */
 const dataWorkMs = 7 * 86_400_000
@@ -51,7 +53,8 @@ export function deadlineMs(operation: AnyOperation, rendered: Rendered, deadline
       if (operation.gate.kind === 'usual-requests') return deadlines.gateMs + operation.gate.trial.stepMs
       if (operation.gate.kind === 'validator-duties')
         return Math.max(deadlines.gateMs, turnoverMs) + operation.gate.waitMs
-      if (workload?.rolling.kind === 'once') return Math.max(deadlines.gateMs, workload.rolling.withinMs)
+      if (workload?.rolling.kind === 'once')
+        return Math.max(deadlines.gateMs, workload.rolling.withinMs + (id.startsWith('batch/') ? jobStopMs : 0))
       const gates = [operation.gate, ...(workload?.gates ?? [])]
       return Math.max(deadlines.gateMs, turnoverMs) + Math.max(0, ...gates.map(chainTimeMs))
     }
@@ -65,7 +68,9 @@ export function limitHint(operation: AnyOperation, rendered: Rendered): string |
     return raise('`pod.drainSeconds` for a slow stop, or `pod.startupSeconds` for a slow start')
   if (operation.kind !== 'gate' || operation.gate.kind === 'traffic') return undefined
   const workload = rendered.workloads.find(({ resource }) => resource === operation.resource)
-  if (workload?.rolling.kind === 'once') return raise('`deadlineSeconds` of the job')
+  // A cluster reports the deadline of a Job itself, and a new one would kill a migration.
+  if (workload?.rolling.kind === 'once' && !operation.resource.startsWith('batch/'))
+    return raise('`deadlineSeconds` of the job')
   return raise(
     chainGateOf(workload)?.custom?.halt
       ? '`upgrade.resumeSeconds`'

@@ -1,7 +1,9 @@
 import { collectChainFacts } from '@windlass/facts/chain-facts'
 import { phaseOf } from '@windlass/facts/node-phase'
 import { quotedLine } from '@windlass/interfaces/log-text'
+import { hasCondition } from '@windlass/target/condition'
 import type { DescribedRelease } from '@windlass/target/holders-of'
+import { isJobObject } from '@windlass/target/object-traits'
 import type { Observation, ObservedReplica } from '@windlass/target/observation'
 import type { Resource } from '@windlass/target/resource'
 import { chainGateOf } from '../plan/chain-gate.ts'
@@ -83,7 +85,10 @@ export class Migrations {
     const started = all.filter((one) => one.digest === digest && !this.#answered.has(`${id}:${one.ordinal}`))
     if (started.some(({ readiness }) => readiness.state === 'unknown')) return undefined
     const migrations: Migration[] = []
-    for (const replica of started.map((one) => this.#withOwnRestarts(one)).filter(isInFirstRun)) {
+    // Each attempt of a Job migrates, and an evicted one does so until it has ended.
+    const isAtWork = (one: ObservedReplica) =>
+      isInFirstRun(one) || (isJobObject(resource) && hasCondition(one, 'job-running', 'terminating'))
+    for (const replica of started.map((one) => this.#withOwnRestarts(one)).filter(isAtWork)) {
       const isStarting = await this.#isStarting(context, resource, replica)
       if (isStarting)
         migrations.push({ resource: id, component, replica: replica.name, ordinal: replica.ordinal, digest, others })

@@ -1,6 +1,6 @@
 import type { AnyOperation } from '../plan/action-operation.ts'
+import type { OperationProgress, OperationResult } from './operation-context.ts'
 import type { Failure } from './rollout-event.ts'
-import type { OperationProgress, OperationResult } from './run-operation.ts'
 
 export type OperationFault = Pick<Failure, 'cause' | 'detail' | 'hint' | 'code' | 'excuse' | 'condition'>
 export type OperationOutcome =

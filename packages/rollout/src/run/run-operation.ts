@@ -1,66 +1,26 @@
-import type { Clock } from '@windlass/facts/clock'
-import type { GateReport, GateState, Unverified } from '@windlass/facts/gate-state'
-import type { EarlierNodes } from '@windlass/facts/node-baseline'
+import type { GateReport } from '@windlass/facts/gate-state'
 import { whyNeeded } from '@windlass/facts/quorum'
-import type { KeyedNode } from '@windlass/facts/shared-keys'
-import type { Deadlines } from '@windlass/target/deadlines'
 import type { Resource } from '@windlass/target/resource'
-import type { Target } from '@windlass/target/target'
 import { askEarlierNodes } from '../gates/earlier-nodes.ts'
 import { mayFailEarly } from '../gates/early-exits.ts'
-import type { AnyOperation, AnyOperationOf, RunnablePlan, VolumeOperation } from '../plan/action-operation.ts'
+import type { AnyOperation, AnyOperationOf, VolumeOperation } from '../plan/action-operation.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
 import { membersOf } from '../plan/members.ts'
 import type { OperationOf } from '../plan/plan.ts'
 import { restoredOrdinals } from '../plan/stops.ts'
 import { holdClient, releaseClient } from '../store/held-clients.ts'
-import { type ReleaseNumbers, runAnyGate } from '../traffic/canary-gates.ts'
+import { runAnyGate } from '../traffic/canary-gates.ts'
 import { backUpNodes } from './back-up-nodes.ts'
 import { volumesOf } from './choose-backups.ts'
 import { drillBackup } from './drill-backup.ts'
 import { fetchSource } from './fetch-source.ts'
+import { awaitsMigrationJob, passMigrationGate } from './migration-attempts.ts'
 import { awaitEarlierMigrations, awaitingMigrations } from './migration-waits.ts'
-import type { Migrations } from './migrations.ts'
 import { awaitController, awaitDrainedPods } from './network-waits.ts'
+import type { OperationContext, OperationResult } from './operation-context.ts'
 import { type ChangeOperation, changeWaits } from './operation-waits.ts'
 import { awaitQuorum, replacementDecisions } from './replacement-decision.ts'
 import { discardVolumes, exchangeVolumes, fillVolumes } from './volume-operations.ts'
-
-export interface OperationContext {
-  readonly plan: RunnablePlan
-  readonly numbers?: ReleaseNumbers | undefined
-  /** The nodes of custom chains before the run changed them, by resource; omitted if gates do not compare with them. */
-  readonly earlierNodes?: Map<string, EarlierNodes> | undefined
-  readonly disputed?: Set<string> | undefined
-  readonly keySharers?: KeyedNode[] | undefined
-  readonly migrations?: Migrations | undefined
-  /** Time limit for the whole plan. */
-  readonly timeoutMs?: number | undefined
-  readonly deadlines?: Partial<Deadlines> | undefined
-  readonly target: Target
-  readonly clock: Clock
-  /** Aborts observing and waiting, but no change. */
-  readonly stopSignal: AbortSignal
-  /** Aborts a change in progress: its time limit has expired, or the lock is lost. */
-  readonly abandonSignal: AbortSignal
-  /** Receives the current finding, or the condition that is waited for. */
-  readonly report: (progress: OperationProgress) => void
-  /** Receives what a gate has passed without seeing it. */
-  readonly onUnverified?: (unverified: Unverified, gate: OperationOf<'gate'>) => void
-}
-
-export type OperationProgress = GateState & Pick<GateReport, 'facts' | 'isProvisioning' | 'isUntimed'>
-
-export type OperationResult =
-  | {
-      readonly state: 'done'
-      readonly report?: GateReport
-      /** Deleted objects that still exist, and what blocks their deletion, in words. */
-      readonly left?: readonly string[]
-    }
-  | { readonly state: 'skipped'; readonly reason: string }
-  /** A gate, or the wait before a change, found a problem that waiting cannot solve. */
-  | ({ readonly state: 'failed'; readonly detail: string } & Pick<GateReport, 'excuse' | 'condition'>)
 
 /** Runs one operation. Throws what the target throws, and the reason of a signal that aborted. */
 export async function runOperation(operation: AnyOperation, context: OperationContext): Promise<OperationResult> {
@@ -87,7 +47,9 @@ export async function runOperation(operation: AnyOperation, context: OperationCo
     case 'grow-volumes':
       return runGrowth(operation, context)
     case 'gate':
-      return passGate(operation, context)
+      return awaitsMigrationJob(operation, context)
+        ? passMigrationGate(operation, context, () => passGate(operation, context))
+        : passGate(operation, context)
     default:
       await runOnVolumes(operation, context)
       return { state: 'done' }
@@ -150,6 +112,7 @@ async function runApply(operation: OperationOf<'apply'>, context: OperationConte
     takes,
     adopts,
     hasRun,
+    migration: context.migrationJobs?.get(resource.id),
     runsAgain,
     keepsOutputs,
     stopped,
@@ -255,7 +218,8 @@ async function runReplacement(
     if (operation.kind === 'restart-replica') return runRestart(operation, context)
     const isHalted = context.plan.halted?.has(id)
     const keepsStrategy = !context.plan.rendered.workloads.some(({ resource }) => resource === id)
-    await reporting(operation, context, target.replaceReplica({ id, ordinal, isHalted, keepsStrategy, signal }))
+    const replica = { id, ordinal, isHalted, keepsStrategy, migration: context.migrationJobs?.get(id), signal }
+    await reporting(operation, context, target.replaceReplica(replica))
     return { state: 'done' }
   }
   stopSignal.throwIfAborted()
@@ -274,7 +238,8 @@ async function runRestart(
   const { resource: id, ordinal, name, task } = operation
   if (task === undefined) {
     const surges = context.plan.surging?.includes(id)
-    await reporting(operation, context, target.restartReplica({ id, ordinal, name, surges, signal }))
+    const migration = context.migrationJobs?.get(id)
+    await reporting(operation, context, target.restartReplica({ id, ordinal, name, surges, migration, signal }))
     return { state: 'done' }
   }
   const text = [task.id, ...task.words].join(' ')

@@ -4,6 +4,7 @@ import type { Unverified } from '@windlass/facts/gate-state'
 import type { EarlierNodes } from '@windlass/facts/node-baseline'
 import { type KeyedNode, sharedKeyCondition } from '@windlass/facts/shared-keys'
 import type { Deadlines } from '@windlass/target/deadlines'
+import type { MigrationJob } from '@windlass/target/migration-job'
 import type { Target } from '@windlass/target/target'
 import type { AnyOperation } from '../plan/action-operation.ts'
 import type { CheckedPlan } from '../plan/clearance.ts'
@@ -14,10 +15,11 @@ import { ClearedRun } from './cleared-run.ts'
 import { componentChanges } from './component-changes.ts'
 import { deadlineMs, defaultDeadlines, limitHint, stopDeadlineMs } from './deadlines.ts'
 import type { Migrations } from './migrations.ts'
+import type { OperationProgress } from './operation-context.ts'
 import { blamedIn, endOf, type OperationFault, type OperationOutcome, readyNow } from './operation-outcome.ts'
 import { PhaseTracker } from './phase-tracker.ts'
 import type { Emit, Failure, Stage } from './rollout-event.ts'
-import { type OperationProgress, runOperation } from './run-operation.ts'
+import { runOperation } from './run-operation.ts'
 
 /** Records the start and the end of every change. */
 export interface OperationJournal {
@@ -49,6 +51,7 @@ export interface RunPlanOptions {
   readonly timedFromMs?: number
   /** The replicas that gates wait for instead of failing. */
   readonly migrations?: Migrations | undefined
+  readonly migrationJobs?: ReadonlyMap<string, MigrationJob> | undefined
   /** Holds the ids of the chains whose disagreement with their references is not the fault of the plan. Gates add to it. */
   readonly disputed?: Set<string> | undefined
   /** A gate that fails for a shared validator key adds the nodes that report it. */

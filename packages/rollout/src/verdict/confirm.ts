@@ -9,6 +9,7 @@ import { planRelease } from '../plan/release/plan-release.ts'
 import { drifted } from '../plan/resource/resource-change.ts'
 import type { Failure } from '../run/rollout-event.ts'
 import { type RunPlanOptions, type RunResult, runPlan } from '../run/run-plan.ts'
+import { awaitSuccessors, replacingPods } from './evictions.ts'
 import type { Trace } from './judge.ts'
 
 /** Number of checks after which a component that keeps losing its readiness has failed. */
@@ -21,7 +22,10 @@ export interface Confirmation extends Pick<Plan, 'rendered' | 'failedBefore' | '
   readonly owned?: 'refuse' | 'yield'
 }
 
-type ConfirmContext = Omit<RunPlanOptions, 'plan' | 'stage'> & { readonly lost: AbortSignal }
+type ConfirmContext = Omit<RunPlanOptions, 'plan' | 'stage'> & {
+  readonly lost: AbortSignal
+  readonly before: Observation
+}
 type Seen = Pick<Trace, 'ran' | 'unverified'>
 
 /**
@@ -57,6 +61,10 @@ async function compare(
   try {
     for (let look = 1; ; look++) {
       const seen = await target.observe({ wanted: rendered.resources, compare: 'present', signal: lost })
+      if (look === 1 && owned === 'refuse' && replacingPods(context.before, seen).length > 0) {
+        await awaitSuccessors(context, context.before)
+        continue
+      }
       // An admission controller may own fields whose values it has not changed.
       const differences = seen.differences?.filter((difference) => fieldDifference(difference).length > 0) ?? []
       const observation = { ...seen, differences }

@@ -251,7 +251,7 @@ class EntryGate implements StartedCheck {
   /** Sends the `awaited` requests, or at first all that the plan answers for. */
   async #askRound(awaited: readonly TestSubject[] | undefined): Promise<readonly AskedRoute[]> {
     const { target, clock, signal, plan, stage } = this.#run
-    const observation = await target.observe({ isQuick: true, signal })
+    const observation = await target.observe({ isQuick: true, isPolled: true, signal })
     const tests = (await listTestRequests(this.#run, observation, descriptionOf(this.#run)))
       // What a release drops is removed only after this gate.
       .filter(({ route }) => !route || plan.rendered.resources.some(({ id }) => id === route.resource))

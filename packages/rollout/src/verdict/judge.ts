@@ -60,7 +60,8 @@ export function judge(trace: Trace, effects: Aftereffects, after: Observation | 
     ...unverified,
   ])
   const left = effects.left ?? (isTouched(trace) ? 'partial' : 'unchanged')
-  if (ran.state === 'failed') return { ...seen, outcome: 'failed', left, ...causeOf(ran.failure, trace) }
+  if (ran.state === 'failed')
+    return { ...seen, outcome: 'failed', left, mustStay: trace.mustStay, ...causeOf(ran.failure, trace) }
   if (ran.state === 'interrupted') return { ...seen, outcome: 'not-verified', left }
   if (fault !== undefined) return { ...seen, outcome: 'failed', left, cause: { kind: 'gate-failed', what: fault } }
   const kept = failuresAmong(results)

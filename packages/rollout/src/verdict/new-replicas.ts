@@ -1,11 +1,12 @@
 import { crashOf, hasCondition } from '@windlass/target/condition'
-import type { Observation, ObservedReplica } from '@windlass/target/observation'
+import type { Observation, ObservedReplica, ObservedResource } from '@windlass/target/observation'
 import { isJobWorkload, type Rendered } from '@windlass/target/resource'
 import type { AnyOperation } from '../plan/action-operation.ts'
 import { storeAwayAt, storesBeside } from '../plan/data/absent-stores.ts'
 import type { OperationOf } from '../plan/plan.ts'
 import type { Failure } from '../run/rollout-event.ts'
 import { crashCondition } from './crash-lines.ts'
+import { isEvicted, replacingPods, successorMs } from './evictions.ts'
 
 /** A replica that has passed its readiness gate, and now has to stay up. */
 export interface NewReplica {
@@ -17,6 +18,8 @@ export interface NewReplica {
   toMs: number
   /** Until this time, another step of the plan may be the reason why the replica is not ready. */
   graceUntilMs: number
+  /** When its pod was evicted, as long as no successor has become ready. */
+  evictedAtMs?: number | undefined
 }
 
 /** Time in which a replica must be ready again after the plan has replaced one of its peers, or a service that it calls. */
@@ -37,13 +40,15 @@ export function isJob(rendered: Rendered, id: string): boolean {
  * Remembers the replicas that a plan has started, and judges them at every observation until the plan has ended.
  *
  * A crash is a failure, unless the plan has taken a database away. So is lost readiness, unless the plan is at work on something
- * that the replica may depend on. In both cases its time starts again.
+ * that the replica may depend on. In both cases its time starts again, as it does for the successor of an evicted pod.
  */
 export class NewReplicas {
   readonly #rendered: Rendered
   readonly #before: Observation
   readonly #observeMs: number
   readonly #byName = new Map<string, NewReplica>()
+  /** The ids of the workloads that have lost a pod meanwhile. */
+  readonly #disrupted = new Set<string>()
 
   constructor(rendered: Rendered, before: Observation, observeMs: number) {
     this.#rendered = rendered
@@ -89,17 +94,24 @@ export class NewReplicas {
   /** Returns the failure of the first replica that has not stayed up. `running` are the operations in progress. */
   judge(observation: Observation, running: readonly AnyOperation[], nowMs: number): Failure | undefined {
     const { resources } = observation
-    for (const [name, known] of this.#byName) {
+    const replacing = replacingPods(this.#before, observation)
+    for (const id of replacing) this.#disrupted.add(id)
+    for (const [name, known] of [...this.#byName]) {
       const { gate, first } = known
       const hasPeers = this.#rollingOf(gate) === 'one-at-a-time' || this.#rollingOf(gate) === 'in-turn'
-      if (running.some(({ resource }) => hasPeers || resource !== gate.resource))
+      if ([...running.map(({ resource }) => resource), ...replacing].some((id) => hasPeers || id !== gate.resource))
         known.graceUntilMs = nowMs + recoveryMs
       const observed = resources.find(({ id }) => id === gate.resource)
       const stopped = observed?.stopped?.find((one) => one.name === name)
       if (stopped) return failureOf(known, stopped, nowMs)
       const replica = observed?.replicas.find((one) => one.name === name)
-      // An autoscaler or a user may have removed the replica. Its observation then never completes, so it is reported
-      // as not verified.
+      const isReplaced = !replica || isEvicted(replica) || known.evictedAtMs !== undefined
+      if (isReplaced && observed?.desiredReplicas !== undefined) {
+        const failure = this.#followSuccessor(known, observed, nowMs)
+        if (failure) return failure
+        continue
+      }
+      // The observation of a replica that has no successor never completes, so it is reported as not verified.
       if (!replica || hasCondition(replica, 'terminating') || replica.readiness.state === 'unknown') continue
       if (hasCondition(replica, 'exited') && this.leftMs(known) > 0) continue
       const { state } = replica.readiness
@@ -115,7 +127,32 @@ export class NewReplicas {
     return undefined
   }
 
-  /** Whether a replica has last ended while a store was away that the plan changes, or that was still starting before it. */
+  /** Puts the successor of an evicted pod in its place once that is ready. Returns a failure if it cannot start. */
+  #followSuccessor(known: NewReplica, observed: ObservedResource, nowMs: number): Failure | undefined {
+    const { gate, first } = known
+    const { replicas, desiredReplicas = 0, readiness } = observed
+    if (readiness.state === 'unknown') return undefined
+    known.evictedAtMs ??= nowMs
+    if (nowMs - known.evictedAtMs > successorMs) return undefined
+    known.fromMs = nowMs
+    known.toMs = nowMs
+    const keepsName = gate.resource.includes('/StatefulSet/')
+    const successor = replicas
+      .filter((one) => one.digest === first.digest && !isEvicted(one))
+      .findLast(({ name }) => name === first.name || (!keepsName && !this.#byName.has(name)))
+    if (successor?.readiness.state === 'failed') return failureOf(known, successor, nowMs)
+    const isScaledDown = successor === undefined && readiness.state === 'ready' && desiredReplicas > 0
+    if (successor?.readiness.state !== 'ready' && !isScaledDown) return undefined
+    this.#byName.delete(first.name)
+    known.evictedAtMs = undefined
+    if (successor) {
+      known.first = successor
+      this.#byName.set(successor.name, known)
+    } else known.fromMs -= this.#observeMs
+    return undefined
+  }
+
+  /** Whether a replica has last ended while a store was away that the plan changes, that was evicted, or that was still starting. */
   #lostItsStore(
     { resource }: AnyOperation,
     { lastEnd, readiness }: ObservedReplica,
@@ -126,7 +163,8 @@ export class NewReplicas {
       resources.find((one) => one.id === id)?.digest
     const starting = this.#before.resources.filter((one) => one.readiness.state === 'progressing').map(({ id }) => id)
     const changed = storesBeside(this.#rendered, resource).filter(
-      (id) => starting.includes(id) || digestIn(this.#rendered, id) !== digestIn(this.#before, id),
+      (id) =>
+        starting.includes(id) || this.#disrupted.has(id) || digestIn(this.#rendered, id) !== digestIn(this.#before, id),
     )
     return storeAwayAt(lastEnd.atMs, changed, observation) !== undefined
   }

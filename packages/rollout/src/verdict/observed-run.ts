@@ -108,11 +108,11 @@ export class ObservedRun {
   }
 
   /** Judges the known replicas, and those of a gate that has just `passed`. */
-  #look(passed?: NewReplica['gate']): Promise<void> {
+  #look(passed?: NewReplica['gate'], { isPolled = true } = {}): Promise<void> {
     const { target, clock, onUnverified } = this.#options
     this.#looked = this.#looked.then(async () => {
       try {
-        const observation = await target.observe({ signal: this.#signal })
+        const observation = await target.observe({ isPolled, signal: this.#signal })
         if (passed) this.#replicas.add(passed, observation, clock.nowMs())
         const failure = this.#replicas.judge(observation, [...this.#running], clock.nowMs())
         if (failure) this.#fail(await withCrashLines(failure, observation, { target, clock, signal: this.#signal }))
@@ -139,7 +139,11 @@ export class ObservedRun {
       const open = replicas.filter((one) => this.#replicas.leftMs(one) > 0 && clock.nowMs() - one.toMs < unreadableMs)
       if (open.length === 0) return
       const seconds = Math.ceil(Math.max(...open.map((one) => this.#replicas.leftMs(one))) / 1000)
-      const reason = `${namesOf(open)} must stay up for ${seconds} s more`
+      const evicted = open.filter(({ evictedAtMs }) => evictedAtMs !== undefined)
+      const reason =
+        evicted.length > 0
+          ? `waiting for the successor of ${namesOf(evicted)}`
+          : `${namesOf(open)} must stay up for ${seconds} s more`
       emit({ type: 'operation-progress', ...this.#event(operation), verdict: { state: 'waiting', reason } })
       const dueInMs = Math.max(...open.map((one) => one.toMs + this.#replicas.leftMs(one))) - clock.nowMs()
       const isLastWait = dueInMs > 0 && dueInMs <= lookMs
@@ -158,7 +162,7 @@ export class ObservedRun {
     if (isRollback && this.#replicas.all.length > 0) emit({ type: 'rollback-serving', reason, atMs: clock.nowMs() })
     const byResource = Map.groupBy(this.#replicas.all, ({ gate }) => gate.resource)
     await Promise.all([...byResource.values()].map((replicas) => this.#finishResource(replicas)))
-    await this.#look()
+    await this.#look(undefined, { isPolled: false })
   }
 
   /** Reporters see the wait as a second run of the readiness gate. */
@@ -171,7 +175,9 @@ export class ObservedRun {
     await this.#waitFor(replicas, gate, this.#signal)
     const open = replicas.filter((one) => this.#replicas.leftMs(one) > 0)
     if (open.length > 0) {
-      const why = cutShort?.aborted ? 'a new edit ended the wait' : 'the state could not be read'
+      const isEvicted = open.some(({ evictedAtMs }) => evictedAtMs !== undefined)
+      const obstacle = isEvicted ? 'no successor became ready after an eviction' : 'the state could not be read'
+      const why = cutShort?.aborted ? 'a new edit ended the wait' : obstacle
       const what = `${namesOf(open)} could not be observed for ${observeMs / 1000} s, because ${why}`
       onUnverified({ what, command: 'windlass verify', kind: 'unobserved' })
     } else await this.#askAgain(gate.resource)

@@ -1,9 +1,11 @@
 import type { Unverified } from '@windlass/facts/gate-state'
 import type { Observation } from '@windlass/target/observation'
 import type { AnyOperation } from '../plan/action-operation.ts'
+import { migrationJobsOf } from '../plan/data/migration-jobs.ts'
 import { type RunPlanOptions, runPlan } from '../run/run-plan.ts'
 import { withLastCrash } from './crash-lines.ts'
 import { EarlyChecks } from './early-checks/early-checks.ts'
+import { awaitSuccessors } from './evictions.ts'
 import type { FailedResult } from './final-checks/final-check.ts'
 import { type CheckResult, unverifiedAmong } from './final-checks/final-check.ts'
 import { RunningChecks } from './final-checks/running-checks.ts'
@@ -11,7 +13,7 @@ import type { Trace } from './judge.ts'
 import { ObservedRun } from './observed-run.ts'
 import { unknownState } from './open-checks/open-checks.ts'
 import { failuresAmong, withRemedy } from './remedy.ts'
-import { isObserved, observeMsOf, type VerifiedRun } from './verified-run.ts'
+import { descriptionOf, isDeploy, isObserved, mayWait, observeMsOf, type VerifiedRun } from './verified-run.ts'
 
 type Seen = Pick<Trace, 'ran' | 'unverified' | 'after' | 'results' | 'mustStay'>
 
@@ -40,6 +42,7 @@ export async function runVerified(
   }
   const planned = await runGates({ ...run, emit }, early)
   const isChecked = planned.ran.state === 'completed' && run.stage !== 'removal'
+  if (isChecked && isDeploy(run) && mayWait(run) && run.plan.ends !== 'applied') await awaitSuccessors(run, run.before)
   const seen = isChecked ? await finishChecks(run, checks, planned) : planned
   return { ...seen, checks, testRequests: checks.measurement(), hasBrokenOldVersion: early.oldVersion?.hasFailed }
 }
@@ -52,6 +55,7 @@ async function runGates(run: VerifiedRun, early: EarlyChecks): Promise<Seen> {
   const guarded = {
     ...run,
     onUnverified,
+    migrationJobs: migrationJobsOf({ rendered: run.plan.rendered, description: descriptionOf(run) }),
     signal: AbortSignal.any([run.signal, early.signal]),
     delay: early.before.bind(early),
   }

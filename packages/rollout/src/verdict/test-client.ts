@@ -90,7 +90,7 @@ export class TestClient {
     try {
       const current = await listTestRequests(
         this.#options,
-        await target.observe({ isQuick: true, signal }),
+        await target.observe({ isQuick: true, isPolled: true, signal }),
         description,
       )
       this.#tests = this.#tests.map((test) => current.find(({ id, route }) => id === test.id && route?.address) ?? test)

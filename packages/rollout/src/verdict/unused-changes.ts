@@ -198,5 +198,5 @@ export async function heldPodsOf(
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   const hasPods = rendered.resources.some(({ id }) => id.startsWith('apps/v1/'))
-  return hasPods ? heldPodsIn(rendered, await target.observe({ signal })) : []
+  return hasPods ? heldPodsIn(rendered, await target.observe({ isPolled: true, signal })) : []
 }

@@ -1,3 +1,4 @@
+import { defaultDeadlineSeconds } from '@windlass/interfaces/job-deadline'
 import { z } from 'zod'
 import { ownProgramFields } from './settings/container.ts'
 import { placementFields } from './settings/placement.ts'
@@ -45,7 +46,16 @@ export const jobSchema = z
         'On a local target, with outputs and `run`: the only files whose change runs the job again; may be empty',
       ),
     retries: z.int().min(0).max(100).default(3).describe('Number of retries after a failure'),
-    deadlineSeconds: z.int().min(1).max(86_400).default(600).describe('Time limit, including all retries'),
+    deadlineSeconds: z
+      .int()
+      .min(1)
+      .max(86_400)
+      .default(defaultDeadlineSeconds)
+      .describe('Time limit, including all retries; in a cluster, the default never kills a migration'),
+    isDeadlineSet: z
+      .boolean()
+      .optional()
+      .describe('Set by Windlass: whether the stack file states the default deadline'),
     ...workloadFields,
     ...ownProgramFields,
     resources: resourcesDefault({ cpu: '100m', memory: '128Mi' }, { cpu: '500m', memory: '512Mi' }),

@@ -1,4 +1,5 @@
 import { resolve } from 'node:path'
+import { defaultDeadlineSeconds } from '@windlass/interfaces/job-deadline'
 import { backupsIn, copiesIn } from '../backups.ts'
 import { checkSystem } from '../checks/check-system.ts'
 import type { System } from '../checks/system.ts'
@@ -212,6 +213,8 @@ function defaultsOf(value: Fields, target: StackTarget | undefined): Fields {
     const readiness = value['replicas'] === 1 ? { readiness: { minPeers: 0 } } : {}
     return { config: { rateLimitPerSecond: localRateLimitPerSecond, ...readiness } }
   }
+  if (kind === 'job' && target !== 'local' && value['deadlineSeconds'] === defaultDeadlineSeconds)
+    return { isDeadlineSet: true }
   if (isBuiltinProgram(image) && builtinPrograms[image].kind === kind) return builtinPrograms[image].defaults
   // What runs locally needs no image; the name tells what it is.
   const program = Array.isArray(value['run']) ? value['run'][0] : contextOf(value['build'])

@@ -30,6 +30,7 @@ interface PreflightFlags {
   readonly mirror?: readonly string[]
   /** Image references that replace those of the same repository, as in a deploy. */
   readonly image?: readonly string[]
+  readonly readOnly?: boolean
 }
 
 /** Checks whether a description can run on the target of its environment. Changes nothing. */
@@ -45,9 +46,12 @@ export async function preflight(options: PreflightFlags, context: CommandContext
     exists: stackFiles.exists,
   })
   const mirrors = (options.mirror ?? []).map(mirrorOf)
+  // The workflows of 0.4.0 run this command only in their job `plan`, and do not know the flag.
+  const { GITHUB_JOB, STACK_FILE } = context.environment
+  const isReadOnly = options.readOnly || (GITHUB_JOB === 'plan' && STACK_FILE !== undefined)
   const { description, checks } = await (stack.target === 'local' ? onServer : onCluster)(
     stack,
-    { mirrors, thresholds: { ...stack.preflight, areDefaults: !setsPreflight } },
+    { mirrors, isReadOnly, thresholds: { ...stack.preflight, areDefaults: !setsPreflight } },
     context,
     (target) => {
       sayTarget(target, context, 'preflight', ...(file === undefined ? [] : [source.name]))
@@ -63,12 +67,12 @@ export async function preflight(options: PreflightFlags, context: CommandContext
 
 type RunChecks = (
   stack: Stack,
-  options: Pick<PreflightOptions, 'mirrors' | 'thresholds'>,
+  options: Pick<PreflightOptions, 'mirrors' | 'thresholds' | 'isReadOnly'>,
   context: CommandContext,
   onOpened: (target: OpenedTarget) => void,
 ) => Promise<{ readonly description: string; readonly checks: readonly CheckResult[] }>
 
-const onCluster: RunChecks = async (described, { mirrors, thresholds }, context, onOpened) => {
+const onCluster: RunChecks = async (described, { mirrors, thresholds, isReadOnly }, context, onOpened) => {
   await using target = await openClusterOf(described, context)
   onOpened(target)
   const signal = context.interruption.drain
@@ -86,6 +90,7 @@ const onCluster: RunChecks = async (described, { mirrors, thresholds }, context,
     running: expectedRelease(releases)?.rendered,
     rendered,
     thresholds,
+    isReadOnly,
     tier: stack.tier,
     keptData: keptData(stack, rendered),
     secrets: secretPlaces(context),

@@ -31,7 +31,9 @@ export function deployResult(
   const releasePlan = describePlan(result.plan)
   const shown = {
     exitCode:
-      result.state === 'planned' && result.plan.obstacles.length > 0 ? exitCode.failed : exitCodes[result.state],
+      result.state === 'planned' && (result.plan.obstacles.length > 0 || result.plan.isRefused)
+        ? exitCode.failed
+        : exitCodes[result.state],
     data: {
       target: target.description,
       state: result.state,

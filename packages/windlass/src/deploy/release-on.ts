@@ -4,7 +4,7 @@ import { expectedRelease, readUsableReleases } from '@windlass/rollout/history'
 import type { DeployResult, Preparation, ReleaseIntent, WantedRelease } from '@windlass/rollout/release-context'
 import { type ReleaseOptions, releaseIntent } from '@windlass/rollout/release-intent'
 import { heldPodsOf } from '@windlass/rollout/unused-changes'
-import { parseStack } from '@windlass/stack/stack'
+import { parseStack, stackSchema } from '@windlass/stack/stack'
 import type { CommandContext } from '../command.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
 import { heldPodsInWords } from './held-pods.ts'
@@ -29,11 +29,20 @@ export async function releaseOn(
 ): Promise<(options: ReleaseOptions) => ReleaseIntent> {
   const { target, context, flags, say } = place
   const signal = context.interruption.drain
-  const readRunning = async () =>
-    expectedRelease((await readUsableReleases({ records: target.records, signal })).releases)?.rendered
+  let runningDescription: unknown
+  const readRunning = async () => {
+    const running = expectedRelease((await readUsableReleases({ records: target.records, signal })).releases)
+    runningDescription = running?.description
+    return running?.rendered
+  }
   const permitted = await target.leaveForeignBounds?.(wanted.rendered, readRunning, signal)
   const rendered = permitted?.rendered ?? wanted.rendered
   const warnings = [...(wanted.warnings ?? []), ...(permitted?.warnings ?? [])]
+  if (
+    permitted?.standingWarnings &&
+    namespaceSettingsOf(runningDescription) !== namespaceSettingsOf(wanted.description)
+  )
+    warnings.push(...permitted.standingWarnings)
   const stack = wanted.description === null ? undefined : parseStack(wanted.description)
   const cancel: Preparation = ({ isDryRun }) => (isDryRun ? undefined : cancelUpgrade(place))
   const preparations = [
@@ -42,6 +51,13 @@ export async function releaseOn(
     ...(flags.cancelUpgrade ? [cancel] : []),
   ]
   return (options) => releaseIntent({ ...wanted, rendered, warnings }, { ...options, preparations, say })
+}
+
+/** Returns the settings from which the namespace, its rules and its priority classes are made, as text. */
+function namespaceSettingsOf(description: unknown): string {
+  const { tier, mesh, quota, rules, components = {} } = stackSchema.safeParse(description).data ?? {}
+  const priorities = Object.values(components).flatMap((one) => ('pod' in one && one.pod.priority) || [])
+  return JSON.stringify([tier, mesh, quota, rules, [...new Set(priorities)].toSorted()])
 }
 
 /** Adds to the result of a release what its target has to say. */

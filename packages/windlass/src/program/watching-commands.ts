@@ -11,6 +11,7 @@ export function addWatchingCommands(program: Command, run: Run): void {
     .option('--env <name>', 'environment of the stack file')
     .option('--mirror <host=url>', 'mirror of a registry, * for all; may be repeated', collect)
     .option('--image <reference>', 'check this image instead, as a deploy would use it; may be repeated', collect)
+    .option('--read-only', 'only warn of missing permissions, because another account deploys')
     .description('check whether a stack can run on its cluster or this machine, without changing anything')
     .action(run(async () => onEveryCluster((await import('../commands/preflight.ts')).preflight)))
 

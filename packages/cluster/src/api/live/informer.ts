@@ -26,6 +26,8 @@ export async function* informer<Kind extends LiveObject = LiveObject>(
   request: CollectionRequest & {
     /** Throw if the API server does not answer the first list. By default it is retried. */
     readonly failsEarly?: boolean
+    /** Is called when a watch opens and when it ends. */
+    readonly onWatching?: (isWatching: boolean) => void
   },
 ): AsyncGenerator<Informed<Kind>> {
   const { connection, collection, failsEarly = false, signal } = request
@@ -46,11 +48,14 @@ export async function* informer<Kind extends LiveObject = LiveObject>(
         if (resourceVersion === undefined) awaySinceMs = undefined
         yield { objects, awaySinceMs, isHidden: listing.isHidden ? true : undefined }
         if (resourceVersion === undefined) {
+          // A single object that may only be read, such as the namespace, is as current as it can be.
+          request.onWatching?.(collection.name !== undefined)
           await delay(unseenMs, undefined, { signal })
           continue
         }
       }
       const events = await watchCollection({ ...request, resourceVersion })
+      request.onWatching?.(true)
       if (awaySinceMs !== undefined) {
         awaySinceMs = undefined
         yield { objects }
@@ -81,6 +86,7 @@ export async function* informer<Kind extends LiveObject = LiveObject>(
         if (isListed && isNews) yield { objects, awaySinceMs }
       }
     }
+    request.onWatching?.(false)
     await delay(waitMs, undefined, { signal }).catch(() => signal.throwIfAborted())
   }
 }

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { orAborted } from '../connection/exchange.ts'
-import type { NamespaceScope } from '../ownership.ts'
-import { createObject, patchObject, readObject } from './collection.ts'
+import { type Collection, createObject, patchObject, readObject } from './collection.ts'
+import type { CachedScope } from './watch-cache.ts'
 
 export interface Kind {
   readonly apiVersion: string
@@ -13,6 +13,10 @@ const configMapSchema = z.looseObject({ data: z.record(z.string(), z.string()).d
 /** Name of the ConfigMap that holds a stack's kinds. */
 export function inventoryName(stack: string): string {
   return `windlass-${stack}-kinds`
+}
+
+export function inventoryCollection({ namespace, stack }: CachedScope): Collection {
+  return { path: `/api/v1/namespaces/${namespace}/configmaps`, name: inventoryName(stack), detail: 'whole' }
 }
 
 /** The kinds listed in the inventory ConfigMap of a stack. */
@@ -29,24 +33,35 @@ export function kindsIn(configMap: unknown): readonly Kind[] {
  * no object is ever lost track of.
  */
 export class KindInventory {
-  readonly #scope: NamespaceScope
+  readonly #scope: CachedScope
   readonly #entered = new Map<string, Promise<void>>()
   /** The kinds that the next write enters. */
   #next: { readonly kinds: string[]; readonly written: Promise<void> } | undefined
+  #lastRead: readonly Kind[] = []
   #lastWrite: Promise<void> = Promise.resolve()
 
-  constructor(scope: NamespaceScope) {
+  constructor(scope: CachedScope) {
     this.#scope = scope
   }
 
   async read(signal: AbortSignal): Promise<readonly Kind[]> {
-    const found = await readObject({ connection: this.#scope.connection, path: this.#path(), signal })
+    this.#lastRead = await this.#request(signal)
+    return this.#lastRead
+  }
+
+  async #request(signal: AbortSignal): Promise<readonly Kind[]> {
+    const { connection, cache } = this.#scope
+    const collection = inventoryCollection(this.#scope)
+    if (cache?.isWatched(collection))
+      return (await cache.list({ connection, collection, signal })).objects.flatMap(kindsIn)
+    const found = await readObject({ connection, path: this.#path(), signal })
     return found === undefined ? [] : kindsIn(found)
   }
 
   /** Deletes the inventory, once no object of the stack is left. */
   async remove(signal: AbortSignal): Promise<void> {
     this.#entered.clear()
+    this.#lastRead = []
     await this.#scope.connection.request({ method: 'DELETE', path: this.#path(), answers: [404], signal })
   }
 
@@ -54,6 +69,7 @@ export class KindInventory {
     // It applies only what a command has applied before.
     if (this.#scope.isWatcher) return
     const key = `${kind.apiVersion}/${kind.kind}`
+    if (this.#lastRead.some((one) => `${one.apiVersion}/${one.kind}` === key)) return
     let entering = this.#entered.get(key)
     if (entering === undefined) {
       entering = this.#writeWithOthers(key).catch((error) => {

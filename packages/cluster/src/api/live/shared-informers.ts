@@ -7,6 +7,10 @@ import type { LiveObject } from './live-object.ts'
 /** Keep watching a collection this long after its last user leaves; the next one usually follows at once. */
 const lingerMs = 5_000
 
+export function keyOf({ path, labelSelector, fieldSelector, name, detail, ifAllowed }: Collection): string {
+  return JSON.stringify([path, labelSelector, fieldSelector, name, detail, ifAllowed])
+}
+
 /**
  * Informers shared by several callers, for example while all objects of a kind are deleted: each collection is listed
  * and watched once, no matter how many callers wait for one of its objects.
@@ -57,13 +61,18 @@ export class SharedInformers {
     throw signal.reason
   }
 
+  /** Returns the objects of a collection if a watch keeps them up to date now. Starts no watch. */
+  current(collection: Collection): ReadonlyMap<string, LiveObject> | undefined {
+    return this.#informers.get(keyOf(collection))?.current()
+  }
+
   /** Forgets a collection: it is listed again for its next user. */
   renew(collection: Collection): void {
-    this.#informers.get(JSON.stringify(collection))?.retire()
+    this.#informers.get(keyOf(collection))?.retire()
   }
 
   #share(collection: Collection): SharedInformer {
-    const key = JSON.stringify(collection)
+    const key = keyOf(collection)
     const known = this.#informers.get(key)
     if (known !== undefined) return known.used()
     const made = new SharedInformer(this.#connection, collection, () => {
@@ -80,6 +89,7 @@ class SharedInformer implements Disposable {
   readonly #onEnd: () => void
   #informed: Informed = { objects: new Map() }
   #change = Promise.withResolvers<void>()
+  #isWatching = false
   #users = 0
   #lingerMs = lingerMs
   #lingering: NodeJS.Timeout | undefined
@@ -102,6 +112,10 @@ class SharedInformer implements Disposable {
     return this.#informed
   }
 
+  current(): Informed['objects'] | undefined {
+    return this.#isWatching ? this.#informed.objects : undefined
+  }
+
   /** Resolves at the next change. Call it before you read the objects, so that no change is missed. */
   changed(): Promise<void> {
     return this.#change.promise
@@ -119,7 +133,10 @@ class SharedInformer implements Disposable {
   }
 
   async #run(request: CollectionRequest): Promise<void> {
-    for await (const informed of informer({ ...request, failsEarly: true })) {
+    const onWatching = (isWatching: boolean) => {
+      this.#isWatching = isWatching
+    }
+    for await (const informed of informer({ ...request, onWatching, failsEarly: true })) {
       this.#informed = informed
       this.#listed.resolve()
       this.#change.resolve()

@@ -1,4 +1,6 @@
+import { setTimeout as delay } from 'node:timers/promises'
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
+import { refusesDuplicateRoute } from '@windlass/target/entry-route'
 import type { Target } from '@windlass/target/target'
 import type { IJob } from 'kubernetes-models/batch/v1'
 import { patchObject, readObject } from '../../api/live/collection.ts'
@@ -28,6 +30,7 @@ import {
   untilObserved,
 } from '../../pods/stateful-set.ts'
 import { asStopped, hasFoundDoppelganger, isStoppedPod, keepingStopped } from '../../pods/stopped-pods.ts'
+import { blockEvictions, protectedJob, protectedLike } from '../migrations/protect-job.ts'
 import { deletePod, listDetached } from '../remove/delete-exactly.ts'
 import { removeOutdatedMark } from '../stop/scale-to-zero.ts'
 import { passOverStopped, removeGateFromTemplate } from '../stop/scheduling-gates.ts'
@@ -48,7 +51,7 @@ interface ApplyContext {
  */
 export async function applyResource(
   { scope, kinds, inventory }: ApplyContext,
-  { resource, replicas, takes = [], adopts, hasRun, stopped = [], signal }: Parameters<Target['apply']>[0],
+  { resource, replicas, takes = [], adopts, hasRun, migration, stopped = [], signal }: Parameters<Target['apply']>[0],
 ): Promise<LiveObject> {
   signal.throwIfAborted()
   const { apiVersion, kind, name } = parseResourceId(resource.id)
@@ -70,14 +73,14 @@ export async function applyResource(
   const request = { connection, path, object, takes, signal }
   const applyOnce = async (): Promise<LiveObject> => {
     await takeAddedFields(request)
-    if (hasRun && kind === 'Job') return applyCompleted(request)
+    if (`${apiVersion}/${kind}` === 'batch/v1/Job') return applyJob(scope, request, { hasRun, migration })
     if (`${apiVersion}/${kind}` === 'apps/v1/StatefulSet') {
       const set = { ...request, namespace, name }
       if (before && !isTerminating(before)) await updateStopped(set, before as LiveStatefulSet)
       return replicas === 'hold' ? holdStatefulSet(set) : moveStatefulSet(set)
     }
     if (kind === 'Deployment') await leaveReplicas(request)
-    return applyObject(request)
+    return kind === 'Ingress' ? applyIngress(request) : applyObject(request)
   }
   try {
     for (;;) {
@@ -135,12 +138,40 @@ interface WantedRequest extends ApplyOptions {
   readonly object: WantedObject
 }
 
-/** A Job that needs no completion is complete without a pod. The number of one that exists cannot be changed. */
-async function applyCompleted(request: WantedRequest): Promise<LiveObject> {
-  const { connection, path, object, signal } = request
+/** Applies a Job. A migration is protected if this starts it. */
+async function applyJob(
+  scope: NamespaceScope,
+  request: WantedRequest,
+  { hasRun, migration }: Pick<Parameters<Target['apply']>[0], 'hasRun' | 'migration'>,
+): Promise<LiveObject> {
+  const { connection, path, signal } = request
   const live = await readObject<Live<IJob>>({ connection, path, signal })
+  if (live && isTerminating(live)) return live
+  if (migration && !live && !hasRun) {
+    const created = await applyObject({ ...request, object: protectedJob(request.object, migration) })
+    await blockEvictions(scope, created, signal)
+    return created
+  }
+  const object = protectedLike(live, request.object)
+  if (!hasRun) return applyObject({ ...request, object })
+  // A Job that needs no completion is complete without a pod. The number of one that exists cannot be changed.
   const spec = { ...(object['spec'] as object), completions: live?.spec?.completions ?? 0 }
   return applyObject({ ...request, object: { ...object, spec } })
+}
+
+const duplicateRetries = { count: 10, pauseMs: 500 }
+
+/** Applies an Ingress. The webhook of its controller may still know one with the same paths that was just deleted. */
+async function applyIngress(request: WantedRequest): Promise<LiveObject> {
+  for (let retries = 0; ; retries++) {
+    try {
+      return await applyObject(request)
+    } catch (error) {
+      if (!isCodedError(error) || !refusesDuplicateRoute(error.message) || retries === duplicateRetries.count)
+        throw error
+    }
+    await delay(duplicateRetries.pauseMs, undefined, { signal: request.signal })
+  }
 }
 
 type StatefulSetRequest = WantedRequest & NamedRequest

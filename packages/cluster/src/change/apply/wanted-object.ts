@@ -56,7 +56,7 @@ export function wantedObject(
 }
 
 /** The largest value that the API server accepts: 68 years. */
-const longestSeconds = 2 ** 31 - 1
+export const longestSeconds = 2 ** 31 - 1
 
 /**
  * A Job that its controller deletes would be found missing, and run again. The field is set instead of left out, since an

@@ -1,4 +1,5 @@
 import { CodedError } from '@windlass/errors/coded-error'
+import type { MigrationJob } from '@windlass/target/migration-job'
 import type { IDeployment } from 'kubernetes-models/apps/v1'
 import type { IJob } from 'kubernetes-models/batch/v1'
 import { listObjects, patchObject } from '../../api/live/collection.ts'
@@ -22,6 +23,8 @@ import {
 import { podReadiness } from '../../readiness/pod.ts'
 import { restartBudgetOf } from '../../readiness/workloads.ts'
 import { applyObject } from '../apply/server-side-apply.ts'
+import type { WantedObject } from '../apply/wanted-object.ts'
+import { blockEvictions, protectedJob } from '../migrations/protect-job.ts'
 import { deleteAndWait, deletePod } from '../remove/delete-exactly.ts'
 import { restartWithSurge } from './surge-restart.ts'
 
@@ -37,6 +40,7 @@ interface ReplicaChoice {
   readonly ordinal: number
   readonly isHalted?: boolean | undefined
   readonly keepsStrategy?: boolean | undefined
+  readonly migration?: MigrationJob | undefined
   readonly signal: AbortSignal
 }
 
@@ -67,7 +71,7 @@ export async function replacePod(context: ReplaceContext, replica: ReplicaChoice
   // Two replacements at once would overwrite each other's update strategy.
   if (type === 'apps/v1/StatefulSet') return context.turns.take(id, () => replaceInStatefulSet(request))
   if (type === 'apps/v1/Deployment' || type === 'apps/v1/DaemonSet') return replaceByDeletion(request, body as Workload)
-  if (type === 'batch/v1/Job') return runJobAgain(request, body as LiveJob)
+  if (type === 'batch/v1/Job') return runJobAgain(request, body as LiveJob, replica.migration)
   throw new CodedError('CLUSTER_NO_REPLICAS', `The replicas of ${id} cannot be replaced one by one.`, {
     hint: 'Apply it as a whole.',
   })
@@ -79,7 +83,7 @@ export async function restartPod(
   replica: ReplicaChoice & { readonly name: string; readonly surges?: boolean | undefined },
 ): Promise<void> {
   const { type, body, request } = await findWorkload(context, replica)
-  if (type === 'batch/v1/Job') return runJobAgain(request, body as LiveJob)
+  if (type === 'batch/v1/Job') return runJobAgain(request, body as LiveJob, replica.migration)
   const { connection, signal } = request
   const pods = await listObjects<LivePod>({ ...podsCollectionOf(request, body as Workload), connection, signal })
   const pod = pods.find(({ metadata }) => metadata.name === replica.name)
@@ -140,13 +144,19 @@ type LiveJob = Live<IJob>
 const ownLabels = /^(batch\.kubernetes\.io\/)?(controller-uid|job-name)$/
 
 /** Recreates a failed Job as it was applied: a Job that has ended cannot be restarted. */
-async function runJobAgain({ connection, namespace, name, signal }: ReplaceRequest, job: LiveJob): Promise<void> {
+async function runJobAgain(
+  { connection, namespace, name, signal }: ReplaceRequest,
+  job: LiveJob,
+  migration: MigrationJob | undefined,
+): Promise<void> {
   const path = `/apis/batch/v1/namespaces/${namespace}/jobs`
   await deleteAndWait({ connection, path, signal }, job, 'Foreground')
-  await applyObject({ connection, path: `${path}/${name}`, object: asApplied(job), signal })
+  const object = protectedJob(asApplied(job), migration)
+  const created = await applyObject({ connection, path: `${path}/${name}`, object, signal })
+  if (migration) await blockEvictions({ connection, namespace }, created, signal)
 }
 
-function asApplied({ metadata, spec }: LiveJob): object {
+function asApplied({ metadata, spec }: LiveJob): WantedObject {
   const { name, namespace, labels, annotations } = metadata
   const { selector: _, template, ...rest } = spec ?? {}
   const podLabels = withoutOwn(template?.metadata?.labels)

@@ -1,8 +1,9 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { CodedError } from '@windlass/errors/coded-error'
+import { isBlockedBy } from '@windlass/target/condition'
 import type { IDeployment } from 'kubernetes-models/apps/v1'
 import { listObjects, patchObject, readObject } from '../../api/live/collection.ts'
-import { isTerminating, type Live } from '../../api/live/live-object.ts'
+import { conditionOf, isTerminating, type Live, type LiveEvent } from '../../api/live/live-object.ts'
 import { type LivePod, type NamedRequest, podsCollectionOf } from '../../pods/stateful-set.ts'
 import { podReadiness } from '../../readiness/pod.ts'
 
@@ -10,7 +11,9 @@ type SurgeRequest = NamedRequest & { readonly restartBudget: number; readonly no
 
 /** This is the annotation of `kubectl rollout restart`, which no deploy takes for a change. */
 const restartedAt = 'kubectl.kubernetes.io/restartedAt'
-const pollMs = 500
+const pollMs = 1_000
+/** The cluster autoscaler looks for waiting pods every ten seconds. */
+const announcementMs = 30_000
 const revertMs = 10_000
 
 /**
@@ -43,8 +46,9 @@ export async function restartWithSurge(
       const { old = [], added = [] } = await readPods()
       hasTakenOver = old.length < oldIds.length
       if (hasTakenOver) return true
-      if (lacksRoom(await readObject<Live<IDeployment>>({ connection, path, signal }), added)) break
-      for (const pod of added) refuseFailed(pod, request)
+      const live = await readObject<Live<IDeployment>>({ connection, path, signal })
+      if (live?.status?.conditions?.some(({ reason }) => reason === 'FailedCreate')) break
+      if ((await Promise.all(added.map((pod) => lacksRoom(pod, request)))).includes(true)) break
     }
   } finally {
     const before = deployment.spec?.template.metadata?.annotations?.[restartedAt] ?? null
@@ -55,15 +59,21 @@ export async function restartWithSurge(
   return false
 }
 
-function lacksRoom(deployment: Live<IDeployment> | undefined, added: readonly LivePod[]): boolean {
-  return [deployment, ...added].some((object) =>
-    object?.status?.conditions?.some(({ reason }) => reason === 'FailedCreate' || reason === 'Unschedulable'),
-  )
-}
-
-function refuseFailed(pod: LivePod, { restartBudget, now }: SurgeRequest): void {
-  const { state, reason, detail } = podReadiness({ pod, events: [], restartBudget, nowMs: now() })
-  if (state !== 'failed') return
+/** Whether a pod fits on no machine, and no autoscaler has announced one in time. Throws if it has failed for another reason. */
+async function lacksRoom(
+  pod: LivePod,
+  { connection, namespace, restartBudget, now, signal }: SurgeRequest,
+): Promise<boolean> {
+  const path = `/api/v1/namespaces/${namespace}/events`
+  const fieldSelector = `involvedObject.uid=${pod.metadata.uid}`
+  const isWaiting = conditionOf(pod, 'PodScheduled')?.reason === 'Unschedulable'
+  const events = isWaiting
+    ? await listObjects<LiveEvent>({ connection, path, fieldSelector, ifAllowed: true, signal })
+    : []
+  const readiness = podReadiness({ pod, events, restartBudget, nowMs: now() })
+  const { state, reason, detail, sinceMs } = readiness
+  if (isWaiting && !isBlockedBy({ readiness }, 'adding-machine')) return now() - sinceMs > announcementMs
+  if (state !== 'failed') return false
   throw new CodedError('CLUSTER_REPLICA_NOT_STARTED', `${pod.metadata.name} could not be started: ${detail}`, {
     hint: 'The old pods go on serving. Correct the cause, and restart again.',
     details: { pod: pod.metadata.name, reason },

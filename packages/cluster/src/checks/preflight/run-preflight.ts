@@ -25,6 +25,8 @@ export interface PreflightOptions {
   readonly rendered: Rendered
   /** The release that runs, if the user may read the history. */
   readonly running?: Rendered | undefined
+  /** Whether another account deploys, so that the missing permissions of this one fail nothing. */
+  readonly isReadOnly?: boolean | undefined
   readonly thresholds: PreflightThresholds
   /** A test may omit domains, backups and monitoring. */
   readonly tier: 'production' | 'staging' | 'test'

@@ -20,6 +20,7 @@ import {
 } from '../../api/ownership.ts'
 import { tryApply } from '../../change/apply/server-side-apply.ts'
 import { wantedObject } from '../../change/apply/wanted-object.ts'
+import { protectedLike } from '../../change/migrations/protect-job.ts'
 import { keepingStopped } from '../../pods/stopped-pods.ts'
 import type { AppliedObject, ObservedObjects } from '../../readiness/object-index.ts'
 import { isJudgedByContent } from '../../readiness/readiness-of.ts'
@@ -42,7 +43,7 @@ import {
  */
 export async function differencesOf(
   { scope, kinds }: { readonly scope: NamespaceScope; readonly kinds: ServedKinds },
-  options: Required<Omit<ObserveOptions, 'wanted' | 'isQuick'>> & {
+  options: Required<Omit<ObserveOptions, 'wanted' | 'isQuick' | 'isPolled'>> & {
     readonly seen: ObservedObjects
     readonly wanted: readonly Resource[]
   },
@@ -60,7 +61,8 @@ export async function differencesOf(
     const { apiVersion, kind, name } = parseResourceId(id)
     const served = await kinds.find({ apiVersion, kind, signal })
     if (served === undefined) return undefined
-    const object = keepingStopped(applied.get(id)?.object, wantedObject(scope, resource, served.namespaced))
+    const existing = applied.get(id)?.object
+    const object = keepingStopped(existing, protectedLike(existing, wantedObject(scope, resource, served.namespaced)))
     const path = objectPath(served, scope.namespace, name)
     const present = applied.get(id)
     if (present === undefined) {

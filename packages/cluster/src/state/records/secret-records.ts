@@ -56,6 +56,8 @@ export class SecretRecords implements RecordStore {
   readonly #chunkBytes: number
   /** State after the last writes of this store, so that the next write need not request it. */
   readonly #known = new Map<string, Found>()
+  /** The heads that were read last. A write that starts from an outdated one is refused, and then requests it. */
+  readonly #read = new Map<string, Head | undefined>()
 
   constructor(scope: NamespaceScope, options: SecretRecordsOptions) {
     this.#scope = scope
@@ -77,9 +79,9 @@ export class SecretRecords implements RecordStore {
     const names = this.#names(name)
     for (let before: string | undefined; ; ) {
       const secret = await this.#secrets.get(names.head, signal, withData)
-      if (secret === undefined) return undefined
-      const head = parseHead(secret)
-      if (head.write === '') return undefined
+      const head = secret && parseHead(secret)
+      this.#read.set(names.head, head)
+      if (head === undefined || head.write === '') return undefined
       const content = head.content ?? (await this.#gather(names, head, signal))
       if (content !== undefined) {
         if (digestOfRecord(content) !== head.digest)
@@ -126,10 +128,12 @@ export class SecretRecords implements RecordStore {
   }
 
   async #look(names: RecordNames, signal: AbortSignal): Promise<Found> {
-    const head = await this.#secrets.get(names.head, signal)
+    const known = this.#read.get(names.head)
+    const secret = this.#read.delete(names.head) ? undefined : await this.#secrets.get(names.head, signal)
+    const head = secret ? parseHead(secret) : known
     if (head === undefined) return { head, chunks: [] }
     const chunks = await this.#secrets.list(chunksSelector(this.#scope.stack, names), signal)
-    return { head: parseHead(head), chunks: chunks.map(({ metadata }) => metadata.name) }
+    return { head, chunks: chunks.map(({ metadata }) => metadata.name) }
   }
 
   /** Writes chunks, then the head that names them. Returns `undefined` if another write interfered. */

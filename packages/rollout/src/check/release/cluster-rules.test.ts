@@ -37,7 +37,7 @@ test('a release with objects that the cluster does not support is refused before
 })
 
 test('a kind that an operator of the release may define once it runs is no reason to refuse the release', async () => {
-  const target = { missingKinds: async () => [{ ...middleware, provider: undefined }] }
+  const target = { missingKinds: async () => [{ ...middleware, provider: undefined, mayArrive: true }] }
   await expect(applyRule(kindRule, on(target, facts))).resolves.toBeUndefined()
 })
 

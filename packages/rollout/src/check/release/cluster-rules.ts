@@ -4,22 +4,19 @@ import type { PlannedChange } from '@windlass/target/release-queries'
 import type { Resource } from '@windlass/target/resource'
 import type { ReleaseFacts, ReleaseRule } from './release-facts.ts'
 
-/**
- * Refuses a release with objects that the cluster does not support, because it would fail halfway. A kind
- * without a known provider may still be defined by an operator
- * in the release itself, once that runs.
- */
+/** Refuses a release with objects that the cluster does not support, because it would fail halfway. */
 export const kindRule: ReleaseRule = {
   warnsInDryRun: true,
   async riskOf({ plan, rendered, changeContext: { target, signal } }) {
     const applied = new Set(plan.operations.flatMap(({ kind, resource }) => (kind === 'apply' ? [resource] : [])))
     const planned = rendered.resources.filter(({ id }) => applied.has(id))
-    const missing = ((await target.missingKinds?.(planned, signal)) ?? []).filter(({ provider }) => provider)
+    const missing = ((await target.missingKinds?.(planned, signal)) ?? []).filter(({ mayArrive }) => !mayArrive)
     if (missing.length === 0) return undefined
     const needed = missing.map(({ apiVersion, kind, component }) => `${apiVersion} ${kind}, needed by ${component}`)
     const message = `The cluster does not support ${needed.join('; ')}.`
 
-    const software = [...new Set(missing.map(({ provider }) => provider))].join(' and ')
+    const providers = missing.map(({ provider, kind }) => provider ?? `the CustomResourceDefinition of ${kind}`)
+    const software = [...new Set(providers)].join(' and ')
     return new CodedError('WINDLASS_KINDS_MISSING', message, {
       hint: `Install ${software}, or remove the components that need it. \`windlass preflight\` checks everything that a release needs.`,
       details: { missing },

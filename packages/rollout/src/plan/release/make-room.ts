@@ -4,6 +4,7 @@ import type { Operation } from '../plan.ts'
 import { type PlanContext, type ResourceStep, subjectOf } from '../plan-context.ts'
 import type { PlanStrategy } from '../plan-strategy.ts'
 import { planResource } from '../resource/plan-resource.ts'
+import { duplicateRoutes } from '../transition/duplicate-routes.ts'
 import { planRemovals } from './plan-removal.ts'
 
 /**
@@ -22,11 +23,11 @@ export function makeRoom(
   const { context, resource, after, exits } = options
   const { observation, observed, rendered, previous, leftovers } = context
   // A resource that passes a key on and is planned first ends in its own turn.
-  const collisions = context.collisions?.filter(
+  const collisions = [...(context.collisions ?? []), ...duplicateRoutes(context, resource)].filter(
     ({ wanted, present, mustEnd }) =>
       (wanted === resource.id || (mustEnd && present === resource.id)) && observed.has(present),
   )
-  if (collisions === undefined || collisions.length === 0) return { removals: [], after }
+  if (collisions.length === 0) return { removals: [], after }
   const moved = collisions.flatMap(({ present }) => exits.get(present) ?? [])
   const inTheWay = new Map(
     collisions

@@ -3,6 +3,7 @@ import type { Observation } from '@windlass/target/observation'
 import type { Rendered, Resource, Workload } from '@windlass/target/resource'
 import type { Obstacle } from '../plan.ts'
 import { type PlanContext, subjectOf } from '../plan-context.ts'
+import { duplicateRoutes } from '../transition/duplicate-routes.ts'
 import { adoptionRefusal, reviewInheritedFields } from './adoption.ts'
 import { reviewHeldPods } from './held-pods.ts'
 import { reviewScaledVolumes } from './user-manifest-losses.ts'
@@ -44,7 +45,11 @@ export function resourceChange(
     if (refusal) obstruct({ code: 'ROLLOUT_NAME_TAKEN', ...refusal })
     return refusal ? unknownChange : { ...unknownChange, adopts: true, takes }
   }
-  if (isInvalidUserManifest(context, resource, difference))
+  if (duplicateRoutes(context, resource).length > 0)
+    context.warnings.push(
+      `The controller refuses duplicate paths, so requests may fail for a moment while ${subject} takes over. A component that is renamed with \`formerName\` keeps its Ingress.`,
+    )
+  else if (isInvalidUserManifest(context, resource, difference))
     obstruct({
       code: 'ROLLOUT_OBJECT_INVALID',
       why: `the cluster rejects ${subject}: ${refused}`,

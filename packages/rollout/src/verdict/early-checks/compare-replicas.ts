@@ -4,6 +4,7 @@ import { serves } from '../../plan/replica-state.ts'
 import type { Judgement } from '../../routes/judge-response.ts'
 import { askReplica, type ReplicaRequest } from '../../routes/replica-requests.ts'
 import { works } from '../../routes/route-history.ts'
+import { isEvicted, isOnItsWay, successorMs } from '../evictions.ts'
 import type { FailedResult } from '../final-checks/final-check.ts'
 import { unavailableRemedy } from '../route-rules.ts'
 import { leastRoundMs, roundMs } from '../test-client.ts'
@@ -30,16 +31,24 @@ export async function compareReplicas(
   const { id, component, digest } = workload
   const isUnprobed = tests.some((test) => reachOf(run).unprobed(test).length > 0)
   const limitMs = observeMsOf(run) + (isUnprobed ? patienceMs.unprobed : patienceMs.probed)
-  const endMs = clock.nowMs() + limitMs
+  const startedMs = clock.nowMs()
+  let endMs = startedMs + limitMs
   const oldDigest = previous?.rendered.resources.find((one) => one.id === id)?.digest
   for (let round = 0; mayWait(run); round++) {
-    const { resources } = await target.observe({ isQuick: true, signal })
-    const replicas = resources.find((one) => one.id === id)?.replicas ?? []
+    const { resources } = await target.observe({ isQuick: true, isPolled: true, signal })
+    const { replicas = [], desiredReplicas } = resources.find((one) => one.id === id) ?? {}
     const others = replicas.filter((one) => one.digest !== digest && serves(one))
     const old = others.find((one) => one.digest === oldDigest) ?? others[0]
     const fresh = replicas.filter((one) => one.digest === digest)
     const next = fresh.find(serves) ?? fresh[0]
     if (old === undefined || next === undefined) return undefined
+    // The successor of an evicted pod gets the whole time once it is ready.
+    const awaitsSuccessor = desiredReplicas !== undefined && (isEvicted(next) || isOnItsWay(next))
+    if (awaitsSuccessor && clock.nowMs() - startedMs < successorMs) {
+      await clock.sleep({ ms: roundMs, signal })
+      endMs = clock.nowMs() + limitMs
+      continue
+    }
     const regressions = (await Promise.all(tests.map((test) => regressionOf(run, test, { old, next })))).flat()
     const worst =
       regressions.find(({ result }) => result.status !== 503) ??

@@ -20,6 +20,12 @@ export const remarkRows = {
     meaning: 'An unchanged replica has crashed during the change',
     next: '`windlass health`',
   },
+  'interrupted-migration': {
+    lifetime: 'remark',
+    subject: 'component',
+    meaning: 'An attempt of a migration job was cut off, as by an eviction',
+    next: 'check the data against its last lines',
+  },
   'jailed-key': {
     lifetime: 'remark',
     subject: 'replica',

@@ -47,7 +47,9 @@ export async function checkKinds(
   kinds: ServedKinds,
 ): Promise<CheckResult> {
   const missing = await missingKinds(rendered.resources, kinds, signal)
-  const findings = missing.map(({ apiVersion, kind, provider }) => {
+  const findings = missing.map(({ apiVersion, kind, provider, mayArrive }) => {
+    if (mayArrive)
+      return warns(`The cluster does not support ${apiVersion} ${kind} yet. An operator of the release may define it.`)
     const software = provider ?? `the CustomResourceDefinitions of ${apiVersion.split('/', 1)[0]}`
     return fails(
       `The cluster does not support ${apiVersion} ${kind}.`,
@@ -60,7 +62,15 @@ export async function checkKinds(
 /** Checks that the user has all rights that the release needs. */
 export async function checkRights(
   facts: ClusterFacts,
-  { rendered, running }: { readonly rendered: Rendered; readonly running?: Rendered | undefined },
+  {
+    rendered,
+    running,
+    isReadOnly,
+  }: {
+    readonly rendered: Rendered
+    readonly running?: Rendered | undefined
+    readonly isReadOnly?: boolean | undefined
+  },
   kinds: ServedKinds,
 ): Promise<CheckResult> {
   const { signal } = facts
@@ -80,14 +90,15 @@ export async function checkRights(
   const missing = await missingRights(facts, needed)
   const findings = rightsInWords(missing, facts.scope.namespace)
     .toSorted((a, b) => Number(a.optional) - Number(b.optional))
-    .map(({ words, optional }) =>
-      optional
-        ? warns(`This deploy can do without: ${words}.`)
-        : fails(
-            `Missing permissions: ${words}.`,
-            'Ask an administrator to apply the manifest below, and to bind it to your account.',
-          ),
-    )
+    .map(({ words, optional }) => {
+      if (optional) return warns(`This deploy can do without: ${words}.`)
+      if (isReadOnly) return warns(`The account that deploys needs: ${words}.`)
+      return fails(
+        `Missing permissions: ${words}.`,
+        'Ask an administrator to apply the manifest below, and to bind it to your account.',
+      )
+    })
+    .concat(foreign.warnings.map((warning) => warns(warning)))
   const result = checkOf('rights', findings, `You have all ${needed.length} permissions that the release needs.`)
   return { ...result, manifest: roleManifest(facts.scope, needed, rendered.resources) }
 }

@@ -106,3 +106,12 @@ test.each([
   const path = `/apis/apiextensions.k8s.io/v1/customresourcedefinitions/httproutes.${prefix}`
   expect(await look([route], { [path]: { metadata } })).toMatchObject({ state })
 })
+
+test('only a missing class in the spec of an Ingress fails, because controllers may serve the others', async () => {
+  const stateOf = async (fields: object) => (await look([{ kind: 'Ingress', ...fields }])).state
+  const annotated = (name: string) => ({ metadata: { name, annotations: { 'kubernetes.io/ingress.class': name } } })
+  expect(await stateOf(annotated('gce'))).toBe('pass')
+  expect(await stateOf(annotated('other'))).toBe('warn')
+  expect(await stateOf({})).toBe('warn')
+  expect(await stateOf({ spec: { ingressClassName: 'other' } })).toBe('fail')
+})

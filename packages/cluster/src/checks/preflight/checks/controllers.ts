@@ -24,18 +24,26 @@ async function ingressClasses(facts: ClusterFacts, rendered: Rendered): Promise<
   if (ingresses.length === 0) return []
   const classes = await facts.ifAllowed<Live<IIngressClass>>('/apis/networking.k8s.io/v1/ingressclasses')
   if (classes === undefined) return [unseenClass('ingress class', 'list` of ingressclasses.networking.k8s.io')]
-  const names = new Set(ingresses.map(({ spec }) => spec?.ingressClassName))
-  const isDefault = ({ metadata }: LiveObject) =>
-    metadata.annotations?.['ingressclass.kubernetes.io/is-default-class'] === 'true'
-  return [...names].flatMap((name): Problem[] => {
-    const found = classes.some((candidate) =>
-      name === undefined ? isDefault(candidate) : candidate.metadata.name === name,
-    )
-    if (found) return []
-    const detail =
-      name === undefined ? 'The cluster has no default ingress class.' : `The cluster has no ingress class ${name}.`
-    return [fails(detail, 'Install an ingress controller, or use the class of the existing one.')]
-  })
+  const known = [...classes, ...bodiesOf<Live<IIngressClass>>(rendered, 'IngressClass')]
+  const problems = ingresses.flatMap((ingress) => classProblem(ingress, known) ?? [])
+  return [...new Map(problems.map((problem) => [problem.detail, problem])).values()]
+}
+
+/** GKE's own controller reads only the annotation, and has no IngressClass. */
+const classesWithoutObject = ['gce', 'gce-internal']
+
+/** Some controllers serve an annotated Ingress, or one without any class, although no IngressClass says so. */
+function classProblem({ metadata, spec }: IIngress, classes: readonly LiveObject[]): Problem | undefined {
+  const remedy = 'Install an ingress controller, or use the class of the existing one.'
+  const name = spec?.ingressClassName ?? metadata?.annotations?.['kubernetes.io/ingress.class']
+  const isDefault = (one: LiveObject) =>
+    one.metadata.annotations?.['ingressclass.kubernetes.io/is-default-class'] === 'true'
+  if (name === undefined)
+    return classes.some(isDefault) ? undefined : warns('The cluster has no default ingress class.', remedy)
+  if (classes.some((one) => one.metadata.name === name)) return undefined
+  const detail = `The cluster has no ingress class ${name}.`
+  if (spec?.ingressClassName !== undefined) return fails(detail, remedy)
+  return classesWithoutObject.includes(name) ? undefined : warns(detail, remedy)
 }
 
 function unseenClass(what: string, right: string): Problem {

@@ -95,3 +95,10 @@ test('pods with anti-affinity need separate machines', () => {
   expect(judged([group({ memory: '1Mi', replicas: 3, spec })])).toBe('pass')
   expect(judged([group({ memory: '1Mi', replicas: 4, spec })])).toBe('fail')
 })
+
+test('missing room is only a warning where machines may be added', () => {
+  const large = [group({ memory: '5Gi', replicas: 1 })]
+  expect(judged(large, [node('one', { providerID: 'aws:///eu-west-1a/i-1' })])).toBe('warn')
+  expect(judged(large, [])).toBe('warn')
+  expect(judged(large, [node('one', { providerID: 'kind://docker/kind/one' })])).toBe('fail')
+})

@@ -45,7 +45,10 @@ export function judgeRoom(
   if (unplaced.length > 0) {
     const freeSlots = machines.reduce((sum, { freePods }) => sum + Math.max(freePods, 0), 0)
     const detail = `${unplaced.length} pods do not fit on any machine: ${podNames(unplaced)}. Without them the machines have ${demandInWords(free)} left, but not in one place, and accept ${freeSlots} more pods.`
-    findings.push(fails(detail, remedy))
+    const mayGrow = mayAddMachines(nodes, otherPods)
+    findings.push(
+      mayGrow ? warns(`${detail} They start only if the cluster adds machines.`, remedy) : fails(detail, remedy),
+    )
   } else {
     const unplacedSurge = placePods(machines, expandToPods(replicated, 'surge'))
     const unplacedGrowth = placePods(machines, expandToPods(replicated, 'growth'))
@@ -60,6 +63,21 @@ export function judgeRoom(
   }
   const detail = `The pods request ${demandInWords(total)}; the machines then have ${demandInWords(free)} left.`
   return checkOf(id, findings, detail)
+}
+
+const autoscalerNames = /karpenter|cluster-autoscaler/
+const cloudLabels = /^(cloud\.google\.com|eks\.amazonaws\.com|kubernetes\.azure\.com)\//
+const fixedProviders = /^(kind|k3s|rke2):/
+
+/** Whether machines may come on demand. A managed cluster hides its autoscaler, so every machine of a cloud counts as a sign. */
+function mayAddMachines(nodes: readonly Live<INode>[], pods: readonly Live<IPod>[]): boolean {
+  const keys = nodes.flatMap(({ metadata }) => Object.keys({ ...metadata.labels, ...metadata.annotations }))
+  return (
+    nodes.length === 0 ||
+    nodes.some(({ spec }) => spec?.providerID && !fixedProviders.test(spec.providerID)) ||
+    keys.some((key) => autoscalerNames.test(key) || cloudLabels.test(key)) ||
+    pods.some(({ metadata }) => autoscalerNames.test(metadata.name))
+  )
 }
 
 /** The default pod limit of a kubelet. */
