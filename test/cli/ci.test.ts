@@ -79,8 +79,7 @@ test('the scripts of a workflow deploy, verify and roll back, with the exit code
   expect(run('plan', 'Plan')).toMatchObject({ exitCode: 0, said: expect.stringContaining('app is created') })
   expect(runner.read('summary')).toContain('    1 component changes')
   expect(run('deploy', 'Deploy')).toMatchObject({ exitCode: 0, outputs: { outcome: 'deployed' } })
-  // A first deploy does not observe its replicas.
-  expect(follow('deployed')).toMatchObject({ exitCode: 0, outputs: { outcome: 'not-verified' } })
+  expect(follow('deployed')).toMatchObject({ exitCode: 0, outputs: { outcome: 'deployed' } })
   record()
 
   describeApp('./bad.js')

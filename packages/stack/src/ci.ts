@@ -22,11 +22,25 @@ const ciImageSchema = z.strictObject({
 
 export const ciSchema = z
   .strictObject({
-    registry: registryNameSchema.describe('Registry and namespace that images are pushed to'),
+    registry: registryNameSchema.optional().describe('Registry and namespace that images are pushed to'),
     images: z
       .record(nameSchema, ciImageSchema)
       .default({})
       .describe('Images built by the pipeline, by their name in the registry'),
+    secretFiles: z
+      .record(
+        z
+          .string()
+          .regex(
+            /^(?!(.*\/)?\.\.?(\/|$))[\w.@-]+(\/[\w.@-]+)*$/,
+            'expected a file inside the repository: charts/secret.yaml',
+          ),
+        z.string().regex(/^(?!GITHUB_)[A-Z_][A-Z0-9_]*$/, 'expected the name of a secret: CHART_VALUES'),
+      )
+      .optional()
+      .describe(
+        'Files that the pipeline writes, each from the secret of this name; relative to the root of the repository',
+      ),
     notify: z
       .strictObject({
         slack: z
@@ -36,6 +50,10 @@ export const ciSchema = z
           .describe('Repository secret with an incoming webhook; no notifications if omitted'),
       })
       .prefault({}),
+  })
+  .refine(({ registry, images }) => registry !== undefined || Object.keys(images).length === 0, {
+    path: ['registry'],
+    message: 'is missing, but `images` are pushed to it',
   })
   .describe('Image builds and notifications of the pipeline')
 

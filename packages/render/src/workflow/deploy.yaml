@@ -77,11 +77,19 @@ jobs:
         name: Install Windlass
         run: |
           set -euo pipefail
-          if [ ! -f package-lock.json ] && [ ! -f npm-shrinkwrap.json ]; then
-            echo '::error::The repository has no package-lock.json. Add Windlass with npm install --save-dev, from its archive or its Git address.'
+          if [ -f package-lock.json ] || [ -f npm-shrinkwrap.json ]; then
+            npm ci
+          elif [ -f pnpm-lock.yaml ]; then
+            corepack pnpm install --frozen-lockfile
+          elif [ -f yarn.lock ]; then
+            # The later steps find Windlass in node_modules.
+            YARN_NODE_LINKER=node-modules corepack yarn install --frozen-lockfile
+          elif [ -f bun.lock ] || [ -f bun.lockb ]; then
+            npx --yes bun@1 install --frozen-lockfile
+          else
+            echo '::error::The repository has no lockfile of npm, pnpm, Yarn or Bun. Add Windlass as a dev dependency, from its archive or its Git address.'
             exit 1
           fi
-          npm ci
       - name: Check the stack file
         run: |
           set -euo pipefail
@@ -288,7 +296,7 @@ jobs:
         run: |
           set -euo pipefail
           mapfile -t arguments < <(grep --invert-match --line-regexp -- --update-images "$RUNNER_TEMP/plan/arguments")
-          if [ "${arguments[0]}" = deploy ]; then npx --no windlass preflight "${arguments[@]:1}"; fi
+          if [ "${arguments[0]}" = deploy ]; then npx --no windlass preflight "${arguments[@]:1}" --read-only; fi
       - &cleanup
         name: Remove the kubeconfig
         if: ${{ always() }}
@@ -335,6 +343,15 @@ jobs:
       - *azure
       - *aks
       - *kubeconfig
+      # Only the account of this job needs write access.
+      - name: Preflight
+        if: ${{ !inputs.skip_preflight }}
+        env:
+          KUBECONFIG: ${{ runner.temp }}/kubeconfig
+        run: |
+          set -euo pipefail
+          mapfile -t arguments < <(grep --invert-match --line-regexp -- --update-images "$RUNNER_TEMP/plan/arguments")
+          if [ "${arguments[0]}" = deploy ]; then npx --no windlass preflight "${arguments[@]:1}"; fi
       - name: Record the running release
         env:
           KUBECONFIG: ${{ runner.temp }}/kubeconfig
@@ -344,6 +361,7 @@ jobs:
       - name: Deploy
         id: deploy
         env:
+          WINDLASS_OBSERVE_FIRST_DEPLOY: "1"
           KUBECONFIG: ${{ runner.temp }}/kubeconfig
         run: |
           set -euo pipefail
@@ -390,7 +408,7 @@ jobs:
             finish deployed 0
           fi
           # A retry of such a release makes no new one.
-          kept='[(.clusters // [.])[].releases[-1].verdict.whyKept] | any'
+          kept='[(.clusters // [.])[].releases[-1].verdict | .whyKept // .mustStay] | any'
           if [ "$DEPLOY" = failed ] && jq --exit-status "$kept" "$RUNNER_TEMP/after.json" > /dev/null; then
             echo '::error::The release has failed a check, and Windlass may not undo it. The step Deploy gives the ways out.'
             finish failed 1
@@ -409,12 +427,18 @@ jobs:
             echo "::notice::GitHub ends a cancelled job after 5 minutes. If this rollback is cut off, finish it with: windlass rollback $1 --file $STACK_FILE --env $2"
             for attempt in {1..12}; do
               status=0
-              npx --no windlass rollback "$1" --file "$STACK_FILE" --env "$2" || status=$?
+              npx --no windlass rollback "$1" --file "$STACK_FILE" --env "$2" 2>&1 | tee "$RUNNER_TEMP/rollback.txt" || status=$?
               # The lock of a killed deploy expires.
               if [ "$status" -ne 4 ] || [ "$attempt" -eq 12 ]; then break; fi
               sleep 10
             done
-            if [ "$status" -ne 0 ]; then outcome=rollback-failed; fi
+            if [ "$status" -eq 0 ]; then return 0; fi
+            # A deploy that was killed during a migration has left no verdict, but its rollback is refused.
+            if grep --quiet -- --abandon-migration "$RUNNER_TEMP/rollback.txt"; then
+              echo '::error::A replica may be migrating its data, so nothing is rolled back. Deploy again to go on waiting.'
+              finish migrating 1
+            fi
+            outcome=rollback-failed
             return "$status"
           }
           code=0

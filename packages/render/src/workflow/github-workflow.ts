@@ -11,6 +11,7 @@ interface Job {
   readonly name: string
   needs?: string[]
   if?: string
+  environment?: string
   outputs?: Record<string, string>
   readonly permissions: Record<string, string>
   steps: WorkflowStep[]

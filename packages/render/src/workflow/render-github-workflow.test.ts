@@ -94,7 +94,7 @@ describe('the workflow of a stack', () => {
   it('passes secrets only to the steps that plan and deploy', async () => {
     const rendered = await renderText(shop)
     const receiving = stepsOf(rendered).filter(({ env }) => env !== undefined && 'PRICES_API_KEY' in env)
-    expect(receiving.map(({ name }) => name)).toEqual(['Plan', 'Preflight', 'Deploy'])
+    expect(receiving.map(({ name }) => name)).toEqual(['Plan', 'Preflight', 'Preflight', 'Deploy'])
   })
 
   it('lets the deploy push what it builds, and the plan only read', async () => {

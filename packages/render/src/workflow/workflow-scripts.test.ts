@@ -143,6 +143,37 @@ it('a repository without a lockfile is given the way to install Windlass', () =>
   expect([exitCode, stdout]).toEqual([1, expect.stringContaining('from its archive or its Git address')])
 })
 
+it.each([
+  ['package-lock.json', 'npm', 'ci'],
+  ['pnpm-lock.yaml', 'corepack', 'pnpm'],
+  ['yarn.lock', 'corepack', 'yarn'],
+  ['bun.lock', 'npx', 'bun@1'],
+])('a repository with %s is installed by its package manager', (lockfile, program, word) => {
+  runner.write(lockfile, '')
+  runner.program(program, '')
+  expect(runner.run({ job: 'check', step: 'Install Windlass' }).exitCode).toBe(0)
+  expect(runner.argumentsOf(program)).toContain(word)
+})
+
+it.each(['check', 'plan', 'deploy'])('the job %s writes a secret file for its owner, and removes it', async (job) => {
+  const rendered = await renderText(shop.replace(/^ci:[\s\S]*/m, 'ci: { secretFiles: { charts/key.yaml: VALUES } }'))
+  using own = new StepRunner({ workflow: rendered.workflow, path: process.env['PATH'] ?? '' })
+  const file = join(own.directory, 'charts/key.yaml')
+  own.run({ job, step: 'Write a secret file', env: { CONTENT: 'key: $1' } })
+  expect([own.read('charts/key.yaml'), statSync(file).mode & 0o777]).toEqual(['key: $1\n', 0o600])
+  own.run({ job, step: 'Remove the secret files', env: { KUBECONFIG: 'kubeconfig' } })
+  expect(existsSync(file)).toBe(false)
+})
+
+it.each(['secretFiles: { ../key.yaml: VALUES }', 'secretFiles: { key.yaml: a b }', 'images: { node: {} }'])(
+  'ci with only %s is refused',
+  async (setting) => {
+    await expect(renderText(shop.replace(/^ci:[\s\S]*/m, `ci: { ${setting} }`))).rejects.toMatchObject({
+      code: 'STACK_INVALID',
+    })
+  },
+)
+
 describe('the verdict', () => {
   const good = (number: number, outcome = 'verified') => ({ number, status: 'deployed', verdict: { outcome } })
   const bad = (number: number, left: string) => ({ number, status: 'failed', verdict: { outcome: 'failed', left } })
@@ -204,6 +235,16 @@ describe('the verdict', () => {
   it('is followed once the lock of a killed deploy has expired', () => {
     const rollback = '[ "$(grep --count rollback "$RUNNER_TEMP/npx.arguments")" -eq 3 ] || exit 4'
     expect(follow(killed, { deploy: '', rollback })).toMatchObject({ exitCode: 0, outcome: 'rolled-back' })
+  })
+
+  it('is failed, and not migrating, if the first new replica has failed a check that must not be undone', () => {
+    const kept = { number: 5, status: 'failed', verdict: { left: 'migrating', mustStay: true } }
+    expect(follow(history(good(4), kept))).toEqual({ exitCode: 1, outcome: 'failed', rollbacks: [] })
+  })
+
+  it('is migrating if the rollback of a killed deploy is refused for a migration', () => {
+    const rollback = 'echo "pass --abandon-migration" >&2; exit 1'
+    expect(follow(killed, { deploy: '', rollback })).toMatchObject({ exitCode: 1, outcome: 'migrating' })
   })
 
   it('of a first release has nothing to return to', () => {

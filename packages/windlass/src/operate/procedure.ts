@@ -22,7 +22,7 @@ export function procedureOf(
   const observe = {
     defaultMs: defaultObserveSeconds(context) * 1_000,
     chosenMs: observeSeconds === undefined ? undefined : observeSeconds * 1_000,
-    isRequired: isStrict || observeSeconds !== undefined,
+    isRequired: isStrict || observeSeconds !== undefined || context.environment.WINDLASS_OBSERVE_FIRST_DEPLOY === '1',
     // Nothing serves between the steps of a failover.
     urgent: command === 'failover' ? 'a failover' : undefined,
     cutShort,
