@@ -174,6 +174,17 @@ export const suites: readonly Suite[] = [
     tests: ['test/local/programs/*.exhaustive'],
   },
   {
+    name: 'damaged-records',
+    minutes: 8,
+    sources: [
+      'packages/local/src/{files,state}',
+      'packages/{rollout,target}/src/records',
+      'packages/rollout/src/store',
+    ],
+    project: 'exhaustive',
+    tests: ['test/local/damaged-records.exhaustive'],
+  },
+  {
     name: 'dumps',
     minutes: 6,
     sources: ['packages/local/src/backups'],

@@ -26,6 +26,13 @@ describe('a release with a migration', { tags: 'rare' }, () => {
 
   afterAll(() => place?.[Symbol.asyncDispose]())
 
+  test('is rolled back before it runs if the database starts on other data', async () => {
+    const env = { ...db.env, PGDATA: '/var/lib/postgresql/data/other' }
+    place.write({ db: { ...db, env }, migrate: migration(run('create table later ()')) })
+    expect((await place.ends(3, 'deploy', '--no-backup')).stdout).toContain('has started on another database')
+    expect(await rows()).toBe(1000)
+  })
+
   test('that fails is rolled back, and says how to return to the rows before it', async () => {
     place.write({ migrate: migration(`${run('delete from orders where i > 500')}; exit 1`) })
     expect((await place.ends(0, 'plan')).stdout).toContain('db is backed up first: migrate may migrate its data')

@@ -61,7 +61,13 @@ describe('the import rules', () => {
   beforeAll(() => {
     const copy = mkdtempSync(join(tmpdir(), 'windlass-arrows-'))
     const packages = readdirSync(join(root, 'packages')).map((name) => join('packages', name, 'biome.json'))
-    for (const path of ['biome.json', '.gitignore', 'scripts/ci/no-conditional-spread.grit', ...packages])
+    for (const path of [
+      'biome.json',
+      '.gitignore',
+      'scripts/ci/no-conditional-spread.grit',
+      'scripts/ci/no-object-call.grit',
+      ...packages,
+    ])
       cpSync(join(root, path), join(copy, path))
     const files = [
       ...[...rejectedImports, ...allowedImports].map(([path, name]) => [placeOf(path, name), importing(name)] as const),

@@ -44,6 +44,7 @@ import { killedPods } from './pods/killed-pods.ts'
 import { runningPods } from './pods/pod-claims.ts'
 import { missingImageOf } from './pods/pull-image.ts'
 import { unseenVotes } from './pods/unseen-votes.ts'
+import { readDatabaseIdentity } from './readiness/database-identity.ts'
 import { Explainer } from './readiness/explainer.ts'
 import type { PodLimits } from './readiness/object-index.ts'
 import { probePod } from './readiness/probe-pod.ts'
@@ -194,6 +195,7 @@ export function createClusterTarget(options: ClusterTargetOptions): ClusterTarge
     entryRoutes: (observation, signal) => entryRoutes(sharing, observation, signal),
     lacksGateway: (gateway, signal) => lacksGateway(scope, gateway, signal),
     lacksClassOf: (object, signal) => lacksClassOf(scope, object, signal),
+    databaseIdentity: (replica) => readDatabaseIdentity(scope, replica),
     probeReplica: (replica) => probePod(scope, caller, replica),
     drainingPods: (signal) => drainingPods(scope, signal),
     unseenVotes: unseenVotes(scope),

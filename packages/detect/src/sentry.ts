@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import { CodedError } from '@windlass/errors/coded-error'
+import { retryAfterMs } from '@windlass/interfaces/retry-after'
 import { version } from '@windlass/interfaces/version'
 import { z } from 'zod'
 
@@ -81,8 +82,8 @@ export class Sentry {
     })
     await reply.body?.cancel()
     if (reply.status !== 429) return
-    const seconds = Number(reply.headers.get('retry-after')) || defaultRetryAfterSeconds
-    this.#quietUntilMs = this.#options.now() + 1_000 * seconds
+    const quietMs = retryAfterMs(reply.headers.get('retry-after')) || 1_000 * defaultRetryAfterSeconds
+    this.#quietUntilMs = this.#options.now() + quietMs
   }
 
   #eventOf({ level, time, msg = '', err, ...facts }: Line) {

@@ -63,7 +63,7 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
   const { config, logger, now = Date.now } = options
   const watches = await loadWatches(config.monitors ?? [])
   await using started = new AsyncDisposableStack()
-  // Earlier versions let other users of the machine read these.
+  // Earlier versions (up to format 2) let other users of the machine read these.
   for (const name of await readdir(config.dataDir).catch(() => []))
     if (ownFolders.includes(name)) restrictToOwner(join(config.dataDir, name))
   const stop = new AbortController()

@@ -38,7 +38,7 @@ const commonDetectorDefaults = {
 }
 
 /**
- * Earlier versions of Windlass stored every setting of a node and a detector, with these defaults, the latest first.
+ * Earlier versions of Windlass (up to format 2) stored every setting of a node and a detector, with these defaults, the latest first.
  * Whether a description has changed since can only be decided without them.
  */
 const storedDefaults: { readonly [K in 'chain' | 'detector']: readonly Fields[] } = {
@@ -52,7 +52,7 @@ const storedDefaults: { readonly [K in 'chain' | 'detector']: readonly Fields[] 
   ],
 }
 
-/** Two descriptions, the first as an earlier version may have stored it, without the defaults that it stored. */
+/** Two descriptions, the first as an earlier version (up to format 2) may have stored it, without the defaults that it stored. */
 export function withoutStoredDefaults(stored: Stack, stack: Stack): readonly [Stack, Stack] {
   const pairs = Object.entries(stored.components).flatMap(([name, before]) => {
     const after = stack.components[name]

@@ -1,25 +1,31 @@
+import { z } from 'zod'
+import { defineRecord } from './records/stored-record.ts'
+
 /** Where a backup is: in the storage of the cluster, outside it, or in a file on a volume for archives. */
-export type BackupPlace = 'snapshot' | 'copy' | 'archive'
+const backupPlaces = ['snapshot', 'copy', 'archive'] as const
+export type BackupPlace = (typeof backupPlaces)[number]
 
 /** The result of the last drill of a component: a backup that was restored to prove that it can be. */
-export interface Drill {
-  readonly component: string
-  readonly atMs: number
-  readonly from: BackupPlace
-  readonly isProven: boolean
-  /** Whether the backup could be read; omitted by earlier versions. */
-  readonly isRestored?: boolean
+const drillSchema = z.object({
+  component: z.string(),
+  atMs: z.number(),
+  from: z.enum(backupPlaces),
+  isProven: z.boolean(),
+  /** Whether the backup could be read; omitted by earlier versions (up to format 3). */
+  isRestored: z.boolean().optional(),
   /** Why the restored data is not proven, or what proves it. */
-  readonly detail: string
+  detail: z.string(),
   /** Why the data may be corrupt, even if it has passed its checks. */
-  readonly unverified?: string | undefined
+  unverified: z.string().optional(),
   /** From the start of the restore until the component had passed its checks. */
-  readonly tookMs: number
+  tookMs: z.number(),
   /** Age of the backup when the drill began: what a loss at that moment would have cost. */
-  readonly lostMs: number
-  readonly allowedTookMs: number
-  readonly allowedLostMs: number
-}
+  lostMs: z.number(),
+  allowedTookMs: z.number(),
+  allowedLostMs: z.number(),
+})
+
+export type Drill = Readonly<z.infer<typeof drillSchema>>
 
 /** Whether a drill proved that a backup can be relied on. */
 export function isGoodDrill(drill: Drill): boolean {
@@ -31,5 +37,10 @@ export function meetsObjectives({ isProven, tookMs, allowedTookMs, lostMs, allow
   return isProven && tookMs <= allowedTookMs && lostMs <= allowedLostMs
 }
 
-/** Start of the names of the records with the last drill of each component. */
-export const drillPrefix = 'drilled-'
+export const drillRecord = defineRecord({
+  name: 'drilled-*',
+  schema: drillSchema,
+  onDamage: 'ignore',
+  loss: 'The backups of that component count as untested.',
+  remedy: 'Run `windlass drill` again.',
+})

@@ -117,3 +117,8 @@ export const strippedPathsAnnotation = 'windlass.dev/stripped-paths'
 export function refusesDuplicateRoute(message: string): boolean {
   return /denied.*(already (defined|exists|used|in use)|duplicate)/is.test(message)
 }
+
+/** Whether a route for `pattern` gets the requests to a host. An empty pattern stands for all hosts, and `*` for one label. */
+export function coversHost(pattern: string, host: string): boolean {
+  return ['', host, host.replace(/^[^.]+/, '*')].includes(pattern)
+}

@@ -1,5 +1,6 @@
 import { lastVoteVolume } from '@windlass/data/vote'
 import { type Rendered, type Resource, secretSourcesAnnotation } from './resource.ts'
+import { processBody } from './resource-body.ts'
 
 /* The planner needs a few facts about Kubernetes objects. They are read here, so that it need not know their fields. */
 
@@ -107,7 +108,11 @@ export function stopLimitOf({ resources, workloads }: Rendered, id: string): str
 
 /** Whether a resource runs the containers of a compose service. */
 export function isOfCompose(body: unknown): boolean {
-  return Object(body).replicas?.[0]?.compose !== undefined
+  return processBody(body).replicas?.[0]?.compose !== undefined
+}
+
+export function composeProjectOf(body: unknown): string | undefined {
+  return processBody(body).replicas?.[0]?.compose?.project
 }
 
 /** Whether Windlass has rendered an object itself, instead of taking it from manifests or a chart. */

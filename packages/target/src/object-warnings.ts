@@ -46,7 +46,7 @@ export function operatorVolumes(removed: readonly Resource[]): readonly string[]
   })
 }
 
-/** Earlier versions of Windlass did not mark the Secrets that a chart generates, so `down` cannot keep them with the data. */
+/** Earlier versions of Windlass (up to format 4) did not mark the Secrets that a chart generates, so `down` cannot keep them with the data. */
 export function unmarkedSecrets({ components }: ComponentKinds, removed: readonly Resource[]): readonly string[] {
   if (!removed.some(({ id }) => /\/(StatefulSet|PersistentVolumeClaim)\//.test(id))) return []
   const secrets = removed.filter((one) => isSecret(one) && !isKept(one) && components[one.component]?.kind === 'chart')

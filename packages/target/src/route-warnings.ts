@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import { coversPath } from './entry-route.ts'
+import { coversHost, coversPath } from './entry-route.ts'
 import { isMadeByWindlass, isRouteObject, objectName } from './object-traits.ts'
 import type { Resource } from './resource.ts'
 
@@ -102,8 +102,7 @@ function routesOf(ingress: Resource): readonly Route[] {
 function replaces(route: Route, old: Route): boolean {
   if (!coversPath(route.path, old.path)) return false
   if (route.host === old.host && coversPath(old.path, route.path)) return true
-  const coversHost = ['', old.host, old.host.replace(/^[^.]+/, '*')].includes(route.host)
-  return coversHost && !route.isExact && route.service?.name === old.service?.name
+  return coversHost(route.host, old.host) && !route.isExact && route.service?.name === old.service?.name
 }
 
 /** Returns the name of the Service's port that a route uses. It is empty for an unnamed port, and `undefined` for a missing one. */

@@ -1,11 +1,13 @@
 import type { Caller } from '@windlass/interfaces/caller'
 import type { Builds } from './builds.ts'
 import type { Claim, DataState, RunningPod } from './claims/claim.ts'
+import { type DatabaseIdentity } from './database-identity.ts'
 import type { FieldOwner } from './difference.ts'
 import type { ClientResponse, EntryRoute, RouteReply, RouteRequest } from './entry-route.ts'
 import type { NodeTask, SignerSearch } from './ethereum-operations.ts'
 import type { FollowedMigration, FollowMigrationOptions, MigrationJob } from './migration-job.ts'
 import type { Observation } from './observation.ts'
+import { type RecordStore } from './records/record-store.ts'
 import type { ReleaseQueries } from './release-queries.ts'
 import type { AppliedResource, PodChoice, Resource } from './resource.ts'
 import type { Survey, SurveyPart } from './survey.ts'
@@ -131,6 +133,8 @@ export interface Target extends Caller, ReleaseQueries {
 
   /** Gets a new result of the probe that decides the readiness of a replica. One that has no probe, or has completed, passes. */
   probeReplica?(replica: ProbedReplica): Promise<ProbeAnswer>
+  /** Identifies the data of the PostgreSQL that runs in a replica. Returns undefined if none does. */
+  databaseIdentity?(replica: ProbedReplica): Promise<DatabaseIdentity | undefined>
   /** Checks that the ports of a Service lead to replicas that listen. */
   probeService?(name: string, signal: AbortSignal): Promise<ProbeAnswer>
 
@@ -358,13 +362,4 @@ export interface LeaseLock {
   }): Promise<LeaseResult>
   /** The current holder; does not acquire the lock. */
   inspect(options: { readonly signal: AbortSignal }): Promise<LeaseHolder | undefined>
-}
-
-/** Named JSON documents stored with the release: history and journal. A write is atomic and survives `kill -9`. */
-export interface RecordStore {
-  list(options: { readonly prefix: string; readonly signal: AbortSignal }): Promise<readonly string[]>
-  /** `undefined` if there is no such record. */
-  read(options: { readonly name: string; readonly signal: AbortSignal }): Promise<unknown>
-  write(options: { readonly name: string; readonly value: unknown; readonly signal: AbortSignal }): Promise<void>
-  remove(options: { readonly name: string; readonly signal: AbortSignal }): Promise<void>
 }

@@ -2,6 +2,7 @@ import type { IncomingMessage } from 'node:http'
 import { isDeepStrictEqual } from 'node:util'
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { omitEmpty } from '@windlass/interfaces/omit-empty'
+import { retryAfterMs } from '@windlass/interfaces/retry-after'
 import { agentsFor } from './connection/agents.ts'
 import { type Credentials, credentialSource } from './connection/credentials.ts'
 import {
@@ -181,7 +182,10 @@ export async function openConnection(options: ConnectionOptions): Promise<Connec
     const { missingUser } = kube
     const error = refusal({ status, body, what: `${request.method} ${request.path}`, missingUser })
     if (!isTransient(status, error.message, isRepeatable(request))) throw error
-    return new TransientFailure(error, retryAfterMs(reply, body))
+    return new TransientFailure(
+      error,
+      retryAfterMs(reply.headers['retry-after'] ?? apiStatus(body).details.retryAfterSeconds),
+    )
   }
 
   return {
@@ -255,11 +259,6 @@ function urlOf(server: URL, { path, query = {} }: ApiRequest): URL {
     if (value !== undefined) url.searchParams.set(name, String(value))
   }
   return url
-}
-
-function retryAfterMs(reply: IncomingMessage, body: unknown): number | undefined {
-  const seconds = Number(reply.headers['retry-after'] ?? apiStatus(body).details.retryAfterSeconds)
-  return Number.isFinite(seconds) ? seconds * 1_000 : undefined
 }
 
 /** Yields the reply's data until it ends; an abort throws the reason of the signal. */

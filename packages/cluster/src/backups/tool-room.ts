@@ -39,7 +39,7 @@ export async function makeRoomForTransfer(
     'limits.memory': limits.memory,
     pods: '1',
   }
-  // Earlier versions also limited the storage, which leaves no room for a second volume.
+  // Earlier versions (up to format 4) also limited the storage, which leaves no room for a second volume.
   const hard = Object.fromEntries(
     Object.entries(ofPod).map(([key, amount]) => {
       const present = quantityOf(String(body.spec?.hard?.[key] ?? 0))

@@ -110,7 +110,7 @@ async function isStillReady({ scope, pod, container, signal }: ContainerProbe): 
   return readyContainers(now).some(({ name }) => name === container)
 }
 
-function readPod(scope: NamespaceScope, name: string, signal: AbortSignal): Promise<Live<IPod> | undefined> {
+export function readPod(scope: NamespaceScope, name: string, signal: AbortSignal): Promise<Live<IPod> | undefined> {
   return readObject<Live<IPod>>({ connection: scope.connection, path: `${podsPath(scope)}/${name}`, signal })
 }
 

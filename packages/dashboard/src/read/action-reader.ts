@@ -1,4 +1,4 @@
-import { type Action, actionRecordName, readActions } from '@windlass/rollout/action-history'
+import { type Action, actionJournalRecord, actionRecordName, readActions } from '@windlass/rollout/action-history'
 import { measurementLines } from '@windlass/rollout/measurement'
 import { journalEntrySchema } from '@windlass/rollout/release'
 import { readVerdicts } from '@windlass/rollout/verdicts'
@@ -44,7 +44,7 @@ export class ActionReader {
 
   async #rowOf(action: Action, signal: AbortSignal): Promise<ActionRow> {
     const { number, what, by, createdAtMs, finishedAtMs, paragraph, operations, failure } = action
-    const stored = await this.#target.records.read({ name: actionRecordName('journal', number), signal })
+    const stored = await actionJournalRecord.read({ records: this.#target.records, signal }, number)
     const journal = journalEntrySchema.array().safeParse(stored).data ?? []
     const status = action.status === 'running' && !(await this.#isAlive(action, signal)) ? 'interrupted' : action.status
     const stateOf = (id: string): StepState => {

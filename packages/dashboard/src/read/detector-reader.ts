@@ -77,7 +77,7 @@ export class DetectorReader {
       const { model, sources, transactionsScored } = streamStatusSchema.parse(await get(streamStatusPath))
       const [found, labels] = await Promise.all([
         readAlerts(get).catch(noneRead),
-        // Alerts contain their labels. Earlier versions list all labels instead, whatever the limit.
+        // Alerts contain their labels. Earlier versions (up to format 2) list all labels instead, whatever the limit.
         get('/api/v1/labels?limit=1').then(labelsSchema.parse, () => ({ labels: [] })),
       ])
       const files = new Set(sources.flatMap(({ kind, name }) => (kind === 'blocks' ? name : [])))

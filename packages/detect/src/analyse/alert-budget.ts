@@ -56,7 +56,7 @@ const recentSeconds = 3
 const recentTransactions = 4
 const transactions = 5
 const counters = 6
-/** Snapshots of earlier versions have more counters. */
+/** Snapshots of earlier versions (up to format 2) have more counters. */
 const storedCounters = 38
 
 export interface Candidate {

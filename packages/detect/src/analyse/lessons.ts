@@ -282,7 +282,7 @@ function attackerOf(transaction: Label['transaction']): string | undefined {
   if (beneficiary !== undefined) return beneficiary
   // A row of a table of transfers has neither calldata nor a value, and is addressed to its token.
   if (to !== null && (features?.['calldata_bytes'] ?? 0) === 0) return value === '0' ? undefined : to
-  // Earlier versions did not store who got the tokens. Their sender is the victim.
+  // Earlier versions (up to format 3) did not store who got the tokens. Their sender is the victim.
   return isTokenCall(`0x${(features?.['selector'] ?? 0).toString(16).padStart(8, '0')}`) ? undefined : from
 }
 

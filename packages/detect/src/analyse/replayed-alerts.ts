@@ -20,7 +20,7 @@ type Tally = z.output<typeof storedSchema>
 export class ReplayedAlerts {
   #tally: Tally | undefined
 
-  /** @param stored What {@link stored} returned; earlier versions stored nothing. */
+  /** @param stored What {@link stored} returned; earlier versions (up to format 5) stored nothing. */
   constructor(stored?: unknown) {
     this.#tally = storedSchema.safeParse(stored).data
   }

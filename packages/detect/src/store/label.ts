@@ -22,7 +22,7 @@ export type Label = z.output<typeof labelSchema>
 
 /** One page of labels, latest last, each with what was learned from it. */
 export const labelsSchema = z.object({
-  /** Number of labels on all pages; absent in answers of earlier versions. */
+  /** Number of labels on all pages; absent in answers of earlier versions (up to format 2). */
   total: z.int().optional(),
   labels: z.array(labelSchema.extend({ lesson: z.string().optional() })),
 })

@@ -87,7 +87,7 @@ export class ScoreFiles implements ScoreLog {
     return { bytes }
   }
 
-  /** Earlier versions wrote no index. Otherwise the first look-up after an upgrade would wait for it. */
+  /** Earlier versions (up to format 2) wrote no index. Otherwise the first look-up after an upgrade would wait for it. */
   async #indexEarlier(days: readonly string[]): Promise<void> {
     for (const day of days.toReversed()) if (!this.#isClosed) await completeIndex(this.#pathOf(day)).catch(() => {})
   }
@@ -131,7 +131,7 @@ function indexEntries(lines: Buffer, startBytes: number): Buffer {
   return Buffer.concat(entries)
 }
 
-/** Adds the lines to the index that it lacks: all of an earlier version, or the last ones before a crash. */
+/** Adds the lines to the index that it lacks: all of an earlier version (up to format 2), or the last ones before a crash. */
 async function completeIndex(path: string): Promise<Buffer> {
   const stored = await readFile(indexOf(path)).catch(() => Buffer.alloc(0))
   const known = stored.subarray(0, stored.length - (stored.length % entryBytes))

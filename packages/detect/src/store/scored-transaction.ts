@@ -42,7 +42,7 @@ export const scoredTransactionSchema = z.object({
   /** `null` if the transaction is not an anomaly. */
   severity: z.enum(severities).nullable(),
   contributions: z.array(contributionSchema),
-  /** Feature values by name; absent if an earlier version scored the transaction. */
+  /** Feature values by name; absent if an earlier version (up to format 1) scored the transaction. */
   features: z.record(z.string(), z.number()).optional(),
   /** The address that gained most, or was allowed to take tokens; absent for a plain payment. */
   beneficiary: z.string().optional(),

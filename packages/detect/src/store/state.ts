@@ -148,7 +148,7 @@ export class State {
   }
 
   /**
-   * Replaces the state with a snapshot. One of an earlier version may lack some regions, which are then empty, and
+   * Replaces the state with a snapshot. One of an earlier version (up to format 1) may lack some regions, which are then empty, and
    * contain others, which are ignored. If regions are resized, the blocks of the snapshot can no longer be undone.
    *
    * @throws CodedError `DETECT_SNAPSHOT_INVALID` if the snapshot is damaged or has another layout; the state is unchanged

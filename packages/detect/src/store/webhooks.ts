@@ -260,7 +260,7 @@ export class Webhooks {
     }
   }
 
-  /** Earlier versions would send every `.json` file as an alert. */
+  /** Earlier versions (up to format 4) would send every `.json` file as an alert. */
   #pathOf({ id, withdraws }: Pick<Delivery, 'id' | 'withdraws'>): string {
     return join(this.#options.directory, `${id}.${withdraws === undefined ? 'json' : 'withdrawal'}`)
   }
@@ -329,7 +329,7 @@ async function send(
 }
 
 /**
- * Returns two signatures: one with the secret as it is written, for receivers of earlier versions, and that of Standard
+ * Returns two signatures: one with the secret as it is written, for receivers of earlier versions (up to format 2), and that of Standard
  * Webhooks, whose key is the decoded secret.
  */
 export function signatureOf(secret: string, signed: string): string {

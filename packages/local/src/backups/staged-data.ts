@@ -4,10 +4,10 @@ import { deleteOwn } from '@windlass/data/own-files'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { FilledVolume, VolumeRequest } from '@windlass/target/volumes'
 import { z } from 'zod'
-import { listFiles, writeFileAtomic } from '../files/atomic-file.ts'
+import { listFiles } from '../files/atomic-file.ts'
 import { ifReadable } from '../files/file-facts.ts'
 import { ensureHome, type Home } from '../files/home.ts'
-import { readDocument } from '../files/json-document.ts'
+import { defineFile } from '../files/record-file.ts'
 import { askRuntime, commandRuntime, findContainerRuntime } from '../processes/container-runtime.ts'
 import { newContainerName, recordVolume, volumeOf } from '../state/container-records.ts'
 import { readDesiredSet } from '../state/desired-set.ts'
@@ -25,8 +25,22 @@ import { loadContainerOf, removeIsolatedContainer } from './drill/isolated-repli
  */
 
 const mountsSchema = z.array(
-  z.object({ target: z.string(), directory: z.string(), prefix: z.array(z.string()), identity: z.string().optional() }),
+  z.object({
+    target: z.string(),
+    directory: z.string(),
+    prefix: z.array(z.string()).readonly(),
+    identity: z.string().optional(),
+  }),
 )
+
+const stagedFile = defineFile({
+  name: 'volumes/*.staged',
+  schema: mountsSchema,
+  onDamage: 'refuse',
+  spare: 'if-damaged',
+  loss: 'The places of restored or replaced data are unknown.',
+  remedy: 'Put it back from a backup of the state directory.',
+})
 
 function identityOf(path: string): string | undefined {
   const stats = lstatSync(path, { throwIfNoEntry: false, bigint: true })
@@ -101,7 +115,7 @@ export async function stageData(
 }
 
 /** The path of the record about staged data. The record is kept outside the data, whose source may be untrusted. */
-export const stagedRecordOf = (home: Home, claim: string) => join(home.volumes, `${claim}.staged`)
+export const stagedRecordOf = (home: Home, claim: string) => stagedFile.pathIn(home, claim)
 
 async function stageMounts(
   context: BackupContext,
@@ -121,7 +135,7 @@ async function stageMounts(
   for (const { directory } of mounts) refuseOtherDisk(directory)
   const suffix = claim.slice(name.length)
   const staged = mounts.map((mount) => ({ ...mount, directory: `${mount.directory}${suffix}` }))
-  writeFileAtomic(stagedRecordOf(home, claim), JSON.stringify(staged), { durable: true })
+  stagedFile.write(stagedRecordOf(home, claim), staged)
   for (const { directory } of staged) mkdirSync(directory, { recursive: true })
   await fill(staged)
   return { restored: volumeOfMounts(mounts, suffix) ?? '', replaced: volumeOfMounts(mounts, '') }
@@ -142,7 +156,7 @@ function refuseOtherDisk(directory: string): void {
 /** Deletes what {@link stageData} has made. */
 export async function discardStaged(home: Home, claim: string): Promise<void> {
   const directory = join(home.data, claim)
-  const mounts = readDocument(stagedRecordOf(home, claim), mountsSchema)
+  const mounts = stagedFile.read(stagedRecordOf(home, claim))
   const volume = volumeOf(directory)
   // After a power loss, the container that was loading a dump is still there.
   const runtime = volume?.runtime ?? (mounts && ifReadable(() => findContainerRuntime(`${claim} is of a container`)))

@@ -6,10 +6,10 @@ import { deleteOwn } from '@windlass/data/own-files'
 import { CodedError } from '@windlass/errors/coded-error'
 import { systemCode } from '@windlass/errors/describe-error'
 import { z } from 'zod'
-import { listDocuments, listFiles, readFileIfPresent, writeFileAtomic } from '../files/atomic-file.ts'
+import { listDocuments, listFiles, readFileIfPresent } from '../files/atomic-file.ts'
 import { hashFile } from '../files/file-facts.ts'
 import { fileOfName, type Home } from '../files/home.ts'
-import { readDocument } from '../files/json-document.ts'
+import { defineFile } from '../files/record-file.ts'
 import { readReferringDocuments } from '../files/referring-documents.ts'
 import { pruneEarlierCopies } from './earlier-copies.ts'
 import { isSource } from './file-kinds.ts'
@@ -24,7 +24,7 @@ import {
 import { writtenRecordOf } from './written-files.ts'
 
 const filesOf = (home: Home) => join(home.programs, 'files')
-const latestRecordOf = (home: Home) => join(home.programs, 'latest.json')
+const latestRecordOf = (home: Home) => latestFile.pathIn(home)
 
 export function storedFile(home: Home, hash: string): string {
   return join(filesOf(home), hash)
@@ -89,9 +89,17 @@ export function programChanged(path: string): CodedError {
 
 const latestSchema = z.record(z.string(), z.strictObject({ content: z.string().optional(), digest: z.string() }))
 
+const latestFile = defineFile({
+  name: 'programs/latest.json',
+  schema: latestSchema,
+  onDamage: 'ignore',
+  spare: 'if-damaged',
+  loss: 'After `down`, it is unknown which code ran last.',
+})
+
 /** The version of each component that was deployed last. It outlasts `down`, so that the next start can tell what is new. */
 export function latestVersions(home: Home): readonly CodeVersion[] {
-  const latest = readDocument(latestRecordOf(home), latestSchema) ?? {}
+  const latest = latestFile.read(latestRecordOf(home)) ?? {}
   return Object.entries(latest).map(([component, version]) => ({ component, ...version }))
 }
 
@@ -99,9 +107,7 @@ export function recordLatest(home: Home, versions: readonly CodeVersion[]): void
   const all = [...latestVersions(home), ...versions]
   if (all.length > 0) mkdirSync(home.programs, { recursive: true, mode: 0o700 })
   const latest = Object.fromEntries(all.map(({ component, content, digest }) => [component, { content, digest }]))
-  const text = JSON.stringify(latest)
-  if (all.length > 0 && text !== readFileIfPresent(latestRecordOf(home)))
-    writeFileAtomic(latestRecordOf(home), text, { durable: true })
+  if (all.length > 0) latestFile.write(latestRecordOf(home), latest)
 }
 
 /** The code of the latest version of every component. */

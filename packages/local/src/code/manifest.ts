@@ -2,10 +2,9 @@ import { mkdirSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { digestOf } from '@windlass/target/canonical-json'
 import { z } from 'zod'
-import { readFileIfPresent, writeFileAtomic } from '../files/atomic-file.ts'
 import { realDirectory } from '../files/file-facts.ts'
 import type { Home } from '../files/home.ts'
-import { parseDocument, parserWithMemory } from '../files/json-document.ts'
+import { defineFile } from '../files/record-file.ts'
 
 /** Which files are the code of a program. */
 const codeRuleSchema = z.strictObject({
@@ -43,6 +42,15 @@ const manifestSchema = z.strictObject({
   packages: z.string().optional(),
 })
 
+const manifestFile = defineFile({
+  name: 'programs/manifests/*.json',
+  schema: manifestSchema,
+  onDamage: 'refuse',
+  spare: 'if-damaged',
+  loss: 'That version of the program cannot run.',
+  remedy: 'Delete the record, and deploy.',
+})
+
 export type CodeRule = z.infer<typeof codeRuleSchema>
 export type CodeFile = z.infer<typeof codeFileSchema>
 export type Manifest = z.infer<typeof manifestSchema>
@@ -60,16 +68,13 @@ export function manifestPath(home: Home, { component, content, digest }: CodeVer
   return join(manifestsOf(home), `${component}.${content ?? digest}.json`)
 }
 
-const parseManifest = parserWithMemory((text, place) => parseDocument(text, manifestSchema, place))
-
 export function readManifestAt(path: string): Manifest | undefined {
-  const text = readFileIfPresent(path)
-  return text === undefined ? undefined : parseManifest(text, path)
+  return manifestFile.read(path)
 }
 
 export function writeManifest(home: Home, version: CodeVersion, manifest: Manifest): void {
   mkdirSync(manifestsOf(home), { recursive: true, mode: 0o700 })
-  writeFileAtomic(manifestPath(home, version), JSON.stringify(manifest), { durable: true })
+  manifestFile.write(manifestPath(home, version), manifest)
 }
 
 /** The digest of the code; `undefined` if there is none, as for `redis-server`. */

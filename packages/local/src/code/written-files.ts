@@ -1,10 +1,9 @@
 import { mkdirSync } from 'node:fs'
-import { dirname, join, relative, resolve } from 'node:path'
+import { dirname, relative, resolve } from 'node:path'
 import { z } from 'zod'
-import { writeFileAtomic } from '../files/atomic-file.ts'
 import { fileAt, realDirectory } from '../files/file-facts.ts'
 import type { Home } from '../files/home.ts'
-import { readDocument } from '../files/json-document.ts'
+import { defineFile } from '../files/record-file.ts'
 import { isSource } from './file-kinds.ts'
 
 const recordSchema = z.strictObject({
@@ -17,9 +16,17 @@ const recordSchema = z.strictObject({
   paths: z.record(z.string(), z.union([z.enum(['always', 'below']), z.number()])),
 })
 
+const recordFile = defineFile({
+  name: 'programs/written.json',
+  schema: recordSchema,
+  onDamage: 'ignore',
+  spare: 'if-damaged',
+  loss: 'Files that programs have written may be taken for code.',
+})
+
 type Mark = z.infer<typeof recordSchema>['paths'][string]
 
-export const writtenRecordOf = (home: Home) => join(home.programs, 'written.json')
+export const writtenRecordOf = (home: Home) => recordFile.pathIn(home)
 
 /** The files that programs have written among the user's code. Only the supervisor saves them. */
 export class WrittenFiles {
@@ -32,7 +39,7 @@ export class WrittenFiles {
 
   constructor(home: Home) {
     this.#home = home
-    const record = readDocument(writtenRecordOf(home), recordSchema)
+    const record = recordFile.read(writtenRecordOf(home))
     const root = realDirectory(home.root)
     this.checkedAtMs = record?.checkedAtMs
     for (const [path, mark] of Object.entries(record?.paths ?? {})) this.mark(resolve(root, path), mark)
@@ -86,7 +93,7 @@ export class WrittenFiles {
     const root = realDirectory(this.#home.root)
     const paths = Object.fromEntries([...this.#marks].map(([path, mark]) => [relative(root, path), mark]))
     mkdirSync(this.#home.programs, { recursive: true, mode: 0o700 })
-    writeFileAtomic(writtenRecordOf(this.#home), JSON.stringify({ checkedAtMs, paths }), { durable: true })
+    recordFile.write(writtenRecordOf(this.#home), { checkedAtMs, paths })
     this.checkedAtMs = checkedAtMs
     this.#isChanged = false
   }

@@ -3,8 +3,7 @@ import type { ComposeContainer } from '@windlass/interfaces/container-settings'
 import { jsonIn } from '@windlass/interfaces/json-text'
 import { digestOf } from '@windlass/target/canonical-json'
 import { z } from 'zod'
-import { writeFileAtomic } from '../files/atomic-file.ts'
-import { readDocument } from '../files/json-document.ts'
+import { defineFile } from '../files/record-file.ts'
 import { askRuntime, askRuntimeLater, type ContainerRuntime } from '../processes/container-runtime.ts'
 import { composeLabels } from './engine-containers.ts'
 
@@ -18,13 +17,22 @@ const recordSchema = z.strictObject({
   replaced: z.array(z.string()).default([]),
 })
 
+const volumesFile = defineFile({
+  name: 'data/*/volumes.json',
+  schema: recordSchema,
+  onDamage: 'refuse',
+  spare: 'if-damaged',
+  loss: 'The anonymous volumes of that service cannot be found.',
+  remedy: 'Put it back from a backup of the state directory.',
+})
+
 const recordOf = (directory: string) => join(directory, 'volumes.json')
 
 /** The name that a volume without one gets from the engine, or from {@link anonymousVolumes}. */
 export const anonymousName = /^([0-9a-f]{64}|.+_.+-\d+-[0-9a-f]{8})$/
 
 export function readVolumeRecord(directory: string): z.infer<typeof recordSchema> {
-  return readDocument(recordOf(directory), recordSchema) ?? { project: '', anonymous: {}, named: [], replaced: [] }
+  return volumesFile.read(recordOf(directory)) ?? { project: '', anonymous: {}, named: [], replaced: [] }
 }
 
 /** Records the volumes of a container, and those that it inherits from the container of compose, by their paths. */
@@ -45,8 +53,17 @@ export function recordVolumes(
     (name) => !Object.values(anonymous).includes(name),
   )
   const record = { project: container.project, anonymous, named: [...new Set(named)], replaced }
-  writeFileAtomic(recordOf(directory), JSON.stringify(record), { durable: true })
+  volumesFile.write(recordOf(directory), record)
 }
+
+const mountedFile = defineFile({
+  name: 'data/*/mounted-volumes.json',
+  schema: z.array(z.string()),
+  onDamage: 'refuse',
+  spare: 'if-damaged',
+  loss: 'Its backups could miss an anonymous volume.',
+  remedy: 'Restart the service, which writes it again.',
+})
 
 /** The volumes of a container that have no name in the file, by their paths: those of its image too. */
 export async function anonymousVolumes(options: {
@@ -70,8 +87,8 @@ export async function anonymousVolumes(options: {
     record.anonymous[path] ?? `${project}_${service}-${number}-${digestOf(path).slice(0, 8)}`
   const volumes = Object.fromEntries(paths.map((path) => [path, nameOf(path)]))
   const anonymous = { ...record.anonymous, ...volumes }
-  writeFileAtomic(recordOf(directory), JSON.stringify({ ...record, anonymous }), { durable: true })
-  writeFileAtomic(mountedRecordOf(directory), JSON.stringify(Object.values(volumes)), { durable: true })
+  volumesFile.write(recordOf(directory), { ...record, anonymous })
+  mountedFile.write(mountedRecordOf(directory), Object.values(volumes))
   return volumes
 }
 
@@ -79,7 +96,7 @@ const mountedRecordOf = (directory: string) => join(directory, 'mounted-volumes.
 
 /** The anonymous volumes of the container that started last. The record of volumes also has those of earlier ones. */
 export function mountedAnonymous(directory: string): readonly string[] {
-  return readDocument(mountedRecordOf(directory), z.array(z.string())) ?? []
+  return mountedFile.read(mountedRecordOf(directory)) ?? []
 }
 
 /** Deletes the volumes of a container that were made for its project. One that another container uses stays. */

@@ -2,9 +2,8 @@ import { join } from 'node:path'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { ComposeContainer } from '@windlass/interfaces/container-settings'
 import { z } from 'zod'
-import { writeFileAtomic } from '../files/atomic-file.ts'
 import type { Home } from '../files/home.ts'
-import { readDocument } from '../files/json-document.ts'
+import { defineFile } from '../files/record-file.ts'
 import { askRuntime, type ContainerRuntime, commandRuntime } from '../processes/container-runtime.ts'
 import { excludesLabel, ownerLabel } from '../processes/containers.ts'
 import { containerDirectories, containerOf } from '../state/container-records.ts'
@@ -29,6 +28,15 @@ const predecessorSchema = z.strictObject({
   isDone: z.boolean(),
 })
 
+const predecessorsFile = defineFile({
+  name: 'data/*/predecessors.json',
+  schema: z.array(predecessorSchema),
+  onDamage: 'refuse',
+  spare: 'if-damaged',
+  loss: 'The containers that this service has taken over from compose are unknown.',
+  remedy: 'Make sure that none of them runs, and delete the record.',
+})
+
 export type Predecessor = z.infer<typeof predecessorSchema>
 
 const recordOf = (directory: string) => join(directory, 'predecessors.json')
@@ -36,19 +44,27 @@ const killRecordOf = (directory: string) => join(directory, 'predecessor-kill.js
 const killSchema = z.object({ atMs: z.number() })
 export const keptSuffix = '-before-windlass'
 
+const killFile = defineFile({
+  name: 'data/*/predecessor-kill.json',
+  schema: killSchema,
+  onDamage: 'ignore',
+  spare: 'if-damaged',
+  loss: 'It is unknown whether the container of compose had to be killed.',
+})
+
 export function recordedPredecessors(directory: string): readonly Predecessor[] {
-  return readDocument(recordOf(directory), z.array(predecessorSchema)) ?? []
+  return predecessorsFile.read(recordOf(directory)) ?? []
 }
 
 /** Allows the supervisor to stop these containers. Earlier ones stay on record, so that `down --volumes` finds them. */
 export function recordPredecessors(directory: string, found: readonly Predecessor[]): void {
   const earlier = recordedPredecessors(directory).filter(({ id }) => !found.some((one) => one.id === id))
-  writeFileAtomic(recordOf(directory), JSON.stringify([...earlier, ...found]), { durable: true })
+  predecessorsFile.write(recordOf(directory), [...earlier, ...found])
 }
 
 /** Returns when a takeover last had to kill a container that could write to a volume or a mounted path. */
 export function predecessorKilledAtMs(directory: string): number | undefined {
-  return readDocument(killRecordOf(directory), killSchema)?.atMs
+  return killFile.read(killRecordOf(directory))?.atMs
 }
 
 /** The containers of compose, and of other state directories, that this one has not started. */
@@ -138,7 +154,7 @@ export async function retire(
   // A container engine reports SIGKILL as the exit code 137.
   const wasKilled = ['running', 'paused'].includes(found.State.Status) && stopped?.State.ExitCode === 137
   if (wasKilled && found.Mounts?.some(({ Type, RW }) => RW && Type !== 'tmpfs'))
-    writeFileAtomic(killRecordOf(directory), JSON.stringify({ atMs: Date.now() }), { durable: true })
+    killFile.write(killRecordOf(directory), { atMs: Date.now() })
   await blockStart(runtime, Id)
   if (!Name.includes(keptSuffix))
     await commandRuntime(runtime, ['rename', Id, `${Name}${keptSuffix}-${Id.slice(0, 6)}`])

@@ -41,6 +41,7 @@ const directories = [
  * | `volumes/<replica>.held`, `.vote` | supervisor | where it had data, and its highest vote |
  * | `secrets/hidden-values.json` | commands | values that releases know only by a number |
  * | `secrets/boot-check.json` | commands | how the supervisor checks validator keys before each start |
+ * | `secrets/spares/`, `secrets/damaged/` | both | second copies of records, and damaged ones that were replaced |
  * | `programs/files/<hash>` | commands | one version of one file of the user's programs |
  * | `programs/manifests/`, `programs/latest.json` | commands | the files of each version of a program, and the latest versions |
  * | `programs/written.json` | supervisor | the user's files that programs write |

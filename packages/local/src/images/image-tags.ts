@@ -38,7 +38,7 @@ function containerSetsOf(home: Home, release: string): readonly ProcessSet[] {
 function removeTags(home: Home, dropped: readonly ProcessSet[], references: () => string): void {
   const runtime = dropped.length > 0 ? ifReadable(() => findContainerRuntime('A release has images')) : undefined
   if (runtime === undefined) return
-  // The tags of earlier versions do not name their home, so only a release shows whose they are.
+  // The tags of earlier versions (up to format 6) do not name their home, so only a release shows whose they are.
   const unmarked = dropped
     .flatMap(({ replicas }) => replicas.flatMap(({ compose }) => compose ?? []))
     .map(({ project, service, imageId = '' }) => `windlass/${project}-${service}:${imageId.slice(0, 12)}`.toLowerCase())

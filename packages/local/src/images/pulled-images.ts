@@ -1,8 +1,7 @@
-import { join } from 'node:path'
 import { z } from 'zod'
-import { writeFileAtomic } from '../files/atomic-file.ts'
 import { type Home, homeAt } from '../files/home.ts'
-import { firstVersionSchema, readDocument } from '../files/json-document.ts'
+import { firstVersionSchema } from '../files/json-document.ts'
+import { defineFile } from '../files/record-file.ts'
 import { imageIdOf, ownTag, pullImage } from '../processes/container-images.ts'
 import {
   askRuntime,
@@ -22,6 +21,15 @@ const recordSchema = z.object({
   components: z.record(z.string(), z.object({ image: z.string(), baseId: z.string(), reference: z.string() })),
 })
 
+const recordFile = defineFile({
+  name: 'records/pulled-images.json',
+  schema: recordSchema,
+  onDamage: 'refuse',
+  spare: 'if-damaged',
+  loss: 'A deploy could return to older images.',
+  remedy: 'Delete it, and deploy with --pull.',
+})
+
 export interface TagToPull {
   readonly image: string
   readonly options: string[]
@@ -30,8 +38,8 @@ export interface TagToPull {
   readonly isUsedByCompose: boolean
 }
 
-const pathOf = (home: Home) => join(home.records, 'pulled-images.json')
-const readPulled = (home: Home) => readDocument(pathOf(home), recordSchema)?.components ?? {}
+const pathOf = (home: Home) => recordFile.pathIn(home)
+const readPulled = (home: Home) => recordFile.read(pathOf(home))?.components ?? {}
 
 /** Whether an image was built or loaded on this machine, so that no registry is known to have it. */
 export function isLocalImage(image: string): boolean {
@@ -59,7 +67,7 @@ export async function pullTag(root: string, { image, options, components, isUsed
     pulled[component] = { image, baseId: isUsedByCompose ? newId : oldId, reference }
   }
   if (!isUsedByCompose) await commandRuntime(runtime, ['tag', oldId, image])
-  writeFileAtomic(pathOf(home), JSON.stringify({ version: 1, components: pulled }), { durable: true })
+  recordFile.write(pathOf(home), { version: 1, components: pulled })
 }
 
 /** Returns the image that was pulled for a component, unless its tag has been moved by hand since. */

@@ -63,7 +63,7 @@ export interface CodeOptions {
 /** The code that a resource gets. */
 export interface PreparedCode {
   readonly content: string | undefined
-  /** The files of `content`; omitted if they are only stored in the format of an earlier version. */
+  /** The files of `content`; omitted if they are only stored in the format of an earlier version (up to format 3). */
   readonly manifest: Manifest | undefined
   /** The files as they are on disk, compared with those that were deployed last. */
   readonly present: PresentCode
@@ -105,7 +105,7 @@ export async function prepareCode(
   const facts = { present, known, written }
   const isKept = options.changing?.includes(component) === false && desired !== undefined && hasCommand(desired, set)
   if (before && isKept) return { ...facts, content: before.content, manifest: known }
-  // Earlier versions of Windlass did not store a `.env`, although the program had read it.
+  // Earlier versions of Windlass (up to format 4) did not store a `.env`, although the program had read it.
   const wasRead = ({ path, from }: CodeChange) =>
     from === undefined &&
     dotenvFiles.includes(path) &&
@@ -156,7 +156,7 @@ function hasCommand({ applied: [first] }: DesiredSet, set: ProcessSet): boolean 
 }
 
 /**
- * Whether the files are unchanged since an earlier version of Windlass started the program. Earlier versions stored few
+ * Whether the files are unchanged since an earlier version of Windlass (up to format 4) started the program. Earlier versions stored few
  * files or none, so the other files are judged by their modification time.
  */
 async function isUnchangedSinceStart(home: Home, desired: DesiredSet, { rule, files }: Manifest): Promise<boolean> {

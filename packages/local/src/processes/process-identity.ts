@@ -94,7 +94,7 @@ export function sumOfTree(pid: number, measure: (pid: number) => number): number
   return readProc(() => childrenOf(pid).reduce((sum, child) => sum + (sumOfTree(child, measure) ?? 0), measure(pid)))
 }
 
-function childrenOf(pid: number): number[] {
+export function childrenOf(pid: number): number[] {
   return readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ').filter(Boolean).map(Number)
 }
 

@@ -2,10 +2,8 @@ import { join } from 'node:path'
 import { crashLines } from '@windlass/interfaces/log-text'
 import type { BuildAttempt } from '@windlass/target/builds'
 import { z } from 'zod'
-import { writeFileAtomic } from '../files/atomic-file.ts'
-import { ifReadable } from '../files/file-facts.ts'
 import { type Home, setNameOf } from '../files/home.ts'
-import { readDocument } from '../files/json-document.ts'
+import { defineFile } from '../files/record-file.ts'
 import { readRange, sizeOf } from '../logs/file-ranges.ts'
 import { identifyProcess, isRunning, processIdentitySchema } from '../processes/process-identity.ts'
 import { releasesOf } from '../state/release-directories.ts'
@@ -25,13 +23,21 @@ const attemptSchema = z.object({
 })
 const recordSchema = z.object({ version: z.literal(1), attempts: z.array(attemptSchema) })
 
+const attemptsFile = defineFile({
+  name: 'programs/releases/attempts.json',
+  schema: recordSchema,
+  onDamage: 'ignore',
+  isVolatile: true,
+  loss: 'Earlier builds are not listed.',
+})
+
 type StoredAttempt = z.infer<typeof attemptSchema>
 
 const keptAttempts = 10
 const keptLines = 20
 const readBytes = 32_768
 
-export const attemptsRecordOf = (home: Home) => join(releasesOf(home), 'attempts.json')
+export const attemptsRecordOf = (home: Home) => attemptsFile.pathIn(home)
 export const buildLogOf = (componentDirectory: string) => join(componentDirectory, 'build.log')
 
 export function readAttempts(home: Home): readonly BuildAttempt[] {
@@ -77,7 +83,7 @@ export function lastBuildLines(logPath: string): string[] {
 
 /** A damaged record counts as empty, because it must not prevent a deploy. */
 function readStored(home: Home): readonly StoredAttempt[] {
-  const { attempts = [] } = ifReadable(() => readDocument(attemptsRecordOf(home), recordSchema)) ?? {}
+  const { attempts = [] } = attemptsFile.read(attemptsRecordOf(home)) ?? {}
   return attempts.map((attempt) => {
     if (attempt.state !== 'running') return attempt
     const log = lastBuildLines(buildLogOf(join(releasesOf(home), setNameOf(attempt.id))))
@@ -86,7 +92,5 @@ function readStored(home: Home): readonly StoredAttempt[] {
 }
 
 function write(home: Home, attempts: readonly StoredAttempt[]): void {
-  writeFileAtomic(attemptsRecordOf(home), JSON.stringify({ version: 1, attempts: attempts.slice(-keptAttempts) }), {
-    durable: false,
-  })
+  attemptsFile.write(attemptsRecordOf(home), { version: 1, attempts: attempts.slice(-keptAttempts) })
 }

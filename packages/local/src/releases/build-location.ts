@@ -3,10 +3,15 @@ import { existsSync, mkdirSync, mkdtempSync, renameSync, statSync, writeFileSync
 import { homedir } from 'node:os'
 import { basename, dirname, isAbsolute, join } from 'node:path'
 import { deleteOwn, deleteOwnEntry } from '@windlass/data/own-files'
-import { writeFileAtomic } from '../files/atomic-file.ts'
 import { ifReadable, isSameDirectory, realDirectory } from '../files/file-facts.ts'
 import type { Home } from '../files/home.ts'
-import { type BuildLocation, listReleasePaths, locationRecordOf, readLocation } from '../state/release-directories.ts'
+import {
+  type BuildLocation,
+  listReleasePaths,
+  locationFile,
+  locationRecordOf,
+  readLocation,
+} from '../state/release-directories.ts'
 
 /* Builds are kept outside the project, because package managers search upwards, and test runners and bundlers downwards. */
 
@@ -29,7 +34,7 @@ function recordLocation(release: string, directory: string): void {
   const location: BuildLocation = { version: 1, directory, owner, ownerInode: statSync(release).ino }
   // This file lets users find the builds of a project that they have deleted.
   writeFileSync(join(directory, 'owner'), `${owner}\n`)
-  writeFileAtomic(locationRecordOf(release), JSON.stringify(location), { durable: true })
+  locationFile.write(locationRecordOf(release), location)
 }
 
 /** Lets a moved home keep its builds, and gives a copied home its own. A build that cannot be claimed counts as missing. */

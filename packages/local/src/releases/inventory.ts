@@ -2,12 +2,20 @@ import { lstatSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { setImmediate as yieldToTimers } from 'node:timers/promises'
 import { z } from 'zod'
-import { writeFileAtomic } from '../files/atomic-file.ts'
 import { entriesOf } from '../files/file-facts.ts'
-import { readDocument } from '../files/json-document.ts'
+import { defineFile } from '../files/record-file.ts'
 import { appOf, type BuiltRelease } from '../state/release-directories.ts'
 
 const inventorySchema = z.object({ version: z.literal(1), stamps: z.record(z.string(), z.string()) })
+
+const inventoryFile = defineFile({
+  name: 'programs/releases/*/*/inventory.json',
+  schema: inventorySchema,
+  onDamage: 'refuse',
+  spare: 'if-damaged',
+  loss: 'What the program has written in that build cannot be told from the rest.',
+  remedy: 'Move its data out of the build, and delete the record.',
+})
 
 const inventoryOf = (release: string) => join(release, 'inventory.json')
 
@@ -23,13 +31,12 @@ const generatedFile = /(^|\/)([\w-]+-env\.d\.ts|generated\/schema\.graphql|cache
 export async function writeInventory(release: string): Promise<void> {
   const app = appOf(release)
   const stamps = (await filesBelow(app)).map((path) => [path.slice(app.length + 1), stampAt(path)])
-  const text = JSON.stringify({ version: 1, stamps: Object.fromEntries(stamps) })
-  writeFileAtomic(inventoryOf(release), text, { durable: true })
+  inventoryFile.write(inventoryOf(release), { version: 1, stamps: Object.fromEntries(stamps) })
 }
 
 /** Returns a test for the files that a program has created or changed in a release. No program has run in an incomplete one. */
 export function writtenIn(release: string): (path: string) => boolean {
-  const inventory = readDocument(inventoryOf(release), inventorySchema)
+  const inventory = inventoryFile.read(inventoryOf(release))
   const prefixLength = appOf(release).length + 1
   return (path) => {
     const name = path.slice(prefixLength)

@@ -10,7 +10,7 @@ import { entriesOf, inRealDirectory, isInside, realDirectory } from '../files/fi
 import type { Home } from '../files/home.ts'
 import { identifyProcess, signalProcess } from '../processes/process-identity.ts'
 import { processesOf } from '../processes/stray-processes.ts'
-import { readDesiredSets } from '../state/desired-set.ts'
+import { hasDamagedSet, readDesiredSets } from '../state/desired-set.ts'
 import {
   appOf,
   externalDirectoryOf,
@@ -30,6 +30,7 @@ export const scratchOf = (release: string) => join(release, 'scratch')
 
 /** Deletes old and incomplete release directories, except for those that run and the `spared` ones. Call it under the lock. */
 export async function pruneReleases(home: Home, spared: readonly string[]): Promise<void> {
+  if (hasDamagedSet(home)) return
   const running = readDesiredSets(home).flatMap(({ id, applied, replicas }) =>
     [...applied, ...replicas].map(({ launch }) => releasePath(home, id, launch.content)),
   )

@@ -22,7 +22,7 @@ import { interpreterOf } from './interpreter.ts'
  * body already. This file adds the other parts: secret values, the interpreter, installed clients, and for a job the components that it runs for.
  *
  * They are listed in one variable, as `NAME@FINGERPRINT`. A part is left out while it equals its baseline, which is the
- * state in which Windlass first saw it. So a stack that an earlier version deployed keeps its digests, and nothing restarts.
+ * state in which Windlass first saw it. So a stack that an earlier version (up to format 4) deployed keeps its digests, and nothing restarts.
  */
 
 const interpreterPart = 'interpreter'

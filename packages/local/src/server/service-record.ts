@@ -1,8 +1,6 @@
-import { join } from 'node:path'
 import { z } from 'zod'
-import { writeFileAtomic } from '../files/atomic-file.ts'
 import type { Home } from '../files/home.ts'
-import { readDocument } from '../files/json-document.ts'
+import { defineFile } from '../files/record-file.ts'
 import { isRunning, type ProcessIdentity, processIdentitySchema } from '../processes/process-identity.ts'
 
 const recordSchema = z.object({
@@ -12,16 +10,22 @@ const recordSchema = z.object({
   command: z.array(z.string()).optional(),
 })
 
-const pathOf = (home: Home) => join(home.records, 'service.json')
+const recordFile = defineFile({
+  name: 'records/service.json',
+  schema: recordSchema,
+  onDamage: 'ignore',
+  loss: 'The systemd unit starts the supervisor of the version that installed it.',
+})
+
+const pathOf = (home: Home) => recordFile.pathIn(home)
 
 export function readServiceRecord(home: Home): z.infer<typeof recordSchema> {
-  return readDocument(pathOf(home), recordSchema) ?? {}
+  return recordFile.read(pathOf(home)) ?? {}
 }
 
 export function updateServiceRecord(home: Home, changes: z.infer<typeof recordSchema>): void {
   const [before, next] = [readServiceRecord(home), { ...readServiceRecord(home), ...changes }]
-  if (JSON.stringify(before) !== JSON.stringify(next))
-    writeFileAtomic(pathOf(home), JSON.stringify(next), { durable: true })
+  if (JSON.stringify(before) !== JSON.stringify(next)) recordFile.write(pathOf(home), next)
 }
 
 /** The process of the home's systemd unit, if that runs. */

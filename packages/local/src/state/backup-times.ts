@@ -1,29 +1,42 @@
-import { join } from 'node:path'
 import { z } from 'zod'
-import { writeFileAtomic } from '../files/atomic-file.ts'
 import type { Home } from '../files/home.ts'
-import { readDocument } from '../files/json-document.ts'
+import { defineFile } from '../files/record-file.ts'
 
 const timesSchema = z.object({ version: z.literal(1), atMs: z.number() })
 
-const pathOf = (home: Home, component: string) => join(home.records, `backed-up-${component}.json`)
+const backupFile = defineFile({
+  name: 'records/backed-up-*.json',
+  schema: timesSchema,
+  onDamage: 'ignore',
+  loss: 'The time of the last backup is unknown.',
+  remedy: 'Run `windlass backup`.',
+})
+
+const lossFile = defineFile({
+  name: 'records/lost-data-*.json',
+  schema: timesSchema,
+  onDamage: 'ignore',
+  loss: 'The next backup may not be marked as following a loss of data.',
+})
+
+const pathOf = (home: Home, component: string) => backupFile.pathIn(home, component)
 
 /** When the last backup of a component began that succeeded, or since when it has had a schedule. */
 export function backedUpAtMs(home: Home, component: string): number | undefined {
-  return readDocument(pathOf(home, component), timesSchema)?.atMs
+  return backupFile.read(pathOf(home, component))?.atMs
 }
 
 export function recordBackedUp(home: Home, component: string, atMs: number): void {
-  writeFileAtomic(pathOf(home, component), JSON.stringify({ version: 1, atMs }), { durable: true })
+  backupFile.write(pathOf(home, component), { version: 1, atMs })
 }
 
-const lossPathOf = (home: Home, replica: string) => join(home.records, `lost-data-${replica}.json`)
+const lossPathOf = (home: Home, replica: string) => lossFile.pathIn(home, replica)
 
 /** When a replica with backups was last allowed to start without its data. */
 export function lostDataAtMs(home: Home, replica: string): number | undefined {
-  return readDocument(lossPathOf(home, replica), timesSchema)?.atMs
+  return lossFile.read(lossPathOf(home, replica))?.atMs
 }
 
 export function recordLostData(home: Home, replica: string): void {
-  writeFileAtomic(lossPathOf(home, replica), JSON.stringify({ version: 1, atMs: Date.now() }), { durable: true })
+  lossFile.write(lossPathOf(home, replica), { version: 1, atMs: Date.now() })
 }

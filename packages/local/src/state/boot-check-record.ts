@@ -1,9 +1,7 @@
-import { join } from 'node:path'
 import type { Workload } from '@windlass/target/resource'
 import { z } from 'zod'
-import { readFileIfPresent, writeFileAtomic } from '../files/atomic-file.ts'
 import { ensureHome, type Home } from '../files/home.ts'
-import { parseUnsynced } from '../files/json-document.ts'
+import { defineFile } from '../files/record-file.ts'
 
 /** The record is kept with the secrets, because the address of a reference may hold an API key. */
 export const bootCheckFile = 'boot-check.json'
@@ -18,9 +16,22 @@ const recordSchema = z.object({
   variables: z.record(z.string(), z.string()),
 })
 
+const recordFile = defineFile({
+  name: 'secrets/boot-check.json',
+  schema: recordSchema,
+  onDamage: 'refuse',
+  spare: 'if-damaged-or-missing',
+  loss: 'Keys cannot be checked for a second signer, so nodes with `lastVote` do not start.',
+  remedy: 'Run `windlass deploy`, which writes it again.',
+})
+
 export function readBootCheck(home: Home): z.infer<typeof recordSchema> | undefined {
-  const path = join(home.secrets, bootCheckFile)
-  return parseUnsynced(readFileIfPresent(path) ?? '', recordSchema, path)
+  return recordFile.readIfIntact(recordFile.pathIn(home))
+}
+
+/** Throws `LOCAL_STATE_UNREADABLE` if it is unknown how to check a key. */
+export function refuseDamagedBootCheck(home: Home): void {
+  recordFile.read(recordFile.pathIn(home))
 }
 
 interface CommandFacts {
@@ -46,8 +57,6 @@ export function recordBootCheck(home: Home, workloads: readonly Workload[], comm
     if (value) variables[source.variable] = value
   }
   const sets = [...new Set([...(known?.sets ?? []), ...voters.map(({ resource }) => resource)])]
-  const text = JSON.stringify({ version: 1, entry: command.bootCheckEntry(), sets, variables })
-  if (text === JSON.stringify(known)) return
   ensureHome(home)
-  writeFileAtomic(join(home.secrets, bootCheckFile), text, { durable: true })
+  recordFile.write(recordFile.pathIn(home), { version: 1, entry: command.bootCheckEntry(), sets, variables })
 }

@@ -5,18 +5,30 @@ import { jsonIn } from '@windlass/interfaces/json-text'
 import { z } from 'zod'
 import { listFiles, readFileIfPresent, writeFileAtomic } from '../files/atomic-file.ts'
 import type { Home } from '../files/home.ts'
-import { readDocument } from '../files/json-document.ts'
+import { defineFile } from '../files/record-file.ts'
 import type { ContainerRuntime } from '../processes/container-runtime.ts'
 import { containerSchema, removeContainer } from '../processes/containers.ts'
 
 const containerRecordSchema = containerSchema.extend({ directory: z.string() })
 const containerRecord = 'container.json'
 
+const containerFile = defineFile({
+  name: 'data/*/container.json',
+  schema: containerRecordSchema,
+  onDamage: 'refuse',
+  spare: 'if-damaged',
+  loss: 'The container and the volume of that replica cannot be found.',
+  remedy: 'Put it back from a backup of the state directory.',
+})
+
 /** The data directories that have a container on record. Files of others may lie between them. */
 export function containerDirectories(home: Home): readonly string[] {
   return listFiles(home.data)
     .map((name) => join(home.data, name))
-    .filter((directory) => existsSync(join(directory, containerRecord)))
+    .filter(
+      (directory) =>
+        existsSync(join(directory, containerRecord)) && containerFile.readIfIntact(join(directory, containerRecord)),
+    )
 }
 
 /**
@@ -24,14 +36,14 @@ export function containerDirectories(home: Home): readonly string[] {
  * because the container still belongs to the original.
  */
 export function containerOf(directory: string): z.infer<typeof containerSchema> | undefined {
-  const found = readDocument(join(directory, containerRecord), containerRecordSchema)
+  const found = containerFile.read(join(directory, containerRecord))
   const isOurs = found?.directory === directory || !existsSync(join(found?.directory ?? '', containerRecord))
   return found && isOurs ? { runtime: found.runtime, name: found.name, owner: found.owner } : undefined
 }
 
 /** The home that still owns the container of compose in a data directory that was copied from there. */
 export function originalHomeOf(directory: string): string | undefined {
-  const found = readDocument(join(directory, containerRecord), containerRecordSchema)
+  const found = containerFile.read(join(directory, containerRecord))
   return found?.owner === undefined || containerOf(directory) ? undefined : dirname(dirname(found.directory))
 }
 
@@ -43,9 +55,7 @@ export function stopContainer(home: Home, replica: string): void {
 
 export function recordContainer(directory: string, { runtime, name, owner }: z.infer<typeof containerSchema>): void {
   mkdirSync(directory, { recursive: true, mode: 0o700 })
-  writeFileAtomic(join(directory, containerRecord), JSON.stringify({ runtime, name, owner, directory }), {
-    durable: true,
-  })
+  containerFile.write(join(directory, containerRecord), { runtime, name, owner, directory })
 }
 
 export function newContainerName(directory: string): string {
@@ -64,13 +74,21 @@ export function recordSharedVolume(directory: string, runtime: ContainerRuntime)
 
 const volumeRecord = 'volume.json'
 
+const volumeFile = defineFile({
+  name: 'data/*/volume.json',
+  schema: containerSchema,
+  onDamage: 'refuse',
+  loss: 'The restored volume of that replica cannot be found.',
+  remedy: 'Put it back from a backup of the state directory.',
+})
+
 /** The files by which a data directory names its container and its volume. */
 export const containerRecordNames = [containerRecord, volumeRecord]
 
 /** The volume with the data of a directory. It has the name of the container, unless a restore has exchanged it. */
 export function volumeOf(directory: string): z.infer<typeof containerSchema> | undefined {
   const path = join(directory, volumeRecord)
-  if (existsSync(join(directory, containerRecord))) return readDocument(path, containerSchema) ?? containerOf(directory)
+  if (existsSync(join(directory, containerRecord))) return volumeFile.read(path) ?? containerOf(directory)
   // A program of this machine may have a file of that name among its data.
   const restored = containerSchema.safeParse(jsonIn(readFileIfPresent(path) ?? '')).data
   return restored?.name.startsWith('windlass-') ? restored : undefined
@@ -94,5 +112,5 @@ export function madeVolumeOf(directory: string): z.infer<typeof containerSchema>
 }
 
 export function recordVolume(directory: string, { runtime, name }: z.infer<typeof containerSchema>): void {
-  writeFileAtomic(join(directory, volumeRecord), JSON.stringify({ runtime, name }), { durable: true })
+  volumeFile.write(join(directory, volumeRecord), { runtime, name })
 }

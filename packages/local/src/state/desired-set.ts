@@ -4,9 +4,9 @@ import { digestOf } from '@windlass/target/canonical-json'
 import { type processProbeSchema, processSetSchema } from '@windlass/target/process-set'
 import { phases } from '@windlass/target/resource'
 import { z } from 'zod'
-import { listDocuments, readFileIfPresent, writeFileAtomic } from '../files/atomic-file.ts'
+import { listDocuments } from '../files/atomic-file.ts'
 import { fileOfName, type Home, setPrefix } from '../files/home.ts'
-import { parseDocument, parserWithMemory } from '../files/json-document.ts'
+import { defineFile } from '../files/record-file.ts'
 import { containerSchema } from '../processes/containers.ts'
 import { type BuiltRelease, readBuiltRelease, releasePath, runsFromRelease } from './release-directories.ts'
 
@@ -98,6 +98,14 @@ const desiredSetSchema = z.strictObject({
   replicas: z.array(desiredReplicaSchema),
 })
 
+const desiredFile = defineFile({
+  name: 'desired/processes%2F*.json',
+  schema: desiredSetSchema,
+  onDamage: 'ignore',
+  loss: 'The running replicas of that component continue, but none starts after a reboot.',
+  remedy: 'Run `windlass deploy`, which writes it again.',
+})
+
 export type Launch = z.infer<typeof launchSchema>
 export type Probing = z.infer<typeof probingSchema>
 
@@ -128,20 +136,21 @@ export function appliedRelease(home: Home, set: DesiredSet | undefined): BuiltRe
 
 const pathOf = (home: Home, id: string) => join(home.desired, fileOfName(id))
 
-const parseSet = parserWithMemory((text, place) => parseDocument(text, desiredSetSchema, place))
-
 export function readDesiredSet(home: Home, id: string): DesiredSet | undefined {
-  const path = pathOf(home, id)
-  const text = readFileIfPresent(path)
-  return text === undefined ? undefined : parseSet(text, path)
+  return desiredFile.read(pathOf(home, id))
 }
 
 export function readDesiredSets(home: Home): DesiredSet[] {
   return listDocuments(home.desired, setPrefix).flatMap((id) => readDesiredSet(home, id) ?? [])
 }
 
+/** Whether the desired state is partly unknown, so that nothing may be deleted as unused. */
+export function hasDamagedSet(home: Home): boolean {
+  return listDocuments(home.desired, setPrefix).some((id) => desiredFile.inspect(pathOf(home, id)).damage)
+}
+
 export function writeDesiredSet(home: Home, set: DesiredSet): void {
-  writeFileAtomic(pathOf(home, set.id), JSON.stringify(set), { durable: true })
+  desiredFile.write(pathOf(home, set.id), set)
 }
 
 /** A short hash of plain JSON data; the order of keys does not matter. */

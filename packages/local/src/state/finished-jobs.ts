@@ -1,12 +1,11 @@
 import { existsSync, statSync, utimesSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import { deleteOwn } from '@windlass/data/own-files'
 import type { Resource } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
 import { z } from 'zod'
-import { listFiles, writeFileAtomic } from '../files/atomic-file.ts'
+import { listFiles } from '../files/atomic-file.ts'
 import type { Home } from '../files/home.ts'
-import { readDocument } from '../files/json-document.ts'
+import { defineFile } from '../files/record-file.ts'
 import { type DesiredReplica, revisionOf } from './desired-set.ts'
 import { holdsOutputsOf, leaveOutputsToRelease, shareOutputs } from './job-outputs.ts'
 import { formerRootsOf, inMovedHome, inMovedProject, withTexts } from './moves.ts'
@@ -16,12 +15,21 @@ import { formerRootsOf, inMovedHome, inMovedProject, withTexts } from './moves.t
 const finishedSchema = z.strictObject({ revision: z.string(), needs: z.array(z.string()), id: z.string() })
 const suffix = '.finished'
 
-const recordOf = (home: Home, replica: string) => join(home.volumes, `${replica}${suffix}`)
+const finishedFile = defineFile({
+  name: 'volumes/*.finished',
+  schema: finishedSchema,
+  onDamage: 'refuse',
+  spare: 'if-damaged-or-missing',
+  loss: 'It is unknown which version of that job has completed, so the job does not start.',
+  remedy: 'To run the job again, delete the record.',
+})
+
+const recordOf = (home: Home, replica: string) => finishedFile.pathIn(home, replica)
 
 /** Records the revision that has completed, for a job with the id of its set and those of its needs. */
 export function recordFinished(home: Home, replica: string, finished: z.infer<typeof finishedSchema>): void {
-  if (readDocument(recordOf(home, replica), finishedSchema)?.revision === finished.revision) return
-  writeFileAtomic(recordOf(home, replica), JSON.stringify(finished), { durable: true })
+  if (finishedFile.readIfIntact(recordOf(home, replica))?.revision === finished.revision) return
+  finishedFile.write(recordOf(home, replica), finished)
 }
 
 /** Records that a job keeps its outputs, that a rollback skips it, or that it runs although it counts as completed. */
@@ -42,7 +50,7 @@ export function overrideCompletion(
 
 /** Counts the last run for a new revision. The record of that run is gone if its data is, and then the job runs after all. */
 function keepLastRun(home: Home, replica: DesiredReplica, resource: Resource): void {
-  const last = readDocument(recordOf(home, replica.name), finishedSchema)
+  const last = finishedFile.read(recordOf(home, replica.name))
   if (last === undefined || hasFinished(home, replica) || !existsSync(replica.launch.dataDirectory)) return
   shareOutputs(replica.launch, [last.revision, replica.revision])
   countAsFinished(home, replica, resource)
@@ -65,7 +73,7 @@ function countAsFinished(home: Home, replica: DesiredReplica, { id, needs }: Res
 /** Keeps a job finished that differs from the one that has completed only in the path of its home or its project. */
 export function keepFinishedAfterMove(home: Home, replica: DesiredReplica): void {
   const { name, launch, revision } = replica
-  const finished = readDocument(recordOf(home, name), finishedSchema)
+  const finished = finishedFile.read(recordOf(home, name))
   if (finished === undefined || hasFinished(home, replica)) return
   const formerRevisions = formerRootsOf(home).flatMap((root) =>
     [inMovedHome, inMovedProject].map((follow) =>
@@ -82,12 +90,12 @@ export function finishedAtMs(home: Home, replica: string): number | undefined {
 }
 
 export function forgetFinished(home: Home, replica: string): void {
-  deleteOwn(recordOf(home, replica))
+  finishedFile.remove(recordOf(home, replica))
 }
 
 /** Whether this revision has completed, itself or in a restart of it. */
 export function hasFinished(home: Home, { name, revision, launch }: DesiredReplica): boolean {
-  const finished = readDocument(recordOf(home, name), finishedSchema)?.revision
+  const finished = finishedFile.read(recordOf(home, name))?.revision
   return (finished === revision || finished?.startsWith(`${revision}+`) === true) && existsSync(launch.dataDirectory)
 }
 
@@ -105,7 +113,7 @@ export function finishedJobsNeeding(
   const jobs = listFiles(home.volumes)
     .filter((name) => name.endsWith(suffix))
     .flatMap((name) => {
-      const finished = readDocument(join(home.volumes, name), finishedSchema)
+      const finished = finishedFile.readIfIntact(join(home.volumes, name))
       return finished && !kept.includes(finished.id) ? { ...finished, replica: basename(name, suffix) } : []
     })
   const reached = new Set([id])

@@ -1,10 +1,8 @@
-import { join } from 'node:path'
 import { CodedError } from '@windlass/errors/coded-error'
 import { hiddenValue, hiddenValues } from '@windlass/interfaces/container-settings'
 import { z } from 'zod'
-import { writeFileAtomic } from '../files/atomic-file.ts'
 import { ensureHome, type Home } from '../files/home.ts'
-import { readDocument } from '../files/json-document.ts'
+import { defineFile } from '../files/record-file.ts'
 import { readReferringDocuments } from '../files/referring-documents.ts'
 
 /* Values that releases know only by a number. Unlike a hash, a number does not let anyone guess a weak password. */
@@ -13,13 +11,23 @@ export const hiddenValuesFile = 'hidden-values.json'
 
 const storeSchema = z.strictObject({ last: z.int(), values: z.record(z.string(), z.string()) })
 
+const storeFile = defineFile({
+  name: 'secrets/hidden-values.json',
+  schema: storeSchema,
+  onDamage: 'refuse',
+  spare: 'if-damaged-or-missing',
+  loss: 'The passwords of backups, secret outputs and the variables of compose are unknown.',
+  remedy:
+    'Put it back from a backup of the state directory. Otherwise delete it and deploy, but do not roll back to an earlier release.',
+})
+
 function readStore(home: Home): z.infer<typeof storeSchema> {
-  return readDocument(join(home.secrets, hiddenValuesFile), storeSchema) ?? { last: 0, values: {} }
+  return storeFile.read(storeFile.pathIn(home)) ?? { last: 0, values: {} }
 }
 
 function writeStore(home: Home, store: z.infer<typeof storeSchema>): void {
   ensureHome(home)
-  writeFileAtomic(join(home.secrets, hiddenValuesFile), JSON.stringify(store), { durable: true })
+  storeFile.write(storeFile.pathIn(home), store)
 }
 
 /** The hidden values of a home, and the new ones of a release that is not stored yet. */
@@ -46,7 +54,7 @@ export class HiddenValues {
       const value = this.#added.get(number) ?? readStore(this.#home).values[number]
       if (value !== undefined) return value
       throw new CodedError('LOCAL_SECRET_MISSING', `The hidden value ${number} of this release is not stored.`, {
-        hint: 'Deploy the compose files again.',
+        hint: 'Deploy the stack again, with its secrets.',
       })
     })
   }
@@ -70,12 +78,15 @@ export class HiddenValues {
 
 /** Every stored value, and what follows the name in one such as `--password=VALUE`. */
 export function storedHiddenValues(home: Home): string[] {
-  return Object.values(readStore(home).values).flatMap((value) => [value, value.replace(/^--?[\w.-]+=/, '')])
+  return Object.values(storeFile.readIfIntact(storeFile.pathIn(home))?.values ?? {}).flatMap((value) => [
+    value,
+    value.replace(/^--?[\w.-]+=/, ''),
+  ])
 }
 
 /** Deletes the values that neither a release of the history nor the wanted state refers to. */
 export function pruneHiddenValues(home: Home): void {
-  const { last, values } = readStore(home)
+  const { last = 0, values = {} } = storeFile.readIfIntact(storeFile.pathIn(home)) ?? {}
   if (last === 0) return
   const texts = readReferringDocuments(home)
   const referred = new Set(texts.flatMap((text) => [...text.matchAll(hiddenValues)].map(([, number]) => number)))

@@ -1,9 +1,9 @@
-import { basename, join } from 'node:path'
+import { basename } from 'node:path'
 import { deleteOwn } from '@windlass/data/own-files'
 import { z } from 'zod'
-import { listFiles, writeFileAtomic } from '../files/atomic-file.ts'
+import { listFiles } from '../files/atomic-file.ts'
 import { type Home, homeAt } from '../files/home.ts'
-import { readDocument } from '../files/json-document.ts'
+import { defineFile } from '../files/record-file.ts'
 import { readDesiredSets } from './desired-set.ts'
 
 /* Once a component has started without its data, only these records tell that the work of a completed job is missing. */
@@ -24,16 +24,33 @@ const repeatedSchema = z.object({
   losses: z.array(lossSchema.extend({ repeatedAtMs: z.number() })),
 })
 
+const lossFile = defineFile({
+  name: 'volumes/*.lost',
+  schema: recordSchema,
+  onDamage: 'ignore',
+  spare: 'if-damaged',
+  loss: 'It is no longer reported that the data which that job had set up has vanished.',
+  remedy: 'Check that data, and run the job again with `windlass restart` if it is missing.',
+})
+
+const repeatedFile = defineFile({
+  name: 'volumes/*.repeated',
+  schema: repeatedSchema,
+  onDamage: 'ignore',
+  spare: 'if-damaged',
+  loss: 'A rollback does not warn of outputs that name lost data.',
+})
+
 export type SetupLoss = z.infer<typeof lossSchema>
 type RepeatedLoss = z.infer<typeof repeatedSchema>['losses'][number]
 
 const suffix = '.lost'
-const recordOf = (home: Home, replica: string) => join(home.volumes, `${replica}${suffix}`)
+const recordOf = (home: Home, replica: string) => lossFile.pathIn(home, replica)
 const repeatedSuffix = '.repeated'
-const repeatedRecordOf = (home: Home, replica: string) => join(home.volumes, `${replica}${repeatedSuffix}`)
+const repeatedRecordOf = (home: Home, replica: string) => repeatedFile.pathIn(home, replica)
 
 function lossesOf(home: Home, replica: string): readonly SetupLoss[] {
-  return readDocument(recordOf(home, replica), recordSchema)?.losses ?? []
+  return lossFile.read(recordOf(home, replica))?.losses ?? []
 }
 
 /** Reads the losses of all jobs. */
@@ -45,11 +62,11 @@ export function readSetupLosses(home: Home): readonly SetupLoss[] {
 
 export function recordSetupLoss(home: Home, replica: string, loss: SetupLoss): void {
   const losses = [...lossesOf(home, replica).filter(({ store }) => store !== loss.store), loss]
-  writeFileAtomic(recordOf(home, replica), JSON.stringify({ version: 1, losses }), { durable: true })
+  lossFile.write(recordOf(home, replica), { version: 1, losses })
 }
 
 function repeatedLossesOf(home: Home, replica: string): readonly RepeatedLoss[] {
-  return readDocument(repeatedRecordOf(home, replica), repeatedSchema)?.losses ?? []
+  return repeatedFile.read(repeatedRecordOf(home, replica))?.losses ?? []
 }
 
 /** Reads the losses after which a job has completed again. */
@@ -67,7 +84,7 @@ export function recordSetupRepeated(home: Home, replica: string): void {
     ...repeatedLossesOf(home, replica).filter(({ store }) => !open.some((loss) => loss.store === store)),
     ...open.map((loss) => ({ ...loss, repeatedAtMs: Date.now() })),
   ]
-  writeFileAtomic(repeatedRecordOf(home, replica), JSON.stringify({ version: 1, losses }), { durable: true })
+  repeatedFile.write(repeatedRecordOf(home, replica), { version: 1, losses })
   deleteOwn(recordOf(home, replica))
 }
 

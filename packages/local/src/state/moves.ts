@@ -1,9 +1,8 @@
 import { existsSync } from 'node:fs'
-import { dirname, join, sep } from 'node:path'
+import { dirname, sep } from 'node:path'
 import { z } from 'zod'
-import { writeFileAtomic } from '../files/atomic-file.ts'
 import type { Home } from '../files/home.ts'
-import { readDocument } from '../files/json-document.ts'
+import { defineFile } from '../files/record-file.ts'
 
 /** The former and the present path of a directory. */
 export interface Move {
@@ -13,16 +12,24 @@ export interface Move {
 
 const formerHomesSchema = z.object({ version: z.literal(1), roots: z.array(z.string()) })
 
-const recordOf = (home: Home) => join(home.records, 'former-homes.json')
+const recordFile = defineFile({
+  name: 'records/former-homes.json',
+  schema: formerHomesSchema,
+  onDamage: 'ignore',
+  spare: 'if-damaged',
+  loss: 'The former paths of the state directory are unknown.',
+})
+
+const recordOf = (home: Home) => recordFile.pathIn(home)
 
 /** The paths that a home had before it was moved or copied. */
 export function formerRootsOf(home: Home): readonly string[] {
-  return readDocument(recordOf(home), formerHomesSchema)?.roots ?? []
+  return recordFile.read(recordOf(home))?.roots ?? []
 }
 
 export function recordFormerRoot(home: Home, root: string): void {
   const roots = [...new Set([...formerRootsOf(home), root])]
-  writeFileAtomic(recordOf(home), JSON.stringify({ version: 1, roots }), { durable: true })
+  recordFile.write(recordOf(home), { version: 1, roots })
 }
 
 /** A copy of a JSON value with each text changed. */

@@ -1,9 +1,8 @@
 import { dirname, join, relative, sep } from 'node:path'
 import { z } from 'zod'
-import { readFileIfPresent, writeFileAtomic } from '../files/atomic-file.ts'
 import { entriesOf, isDirectory, isInside, isSameDirectory } from '../files/file-facts.ts'
 import { type Home, homeAt, setNameOf } from '../files/home.ts'
-import { parseDocument, parserWithMemory, readDocument } from '../files/json-document.ts'
+import { defineFile } from '../files/record-file.ts'
 
 /*
  * A component with `prepare` has one directory for each build, `programs/releases/<set>/<content>/`:
@@ -56,12 +55,30 @@ const sourcesSchema = z.object({
 
 const recordSchema = z.object({ version: z.literal(1), builtAtMs: z.number(), sources: sourcesSchema })
 
+const buildFile = defineFile({
+  name: 'programs/releases/*/*/release.json',
+  schema: recordSchema,
+  onDamage: 'refuse',
+  spare: 'if-damaged',
+  loss: 'That build cannot run.',
+  remedy: 'Delete the record and run `windlass deploy`, which builds the program again.',
+})
+
 const locationSchema = z.object({
   version: z.literal(1),
   directory: z.string(),
   /** The path and inode of the directory in which this file was written. They tell a move of the project from a copy. */
   owner: z.string(),
   ownerInode: z.number(),
+})
+
+export const locationFile = defineFile({
+  name: 'programs/releases/*/*/location.json',
+  schema: locationSchema,
+  onDamage: 'refuse',
+  spare: 'if-damaged',
+  loss: 'The files of that build cannot be found.',
+  remedy: 'Delete the record and run `windlass deploy`, which builds the program again.',
 })
 
 export type BuildLocation = z.infer<typeof locationSchema>
@@ -85,7 +102,7 @@ export const locationRecordOf = (release: string) => join(release, 'location.jso
 export const releaseRecordOf = (release: string) => join(release, 'release.json')
 
 export function readLocation(release: string): BuildLocation | undefined {
-  return readDocument(locationRecordOf(release), locationSchema)
+  return locationFile.read(locationRecordOf(release))
 }
 
 /** Returns the directory outside the project that belongs to a release. That of a copy's original does not count. */
@@ -108,12 +125,9 @@ export function listReleasePaths(home: Home): readonly string[] {
     .map(({ parentPath, name }) => join(parentPath, name))
 }
 
-const parseRecord = parserWithMemory((text, place) => parseDocument(text, recordSchema, place))
-
 /** Reads the record of a build, which remains if its files outside the project are deleted. */
 export function readBuildRecord(path: string): z.infer<typeof recordSchema> | undefined {
-  const text = readFileIfPresent(releaseRecordOf(path))
-  return text === undefined ? undefined : parseRecord(text, releaseRecordOf(path))
+  return buildFile.read(releaseRecordOf(path))
 }
 
 /** Reads a release directory. Returns `undefined` if it is missing or incomplete. */
@@ -138,7 +152,7 @@ export function builtDirectory(home: Home, directory: string): string {
 }
 
 export function recordBuiltRelease(path: string, sources: Sources, builtAtMs: number): void {
-  writeFileAtomic(releaseRecordOf(path), JSON.stringify({ version: 1, builtAtMs, sources }), { durable: true })
+  buildFile.write(releaseRecordOf(path), { version: 1, builtAtMs, sources })
 }
 
 /** Whether a process runs in a release directory, and not among the user's files. */

@@ -1,10 +1,8 @@
 import { createHmac, randomBytes } from 'node:crypto'
-import { join } from 'node:path'
 import { CodedError } from '@windlass/errors/coded-error'
 import { z } from 'zod'
-import { writeFileAtomic } from '../files/atomic-file.ts'
 import { ensureHome, type Home } from '../files/home.ts'
-import { readDocument } from '../files/json-document.ts'
+import { defineFile } from '../files/record-file.ts'
 
 export const revisionRecordFile = 'revisions.json'
 
@@ -14,6 +12,16 @@ const recordSchema = z.object({
   key: z.string(),
   /** The baseline of each resource, by resource id. */
   baselines: z.record(z.string(), baselineSchema),
+})
+
+const recordFile = defineFile({
+  name: 'secrets/revisions.json',
+  schema: recordSchema,
+  onDamage: 'refuse',
+  spare: 'if-damaged-or-missing',
+  loss: 'Builds and secrets cannot be compared with those of earlier releases.',
+  remedy:
+    'Put it back from a backup of the state directory. Otherwise delete it, and run `windlass deploy --keep-outputs`, which builds everything again.',
 })
 
 /** The fingerprint that each part of a revision had when it was first seen. */
@@ -58,6 +66,7 @@ export class RevisionRecord {
 
   /** Throws `LOCAL_PROGRAM_CHANGED` if another command has stored a key of its own meanwhile. */
   store(): void {
+    if (this.#added.size === 0 && this.#newKey === undefined) return
     const stored = this.#read()
     if (stored && this.#newKey)
       throw new CodedError('LOCAL_PROGRAM_CHANGED', 'Another command has deployed meanwhile.', {
@@ -65,10 +74,9 @@ export class RevisionRecord {
       })
     const key = stored?.key ?? this.#newKey
     const baselines = { ...stored?.baselines, ...Object.fromEntries(this.#added) }
-    const text = JSON.stringify({ version: 1, key, baselines })
-    if (key !== undefined && text !== JSON.stringify(stored)) {
+    if (key !== undefined) {
       ensureHome(this.#home)
-      writeFileAtomic(join(this.#home.secrets, revisionRecordFile), text, { durable: true })
+      recordFile.write(recordFile.pathIn(this.#home), { version: 1, key, baselines })
     }
     this.discard()
   }
@@ -80,6 +88,6 @@ export class RevisionRecord {
   }
 
   #read(): z.infer<typeof recordSchema> | undefined {
-    return readDocument(join(this.#home.secrets, revisionRecordFile), recordSchema)
+    return recordFile.read(recordFile.pathIn(this.#home))
   }
 }

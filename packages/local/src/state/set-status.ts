@@ -7,7 +7,7 @@ import { z } from 'zod'
 import { listDocuments, listFiles, readFileIfPresent, writeFileAtomic } from '../files/atomic-file.ts'
 import { ifReadable } from '../files/file-facts.ts'
 import { fileOfName, type Home, setPrefix } from '../files/home.ts'
-import { parserWithMemory, parseUnsynced } from '../files/json-document.ts'
+import { defineFile } from '../files/record-file.ts'
 import { processIdentitySchema } from '../processes/process-identity.ts'
 import { redirectToSpare } from './caddy/port-marks.ts'
 import { type DesiredReplica, type DesiredSet, readDesiredSet } from './desired-set.ts'
@@ -67,6 +67,14 @@ const setStatusSchema = z.strictObject({
   replicas: z.array(replicaStatusSchema),
 })
 
+const statusFile = defineFile({
+  name: 'status/processes%2F*.json',
+  schema: setStatusSchema,
+  onDamage: 'ignore',
+  isVolatile: true,
+  loss: 'The supervisor writes it again. A new supervisor restarts the replicas.',
+})
+
 export type ProcessExit = z.infer<typeof processExitSchema>
 export type ReplicaStatus = z.infer<typeof replicaStatusSchema>
 export type SetStatus = z.infer<typeof setStatusSchema>
@@ -84,11 +92,8 @@ export function decodeReadiness({ readiness }: Pick<ReplicaStatus, 'readiness'>)
 
 export const statusPath = (home: Home, id: string) => join(home.status, fileOfName(id))
 
-const parseStatus = parserWithMemory((text, place) => parseUnsynced(text, setStatusSchema, place))
-
 export function readSetStatus(home: Home, id: string): SetStatus | undefined {
-  const path = statusPath(home, id)
-  return parseStatus(readFileIfPresent(path) ?? '', path)
+  return statusFile.read(statusPath(home, id))
 }
 
 export function readSetStatuses(home: Home): SetStatus[] {
@@ -99,7 +104,7 @@ export function readSetStatuses(home: Home): SetStatus[] {
 export function writeSetStatus(home: Home, status: SetStatus): void {
   // The marks come first: a rollout stops the next replica as soon as it reads that this one is ready.
   updateMarks(home, status)
-  writeFileAtomic(statusPath(home, status.id), JSON.stringify(status), { durable: false })
+  statusFile.write(statusPath(home, status.id), status)
 }
 
 export function updateMarks(home: Home, status: SetStatus): void {

@@ -1,9 +1,7 @@
-import { join } from 'node:path'
 import { z } from 'zod'
-import { writeFileAtomic } from '../files/atomic-file.ts'
-import { ifReadable } from '../files/file-facts.ts'
 import { ensureHome, type Home } from '../files/home.ts'
-import { firstVersionSchema, readDocument } from '../files/json-document.ts'
+import { firstVersionSchema } from '../files/json-document.ts'
+import { defineFile } from '../files/record-file.ts'
 
 /* Rules for the starts that the supervisor makes on its own. They are stored beside the release, so they restart nothing. */
 
@@ -18,16 +16,24 @@ const ruleSchema = z.object({
 
 const recordSchema = z.object({ version: firstVersionSchema, sets: z.record(z.string(), ruleSchema) })
 
+const rulesFile = defineFile({
+  name: 'records/start-rules.json',
+  schema: recordSchema,
+  onDamage: 'ignore',
+  loss: 'At boot, each component waits until all that it needs is ready.',
+  remedy: 'Run `windlass deploy`, which writes it again.',
+})
+
 export type StartRule = z.infer<typeof ruleSchema>
 
 /** The keys are the ids of process sets. */
 export type StartRules = Readonly<Record<string, StartRule>>
 
-const pathOf = (home: Home) => join(home.records, 'start-rules.json')
+const pathOf = (home: Home) => rulesFile.pathIn(home)
 
 /** Reads the rules of a home. A missing or damaged record gives none, which is the cautious choice. */
 export function readStartRules(home: Home): StartRules {
-  return ifReadable(() => readDocument(pathOf(home), recordSchema))?.sets ?? {}
+  return rulesFile.read(pathOf(home))?.sets ?? {}
 }
 
 /** Stores rules. Those of other sets stay for a rollback, and so does `startedNeeds` if the compose files were not read. */
@@ -38,5 +44,5 @@ export function recordStartRules(home: Home, rules: StartRules): void {
     sets[id] = { ...rule, startedNeeds: rule.startedNeeds ?? stored[id]?.startedNeeds }
   if (JSON.stringify(sets) === JSON.stringify(stored)) return
   ensureHome(home)
-  writeFileAtomic(pathOf(home), JSON.stringify({ version: 1, sets }), { durable: true })
+  rulesFile.write(pathOf(home), { version: 1, sets })
 }

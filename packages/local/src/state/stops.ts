@@ -1,25 +1,47 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { deleteOwn } from '@windlass/data/own-files'
-import { jsonIn } from '@windlass/interfaces/json-text'
 import type { KeptStop } from '@windlass/target/target'
-import { readFileIfPresent, writeFileAtomic } from '../files/atomic-file.ts'
+import { z } from 'zod'
+import { writeFileAtomic } from '../files/atomic-file.ts'
 import type { Home } from '../files/home.ts'
+import { defineFile } from '../files/record-file.ts'
 import type { DesiredReplica } from './desired-set.ts'
 
 /* The mark that enforces a stop. It lies beside the desired state, so that no deploy overwrites it. */
 
-const recordOf = (home: Home, replica: string) => join(home.volumes, `${replica}.stopped`)
+const stopFile = defineFile({
+  name: 'volumes/*.stopped',
+  schema: z.object({ version: z.int(), by: z.string().optional() }),
+  onDamage: 'ignore',
+  loss: 'The replica stays stopped, but the reason is unknown.',
+  remedy: '`windlass start` ends the stop.',
+})
 
-/** `boot-guard` is the stored name of the vote guard, which earlier versions ran only at boot. */
+const recordOf = (home: Home, replica: string) => stopFile.pathIn(home, replica)
+const outsideStartOf = (home: Home, replica: string) => join(home.volumes, `${replica}.started`)
+
+/** `boot-guard` is the stored name of the vote guard, which earlier versions (up to format 7) ran only at boot. */
 type Author = 'windlass' | 'engine' | 'key-guard' | 'boot-guard'
 
 export function recordStop(home: Home, replica: string, by: Author = 'windlass'): void {
-  writeFileAtomic(recordOf(home, replica), JSON.stringify({ version: 1, by }), { durable: true })
+  stopFile.write(recordOf(home, replica), { version: 1, by })
+  deleteOwn(outsideStartOf(home, replica))
 }
 
 export function forgetStop(home: Home, replica: string): void {
   deleteOwn(recordOf(home, replica))
+  deleteOwn(outsideStartOf(home, replica))
+}
+
+/** Ends a stop because a user has started the container through Docker. A mark tells that from a lost record. */
+export function endStopFromOutside(home: Home, replica: string): void {
+  writeFileAtomic(outsideStartOf(home, replica), '', { durable: true })
+  deleteOwn(recordOf(home, replica))
+}
+
+export function wasStartedOutside(home: Home, replica: string): boolean {
+  return existsSync(outsideStartOf(home, replica))
 }
 
 /** A record of any version counts, also an empty one from before versions: a stop that was misread could start a signer. */
@@ -43,7 +65,7 @@ export function isHeldByVoteGuard(home: Home, replica: string): boolean {
 }
 
 function authorOf(home: Home, replica: string): unknown {
-  return Object(jsonIn(readFileIfPresent(recordOf(home, replica)) ?? '')).by
+  return stopFile.read(recordOf(home, replica))?.by
 }
 
 /** Marks replicas as stopped before they are created. */

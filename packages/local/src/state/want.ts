@@ -15,6 +15,7 @@ import { recordContainer, recordSharedVolume, sharedDirectoryOf } from './contai
 import {
   type DesiredReplica,
   type DesiredSet,
+  hasDamagedSet,
   readDesiredSet,
   readDesiredSets,
   writeDesiredSet,
@@ -150,7 +151,7 @@ export function wantReplaced(
   return { generation, replica }
 }
 
-/** Gives the sets of an earlier version of Windlass their order, without a change that restarts anything. */
+/** Gives the sets of an earlier version of Windlass (up to format 3) their order, without a change that restarts anything. */
 export function wantOrdered(home: Home, resources: readonly Resource[]): void {
   for (const resource of resources) {
     const set = readDesiredSet(home, resource.id)
@@ -204,6 +205,7 @@ export function forgetSet(home: Home, id: string): void {
   deleteOwn(join(home.desired, fileOfName(id)))
   deleteOwn(statusPath(home, id))
   redirectToSpare(home, id, [])
+  if (hasDamagedSet(home)) return
   const sets = readDesiredSets(home)
   const used = new Set(sets.flatMap(filesUsedBy))
   deleteOwn(home.config, (path) => !used.has(path) && isStateFile(home, path))

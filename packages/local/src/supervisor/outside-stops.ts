@@ -6,7 +6,7 @@ import { askRuntimeLater } from '../processes/container-runtime.ts'
 import { type Container, drainContainer, ownerLabel } from '../processes/containers.ts'
 import type { DesiredReplica, Launch } from '../state/desired-set.ts'
 import type { ReplicaStatus } from '../state/set-status.ts'
-import { forgetStop, isStopped, isStoppedForKey, recordStop } from '../state/stops.ts'
+import { endStopFromOutside, isStopped, isStoppedForKey, recordStop } from '../state/stops.ts'
 import type { RunnerContext } from './runner-context.ts'
 
 /* Users of compose stop and start services with the engine. Such a stop lasts, and is recorded with its author. */
@@ -65,7 +65,7 @@ export async function followOutsideStart(home: Home, replica: DesiredReplica): P
   if (container?.compose === undefined) return
   const running = await runningIdOf(container)
   const isDrained = running && (await drainJustStarted({ ...container, name: running }, care.stopGraceMs))
-  if (isDrained && !isStoppedForKey(home, name)) forgetStop(home, name)
+  if (isDrained && !isStoppedForKey(home, name)) endStopFromOutside(home, name)
   // `docker container prune` removes the reservation.
   if (running === '') await reserveName(home, replica)
 }

@@ -1,6 +1,6 @@
 import { describeError } from '@windlass/errors/describe-error'
 import type { DesiredReplica, DesiredSet } from '../state/desired-set.ts'
-import { type ReplicaStatus, type SetStatus, writeSetStatus } from '../state/set-status.ts'
+import { type ReplicaStatus, readSetStatus, type SetStatus, writeSetStatus } from '../state/set-status.ts'
 import { ReplicaRunner } from './replica-runner.ts'
 import type { RunnerContext } from './runner-context.ts'
 
@@ -23,7 +23,7 @@ export function createSetRunner(
     const replicas = [...runners.values()].map((runner) => runner.status).toSorted((a, b) => a.ordinal - b.ordinal)
     const status = { ...initial, component, generation, replicas }
     const text = JSON.stringify(status)
-    if (text === written) return
+    if (text === written && readSetStatus(context.home, initial.id) !== undefined) return
     for (const { name, revision, readiness } of replicas)
       if (readiness.state === 'ready') context.plannedStops.noteReady(name, revision)
     onChange()

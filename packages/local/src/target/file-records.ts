@@ -1,11 +1,12 @@
 import { join } from 'node:path'
 import { deleteOwn } from '@windlass/data/own-files'
-import type { RecordStore } from '@windlass/target/target'
+import { type RecordStore } from '@windlass/target/record-store'
 import { z } from 'zod'
 import { pruneCode } from '../code/code-store.ts'
 import { listDocuments, syncDirectory, writeFileAtomic } from '../files/atomic-file.ts'
 import { ensureHome, fileOfName, type Home } from '../files/home.ts'
 import { readDocument } from '../files/json-document.ts'
+import { copyDamagedFile } from '../files/record-file.ts'
 import { pruneImageTags } from '../images/image-tags.ts'
 import { pruneHiddenValues } from '../state/hidden-values.ts'
 
@@ -26,6 +27,7 @@ export function createFileRecords(home: Home): RecordStore {
       ensureHome(home)
       writeFileAtomic(pathOf(name), JSON.stringify(value), { durable: true })
     },
+    copyDamaged: (name) => copyDamagedFile(home, pathOf(name)),
     async remove({ name, signal }) {
       signal.throwIfAborted()
       ensureHome(home)

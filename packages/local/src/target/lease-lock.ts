@@ -1,22 +1,15 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import type { Lease, LeaseHolder, LeaseLock } from '@windlass/target/target'
-import { z } from 'zod'
 import { directoryChanges } from '../files/directory-changes.ts'
 import { type Claim, giveUpClaim, holdsClaim, readClaim, rewriteClaim, takeClaim } from '../files/fenced-claim.ts'
 import { protectUnmarkedHome } from '../files/git-protection.ts'
 import { ensureHome, type Home } from '../files/home.ts'
-import { parseDocument, parseUnsynced } from '../files/json-document.ts'
-import { identifyProcess, isRunning, processIdentitySchema } from '../processes/process-identity.ts'
-
-const holderSchema = z.strictObject({
-  holder: z.string(),
-  acquiredAtMs: z.number(),
-  expiresAtMs: z.number(),
-  process: processIdentitySchema,
-})
+import { parseDocument } from '../files/json-document.ts'
+import { identifyProcess } from '../processes/process-identity.ts'
+import { holderSchema, presentHolder } from '../state/lease-holder.ts'
 
 /** The lock of a home, stored as a file. A lease that expired or whose process has ended is taken over. */
-export function createLeaseLock(home: Home, now: () => number): LeaseLock {
+export function createLeaseLock(home: Home, now: () => number, onAcquired?: () => void): LeaseLock {
   return {
     async acquire({ holder, ttlMs, signal }) {
       signal.throwIfAborted()
@@ -30,7 +23,9 @@ export function createLeaseLock(home: Home, now: () => number): LeaseLock {
         const atMs = now()
         const text = JSON.stringify({ holder, acquiredAtMs: atMs, expiresAtMs: atMs + ttlMs, process: own })
         const claim = takeClaim(home.lease, previous, text)
-        if (claim !== undefined) return { state: 'acquired', lease: holdLease(home, claim, now) }
+        if (claim === undefined) continue
+        onAcquired?.()
+        return { state: 'acquired', lease: holdLease(home, claim, now) }
       }
     },
     async inspect({ signal }) {
@@ -38,12 +33,6 @@ export function createLeaseLock(home: Home, now: () => number): LeaseLock {
       return presentHolder(home, readClaim(home.lease), now())
     },
   }
-}
-
-function presentHolder(home: Home, claim: Claim, nowMs: number): LeaseHolder | undefined {
-  const stored = parseUnsynced(claim.text, holderSchema, home.lease)
-  if (stored === undefined || stored.expiresAtMs <= nowMs || !isRunning(stored.process)) return undefined
-  return { holder: stored.holder, acquiredAtMs: stored.acquiredAtMs, expiresAtMs: stored.expiresAtMs }
 }
 
 function holdLease(home: Home, claim: Claim, now: () => number): Lease {

@@ -55,8 +55,11 @@ import { forgetSet, wantApplied, wantEntry, wantOrdered, wantRemoved } from '../
 import { unseenVotes } from '../supervisor/guards/last-votes.ts'
 import { callProcess } from './call-process.ts'
 import { commandIn } from './command-in.ts'
+import { hasDamagedOutputs } from './damaged-outputs.ts'
+import { readDatabaseIdentity } from './database-identity.ts'
 import { evidenceOf } from './evidence.ts'
 import { createFileRecords } from './file-records.ts'
+import { repairHome } from './home/damaged-files.ts'
 import { deleteVolumes } from './home/delete-volumes.ts'
 import { killHome } from './home/kill-home.ts'
 import { relocateHome } from './home/relocate-home.ts'
@@ -175,7 +178,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
     builds: localBuilds({ ...revisionContext, values }, () => prepared?.builds ?? []),
     description: `local (${options.name ?? shortPath(home)})`,
     records: createFileRecords(home),
-    lock: createLeaseLock(home, Date.now),
+    lock: createLeaseLock(home, Date.now, () => repairHome(home)),
 
     async observe({ wanted = [], compare = 'all', signal }) {
       const observation = { ...(await observeHome(home, signal)), original: originalOf(home) }
@@ -196,6 +199,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
     repeatedSetups: () => findRepeatedSetups(home),
     missingPrograms: (resource, clients) =>
       findMissingPrograms(resource, { home, path: inherited['PATH'], code: prepared?.codeOptions, clients }),
+    databaseIdentity: (replica) => readDatabaseIdentity(home, replica),
     findKeys,
     findVoters: (claim) => findVoters(home, claim),
     unseenVotes: async (voters) => unseenVotes(home).filter(({ replica }) => voters.includes(replica)),
@@ -322,7 +326,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
 
     call: (request) => callProcess(home, request),
 
-    readOutputs: async ({ resource }) => readOutputs(home, resource),
+    readOutputs: async ({ resource }) => (hasDamagedOutputs(home, resource) ? null : readOutputs(home, resource)),
     restoreOutputs: (id, outputs) => restoreOutputs(home, id, outputs, (text) => values.reveal(text)),
 
     logs: (request) => readLogs(home, { ...request, signal: orClosed(request.signal) }),

@@ -1,4 +1,5 @@
 import { basename } from 'node:path'
+import { ignoreDamage } from '@windlass/target/record-definition'
 import { composeNotes } from '../compose/compose-notes.ts'
 import type { Home } from '../files/home.ts'
 import { codeNotes, type EditNotes } from '../in-place/code-advice.ts'
@@ -6,18 +7,30 @@ import { dataDirectoryOfProcess, findStrays } from '../processes/stray-processes
 import { shutdownNotes } from '../server/user-manager.ts'
 import { readDesiredSets } from '../state/desired-set.ts'
 import { unseenVotes } from '../supervisor/guards/last-votes.ts'
+import { damagedOutputNotes } from './damaged-outputs.ts'
+import { damagedFileNotes } from './home/damaged-files.ts'
 
 /** Reports what a user would not expect about a release on this machine. Paths are relative to `directory`. */
 export function notesOf(home: Home, directory: string, edits?: EditNotes): readonly string[] {
   return [
-    ...codeNotes(home, directory, edits),
-    ...composeNotes(home, directory),
+    ...damagedFileNotes(home),
+    ...damagedOutputNotes(home),
+    ...unlessDamaged(() => codeNotes(home, directory, edits)),
+    ...unlessDamaged(() => composeNotes(home, directory)),
     ...unseenVotes(home).map(
       ({ replica, path }) => `No vote of ${replica} has been seen in ${path}: check \`lastVote\`.`,
     ),
     ...forgottenProcessNotes(home),
     ...shutdownNotes(home),
   ]
+}
+
+function unlessDamaged(read: () => readonly string[]): readonly string[] {
+  try {
+    return read()
+  } catch (error) {
+    return ignoreDamage(error) ?? []
+  }
 }
 
 /** Programs keep running when their state directory is deleted, as by `git clean`. */

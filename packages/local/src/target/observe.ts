@@ -155,6 +155,8 @@ function digestOf(running: ReplicaStatus | DesiredReplica | undefined, desired: 
 
 async function readinessOf(view: ReplicaView): Promise<Readiness> {
   const { wanted, seen, desired, status, supervisor, nowMs } = view
+  if (desired === undefined && seen && !(seen.process && isRunning(seen.process)))
+    return undescribedReadiness(view.home, seen)
   const hasEnded = !seen?.process || !isOfThisBoot(seen.process)
   if (wanted && hasEnded && isHeldByVoteGuard(view.home, wanted.name))
     return stoppedReadiness(seen?.readiness.sinceMs ?? nowMs, 'vote-guard')
@@ -177,6 +179,16 @@ async function readinessOf(view: ReplicaView): Promise<Readiness> {
     return taken || seen.readiness.state !== 'failed' ? decodeReadiness(seen) : pending
   if (seen.readiness.state === 'progressing') return decodeReadiness(seen)
   return progressing('Updating', 'still runs an older revision', nowMs)
+}
+
+/** The readiness of a replica that does not run, and whose desired state is damaged or lost. */
+function undescribedReadiness(home: Home, seen: ReplicaStatus): Readiness {
+  const { sinceMs } = seen.readiness
+  if (isStopped(home, seen.name))
+    return stoppedReadiness(sinceMs, isHeldByVoteGuard(home, seen.name) ? 'vote-guard' : 'user')
+  if (restsForGood(seen.readiness)) return decodeReadiness(seen)
+  const detail = 'its record in the directory `desired` is damaged or missing; `windlass deploy` writes it again'
+  return withCondition({ state: 'failed', reason: 'StartFailed', detail, sinceMs })
 }
 
 function progressing(reason: string, detail: string, sinceMs: number): Readiness {

@@ -27,7 +27,7 @@ export function secretsToApply(
 }
 
 /**
- * Renders the replicas of a resource, with each secret in a file that is named after its fingerprint. Earlier versions named it
+ * Renders the replicas of a resource, with each secret in a file that is named after its fingerprint. Earlier versions (up to format 4) named it
  * after a plain hash. That name stays until something else changes, because a new one would restart a process or run a job again.
  */
 export function replicasToApply(options: RenderOptions & RevisionContext): {

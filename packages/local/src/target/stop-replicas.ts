@@ -1,3 +1,4 @@
+import { join } from 'node:path'
 import type { ChosenReplicas, ReplicasToStop } from '@windlass/target/target'
 import type { BackupContext } from '../backups/backup-context.ts'
 import { hasEnded } from '../compose/engine-containers.ts'
@@ -5,24 +6,42 @@ import { foreignContainers, isCopyOf } from '../compose/predecessors.ts'
 import type { Takeover } from '../compose/takeover.ts'
 import { wantTakeover } from '../compose/want-project.ts'
 import type { Home } from '../files/home.ts'
+import { logPathOf } from '../logs/log-files.ts'
 import { drainContainer } from '../processes/containers.ts'
+import { isRunning } from '../processes/process-identity.ts'
 import { type DesiredReplica, readDesiredSet } from '../state/desired-set.ts'
 import { forgetDoppelganger, hasFoundDoppelganger } from '../state/doppelgangers.ts'
-import type { ReplicaStatus } from '../state/set-status.ts'
+import { type ReplicaStatus, readSetStatus } from '../state/set-status.ts'
 import { swapOrdinal } from '../state/side-by-side.ts'
 import { forgetStop, isStopped, isStoppedForKey, recordStop } from '../state/stops.ts'
 import { wantReplaced } from '../state/want.ts'
+import { adoptProcess, drainReplica } from '../supervisor/run-process.ts'
 
 type Context = Pick<BackupContext, 'home' | 'until'>
 
 /** Stops replicas until {@link startReplicas}, and waits until they have ended. */
 export async function stopReplicas(context: Context, choice: ReplicasToStop): Promise<void> {
+  if (readDesiredSet(context.home, choice.id) === undefined) return stopUndescribed(context.home, choice)
   const replicas = await chosenReplicas(context, choice)
-  for (const { name } of replicas)
-    recordStop(context.home, name, choice.guardsKey || isStoppedForKey(context.home, name) ? 'key-guard' : 'windlass')
+  for (const { name } of replicas) markStopped(context.home, name, choice)
   // A restart ends the process, and the record keeps its successor from starting.
   await restart(context, choice, replicas)
   if (choice.guardsKey) for (const replica of replicas) await stopInstancesOfCompose(context.home, replica)
+}
+
+function markStopped(home: Home, replica: string, { guardsKey }: ReplicasToStop): void {
+  recordStop(home, replica, guardsKey || isStoppedForKey(home, replica) ? 'key-guard' : 'windlass')
+}
+
+/** Stops replicas whose desired state is damaged or lost. The supervisor takes no orders for them. */
+async function stopUndescribed(home: Home, choice: ReplicasToStop): Promise<void> {
+  const replicas = readSetStatus(home, choice.id)?.replicas.filter(({ ordinal }) => choice.ordinals.includes(ordinal))
+  for (const { name, process, stopGraceMs: graceMs, stopSignal } of replicas ?? []) {
+    markStopped(home, name, choice)
+    if (process === null || !isRunning(process)) continue
+    const handle = adoptProcess(process, logPathOf(home, name))
+    await drainReplica({ handle, dataDirectory: join(home.data, name), launch: undefined, graceMs, stopSignal })
+  }
 }
 
 /** The key may have been reported by a container that compose runs in the place of the replica. */
@@ -51,7 +70,7 @@ export async function startReplicas(
 }
 
 async function chosenReplicas({ home, until }: Context, { id, ordinals, signal }: ChosenReplicas) {
-  // This replaces a supervisor of an earlier version, which would ignore the records.
+  // This replaces a supervisor of an earlier version (up to format 4), which would ignore the records.
   await until(id, () => true, signal)
   const set = readDesiredSet(home, id)
   return set?.replicas.filter(({ ordinal }) => ordinals.includes(swapOrdinal(set, ordinal))) ?? []

@@ -34,11 +34,11 @@ export function renderWithRunningScripts(
   const resources = rendered.resources.map((resource) => {
     const former = running.rendered.resources.find(({ id }) => id === resource.id)?.body as ProcessSet | undefined
     const set = resource.body as ProcessSet
-    // An earlier Windlass started a validator with a remote signer without a script.
+    // An earlier Windlass (up to format 5) started a validator with a remote signer without a script.
     const isSame = former?.program === set.program || stack.components[resource.component]?.kind === 'validator'
     if (!former || !isSame || !scripted.includes(resource.component) || !before.has(resource.digest)) return resource
     if (stack.components[resource.component]?.kind === 'ingress') {
-      // The Caddy of an earlier version probes replicas itself, so it must follow a change of their probes.
+      // The Caddy of an earlier version (up to format 5) probes replicas itself, so it must follow a change of their probes.
       if (probesIn(rendered, resource.needs) !== probesIn(running.rendered, resource.needs)) return resource
       const body = { ...set, config: former.config }
       return { ...resource, body, digest: digestOf(body) }

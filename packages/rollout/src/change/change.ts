@@ -117,6 +117,7 @@ export async function change<Plan extends RunnablePlan, Result>(
       unverified: report.unverified,
       disputed,
       onSharedKey,
+      acceptsNewData: consents.has('new-data'),
       awaitMoment,
       ...begun.settings,
     })

@@ -88,7 +88,7 @@ function warningOf(risk: Risk, situation: Situation): string {
   return risk.isWarning ? `${why.replace(/^the/, 'The')}. ${hint}`.trim() : `You have accepted that ${why}.`
 }
 
-/** A validator that an earlier Windlass has deployed lacks the limit, and adding one would restart it. */
+/** A validator that an earlier Windlass (up to format 4) has deployed lacks the limit, and adding one would restart it. */
 function unguardedHistories(effects: PlanEffects, { wanted }: Situation): readonly string[] {
   return wanted
     .filter((one) => one.signs === 'yes' && one.slashingHistory?.isRemote === false && effects.starts(one))

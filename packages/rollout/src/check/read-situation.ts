@@ -3,6 +3,7 @@ import { countsPower } from '@windlass/facts/chain-spec'
 import { sourceOf } from '@windlass/facts/node-source'
 import { maySign } from '@windlass/interfaces/signing'
 import { valueAt } from '@windlass/stack/path'
+import { storedStack } from '@windlass/stack/stored-stack'
 import { type Claim, claimId, claimsExcept, type Holder, sharedClaims } from '@windlass/target/claim'
 import { type DescribedRelease, holdersOf } from '@windlass/target/holders-of'
 import type { Observation, ObservedResource } from '@windlass/target/observation'
@@ -59,11 +60,11 @@ export async function readSituation(
   const wanted = holdersOf(known.wanted).map((holder) =>
     withKnown(withKeyFiles(target, holder, []), [...recorded, ...present]),
   )
-  const isSameStack = Object(good?.description).name === Object(known.wanted.description).name
+  const isSameStack = storedStack(good?.description).name === storedStack(known.wanted.description).name
   const absent = deployed.filter(({ id }) => isSameStack && !present.some((holder) => holder.id === id))
 
   const data = await inspectData(context, { before: [...present, ...absent], wanted, recorded })
-  // An earlier Windlass kept no record, so its last release stands for what has signed.
+  // An earlier Windlass (up to format 4) kept no record, so its last release stands for what has signed.
   const unrecorded = [...absent, ...present].filter(({ id }) => !recorded.some((signer) => signer.id === id))
   const running = present.filter((holder) => replicasOf(known, holder).length > 0)
   const entriesOf = (holders: readonly Holder[]) =>
@@ -202,7 +203,10 @@ async function askChains(
   const asked = wanted.rendered.workloads.map(async (workload) => {
     const observed = observation.resources.find(({ id }) => id === workload.resource)
     const spec = chainGateOf(workload)
-    const isClique = valueAt(wanted.description, ['components', workload.component, 'genesis', 'config', 'clique'])
+    const isClique = valueAt(storedStack(wanted.description).components[workload.component]?.genesis, [
+      'config',
+      'clique',
+    ])
     if (!spec || !observed?.replicas.length || (sourceOf(spec).knowsReadiness && !isClique)) return []
     // A node that has yet to be created has signed nothing.
     const running = lastDeployed(releases)?.rendered.workloads.find(({ resource }) => resource === observed.id)

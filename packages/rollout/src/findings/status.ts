@@ -1,6 +1,7 @@
 import { answeringNodes } from '@windlass/facts/chain-facts'
 import { whyNotServing } from '@windlass/facts/chain-problems'
 import { entryUrls } from '@windlass/stack/routed-addresses'
+import { storedStack } from '@windlass/stack/stored-stack'
 import {
   type Observation,
   type ObservedReplica,
@@ -199,7 +200,7 @@ function externalRows({ chains = [], atMs }: ReleaseSnapshot): ReplicaStatus[] {
 
 function replicaRows(seen: ReleaseSnapshot, releases: readonly Release[]): ReplicaStatus[] {
   const order = expectedRelease(releases)?.rendered.resources.map((resource) => resource.id) ?? []
-  const { target, components } = Object(expectedRelease(releases)?.description)
+  const { target, components } = storedStack(expectedRelease(releases)?.description)
   const isEntry = (component: string) => target === 'local' && components?.[component]?.kind === 'ingress'
   const rank = (id: string) => (order.includes(id) ? order.indexOf(id) : order.length)
   const resources = (seen.observation?.resources ?? []).toSorted(

@@ -1,7 +1,7 @@
 import { nodeBaselineSchema } from '@windlass/facts/node-baseline'
-import type { RecordStore } from '@windlass/target/target'
+import { type RecordStore } from '@windlass/target/record-store'
+import { defineRecord } from '@windlass/target/stored-record'
 import { z } from 'zod'
-import { isDamage } from '../store/record-damage.ts'
 
 /**
  * The state of nodes and disks when the last release passed. It is a separate record, which earlier versions of
@@ -39,14 +39,16 @@ export const baselineSchema = z.object({
 
 export type Baseline = z.infer<typeof baselineSchema>
 
-const baselineRecord = 'baseline'
+const record = defineRecord({
+  name: 'baseline',
+  schema: baselineSchema,
+  onDamage: 'ignore',
+  loss: 'Nodes, routes and disks are not compared with their state after the last release.',
+})
 
 /** Returns an empty baseline if there is none, or if it is damaged. The next release writes it again. */
 export async function readBaseline(records: RecordStore, signal: AbortSignal): Promise<Baseline> {
-  const stored = await records.read({ name: baselineRecord, signal }).catch((error: unknown) => {
-    if (!isDamage(error)) throw error
-  })
-  return baselineSchema.safeParse(stored).data ?? baselineSchema.parse({})
+  return (await record.read({ records, signal })) ?? baselineSchema.parse({})
 }
 
 /** Changes some fields of the baseline, and writes it only if they differ. The caller holds the lock. */
@@ -57,5 +59,5 @@ export async function updateBaseline(
 ): Promise<void> {
   const known = await readBaseline(records, signal)
   const value = { ...known, ...changesOf(known) }
-  if (JSON.stringify(value) !== JSON.stringify(known)) await records.write({ name: baselineRecord, value, signal })
+  if (JSON.stringify(value) !== JSON.stringify(known)) await record.write({ records, signal }, value)
 }

@@ -1,28 +1,31 @@
 import { sourceOf } from '@windlass/facts/node-source'
 import { compareVotes, comparisonMs, type OwnVotes, type VoteComparison } from '@windlass/facts/vote-comparison'
 import { crashOf } from '@windlass/target/condition'
+import { defineRecord } from '@windlass/target/stored-record'
 import { z } from 'zod'
-import { isDamage } from '../store/record-damage.ts'
 import type { TargetContext } from '../store/target-context.ts'
 import { readBaseline } from './baseline-record.ts'
 import { voteQueryOf, type WitnessSearch, witnessesOf } from './voter-witnesses.ts'
 
 /** For each replica, the time up to which a command has settled the votes of its key. Unlike a height, it outlasts a new genesis. */
 const settledSchema = z.object({ version: z.literal(1), untilMs: z.record(z.string(), z.number()) })
-const settledRecord = 'settled-votes'
+
+const settledRecord = defineRecord({
+  name: 'settled-votes',
+  schema: settledSchema,
+  onDamage: 'ignore',
+  loss: 'A foreign vote that you have accepted may hold a signer again.',
+})
 
 async function readSettled({ target, signal }: TargetContext): Promise<Readonly<Record<string, number>>> {
-  const stored = await target.records.read({ name: settledRecord, signal }).catch((error: unknown) => {
-    if (!isDamage(error)) throw error
-  })
-  return settledSchema.safeParse(stored).data?.untilMs ?? {}
+  return (await settledRecord.read({ records: target.records, signal }))?.untilMs ?? {}
 }
 
 /** Records that votes up to this time have ceased or were accepted, so that they never hold these replicas again. */
 export async function settleVotes(context: TargetContext, replicas: readonly string[], atMs: number): Promise<void> {
   if (replicas.length === 0) return
   const untilMs = { ...(await readSettled(context)), ...Object.fromEntries(replicas.map((name) => [name, atMs])) }
-  await context.target.records.write({ name: settledRecord, value: { version: 1, untilMs }, signal: context.signal })
+  await settledRecord.write({ records: context.target.records, signal: context.signal }, { version: 1, untilMs })
 }
 
 export interface VoteSearch extends WitnessSearch {

@@ -1,5 +1,6 @@
 import type { Unverified } from '@windlass/facts/gate-state'
 import type { Observation } from '@windlass/target/observation'
+import { type AppliedResource } from '@windlass/target/resource'
 import type { Changed } from '../change/change.ts'
 import type { ChangeContext, HeldChangeContext, Hold } from '../change/change-context.ts'
 import { lookCloser } from '../change/checked-advice.ts'
@@ -21,6 +22,8 @@ import { settledObservation } from './release/settled-observation.ts'
 
 /** An action is planned from these facts. */
 export interface ActionFacts {
+  /** Set if the record of a recent release is damaged, so that only the target knows what is applied. */
+  readonly lostRelease?: { readonly error: Error; readonly applied: readonly AppliedResource[] } | undefined
   /** The recent history, oldest first. */
   readonly releases: readonly Release[]
   readonly observation: Observation
@@ -182,6 +185,7 @@ function withoutVersion(operation: AnyOperation): AnyOperation {
 
 async function readFacts({ target, signal }: ChangeContext): Promise<Omit<ActionFacts, 'isDryRun' | 'hold'>> {
   // A damaged record must not stand in the way of a recovery.
-  const { releases } = await readUsableReleases({ records: target.records, signal })
-  return { releases, observation: await target.observe({ signal }), signal }
+  const { releases, damaged } = await readUsableReleases({ records: target.records, signal })
+  const lostRelease = damaged[0] && { error: damaged[0].error, applied: await target.applied({ signal }) }
+  return { releases, lostRelease, observation: await target.observe({ signal }), signal }
 }

@@ -4,6 +4,7 @@ import { mayServe } from '@windlass/facts/quorum'
 import type { Observation, ObservedReplica, ObservedResource } from '@windlass/target/observation'
 import { followsPassword } from '@windlass/target/pod-traits'
 import type { Rendered, Resource, Workload } from '@windlass/target/resource'
+import { objectBody } from '@windlass/target/resource-body'
 import { commandNameOf } from '@windlass/target/workload-names'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
 import { membersOf, quorumOf } from '../plan/members.ts'
@@ -138,9 +139,9 @@ interface Restarted {
 
 /** Whether a route depends on a Deployment whose deploys run a further pod. That of a signer is recreated instead. */
 function maySurge({ id, body, isGuest }: Resource, { resources }: Rendered): boolean {
-  const { kind, spec } = Object(body)
-  if (kind !== 'Deployment' || isGuest || !spec.strategy?.rollingUpdate?.maxSurge) return false
-  if (spec.template.spec.volumes?.some((volume: object) => 'persistentVolumeClaim' in volume)) return false
+  const { kind, spec } = objectBody(body)
+  if (kind !== 'Deployment' || isGuest || !spec?.strategy?.rollingUpdate?.maxSurge) return false
+  if (spec.template?.spec?.volumes?.some((volume) => 'persistentVolumeClaim' in volume)) return false
   const routed = new Set(resources.map((one) => one.id).filter(isRouting))
   for (const user of routed) for (const need of resources.find((one) => one.id === user)?.needs ?? []) routed.add(need)
   return routed.has(id)

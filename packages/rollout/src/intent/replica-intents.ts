@@ -1,4 +1,5 @@
 import type { ObservedResource } from '@windlass/target/observation'
+import { type Rendered } from '@windlass/target/resource'
 import { headingOf } from '../change/hold-locks.ts'
 import { readSituation } from '../check/read-situation.ts'
 import { unnamedStarts } from '../check/unnamed-starts.ts'
@@ -12,6 +13,7 @@ import { appliedRendered } from './applied-rendered.ts'
 import { backUpBeforeRerun } from './backup-before-rerun.ts'
 import { planRestart, type ReplicaChoice, type RestartOptions } from './plan-restart.ts'
 import { planStart, planStop } from './plan-stop.ts'
+import { observedState } from './release/observed-state.ts'
 
 /** Finds the replicas that a name means. Throws if it means none. */
 type Select = (name: string | undefined, resources: readonly ObservedResource[]) => ReplicaChoice
@@ -49,7 +51,14 @@ export function startIntent(names: readonly string[], select: Select): ActionInt
   return actionIntent({
     ...headingOf('start', ...names),
     endsStops: true,
-    plan: (facts) => planStart(chosenIn(facts, names, select)),
+    plan(facts) {
+      const plan = planStart(chosenIn(facts, names, select))
+      const recorded = appliedRendered(facts).resources.map(({ id }) => id)
+      // A workload that only the damaged release describes may be a signer.
+      if (facts.lostRelease && plan.operations.some(({ resource }) => !recorded.includes(resource)))
+        throw facts.lostRelease.error
+      return plan
+    },
     unverifiedChecks: (context, plan) => jailedKeys(context, plan.rendered, stoppedOrStarted(plan)),
     afterwards: (changeContext, plan) => forgetMissedHalts(changeContext, stoppedOrStarted(plan)),
   })
@@ -64,6 +73,8 @@ export function startAllIntent(
     ...headingOf('start'),
     endsStops: true,
     async plan(facts) {
+      // Without the settings of the release, it is unknown which replicas sign.
+      if (facts.lostRelease) throw facts.lostRelease.error
       const context = { ...changeContext, signal: facts.signal }
       const rendered = appliedRendered(facts)
       const wanted = { rendered, description: latestRelease(facts.releases)?.description }
@@ -82,8 +93,17 @@ export function stoppedOrStarted({ operations }: RunnablePlan): readonly string[
 }
 
 function chosenIn(facts: ActionFacts, names: readonly string[], select: Select): RestartOptions {
-  const { observation } = facts
-  const rendered = appliedRendered(facts)
+  const { observation, lostRelease } = facts
+  const recorded = appliedRendered(facts)
+  const found = lostRelease && observedState(observation, { applied: lostRelease.applied, releases: [recorded] })
+  const rendered = found ? withFound(recorded, found) : recorded
   const further = names.slice(1).map((name) => select(name, observation.resources))
   return { rendered, observation, ...select(names[0], observation.resources), further }
+}
+
+/** Replaces the resources of the last intact release by those that run. */
+function withFound(recorded: Rendered, found: Rendered): Rendered {
+  const resources = new Map([...recorded.resources, ...found.resources].map((one) => [one.id, one]))
+  const workloads = new Map([...recorded.workloads, ...found.workloads].map((one) => [one.resource, one]))
+  return { resources: [...resources.values()], workloads: [...workloads.values()] }
 }

@@ -4,7 +4,7 @@ import type { ChangeContext } from '../change/change-context.ts'
 import { headingOf } from '../change/hold-locks.ts'
 import type { ProposedStep } from '../change/intent.ts'
 import type { AnyOperation, AnyOperationOf, RunnablePlan } from '../plan/action-operation.ts'
-import { type Action, actionRecordName, readActions } from '../records/action-history.ts'
+import { type Action, actionJournalRecord, readActions } from '../records/action-history.ts'
 import { latestRelease } from '../records/history.ts'
 import { journalEntrySchema } from '../records/release.ts'
 import { volumesOf } from '../run/choose-backups.ts'
@@ -89,7 +89,7 @@ async function stepsAfterReset(
   { number, operations }: Action,
   node: string,
 ): Promise<readonly ProposedStep[] | undefined> {
-  const stored = await target.records.read({ name: actionRecordName('journal', number), signal })
+  const stored = await actionJournalRecord.read({ records: target.records, signal }, number)
   const journal = journalEntrySchema.array().parse(stored ?? [])
   const finished = journal.filter(({ finishedAtMs }) => finishedAtMs !== undefined).map(({ operation }) => operation)
   const kinds = operations.filter(({ id }) => finished.includes(id)).map(({ kind }) => kind)

@@ -2,6 +2,7 @@ import { nextRunMs } from '@windlass/stack/schedule'
 import { objectName } from '@windlass/target/object-traits'
 import type { ObservedReplica, ObservedResource } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
+import { objectBody } from '@windlass/target/resource-body'
 import { z } from 'zod'
 import { workloadsOf } from './workloads.ts'
 
@@ -16,7 +17,7 @@ type JobSchedule = z.infer<typeof scheduleSchema>
 
 /** Returns the schedule of a resource that is a scheduled job, on either target. The CronJob of a backup is none. */
 export function scheduleOf(rendered: Rendered, id: string): JobSchedule | undefined {
-  const body = Object(rendered.resources.find((resource) => resource.id === id)?.body)
+  const body = objectBody(rendered.resources.find((resource) => resource.id === id)?.body)
   const { data } = scheduleSchema.safeParse(body.spec ?? body)
   return data && workloadsOf(rendered).some(({ resource, isJob }) => resource === id && isJob) ? data : undefined
 }

@@ -48,7 +48,7 @@ export function unverifiedIn(paragraph: string | undefined): readonly Unverified
   })
 }
 
-/** Adds the fields that earlier versions held only in the words of a check. */
+/** Adds the fields that earlier versions (up to format 7) held only in the words of a check. */
 export function migratedCheck(check: Unverified): Unverified {
   const { what, pods, replica } = check
   const [formerKind = check.kind] = formerWords.find(([, words]) => words.test(what)) ?? []

@@ -1,5 +1,5 @@
-import { CodedError, isCodedError } from '@windlass/errors/coded-error'
-import type { RecordStore } from '@windlass/target/target'
+import { CodedError } from '@windlass/errors/coded-error'
+import { defineRecord, type StoredRecords } from '@windlass/target/stored-record'
 import { z } from 'zod'
 import { anyOperationSchema } from '../plan/action-operation.ts'
 import { failureSchema } from '../run/rollout-event.ts'
@@ -29,16 +29,35 @@ const actionSchema = z.object({
 
 export type Action = z.infer<typeof actionSchema>
 
-interface Stored {
-  readonly records: RecordStore
-  readonly signal: AbortSignal
-}
+const actionRecord = defineRecord({
+  name: 'action-record-*',
+  schema: actionSchema,
+  onDamage: 'ignore',
+  isHistory: true,
+  loss: 'The history lacks that action.',
+})
+
+export const actionJournalRecord = defineRecord({
+  name: 'action-journal-*',
+  schema: z.unknown(),
+  onDamage: 'ignore',
+  isHistory: true,
+  loss: 'The times of the steps of that action are unknown.',
+})
+
+const evidenceRecord = defineRecord({
+  name: 'action-evidence-*',
+  schema: z.unknown(),
+  onDamage: 'ignore',
+  isHistory: true,
+  loss: 'The logs of that failure are gone.',
+})
 
 const keptActions = 20
-const prefix = 'action-record-'
+const prefix = actionRecord.nameOf()
 
 export function actionRecordName(kind: 'record' | 'journal' | 'evidence', number: number): string {
-  return `action-${kind}-${String(number).padStart(6, '0')}`
+  return { record: actionRecord, journal: actionJournalRecord, evidence: evidenceRecord }[kind].nameOf(number)
 }
 
 /**
@@ -46,43 +65,35 @@ export function actionRecordName(kind: 'record' | 'journal' | 'evidence', number
  * that cannot be read is left out.
  */
 export async function readActions(
-  { records, signal }: Stored,
+  { records, signal }: StoredRecords,
   isWanted: (name: string) => boolean = () => true,
 ): Promise<readonly Action[]> {
   const names = (await records.list({ prefix, signal })).filter(isWanted).toSorted()
-  const read = async (name: string) => {
-    try {
-      return actionSchema.safeParse(await records.read({ name, signal })).data ?? []
-    } catch (error) {
-      if (isCodedError(error, 'CLUSTER_RECORD_DAMAGED') || isCodedError(error, 'LOCAL_STATE_UNREADABLE')) return []
-      throw error
-    }
-  }
+  const read = async (name: string) => (await actionRecord.read({ records, signal }, actionRecord.keyOf(name))) ?? []
   return (await Promise.all(names.map(read))).flat()
 }
 
 /** One action with its journal and evidence; throws `ROLLOUT_RELEASE_UNKNOWN` if it is not stored. */
 export async function readAction(
-  stored: Stored,
+  stored: StoredRecords,
   number: number,
 ): Promise<{ readonly action: Action; readonly journal: unknown; readonly evidence: unknown }> {
-  const { records, signal } = stored
   const actions = await readActions(stored)
   const action = actions.find((candidate) => candidate.number === number)
   if (action === undefined)
     throw new CodedError('ROLLOUT_RELEASE_UNKNOWN', `The history has no action ${number}.`, {
       hint: actions.length > 0 ? `It has ${actions.map((other) => other.number).join(', ')}.` : 'It has no actions.',
     })
-  const read = (kind: 'journal' | 'evidence') => records.read({ name: actionRecordName(kind, number), signal })
-  return { action, journal: (await read('journal')) ?? [], evidence: await read('evidence') }
+  const journal = (await actionJournalRecord.read(stored, number)) ?? []
+  return { action, journal, evidence: await evidenceRecord.read(stored, number) }
 }
 
-export function writeAction({ records, signal }: Stored, action: Action): Promise<void> {
-  return records.write({ name: actionRecordName('record', action.number), value: action, signal })
+export function writeAction(stored: StoredRecords, action: Action): Promise<void> {
+  return actionRecord.write(stored, action, action.number)
 }
 
 /** Deletes the oldest actions to make room for another one, and returns its number. */
-export async function nextActionNumber({ records, signal }: Stored): Promise<number> {
+export async function nextActionNumber({ records, signal }: StoredRecords): Promise<number> {
   const numbers = (await records.list({ prefix, signal })).toSorted().map(releaseNumber)
   for (const number of numbers.slice(0, 1 - keptActions))
     for (const kind of ['journal', 'evidence', 'record'] as const)

@@ -2,19 +2,18 @@ import { CodedError } from '@windlass/errors/coded-error'
 import type { Unverified } from '@windlass/facts/gate-state'
 import { omitEmpty } from '@windlass/interfaces/omit-empty'
 import type { Observation } from '@windlass/target/observation'
-import type { RecordStore } from '@windlass/target/target'
-import { z } from 'zod'
-import { isDamage } from '../store/record-damage.ts'
+import { type RecordStore } from '@windlass/target/record-store'
 import { isBroken } from './failed-checks.ts'
 import {
+  evidenceRecord,
   type JournalEntry,
-  journalEntrySchema,
+  journalRecord,
   type Release,
   type ReleaseStatus,
   recordName,
   recordPrefixes,
   releaseNumber,
-  releaseSchema,
+  releaseRecord,
 } from './release.ts'
 import { releaseChanges } from './release-changes.ts'
 import type { ReleaseDetails } from './release-details.ts'
@@ -82,6 +81,11 @@ export async function readRecentReleases(options: HistoryOptions): Promise<Relea
   return releases
 }
 
+/** Reads the recent releases that are intact, for a command that must work after damage to the newest one. */
+export async function readIntactReleases(options: HistoryOptions): Promise<Release[]> {
+  return (await readUsableReleases(options)).releases
+}
+
 /**
  * Reads like {@link readRecentReleases}, but skips damaged records and reports them. Those from before a finished removal are
  * not reported, since nothing that runs depends on them. `good` is the number of good releases to read back to, and
@@ -116,13 +120,8 @@ interface ReadRecord {
 }
 
 async function readRecord({ records, signal }: HistoryOptions, name: string): Promise<ReadRecord> {
-  try {
-    return { release: parseRecord(name, releaseSchema, await records.read({ name, signal })) }
-  } catch (error) {
-    if (isDamage(error))
-      return { damaged: { number: releaseNumber(name), record: name, error: damagedRecord(name, error) } }
-    throw error
-  }
+  const { value: release, damage: error } = await releaseRecord.inspect({ records, signal }, releaseRecord.keyOf(name))
+  return error ? { damaged: { number: releaseNumber(name), record: name, error } } : { release }
 }
 
 /**
@@ -146,9 +145,11 @@ export async function readRelease(
   options: HistoryOptions & { readonly number: number },
 ): Promise<{ readonly release: Release; readonly journal: readonly JournalEntry[]; readonly evidence: unknown }> {
   const { records, signal, number } = options
-  const read = (kind: keyof typeof recordPrefixes) => records.read({ name: recordName(kind, number), signal })
-  const [stored, journal, evidence] = await Promise.all([read('release'), read('journal'), read('evidence')])
-  const release = parseRecord(recordName('release', number), releaseSchema, stored)
+  const [release, journal = [], evidence] = await Promise.all([
+    releaseRecord.read(options, number),
+    journalRecord.read(options, number),
+    evidenceRecord.read(options, number),
+  ])
   if (!release) {
     const kept = await records.list({ prefix: recordPrefixes.release, signal })
     const numbers = kept.map(releaseNumber).toSorted((a, b) => a - b)
@@ -157,13 +158,11 @@ export async function readRelease(
       details: { number, kept: numbers },
     })
   }
-  const entries = parseRecord(recordName('journal', number), z.array(journalEntrySchema), journal) ?? []
-  return { release, journal: entries, evidence }
+  return { release, journal, evidence }
 }
 
 export async function writeRelease(options: HistoryOptions & { readonly release: Release }): Promise<void> {
-  const { records, signal, release } = options
-  await records.write({ name: recordName('release', release.number), value: release, signal })
+  await releaseRecord.write(options, options.release, options.release.number)
 }
 
 /** Deletes old releases with their journals and evidence; returns their numbers. See {@link prunable}. */
@@ -268,22 +267,6 @@ function unfinishedSinceRemoval(releases: readonly Release[]): Release[] {
   const unfinished = unfinishedReleases(releases)
   const removal = unfinished.findIndex(({ intent }) => intent.kind === 'remove')
   return removal === -1 ? unfinished : unfinished.slice(0, removal)
-}
-
-function parseRecord<T>(name: string, schema: z.ZodType<T>, value: unknown): T | undefined {
-  if (value === undefined) return undefined
-  const parsed = schema.safeParse(value)
-  if (parsed.success) return parsed.data
-  throw damagedRecord(name, new Error(z.prettifyError(parsed.error), { cause: parsed.error }))
-}
-
-function damagedRecord(record: string, cause: Error): CodedError {
-  if (cause instanceof CodedError && cause.code === 'ROLLOUT_RECORD_INVALID') return cause
-  return new CodedError('ROLLOUT_RECORD_INVALID', `The record ${record} cannot be read: ${cause.message}`, {
-    hint: 'It is damaged, or another version of Windlass wrote it. Deploy the stack file again; if that fails, the current state is restored.',
-    cause,
-    details: { record },
-  })
 }
 
 /**

@@ -1,11 +1,11 @@
+import { type RecordStore } from '@windlass/target/record-store'
 import type { Workload } from '@windlass/target/resource'
-import type { RecordStore, Target } from '@windlass/target/target'
+import { defineRecord } from '@windlass/target/stored-record'
+import type { Target } from '@windlass/target/target'
 import { z } from 'zod'
 import type { Plan } from '../plan/plan.ts'
 import { expectedRelease, latestRelease } from './history.ts'
 import type { Release } from './release.ts'
-
-const name = 'job-outputs'
 
 /** A record holds 1 MiB, and the outputs of a run have up to 4 KiB. */
 const keptRuns = 200
@@ -14,11 +14,18 @@ const runSchema = z.object({ component: z.string(), resource: z.string(), text: 
 
 const recordSchema = z.object({ version: z.literal(1), runs: z.array(runSchema) })
 
+const record = defineRecord({
+  name: 'job-outputs',
+  schema: recordSchema,
+  onDamage: 'ignore',
+  loss: 'The outputs of jobs come from their pods and from the releases instead.',
+})
+
 export type JobRun = z.infer<typeof runSchema>
 
 /** The recorded runs of jobs with outputs, the oldest first. */
 export async function readJobRuns(records: RecordStore, signal: AbortSignal): Promise<readonly JobRun[]> {
-  return recordSchema.safeParse(await records.read({ name, signal })).data?.runs ?? []
+  return (await record.read({ records, signal }))?.runs ?? []
 }
 
 function hasOutputs({ gates }: Workload): boolean {
@@ -32,7 +39,7 @@ export function recordingOutputs<T extends Target>(target: T, workloads: readonl
   const append = async (run: JobRun, signal: AbortSignal) => {
     const runs = await readJobRuns(records, signal)
     if (runs.findLast(({ resource }) => resource === run.resource)?.text === run.text) return
-    await records.write({ name, value: { version: 1, runs: [...runs, run].slice(-keptRuns) }, signal })
+    await record.write({ records, signal }, { version: 1, runs: [...runs, run].slice(-keptRuns) })
   }
   // Jobs run at the same time, and share the record.
   let lastWrite: Promise<unknown> = Promise.resolve()

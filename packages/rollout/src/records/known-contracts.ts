@@ -1,8 +1,6 @@
+import { defineRecord, type StoredRecords } from '@windlass/target/stored-record'
 import { z } from 'zod'
-import type { StoredRecords } from '../store/open-change.ts'
-import { isDamage } from '../store/record-damage.ts'
 
-const name = 'contracts'
 const keptContracts = 1_000
 
 const contractSchema = z.object({
@@ -16,20 +14,20 @@ const contractSchema = z.object({
 })
 const recordSchema = z.object({ version: z.literal(1), contracts: z.array(contractSchema) })
 
+const record = defineRecord({
+  name: 'contracts',
+  schema: recordSchema,
+  onDamage: 'ignore',
+  loss: 'A contract that vanishes before the next change is not noticed.',
+})
+
 /** An output of a job that was seen to have code on a chain. */
 export type KnownContract = z.infer<typeof contractSchema>
 
-/** Reads the known contracts. A damaged record counts as empty, and the next change records those that have code. */
-export async function readKnownContracts({ records, signal }: StoredRecords): Promise<readonly KnownContract[]> {
-  const stored = await records.read({ name, signal }).catch((error: unknown) => {
-    if (!isDamage(error)) throw error
-  })
-  return recordSchema.safeParse(stored).data?.contracts ?? []
+export async function readKnownContracts(stored: StoredRecords): Promise<readonly KnownContract[]> {
+  return (await record.read(stored))?.contracts ?? []
 }
 
-export function writeKnownContracts(
-  { records, signal }: StoredRecords,
-  contracts: readonly KnownContract[],
-): Promise<void> {
-  return records.write({ name, value: { version: 1, contracts: contracts.slice(-keptContracts) }, signal })
+export function writeKnownContracts(stored: StoredRecords, contracts: readonly KnownContract[]): Promise<void> {
+  return record.write(stored, { version: 1, contracts: contracts.slice(-keptContracts) })
 }

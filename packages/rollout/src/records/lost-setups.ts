@@ -4,6 +4,7 @@ import { variableOfKey } from '@windlass/interfaces/process-environment'
 import { outputNamesOf, usedOutputs } from '@windlass/stack/job-outputs'
 import { type Stack, stackSchema } from '@windlass/stack/stack'
 import type { DescribedRelease } from '@windlass/target/holders-of'
+import { ignoreDamage } from '@windlass/target/record-definition'
 import type { LostSetup } from '@windlass/target/release-queries'
 import { isJobWorkload, type Rendered, type Resource } from '@windlass/target/resource'
 import { readRestore } from '../store/restore-record.ts'
@@ -103,7 +104,7 @@ function usesOneOf({ components, outputs }: Stack, job: string, runs: readonly s
   const names = Object.values(components)
     .flatMap(usedOutputs)
     .flatMap((used) => (used.job === job && !secret.includes(used.name) ? used.name : []))
-  // Earlier versions have stored values with their quotes.
+  // Earlier versions (up to format 6) have stored values with their quotes.
   const written = runs.flatMap((text) => [false, true].map((isVerbatim) => writtenOutputs(text, names, { isVerbatim })))
   return (
     names.length === 0 ||
@@ -142,6 +143,8 @@ async function isRestored(
   store: string,
   { atMs }: Pick<LostSetup, 'atMs'>,
 ): Promise<boolean> {
-  const restore = await readRestore({ records: target.records, purpose: 'restore', component: store, signal })
+  const restore = await readRestore({ records: target.records, purpose: 'restore', component: store, signal }).catch(
+    ignoreDamage,
+  )
   return restore?.state === 'restored' && restore.startedAtMs > atMs
 }

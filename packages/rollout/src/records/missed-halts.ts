@@ -1,5 +1,7 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import type { Observation } from '@windlass/target/observation'
+import { ignoreDamage } from '@windlass/target/record-definition'
+import { defineRecord } from '@windlass/target/stored-record'
 import { z } from 'zod'
 import type { RunnablePlan } from '../plan/action-operation.ts'
 import { chainGateOf, haltHeightIn } from '../plan/chain-gate.ts'
@@ -8,23 +10,29 @@ import { readHistory } from './history.ts'
 import { readPreparedUpgrade } from './prepared-upgrade.ts'
 import type { Release } from './release.ts'
 
-const name = 'missed-halts'
-
 /** The nodes that were stopped while their component was upgraded. `oldDigest` is its revision from before the height. */
 const recordSchema = z.object({
   version: z.literal(1),
   nodes: z.array(z.object({ resource: z.string(), replica: z.string(), height: z.int(), oldDigest: z.string() })),
 })
 
+const record = defineRecord({
+  name: 'missed-halts',
+  schema: recordSchema,
+  onDamage: 'ignore',
+  loss: 'A node that was stopped during an upgrade may start with the new program on its old data.',
+  remedy: 'Give such a node new data with `windlass resync` before you start it.',
+})
+
 type MissedHalts = z.infer<typeof recordSchema>['nodes']
 type Context = Pick<TargetContext, 'target' | 'signal'>
 
 async function readMissed({ target, signal }: Context): Promise<MissedHalts> {
-  return recordSchema.safeParse(await target.records.read({ name, signal })).data?.nodes ?? []
+  return (await record.read({ records: target.records, signal }))?.nodes ?? []
 }
 
 function writeMissed({ target, signal }: Context, nodes: MissedHalts): Promise<void> {
-  return target.records.write({ name, value: { version: 1, nodes }, signal })
+  return record.write({ records: target.records, signal }, { version: 1, nodes })
 }
 
 /** A stopped node starts with the newest revision, so an upgrade first records those that it leaves behind. */
@@ -91,7 +99,9 @@ export async function upgradesWhileDown(
   releases: readonly Pick<Release, 'rendered'>[],
 ): Promise<readonly string[]> {
   if (!releases.some(({ rendered }) => rendered.workloads.some((one) => chainGateOf(one)?.custom))) return []
-  const prepared = await readPreparedUpgrade({ records: context.target.records, signal: context.signal })
+  const prepared = await readPreparedUpgrade({ records: context.target.records, signal: context.signal }).catch(
+    ignoreDamage,
+  )
   const warnings = (await readMissed(context)).map(
     ({ replica, height }) =>
       `${replica} has missed the upgrade at height ${height}. The next deploy starts the new program on its old data, so it needs \`windlass resync\` then.`,

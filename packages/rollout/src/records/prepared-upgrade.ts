@@ -1,14 +1,12 @@
-import { CodedError } from '@windlass/errors/coded-error'
+import { componentsAsStored } from '@windlass/stack/stored-stack'
 import { digestOf } from '@windlass/target/canonical-json'
 import type { Rendered } from '@windlass/target/resource'
-import type { RecordStore } from '@windlass/target/target'
+import { defineRecord, type StoredRecords } from '@windlass/target/stored-record'
 import { z } from 'zod'
 import { haltHeightIn } from '../plan/chain-gate.ts'
 import { renderedSchema } from '../plan/rendered-schema.ts'
 import { brokenOffRelease, expectedRelease } from './history.ts'
 import type { Release } from './release.ts'
-
-const name = 'prepared-upgrade'
 
 /**
  * A prepared upgrade holds only the upgraded components, so that it cannot revert later releases of other components.
@@ -32,27 +30,25 @@ const preparedUpgradeSchema = z.object({
 /** A person has deployed this upgrade, and the watcher performs it at a halt height. */
 export type PreparedUpgrade = z.infer<typeof preparedUpgradeSchema>
 
-interface Stored {
-  readonly records: RecordStore
-  readonly signal: AbortSignal
-}
+const record = defineRecord({
+  name: 'prepared-upgrade',
+  schema: preparedUpgradeSchema,
+  onDamage: 'refuse',
+  loss: 'The watcher will not perform the upgrade.',
+  remedy: 'Prepare the upgrade again with `windlass deploy --cancel-upgrade --at-halt`.',
+})
 
 /** Throws `ROLLOUT_RECORD_INVALID`. */
-export async function readPreparedUpgrade({ records, signal }: Stored): Promise<PreparedUpgrade | undefined> {
-  const { data, error } = preparedUpgradeSchema.optional().safeParse(await records.read({ name, signal }))
-  if (error === undefined) return data
-  throw new CodedError('ROLLOUT_RECORD_INVALID', `The record ${name} cannot be read: ${z.prettifyError(error)}`, {
-    hint: 'Prepare the upgrade again with `windlass deploy --cancel-upgrade --at-halt`.',
-    cause: error,
-  })
+export async function readPreparedUpgrade(stored: StoredRecords): Promise<PreparedUpgrade | undefined> {
+  return record.read(stored)
 }
 
-export function writePreparedUpgrade({ records, signal }: Stored, value: PreparedUpgrade): Promise<void> {
-  return records.write({ name, value, signal })
+export function writePreparedUpgrade(stored: StoredRecords, value: PreparedUpgrade): Promise<void> {
+  return record.write(stored, value)
 }
 
-export function removePreparedUpgrade({ records, signal }: Stored): Promise<void> {
-  return records.remove({ name, signal })
+export function removePreparedUpgrade(stored: StoredRecords): Promise<void> {
+  return record.write(stored, undefined)
 }
 
 /** The resources and workloads of some components. */
@@ -86,7 +82,7 @@ export function withUpgrades<Description>(
   description: Description,
   settings: PreparedUpgrade['settings'],
 ): Description {
-  const components = Object.entries<object>(Object(description).components).map(([name, component]) => [
+  const components = Object.entries(componentsAsStored(description)).map(([name, component]) => [
     name,
     Object.hasOwn(settings, name) ? { ...component, upgrade: settings[name] } : component,
   ])

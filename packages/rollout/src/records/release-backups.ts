@@ -1,10 +1,11 @@
 import { describeError } from '@windlass/errors/describe-error'
-import type { RecordStore, Volumes } from '@windlass/target/target'
+import { type RecordStore } from '@windlass/target/record-store'
+import { defineRecord } from '@windlass/target/stored-record'
+import type { Volumes } from '@windlass/target/target'
 import type { BackedUpComponent, VolumeRequest } from '@windlass/target/volumes'
 import { z } from 'zod'
 import { recordPrefixes, releaseNumber } from './release.ts'
 
-const name = 'backups-before-releases'
 const keptBackups = 50
 
 /**
@@ -21,8 +22,16 @@ const backupSchema = z.object({
 })
 const recordSchema = z.object({ version: z.literal(1), backups: z.array(backupSchema) })
 
+const record = defineRecord({
+  name: 'backups-before-releases',
+  schema: recordSchema,
+  onDamage: 'ignore',
+  loss: '`rollback --restore` does not know the backups from before earlier migrations.',
+  remedy: 'To return to one, find it with `windlass backup list`, and use `windlass restore --at`.',
+})
+
 async function readBackups(records: RecordStore, signal: AbortSignal) {
-  return recordSchema.safeParse(await records.read({ name, signal })).data?.backups ?? []
+  return (await record.read({ records, signal }))?.backups ?? []
 }
 
 /** `firstAtMs` is the time of the first backup under the same release. If it is earlier, a release has failed in between. */
@@ -105,7 +114,7 @@ export async function recordBackup(
   const oldest = Math.min(...(await records.list({ prefix: recordPrefixes.release, signal })).map(releaseNumber))
   for (const backup of earlier) if (backup.isHeld && backup.release < oldest) await setHeld(backup, false)
   const kept = [...backups, taken].filter(({ isHeld }, index, all) => isHeld || index >= all.length - keptBackups)
-  await records.write({ name, value: { version: 1, backups: kept }, signal })
+  await record.write({ records, signal }, { version: 1, backups: kept })
   return taken
 }
 

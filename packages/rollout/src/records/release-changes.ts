@@ -1,7 +1,9 @@
 import { jsonIn } from '@windlass/interfaces/json-text'
+import { componentsAsStored, type StoredComponent } from '@windlass/stack/stored-stack'
 import { comparableDescription } from '@windlass/stack/without-folders'
 import { objectName } from '@windlass/target/object-traits'
 import type { ProcessSet } from '@windlass/target/process-set'
+import { objectBody } from '@windlass/target/resource-body'
 import { changedRevisionParts, fieldDifference } from '../plan/field-difference.ts'
 import { isCreation } from '../plan/operation-effect.ts'
 import type { FieldChange, Operation } from '../plan/plan.ts'
@@ -62,12 +64,12 @@ function componentsBefore(release: Release, releases: readonly Release[]): Reado
 
 /** A release that was recovered from the running state has no description. */
 function componentsOf(release: Release | undefined): ReadonlyMap<string, unknown> | undefined {
-  const { components } = Object(comparableDescription(release?.description))
-  if (release === undefined || !components) return undefined
+  const components = componentsAsStored(comparableDescription(release?.description))
+  if (release === undefined || Object.keys(components).length === 0) return undefined
   const described = new Map<string, object>()
   const containers: { readonly name: string }[] = []
   for (const [name, component] of Object.entries(components)) {
-    const { containers: ofCompose = [], ...settings } = Object(component)
+    const { containers: ofCompose = [], ...settings } = component
     described.set(name, settings)
     containers.push(...ofCompose)
   }
@@ -103,8 +105,8 @@ function componentChanges(
 /** Names the changed objects and images of a chart or of manifests. Positions in their list mean nothing to a user. */
 function changedObjects({ from, to }: { readonly from: unknown; readonly to: unknown }): readonly string[] {
   const objectsIn = (settings: unknown) => {
-    const objects: readonly { kind: string; metadata: { name: string } }[] = Object(settings).objects ?? []
-    return new Map(objects.map((object) => [`${object.kind} ${object.metadata.name}`, object]))
+    const objects = (settings as Partial<StoredComponent> | undefined)?.objects?.map(objectBody) ?? []
+    return new Map(objects.map((object) => [`${object.kind} ${object.metadata?.name}`, object]))
   }
   const [before, now] = [objectsIn(from), objectsIn(to)]
   return [...new Set([...now.keys(), ...before.keys()])].flatMap((name) =>

@@ -1,12 +1,9 @@
+import { defineRecord, type StoredRecords } from '@windlass/target/stored-record'
 import { z } from 'zod'
-import type { StoredRecords } from '../store/open-change.ts'
-import { isDamage } from '../store/record-damage.ts'
 import type { Release } from './release.ts'
 
 /* Older commands and watchers refuse a release with unknown fields, so its further facts have a record of their own. */
 
-/** The name must not begin with `release-`, by which the history lists its releases. */
-const name = 'details-of-releases'
 /** The history keeps 20 releases, and the last good ones however many have failed since. */
 const keptReleases = 100
 
@@ -26,19 +23,22 @@ const recordSchema = z.object({
   releases: z.array(z.object({ number: z.int(), createdAtMs: z.number(), details: detailsSchema.loose() })),
 })
 
+/** The name must not begin with `release-`, by which the history lists its releases. */
+const record = defineRecord({
+  name: 'details-of-releases',
+  schema: recordSchema,
+  onDamage: 'ignore',
+  loss: 'The commits of earlier releases are unknown, so an outdated checkout gets no warning.',
+})
+
 export type ReleaseDetails = z.infer<typeof detailsSchema>
 export type Commit = NonNullable<ReleaseDetails['commit']>
 
 /** Numbers begin again after a history was lost, so the time is part of the key. */
 type ReleaseKey = Pick<Release, 'number' | 'createdAtMs'>
 
-async function readRecord({ records, signal }: StoredRecords) {
-  try {
-    return recordSchema.safeParse(await records.read({ name, signal })).data?.releases ?? []
-  } catch (error) {
-    if (isDamage(error)) return []
-    throw error
-  }
+async function readRecord(stored: StoredRecords) {
+  return (await record.read(stored))?.releases ?? []
 }
 
 /** Returns a function that finds the details of a release. They are empty if none were recorded. */
@@ -57,7 +57,7 @@ export async function writeReleaseDetails(
   if (Object.values(details).every((value) => value === undefined)) return
   const others = (await readRecord(stored)).filter((one) => one.number !== number)
   const releases = [...others, { number, createdAtMs, details }].slice(-keptReleases)
-  await stored.records.write({ name, value: { version: 1, releases }, signal: stored.signal })
+  await record.write(stored, { version: 1, releases })
 }
 
 /** Returns `commit 4f2a91c`, or `commit 4f2a91c with edits`. */

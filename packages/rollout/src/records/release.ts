@@ -1,4 +1,5 @@
-import { isRecord } from '@windlass/interfaces/json-text'
+import { componentsAsStored } from '@windlass/stack/stored-stack'
+import { defineRecord } from '@windlass/target/stored-record'
 import { z } from 'zod'
 import { intentSchema, operationSchema } from '../plan/plan.ts'
 import { renderedSchema } from '../plan/rendered-schema.ts'
@@ -60,8 +61,37 @@ export type Release = z.infer<typeof releaseSchema>
 export type ReleaseStatus = z.infer<typeof releaseStatusSchema>
 export type JournalEntry = z.infer<typeof journalEntrySchema>
 
+export const releaseRecord = defineRecord({
+  name: 'release-*',
+  schema: releaseSchema,
+  onDamage: 'refuse',
+  isHistory: true,
+  loss: 'There is no rollback to that release.',
+  remedy: 'Deploy the stack file again, which records a new release, or roll back to an intact one.',
+})
+
+export const journalRecord = defineRecord({
+  name: 'journal-*',
+  schema: z.array(journalEntrySchema),
+  onDamage: 'ignore',
+  isHistory: true,
+  loss: 'The times of the steps of that release are unknown.',
+})
+
+export const evidenceRecord = defineRecord({
+  name: 'evidence-*',
+  schema: z.unknown(),
+  onDamage: 'ignore',
+  isHistory: true,
+  loss: 'The logs of that failure are gone.',
+})
+
 /** Names of the records of a release. They sort in the order of the releases. */
-export const recordPrefixes = { release: 'release-', journal: 'journal-', evidence: 'evidence-' } as const
+export const recordPrefixes = {
+  release: releaseRecord.nameOf(),
+  journal: journalRecord.nameOf(),
+  evidence: evidenceRecord.nameOf(),
+}
 
 export function recordName(kind: keyof typeof recordPrefixes, release: number): string {
   return `${recordPrefixes[kind]}${String(release).padStart(6, '0')}`
@@ -106,6 +136,5 @@ export function changedBy(releases: readonly Release[]): readonly string[] {
 
 /** Name of the watcher in the description of a release; `undefined` if it has none. */
 export function watcherIn(description: unknown): string | undefined {
-  const components = isRecord(description) && isRecord(description['components']) ? description['components'] : {}
-  return Object.keys(components).find((name) => Object(components[name]).kind === 'watcher')
+  return Object.entries(componentsAsStored(description)).find(([, { kind }]) => kind === 'watcher')?.[0]
 }

@@ -1,5 +1,6 @@
 import type { Unverified } from '@windlass/facts/gate-state'
 import type { DescribedRelease } from '@windlass/target/holders-of'
+import { ignoreDamage } from '@windlass/target/record-definition'
 import { isJobWorkload, type Rendered, type Resource } from '@windlass/target/resource'
 import { clientsOf } from '../plan/data/data-clients.ts'
 import { changedMigrators, type Migrator, migratorsOf } from '../plan/data/may-migrate.ts'
@@ -236,7 +237,7 @@ async function lastRestores({ target: { records, volumes }, signal }: JobContext
   const backedUp = releases.flatMap(({ rendered }) => volumes?.backedUp(rendered) ?? [])
   const found = []
   for (const [component, resource] of new Map(backedUp.map((one) => [one.component, one.resource]))) {
-    const restore = await readRestore({ records, purpose: 'restore', component, signal })
+    const restore = await readRestore({ records, purpose: 'restore', component, signal }).catch(ignoreDamage)
     if (restore !== undefined && restore.node === undefined) found.push({ component, resource, restore })
   }
   return found

@@ -1,4 +1,5 @@
 import type { Unverified } from '@windlass/facts/gate-state'
+import { storedStack } from '@windlass/stack/stored-stack'
 import type { Resource } from '@windlass/target/resource'
 import { chainGateOf } from '../plan/chain-gate.ts'
 import { usersOf } from '../plan/data/data-clients.ts'
@@ -39,9 +40,10 @@ export async function restoredSecrets(data: RestoredData, releases: readonly Rel
   const writer = releaseAt(releases, dataMs) ?? releases.find(({ status }) => status === 'deployed')
   const store = running?.rendered.resources.find(({ id }) => id === resource)
   if (!running || !store || !writer?.rendered.resources.some(({ id }) => id === resource)) return unchanged
-  const { kind, backup } = Object(running.description).components?.[component] ?? {}
+  const { kind = '', backup } = storedStack(running.description).components[component] ?? {}
   const isChain = chainGateOf(running.rendered.workloads.find((one) => one.resource === resource))
-  if (isChain || (configuredKinds.includes(kind) && !backup?.preset && !backup?.dump)) return unchanged
+  const isDumped = backup?.method !== 'archive' && (backup?.preset ?? backup?.dump) !== undefined
+  if (isChain || (configuredKinds.includes(kind) && !isDumped)) return unchanged
 
   const comparison = { ...data, running, writer }
   const logins = new Set(await changedSecrets(store, comparison))
@@ -89,8 +91,8 @@ async function isRewritten(entry: string, { target, dataMs, signal }: RestoredDa
 
 /** Whether the name of a client's secret, or of a variable that gets it, refers to the database. */
 function isLogin(name: string, client: Resource, { running, component }: Comparison): boolean {
-  const { secretEnv = {} } = Object(running.description).components?.[client.component] ?? {}
-  const variables = Object.keys(secretEnv).filter((variable) => name.split(' or ').includes(secretEnv[variable]))
+  const { secretEnv = {} } = storedStack(running.description).components[client.component] ?? {}
+  const variables = Object.keys(secretEnv).filter((variable) => name.split(' or ').includes(secretEnv[variable] ?? ''))
   const words = `-${[name, ...variables].join('-')}-`.toLowerCase().replaceAll(/[^a-z0-9]/g, '-')
   return /database|postgres|pgpass|sql|maria|mongo|-(db|pg)-/.test(words) || words.includes(`-${component}-`)
 }

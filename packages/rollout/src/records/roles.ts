@@ -1,3 +1,4 @@
+import { defineRecord } from '@windlass/target/stored-record'
 import type { Target } from '@windlass/target/target'
 import { z } from 'zod'
 
@@ -15,14 +16,20 @@ const rolesSchema = z.object({
 
 export type Roles = z.infer<typeof rolesSchema>
 
-const record = 'roles'
+const record = defineRecord({
+  name: 'roles',
+  schema: rolesSchema,
+  onDamage: 'refuse',
+  loss: 'This cluster does not know which cluster is active.',
+  remedy: 'Use the version that wrote it. Otherwise delete it, so that the record of another cluster counts.',
+})
 
 export async function readRoles({ records }: Target, signal: AbortSignal): Promise<Roles | undefined> {
-  return rolesSchema.optional().parse(await records.read({ name: record, signal }))
+  return record.read({ records, signal })
 }
 
 export function writeRoles({ records }: Target, value: Roles, signal: AbortSignal): Promise<void> {
-  return records.write({ name: record, value, signal })
+  return record.write({ records, signal }, value)
 }
 
 /** A record that replaces `known`, and those of lost clusters that were made before now. */

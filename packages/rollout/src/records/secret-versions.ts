@@ -1,5 +1,6 @@
 import { looksSecret, passwordOfAddress } from '@windlass/interfaces/secret-names'
 import type { SecretSource } from '@windlass/stack/secret'
+import { storedStack } from '@windlass/stack/stored-stack'
 import { type DescribedRelease, secretVersionOf } from '@windlass/target/holders-of'
 import { secretEntriesOf } from '@windlass/target/object-claims'
 import { secretNamesOf } from '@windlass/target/object-traits'
@@ -21,7 +22,7 @@ export function secretVersions(release: DescribedRelease, resource: Resource): r
 }
 
 function podSecrets({ rendered, description }: DescribedRelease, resource: Resource): readonly SecretVersion[] {
-  const { secrets = {}, env = {} } = Object(description).components?.[resource.component] ?? {}
+  const { secrets = {}, env = {} } = storedStack(description).components[resource.component] ?? {}
   const entries = secretEntriesOf(resource).map((entry): SecretVersion => {
     const [secretName = '', key] = entry.split('/')
     const own = rendered.resources.find(({ id }) => id === `v1/Secret/${secretName}`)

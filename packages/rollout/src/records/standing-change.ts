@@ -1,5 +1,6 @@
+import { type StoredRecords } from '@windlass/target/stored-record'
 import type { Target } from '@windlass/target/target'
-import { type OpenChange, readOpenChange, type StoredRecords } from '../store/open-change.ts'
+import { type OpenChange, readOpenChange } from '../store/open-change.ts'
 import { readUsableReleases } from './history.ts'
 
 /** Reads the open change, unless a release has superseded it. A version that does not know the record leaves it behind. */

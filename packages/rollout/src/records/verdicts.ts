@@ -1,8 +1,7 @@
 import { digestOf } from '@windlass/target/canonical-json'
+import { defineRecord, type StoredRecords } from '@windlass/target/stored-record'
 import { z } from 'zod'
 import { migratedCheck, unverifiedIn } from '../plan/unverified.ts'
-import type { StoredRecords } from '../store/open-change.ts'
-import { isDamage } from '../store/record-damage.ts'
 import type { Action } from './action-history.ts'
 import { withStandingFailure } from './failed-checks.ts'
 import type { Release } from './release.ts'
@@ -10,7 +9,6 @@ import { failed, type Verdict, verdictSchema, verified, withUnverifiedChecks } f
 
 /* Verdicts have a record of their own, because older commands and watchers refuse a release with unknown fields. */
 
-const name = 'verdicts'
 /** The history keeps as many releases, and as many actions. */
 const keptOfEachKind = 20
 
@@ -19,6 +17,13 @@ const recordSchema = z.object({
   verdicts: z.array(
     z.object({ of: z.enum(['release', 'action']), number: z.int(), digest: z.string(), verdict: verdictSchema }),
   ),
+})
+
+const record = defineRecord({
+  name: 'verdicts',
+  schema: recordSchema,
+  onDamage: 'ignore',
+  loss: 'Earlier verdicts come from the history, with fewer details.',
 })
 
 /** A release or an action, as the history has it. Only a release has an `intent`. */
@@ -33,13 +38,8 @@ function fingerprintOf({ number, status, createdAtMs, paragraph }: HistoryEntry)
   return digestOf([number, status, createdAtMs, paragraph ?? ''])
 }
 
-async function readRecord({ records, signal }: StoredRecords) {
-  try {
-    return recordSchema.safeParse(await records.read({ name, signal })).data?.verdicts ?? []
-  } catch (error) {
-    if (isDamage(error)) return []
-    throw error
-  }
+async function readRecord(stored: StoredRecords) {
+  return (await record.read(stored))?.verdicts ?? []
 }
 
 export async function readVerdicts(stored: StoredRecords): Promise<Verdicts> {
@@ -57,8 +57,7 @@ export async function writeVerdict(stored: StoredRecords, entry: HistoryEntry, v
   const kept = (await readRecord(stored)).filter(
     (other) => other.of !== of || (other.number !== number && Math.abs(number - other.number) <= keptOfEachKind),
   )
-  const value = { version: 1, verdicts: [...kept, { of, number, digest: fingerprintOf(entry), verdict }] }
-  await stored.records.write({ name, value, signal: stored.signal })
+  await record.write(stored, { version: 1, verdicts: [...kept, { of, number, digest: fingerprintOf(entry), verdict }] })
 }
 
 /** Up to format 5, only the status and the paragraph of an entry held its verdict. */

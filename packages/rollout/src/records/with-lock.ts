@@ -1,5 +1,6 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { spanInWords } from '@windlass/facts/validator-key'
+import { ignoreDamage } from '@windlass/target/record-definition'
 import type { LeaseHolder, LeaseLock } from '@windlass/target/target'
 import type { TargetContext } from '../store/target-context.ts'
 import { readActions } from './action-history.ts'
@@ -112,7 +113,7 @@ async function begunUpgradeHeight({
   signal,
 }: Pick<TargetContext, 'target' | 'signal'>): Promise<number | undefined> {
   const stored = { records: target.records, signal }
-  const prepared = await readPreparedUpgrade(stored)
+  const prepared = await readPreparedUpgrade(stored).catch(ignoreDamage)
   return prepared && hasBegun(prepared, await readRecentReleases(stored)) ? prepared.height : undefined
 }
 

@@ -1,4 +1,4 @@
-import { coversPath, type EntryRoute } from '@windlass/target/entry-route'
+import { coversHost, coversPath, type EntryRoute } from '@windlass/target/entry-route'
 import { works } from './route-history.ts'
 import type { AskedRoute } from './send-request.ts'
 import { urlOf } from './test-request.ts'
@@ -34,8 +34,8 @@ export function unservedRouteNotes(before: readonly AskedRoute[], after: readonl
 
 /** Whether a route has the address of an old one, or includes that address and leads to the same backend. */
 function replaces(route: EntryRoute, old: EntryRoute): boolean {
-  if (route.host !== old.host || !coversPath(route.path, old.path)) return false
-  if (coversPath(old.path, route.path)) return true
+  if (!coversHost(route.host, old.host) || !coversPath(route.path, old.path)) return false
+  if (route.host === old.host && coversPath(old.path, route.path)) return true
   return route.isAdopted && old.isAdopted && route.service && old.service
     ? route.service === old.service
     : route.backends.some((name) => old.backends.includes(name))

@@ -9,12 +9,14 @@ import {
   type ResolvedCheck,
 } from '@windlass/stack/checked-workloads'
 import type { RequestCheck } from '@windlass/stack/request-check'
+import { storedStack } from '@windlass/stack/stored-stack'
 import { digestOf } from '@windlass/target/canonical-json'
 import type { EntryRoute, RouteRequest } from '@windlass/target/entry-route'
 import { coversPath, routeOfUrl } from '@windlass/target/entry-route'
 import { isRouteObject } from '@windlass/target/object-traits'
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
+import { processBody } from '@windlass/target/resource-body'
 import type { TargetContext } from '../store/target-context.ts'
 
 /** What a test request is about. It holds no secret. */
@@ -49,7 +51,8 @@ export type RoutedRequest = DirectRequest & { readonly route: EntryRoute }
 
 /** Returns the checks in the description of a release. A watcher's summary has them instead of the components. */
 export function checksIn(description: unknown): readonly CheckedWorkload[] {
-  return Object(description).checkedWorkloads ?? checkedWorkloads(Object(description).components ?? {})
+  const summary = description as { readonly checkedWorkloads?: readonly CheckedWorkload[] } | null | undefined
+  return summary?.checkedWorkloads ?? checkedWorkloads(storedStack(description).components)
 }
 
 /** Whether a release has an entry or a check. One without is spared further observations. */
@@ -58,7 +61,7 @@ export function hasTestRequests(rendered: Rendered, description: unknown): boole
 }
 
 export function hasIngress({ resources }: Rendered): boolean {
-  return resources.some(({ id, body }) => isRouteObject(id) || Object(body).program === 'caddy')
+  return resources.some(({ id, body }) => isRouteObject(id) || processBody(body).program === 'caddy')
 }
 
 /** Lists the test requests for the routes that run now, and for the checks of a description. */
@@ -84,7 +87,7 @@ export async function listTestRequests(
     const { backends, service } = route
     const component = ownerOf(route)
     if (component === undefined || isOff(route)) return []
-    const checkSetting = checkSettingOf(Object(description).components ?? {}, backends[0] ?? component, service)
+    const checkSetting = checkSettingOf(storedStack(description).components, backends[0] ?? component, service)
     return { component, backends, route, routeTo, checkSetting }
   })
 

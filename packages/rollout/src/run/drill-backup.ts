@@ -1,6 +1,6 @@
 import { isCodedError } from '@windlass/errors/coded-error'
 import type { Clock } from '@windlass/facts/clock'
-import { type Drill, drillPrefix, isGoodDrill } from '@windlass/target/drill'
+import { type Drill, drillRecord, isGoodDrill } from '@windlass/target/drill'
 import type { Target } from '@windlass/target/target'
 import { compareRestoredBlocks } from '../gates/restored-blocks.ts'
 import type { AnyOperationOf } from '../plan/action-operation.ts'
@@ -28,7 +28,7 @@ export async function drillBackup(operation: AnyOperationOf<'drill'>, work: Dril
   await cleanUp()
   try {
     const result = await attempt(operation, work)
-    await target.records.write({ name: `${drillPrefix}${component}`, value: result, signal })
+    await drillRecord.write({ records: target.records, signal }, result, component)
     await volumes.publishDrill({ ...work, isGood: isGoodDrill(result) })
   } finally {
     await cleanUp()

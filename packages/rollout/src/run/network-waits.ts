@@ -8,7 +8,7 @@ type WaitContext = TargetContext & { readonly plan: RunnablePlan }
 
 const pollMs = 500
 /** Traefik and ingress-nginx collect changes for two to three seconds, and no object says when they have loaded them. */
-const controllerDelayMs = 4_000
+export const routeDelayMs = 5_000
 
 /** Waits, before an operation takes a connection away, until the old pods have finished their requests. */
 export async function awaitDrainedPods(
@@ -40,5 +40,5 @@ export async function awaitController(operation: AnyOperation, { plan, clock, si
     desired?.isGuest &&
     operation.difference.some(({ path }) => path.startsWith('spec.ports')) &&
     resources.some(({ id }) => isRouting(id))
-  if (isRoute || isBackend) await clock.sleep({ ms: controllerDelayMs, signal })
+  if (isRoute || isBackend) await clock.sleep({ ms: routeDelayMs, signal })
 }

@@ -18,6 +18,8 @@ export type Consent =
   | 'reference-mismatch'
   /** Fields that others manage may be taken over, and existing objects may be adopted. */
   | 'conflicts'
+  /** A database may start on other data than it had before the release. */
+  | 'new-data'
   /** An upgrade that is prepared for a halt height may be dropped. */
   | 'cancel-upgrade'
 
@@ -35,6 +37,7 @@ const flags = {
   'stalled-network': { flag: '--accept-stalled-network', option: 'acceptStalledNetwork' },
   'reference-mismatch': { flag: '--accept-reference-mismatch', option: 'acceptReferenceMismatch' },
   conflicts: { flag: '--force-conflicts', option: 'forceConflicts' },
+  'new-data': { flag: '--accept-new-data', option: 'acceptNewData' },
   'cancel-upgrade': { flag: '--cancel-upgrade', option: 'cancelUpgrade' },
 } as const satisfies Record<Consent, { flag: string; option: string }>
 

@@ -1,19 +1,25 @@
+import { ignoreDamage } from '@windlass/target/record-definition'
+import { defineRecord } from '@windlass/target/stored-record'
 import type { Target } from '@windlass/target/target'
 import { type DataBreak, dataBreakSchema, type FoundBackup, type VolumeRequest } from '@windlass/target/volumes'
 import { z } from 'zod'
-import { ignoreDamage } from './record-damage.ts'
 import { type Restore, readRestore } from './restore-record.ts'
 
 /* Each backup continues the data of the one before it, except after a restore, an undo, or a start on empty data. */
 
 const recordSchema = z.object({ version: z.literal(1), breaks: z.array(dataBreakSchema) })
+const record = defineRecord({
+  name: 'data-breaks-of-*',
+  schema: recordSchema,
+  onDamage: 'ignore',
+  loss: 'Only the backups themselves show which of them follow a restore or a loss.',
+})
+
 const keptBreaks = 200
 
 interface BreakRequest extends VolumeRequest {
   readonly target: Target
 }
-
-const nameOf = (component: string) => `data-breaks-of-${component}`
 
 /** Reads the breaks that the target knows and those that `backups` have recorded, the oldest first. */
 export async function readBreaks(
@@ -21,8 +27,7 @@ export async function readBreaks(
   backups: readonly FoundBackup[] = [],
 ): Promise<readonly DataBreak[]> {
   const { target, component, signal } = request
-  const record = await target.records.read({ name: nameOf(component), signal }).catch(ignoreDamage)
-  const stored = recordSchema.safeParse(record).data?.breaks
+  const stored = (await record.read({ records: target.records, signal }, component))?.breaks
   const all = [
     ...(stored ?? (await unrecordedRestore(request))),
     ...((await target.volumes?.findEmptyStarts?.(request)) ?? []),
@@ -33,11 +38,7 @@ export async function readBreaks(
 }
 
 export function writeBreaks({ target, component, signal }: BreakRequest, breaks: readonly DataBreak[]): Promise<void> {
-  return target.records.write({
-    name: nameOf(component),
-    value: { version: 1, breaks: breaks.slice(-keptBreaks) },
-    signal,
-  })
+  return record.write({ records: target.records, signal }, { version: 1, breaks: breaks.slice(-keptBreaks) }, component)
 }
 
 /** Returns the breaks of an exchange that has ended at `atMs`. A resync continues no data of its own replica. */
@@ -48,7 +49,7 @@ export function breaksOfExchange(restore: Restore, kind: 'restore' | 'undo', atM
   })
 }
 
-/** Finds the last restore of an earlier version, which recorded no breaks. */
+/** Finds the last restore of an earlier version (up to format 7), which recorded no breaks. */
 async function unrecordedRestore({ target: { records }, component, signal }: BreakRequest) {
   const restore = await readRestore({ records, purpose: 'restore', component, signal }).catch(ignoreDamage)
   if (restore?.state !== 'restored') return []

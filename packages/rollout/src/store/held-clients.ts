@@ -1,14 +1,11 @@
 import type { Observation } from '@windlass/target/observation'
+import { defineRecord, type StoredRecords } from '@windlass/target/stored-record'
 import { z } from 'zod'
-import type { StoredRecords } from './open-change.ts'
-import { ignoreDamage } from './record-damage.ts'
 
 /*
  * The clients that a restore has stopped and has yet to start. Each is recorded before it stops,
  * so that even a killed restore can tell it from one that a user has stopped.
  */
-
-const name = 'clients-held-by-restores'
 
 const heldClientSchema = z.object({
   resource: z.string(),
@@ -18,10 +15,18 @@ const heldClientSchema = z.object({
 })
 const recordSchema = z.object({ version: z.literal(1), clients: z.array(heldClientSchema) })
 
+const record = defineRecord({
+  name: 'clients-held-by-restores',
+  schema: recordSchema,
+  onDamage: 'ignore',
+  loss: 'The clients that an unfinished restore has stopped do not start by themselves.',
+  remedy: 'Start them with `windlass start` after the restore.',
+})
+
 export type HeldClient = z.infer<typeof heldClientSchema>
 
-export async function readHeldClients({ records, signal }: StoredRecords): Promise<readonly HeldClient[]> {
-  return recordSchema.safeParse(await records.read({ name, signal }).catch(ignoreDamage)).data?.clients ?? []
+export async function readHeldClients(stored: StoredRecords): Promise<readonly HeldClient[]> {
+  return (await record.read(stored))?.clients ?? []
 }
 
 /** Reads the held clients that are still stopped. `down` or `kubectl` may have ended a stop. */
@@ -63,8 +68,6 @@ export async function releaseClient(
   await write(stored, left.length > 0 ? [...others, { ...known, replicas: left }] : others)
 }
 
-function write({ records, signal }: StoredRecords, clients: readonly HeldClient[]): Promise<void> {
-  return clients.length > 0
-    ? records.write({ name, value: { version: 1, clients }, signal })
-    : records.remove({ name, signal })
+function write(stored: StoredRecords, clients: readonly HeldClient[]): Promise<void> {
+  return record.write(stored, clients.length > 0 ? { version: 1, clients: [...clients] } : undefined)
 }

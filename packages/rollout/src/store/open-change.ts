@@ -1,10 +1,7 @@
 import { CodedError } from '@windlass/errors/coded-error'
-import type { RecordStore } from '@windlass/target/target'
+import { defineRecord, type StoredRecords } from '@windlass/target/stored-record'
 import { z } from 'zod'
 import { commandSchema, commandText } from './command.ts'
-import { isDamage } from './record-damage.ts'
-
-const name = 'open-change'
 
 /** A change is on record from before its first effect until its verdict, however many plans it runs. */
 const openChangeSchema = z.object({
@@ -23,24 +20,21 @@ const openChangeSchema = z.object({
 
 export type OpenChange = z.infer<typeof openChangeSchema>
 
-export interface StoredRecords {
-  readonly records: RecordStore
-  readonly signal: AbortSignal
-}
+const record = defineRecord({
+  name: 'open-change',
+  schema: openChangeSchema,
+  onDamage: 'ignore',
+  loss: 'An unfinished change is not reported.',
+  remedy: 'Look for one in `windlass history`, and run its command again.',
+})
 
-/** A damaged record counts as none, because it must not stand in the way of a recovery. */
-export async function readOpenChange({ records, signal }: StoredRecords): Promise<OpenChange | undefined> {
-  try {
-    return openChangeSchema.safeParse(await records.read({ name, signal })).data
-  } catch (error) {
-    if (isDamage(error)) return undefined
-    throw error
-  }
+export async function readOpenChange(stored: StoredRecords): Promise<OpenChange | undefined> {
+  return record.read(stored)
 }
 
 /** Stores the open change, or with `undefined` deletes its record. */
-export function writeOpenChange({ records, signal }: StoredRecords, value: OpenChange | undefined): Promise<void> {
-  return value === undefined ? records.remove({ name, signal }) : records.write({ name, value, signal })
+export function writeOpenChange(stored: StoredRecords, value: OpenChange | undefined): Promise<void> {
+  return record.write(stored, value)
 }
 
 /** The restores that belong to a change have this ID. */

@@ -1,11 +1,14 @@
 import { CodedError } from '@windlass/errors/coded-error'
+import { ignoreDamage } from '@windlass/target/record-definition'
+import { type RecordStore } from '@windlass/target/record-store'
 import type { Rendered } from '@windlass/target/resource'
-import type { RecordStore, Target } from '@windlass/target/target'
+import { defineRecord, type StoredRecords } from '@windlass/target/stored-record'
+import type { Target } from '@windlass/target/target'
 import type { BackedUpComponent, BackedUpReplica } from '@windlass/target/volumes'
 import { dataSourceSchema } from '@windlass/target/volumes'
 import { z } from 'zod'
 import { openChoice } from './lacking-directories.ts'
-import { type OpenChange, readOpenChange, restoreIdOf, type StoredRecords, unfinishedChange } from './open-change.ts'
+import { type OpenChange, readOpenChange, restoreIdOf, unfinishedChange } from './open-change.ts'
 
 const volumeSchema = z.object({
   claim: z.string(),
@@ -42,7 +45,7 @@ export const restoreSchema = z.object({
   volumes: z.array(volumeSchema),
   /** The finished restore before it, which can still be undone if this one is given up while it fills. */
   previous: z.unknown().optional(),
-  /** A resync is a restore of this one node. Earlier versions read it as a restore from an archive. */
+  /** A resync is a restore of this one node. Earlier versions (up to format 4) read it as a restore from an archive. */
   node: z.string().optional(),
   /** A resync gets its data from here. A URL lacks the parts that may be secret. */
   source: dataSourceSchema.optional(),
@@ -85,30 +88,30 @@ export interface RestoreRecord {
 
 const prefix = 'restore-of-'
 
-function nameOf({ purpose, component }: RestoreRecord): string {
-  return `${purpose}-of-${component}`
+const defineRestore = (purpose: RestoreRecord['purpose']) =>
+  defineRecord({
+    name: `${purpose}-of-*`,
+    schema: restoreSchema,
+    onDamage: 'refuse',
+    loss: 'That restore can be neither continued nor undone, and no further one can begin.',
+    remedy:
+      'Use the version that wrote it. Otherwise check that the component has the right data, and delete the record.',
+  })
+
+const recordsByPurpose = {
+  restore: defineRestore('restore'),
+  beside: defineRestore('beside'),
+  drill: defineRestore('drill'),
 }
 
 /** The restore that was not finished, or the last one. Throws `ROLLOUT_RECORD_INVALID`. */
 export async function readRestore(record: RestoreRecord): Promise<Restore | undefined> {
-  const name = nameOf(record)
-  const parsed = restoreSchema.optional().safeParse(await record.records.read({ name, signal: record.signal }))
-  if (parsed.success) return parsed.data
-  throw new CodedError(
-    'ROLLOUT_RECORD_INVALID',
-    `The record ${name} cannot be read: ${z.prettifyError(parsed.error)}`,
-    {
-      hint: 'It is damaged, or a newer version of Windlass wrote it. Run the command with that version.',
-      details: { record: name },
-    },
-  )
+  return recordsByPurpose[record.purpose].read(record, record.component)
 }
 
 /** Stores a restore, or with `undefined` deletes its record. */
 export function writeRestore(record: RestoreRecord, value: Restore | undefined): Promise<void> {
-  const { records, signal } = record
-  const name = nameOf(record)
-  return value === undefined ? records.remove({ name, signal }) : records.write({ name, value, signal })
+  return recordsByPurpose[record.purpose].write(record, value, record.component)
 }
 
 /** Name of the claim with the restored data while the replica does not have it. */
@@ -136,18 +139,29 @@ export function openRestore(component: string, restore: Restore): CodedError {
 
 /** The unfinished restores, each as the error with which a deploy is refused. */
 export async function openRestores(
-  { records }: Target,
+  target: Target,
   signal: AbortSignal,
   isWanted: (component: string) => boolean = () => true,
 ): Promise<readonly CodedError[]> {
+  const { records } = target
   const components = (await records.list({ prefix, signal })).map((name) => name.slice(prefix.length))
   const open = components.filter(isWanted).map(async (component) => {
-    const restore = await readRestore({ records, purpose: 'restore', component, signal })
+    const { value: restore, damage } = await recordsByPurpose.restore.inspect({ records, signal }, component)
+    if (damage) return (await isReady(target, component, signal)) ? [] : damage
     if (restore === undefined || restore.state === 'restored') return []
     const whole = restore.state === 'undoing' ? undefined : await changeOf(restore, { records, signal })
     return whole ? unfinishedChange(whole) : openRestore(component, restore)
   })
   return (await Promise.all(open)).flat()
+}
+
+/** Whether all replicas of a component are ready. No restore can then be exchanging their data. */
+async function isReady(target: Target, component: string, signal: AbortSignal): Promise<boolean> {
+  const own = (await target.observe({ isQuick: true, signal })).resources.filter((one) => one.component === component)
+  return (
+    own.some(({ replicas }) => replicas.length > 0) &&
+    own.every(({ readiness, stopped }) => readiness.state === 'ready' && !stopped)
+  )
 }
 
 /**
@@ -173,7 +187,7 @@ export async function hasRestores(
 ): Promise<boolean> {
   const names = await records.list({ prefix, signal })
   const restores = names.map((name) =>
-    readRestore({ records, purpose: 'restore', component: name.slice(prefix.length), signal }),
+    readRestore({ records, purpose: 'restore', component: name.slice(prefix.length), signal }).catch(ignoreDamage),
   )
   return (await Promise.all(restores)).some((restore) => restore?.id === restoreIdOf(change))
 }

@@ -1,8 +1,7 @@
 import { canonicalJson } from '@windlass/target/canonical-json'
 import { claimId, claimSchema, type Holder, holderSchema } from '@windlass/target/claim'
-import type { RecordStore } from '@windlass/target/target'
+import { defineRecord, type StoredRecords } from '@windlass/target/stored-record'
 import { z } from 'zod'
-import { isDamage } from './record-damage.ts'
 
 /** A workload that may sign and was started here. It is remembered after its release has left the history. */
 const pastSignerSchema = holderSchema.extend({
@@ -12,33 +11,29 @@ const pastSignerSchema = holderSchema.extend({
   supersedes: z.array(claimSchema),
   /** Whether it has stopped signing in a good release. A validator of Ethereum has then exported its history. */
   isRetired: z.boolean(),
-  /** Whether one of its replicas is stopped. Earlier commands read this, and it stands in for a damaged record of stops. */
+  /** Whether one of its replicas is stopped. Earlier commands (up to format 7) read this, and it stands in for a damaged record of stops. */
   wasStopped: z.boolean().optional(),
 })
 
 export type PastSigner = z.infer<typeof pastSignerSchema>
 
 const recordSchema = z.object({ version: z.literal(5), signers: z.array(pastSignerSchema) })
-const name = 'signers'
 
-interface Stored {
-  readonly records: RecordStore
-  readonly signal: AbortSignal
-}
+const record = defineRecord({
+  name: 'signers',
+  schema: recordSchema,
+  onDamage: 'ignore',
+  loss: 'Only the keys of the last release are protected.',
+})
 
 /** The signers in the order in which they last ran; undefined if the record is damaged, which must not prevent a recovery. */
-export async function readSigners({ records, signal }: Stored): Promise<readonly PastSigner[] | undefined> {
-  try {
-    const stored = await records.read({ name, signal })
-    return stored === undefined ? [] : recordSchema.safeParse(stored).data?.signers
-  } catch (error) {
-    if (isDamage(error)) return undefined
-    throw error
-  }
+export async function readSigners(stored: StoredRecords): Promise<readonly PastSigner[] | undefined> {
+  const { value, damage } = await record.inspect(stored)
+  return damage ? undefined : (value?.signers ?? [])
 }
 
-export function writeSigners({ records, signal }: Stored, signers: readonly PastSigner[]): Promise<void> {
-  return records.write({ name, value: { version: 5, signers }, signal })
+export function writeSigners(stored: StoredRecords, signers: readonly PastSigner[]): Promise<void> {
+  return record.write(stored, { version: 5, signers: [...signers] })
 }
 
 /** Appends signers that run now. Each replaces the entry of the same workload with the same keys and data. */

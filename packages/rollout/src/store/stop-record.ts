@@ -1,25 +1,9 @@
 import { sharedKeyRisk } from '@windlass/facts/shared-keys'
 import { isHeldForVotes } from '@windlass/target/condition'
 import type { Observation } from '@windlass/target/observation'
-import { z } from 'zod'
-import { isDamage } from './record-damage.ts'
+import { type stopSchema, stopsRecord } from '@windlass/target/stops-record'
+import type { z } from 'zod'
 import type { TargetContext } from './target-context.ts'
-
-const stopSchema = z.object({
-  resource: z.string(),
-  /** The id of the holder, which links the stop to a key. */
-  holder: z.string().optional(),
-  ordinal: z.int(),
-  name: z.string(),
-  /** `key-guard` stops a node that has the key of another in the stack, and `vote-guard` one whose key votes elsewhere. */
-  by: z.enum(['user', 'engine', 'key-guard', 'vote-guard', 'doppelganger']),
-  /** The command, with its user and machine. It is omitted for a stop that was imported from a mark. */
-  author: z.string().optional(),
-  reason: z.string(),
-  /** The replica had ended by this time. Its own state begins again when `up` creates it. */
-  endedByMs: z.number().optional(),
-  survivesDown: z.boolean(),
-})
 
 /** States that one replica must not run. The target enforces that with a mark of its own. */
 export type ReplicaStop = z.infer<typeof stopSchema>
@@ -32,20 +16,12 @@ export const stopReasons: Readonly<Record<ReplicaStop['by'], string>> = {
   doppelganger: 'it has found a doppelganger',
 }
 
-const recordSchema = z.object({ version: z.literal(1), stops: z.array(stopSchema) })
-const name = 'stops'
-
 type Context = Pick<TargetContext, 'target' | 'signal'>
 
 /** Returns the recorded stops, or undefined if the record is damaged. */
 export async function readStopRecord({ target, signal }: Context): Promise<readonly ReplicaStop[] | undefined> {
-  try {
-    const stored = await target.records.read({ name, signal })
-    return stored === undefined ? [] : recordSchema.safeParse(stored).data?.stops
-  } catch (error) {
-    if (isDamage(error)) return undefined
-    throw error
-  }
+  const { value, damage } = await stopsRecord.inspect({ records: target.records, signal })
+  return damage ? undefined : (value?.stops ?? [])
 }
 
 /** Changes the recorded stops, and writes them only if they differ. The caller holds the lock. */
@@ -56,7 +32,10 @@ export async function updateStopRecord(
   const known = await readStopRecord(context)
   const stops = change(known ?? [])
   if (JSON.stringify(stops) === JSON.stringify(known)) return
-  await context.target.records.write({ name, value: { version: 1, stops }, signal: context.signal })
+  await stopsRecord.write(
+    { records: context.target.records, signal: context.signal },
+    { version: 1, stops: [...stops] },
+  )
 }
 
 type ReplicaPlace = Pick<ReplicaStop, 'resource' | 'ordinal'>

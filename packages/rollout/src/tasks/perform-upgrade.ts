@@ -99,7 +99,7 @@ function backupIfPossible({ watch }: Watching, backUp: Preparation, signal: Abor
       await backUp(facts)
     } catch (error) {
       signal.throwIfAborted()
-      const text = firstLine(describeError(Object(error).cause ?? error).message)
+      const text = firstLine(describeError((error instanceof Error && error.cause) || error).message)
       watch.announce({ type: 'release', severity: 'warning', title: 'The upgrade goes on without its backup.', text })
     }
   }

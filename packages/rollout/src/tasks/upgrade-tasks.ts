@@ -100,7 +100,8 @@ export function preparedUpgrades(watching: Watching): WatcherTask {
         signal.throwIfAborted()
         const isLocked = isCodedError(error, 'ROLLOUT_LOCKED')
         // The lock of a killed watcher expires by itself.
-        if (isLocked && Object(watch.latest?.holder).holder === actionContext(watching, signal).holder) return
+        const lease = watch.latest?.holder
+        if (isLocked && lease !== 'free' && lease?.holder === actionContext(watching, signal).holder) return
         watch.remind({
           type: 'release',
           severity: 'critical',

@@ -1,8 +1,7 @@
-import type { RecordStore } from '@windlass/target/target'
+import { defineRecord, type StoredRecords } from '@windlass/target/stored-record'
 import { z } from 'zod'
 
-/** The command that tries a new version and the people who decide about it talk through these two records. */
-const names = { step: 'traffic-step', decision: 'traffic-decision' } as const
+/* The command that tries a new version and the people who decide about it talk through two records. */
 
 const stepSchema = z.object({
   release: z.int(),
@@ -21,38 +20,47 @@ const decisionSchema = stepSchema.pick({ release: true, gate: true }).extend({
   by: z.string(),
 })
 
+const stepRecord = defineRecord({
+  name: 'traffic-step',
+  schema: stepSchema.nullable(),
+  onDamage: 'ignore',
+  loss: 'A running canary cannot be promoted before its next step.',
+})
+
+const decisionRecord = defineRecord({
+  name: 'traffic-decision',
+  schema: decisionSchema,
+  onDamage: 'ignore',
+  loss: 'The last decision about a canary has to be made again.',
+})
+
 export type TrafficStep = z.infer<typeof stepSchema>
 export type TrafficDecision = z.infer<typeof decisionSchema>
 
-interface Stored {
-  readonly records: RecordStore
-  readonly signal: AbortSignal
-}
-
 /** `null` says that there is nothing left to decide. */
-export function writeStep({ records, signal }: Stored, value: TrafficStep | null): Promise<void> {
-  return records.write({ name: names.step, value, signal })
+export function writeStep(stored: StoredRecords, value: TrafficStep | null): Promise<void> {
+  return stepRecord.write(stored, value)
 }
 
 /** The step that this release is at, if it is trying a new version. */
 export async function readStep(
-  { records, signal }: Stored,
+  stored: StoredRecords,
   release: { readonly number: number; readonly status: string; readonly rollback?: unknown } | undefined,
 ): Promise<TrafficStep | undefined> {
   if (release?.status !== 'running' || release.rollback !== undefined) return undefined
-  const { data } = stepSchema.safeParse(await records.read({ name: names.step, signal }))
+  const data = await stepRecord.read(stored)
   return data?.release === release.number ? data : undefined
 }
 
-export function writeDecision({ records, signal }: Stored, value: TrafficDecision): Promise<void> {
-  return records.write({ name: names.decision, value, signal })
+export function writeDecision(stored: StoredRecords, value: TrafficDecision): Promise<void> {
+  return decisionRecord.write(stored, value)
 }
 
 /** The decision about this step, if there is one. An abort holds for later steps too: its own may have just passed. */
 export async function readDecision(
-  { records, signal }: Stored,
+  stored: StoredRecords,
   { release, gate }: Pick<TrafficDecision, 'release' | 'gate'>,
 ): Promise<TrafficDecision | undefined> {
-  const { data } = decisionSchema.safeParse(await records.read({ name: names.decision, signal }))
+  const data = await decisionRecord.read(stored)
   return data?.release === release && (data.gate === gate || data.answer === 'abort') ? data : undefined
 }

@@ -1,5 +1,6 @@
 import type { GateReport } from '@windlass/facts/gate-state'
 import type { Canary } from '@windlass/target/resource'
+import { defineRecord } from '@windlass/target/stored-record'
 import type { Target } from '@windlass/target/target'
 import type { TargetContext } from '../store/target-context.ts'
 import { grouped } from './compare-versions.ts'
@@ -14,13 +15,19 @@ interface Stored {
   readonly signal: AbortSignal
 }
 
+const record = defineRecord({
+  name: 'usual-requests-*',
+  schema: requestCountsSchema,
+  onDamage: 'ignore',
+  loss: 'An interrupted canary has no earlier requests to compare with.',
+})
+
 export function writeUsual({ target, component, signal }: Stored, value: RequestCounts): Promise<void> {
-  return target.records.write({ name: `usual-requests-${component}`, value, signal })
+  return record.write({ records: target.records, signal }, value, component)
 }
 
 export async function readUsual({ target, component, signal }: Stored): Promise<RequestCounts> {
-  const value = await target.records.read({ name: `usual-requests-${component}`, signal })
-  return requestCountsSchema.safeParse(value).data ?? noRequests
+  return (await record.read({ records: target.records, signal }, component)) ?? noRequests
 }
 
 const lookMs = 2_000

@@ -1,6 +1,7 @@
 import { detectorMetrics } from '@windlass/detect/schemas/detector-metrics'
 import { callReplica, callRpc } from '@windlass/facts/replica-call'
 import type { Canary, Rendered } from '@windlass/target/resource'
+import { defineRecord } from '@windlass/target/stored-record'
 import { z } from 'zod'
 import type { TargetContext } from '../store/target-context.ts'
 import { failsMore, failuresText } from './compare-versions.ts'
@@ -20,6 +21,13 @@ const baselineSchema = z.object({
   /** The number of critical alerts that each replica of the detector had raised. */
   alerts: z.record(z.string(), z.number()),
 })
+const baselineRecord = defineRecord({
+  name: 'baseline-*',
+  schema: baselineSchema,
+  onDamage: 'ignore',
+  loss: 'An interrupted canary measures the usual reverts and alerts again.',
+})
+
 type Baseline = z.infer<typeof baselineSchema>
 const none = { requests: 0, failed: 0 }
 
@@ -37,7 +45,7 @@ export async function takeBaseline(watch: Watch): Promise<Baseline> {
   const height = await headOf(watch)
   const calls = await countCalls(watch, {}, { after: Math.max(0, height - usualBlocks), height })
   const value = { height, calls, alerts: await countAlerts(watch) }
-  await target.records.write({ name: `baseline-${component}`, value, signal })
+  await baselineRecord.write({ records: target.records, signal }, value, component)
   return value
 }
 
@@ -51,7 +59,7 @@ export function harmWatch(watch: Watch): () => Promise<string | undefined> {
   let step: (Pick<Baseline, 'height' | 'calls'> & { readonly after: number }) | undefined
   return async () => {
     if (reverts === undefined && detector === undefined) return undefined
-    baseline ??= baselineSchema.safeParse(await target.records.read({ name: `baseline-${component}`, signal })).data
+    baseline ??= await baselineRecord.read({ records: target.records, signal }, component)
     baseline ??= await takeBaseline(watch)
     const { alerts, calls: usual } = baseline
     // A replica that has restarted counts from zero again.

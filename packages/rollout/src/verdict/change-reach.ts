@@ -1,6 +1,8 @@
-import type { Component } from '@windlass/stack/component'
+import { type StoredStack, storedStack } from '@windlass/stack/stored-stack'
+import { composeProjectOf } from '@windlass/target/object-traits'
 import { processSetSchema } from '@windlass/target/process-set'
 import { isJobWorkload, type Rendered } from '@windlass/target/resource'
+import { objectBody } from '@windlass/target/resource-body'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
 import { hasEffect } from '../plan/operation-effect.ts'
 import type { TestSubject } from '../routes/test-request.ts'
@@ -23,14 +25,14 @@ export class ChangeReach {
   /** Whether the change is the deletion at the end of a release. Any route may have needed what was deleted. */
   readonly isDeletion: boolean
   readonly #plan: RunnablePlan
-  readonly #components: Readonly<Record<string, Component>>
+  readonly #components: StoredStack['components']
   /** The operations that change what runs. */
   readonly operations: readonly AnyOperation[]
 
   constructor(plan: RunnablePlan, description: unknown, { isDeletion = false } = {}) {
     this.isDeletion = isDeletion
     this.#plan = plan
-    this.#components = Object(description).components ?? {}
+    this.#components = storedStack(description).components
     this.operations = plan.operations.filter(
       (one) => changingKinds.includes(one.kind) && !('hasRun' in one && one.hasRun),
     )
@@ -125,7 +127,7 @@ export class ChangeReach {
     const needed = new Set(own.flatMap(({ needs }) => needs))
     // The services of a compose project call each other without declaring it.
     const projects = own.flatMap(({ body }) => composeProjectOf(body) ?? [])
-    const { needs = [], talksTo = [] }: Record<string, readonly string[]> = Object(this.#components[name])
+    const { needs = [], talksTo = [] } = this.#components[name] ?? {}
     const used = resources.filter(({ id, body }) => needed.has(id) || projects.includes(composeProjectOf(body) ?? ''))
     return [...needs, ...talksTo, ...used.map(({ component }) => component)]
   }
@@ -133,7 +135,7 @@ export class ChangeReach {
 
 /** Whether a Service gives up its first port for one with another name and number, which its old callers cannot reach. */
 function exchangesPort(operation: AnyOperation, { resources }: Rendered): boolean {
-  const portsOf = (body: unknown): readonly { name: string; port: number }[] => Object(body).spec?.ports ?? []
+  const portsOf = (body: unknown): readonly { name: string; port: number }[] => objectBody(body).spec?.ports ?? []
   const [first] = operation.kind === 'apply' ? portsOf(operation.version?.body) : []
   const desired = portsOf(resources.find(({ id }) => id === operation.resource)?.body)
   return (
@@ -148,13 +150,9 @@ function replacesFirstProcess(operation: AnyOperation): boolean {
   return isReplacement && operation.ordinal === 0 && operation.resource.startsWith('processes/')
 }
 
-function composeProjectOf(body: unknown): string | undefined {
-  return Object(body).replicas?.[0]?.compose?.project
-}
-
 /** Whether an operation ends all pods of a workload before it starts new ones. */
 function stopsAllPods(operation: AnyOperation, { resources, workloads }: Rendered): boolean {
-  const { kind, spec } = Object(resources.find(({ id }) => id === operation.resource)?.body)
+  const { kind, spec } = objectBody(resources.find(({ id }) => id === operation.resource)?.body)
   if (kind !== 'StatefulSet' && kind !== 'Deployment') return false
   if (operation.kind === 'remove') return operation.replicas !== 'keep'
   const replacesPod = operation.kind === 'replace-replica' || operation.kind === 'restart-replica'
@@ -178,7 +176,7 @@ function showsReadiness(rendered: Rendered, name: string): boolean {
 
 /** Whether an object has long-running pods, none of whose containers has a readiness probe. */
 function lacksProbe(body: unknown): boolean {
-  const { kind, spec } = Object(body)
+  const { kind, spec } = objectBody(body)
   const containers: readonly object[] | undefined = spec?.template?.spec?.containers
   return kind !== 'Job' && containers !== undefined && !containers.some((one) => 'readinessProbe' in one)
 }

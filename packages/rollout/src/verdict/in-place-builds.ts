@@ -3,6 +3,7 @@ import { outputNamesOf } from '@windlass/stack/job-outputs'
 import { type Stack, stackSchema } from '@windlass/stack/stack'
 import type { DescribedRelease } from '@windlass/target/holders-of'
 import { isJobWorkload, type Rendered, type Resource } from '@windlass/target/resource'
+import { processBody } from '@windlass/target/resource-body'
 import type { AnyOperation } from '../plan/action-operation.ts'
 import { effectiveDeclaration, migratorsOf } from '../plan/data/may-migrate.ts'
 import { readActions } from '../records/action-history.ts'
@@ -119,7 +120,7 @@ async function whyOutputMayDiffer(
   if (rerun.length === 0 && !isRolledBack) return undefined
   const { hasEdits = false, outputs = [] } = (await target.inPlaceChanges?.(service, origin.endedAtMs)) ?? {}
   // A job with `files` has built the stored version of those.
-  const untracked = rerun.find(({ body }) => Object(body).files === undefined)
+  const untracked = rerun.find(({ body }) => processBody(body).files === undefined)
   if (rerun.length > 0 && untracked === undefined) return undefined
   if (untracked && hasEdits) return `${untracked.component} has run with your present files`
   return outputs.length > 0 ? `${outputs.join(', ')} changed after its deploy` : undefined
@@ -179,6 +180,6 @@ function hasVersion({ resources }: Rendered, { id, digest }: Resource): boolean 
 }
 
 function runsInPlace({ body }: Resource): boolean {
-  const { kind, program, container, prepare } = Object(body)
+  const { kind, program, container, prepare } = processBody(body)
   return kind === 'processes' && !container && !prepare && !String(program).startsWith('builtin:')
 }

@@ -1,6 +1,7 @@
 import type { Unverified } from '@windlass/facts/gate-state'
 import { afterSuccess, isFailure, isWithdrawn, works } from '../routes/route-history.ts'
 import type { AskedRoute } from '../routes/send-request.ts'
+import { routeDelayMs } from '../run/network-waits.ts'
 import type { ChangeReach } from './change-reach.ts'
 import type { CheckResult, FailedResult } from './final-checks/final-check.ts'
 
@@ -21,7 +22,7 @@ export interface RouteCourse {
 }
 
 /** The controller of a cluster may take this long to apply the change of a route, or of its certificate. */
-export const controllerDelayMs = { route: 5_000, certificate: 10_000 } as const
+export const controllerDelayMs = { route: routeDelayMs, certificate: 10_000 } as const
 
 /** A 503 is missing here, because it may be a maintenance page. */
 const faultStatuses = [500, 502, 504]

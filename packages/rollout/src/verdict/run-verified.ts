@@ -62,6 +62,8 @@ async function runGates(run: VerifiedRun, early: EarlyChecks): Promise<Seen> {
   const isUrgent = () => run.stage === 'rollback' || early.oldVersion?.hasFailed === true
   const observed = { observeMs: observeMsOf(run), cutShort: run.observe?.cutShort, isUrgent }
   const ran = isObserved(run) ? await new ObservedRun({ ...guarded, ...observed }).run() : await runPlan(guarded)
+  if (ran.state === 'completed') await early.dataCompared
+  found.push(...early.data.unverified)
   if (early.failed && ran.state !== 'failed') return stoppedBy(withRemedy(early.failed, run))
   if (ran.state === 'failed')
     return { ran: { ...ran, failure: await withLastCrash(ran.failure, run.plan.rendered, run) }, unverified: [] }

@@ -1,3 +1,4 @@
+import { storedStack } from '@windlass/stack/stored-stack'
 import type { Observation } from '@windlass/target/observation'
 import type { RunnablePlan } from '../plan/action-operation.ts'
 import { isFailure, type RouteHistory, withHistory } from '../routes/route-history.ts'
@@ -23,10 +24,10 @@ const rateLimitShare = 0.25
 
 /** Returns the least time in which each of these requests may be sent once. */
 export function leastRoundMs(tests: readonly TestSubject[], description: unknown): number {
-  const limits = Object.entries(Object(description).components ?? {}).flatMap(([name, component]): number[] => {
-    const { host, rateLimitPerSecond, config } = Object(component)
+  const limits = Object.entries(storedStack(description).components).flatMap(([name, component]): number[] => {
+    const { host, rateLimitPerSecond, config = {} } = component
     const isOnPath = tests.some(({ route, backends }) => backends.includes(name) || (route && route.host === host))
-    const limit = rateLimitPerSecond ?? config?.rateLimitPerSecond
+    const limit = rateLimitPerSecond ?? Number('rateLimitPerSecond' in config ? config['rateLimitPerSecond'] : 0)
     return isOnPath && limit >= 1 ? [limit * rateLimitShare] : []
   })
   return (1_000 * tests.length) / Math.min(mostRequestsPerSecond, ...limits)

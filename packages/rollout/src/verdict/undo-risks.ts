@@ -1,6 +1,6 @@
 import { maySign } from '@windlass/interfaces/signing'
 import { isStoreImage } from '@windlass/stack/database-images'
-import { stackSchema } from '@windlass/stack/stack'
+import { storedStack } from '@windlass/stack/stored-stack'
 import { holdersOf } from '@windlass/target/holders-of'
 import { choosesProgram } from '@windlass/target/object-fields'
 import { podLabelsOf, selectorOfAdoptedService } from '@windlass/target/object-traits'
@@ -15,7 +15,7 @@ import { type Backend, descriptionOf, reachOf, type VerifiedRun } from './verifi
 export function whyUnsafeToUndo(run: VerifiedRun, failing?: Backend): string | undefined {
   const { rendered } = run.plan
   const release = { rendered, description: descriptionOf(run) }
-  const components = stackSchema.safeParse(release.description).data?.components ?? {}
+  const components = storedStack(release.description).components
   const migrators = migratorsOf(release)
   const holders = holdersOf(release)
   for (const { resource, component, difference } of reachOf(run).operations) {

@@ -48,6 +48,8 @@ export interface VerifiedRun extends RunPlanOptions {
   readonly afterMigrations?: ReadonlyMap<string, OldVersionResult> | undefined
   /** Whether the run is the last part of a change, as the verification after a restore is. */
   readonly endsChange?: boolean | undefined
+  /** Whether a database may start on other data. */
+  readonly acceptsNewData?: boolean | undefined
   /** The state before the plan. */
   readonly before: Observation
   readonly observe?: ObserveSettings | undefined

@@ -19,7 +19,7 @@ const incidentSchema = z.object({
       absentLooks: z.int().optional(),
     }),
   ),
-  /** The faults of replicas that its messages cover. An incident of an earlier version gets them at the next look. */
+  /** The faults of replicas that its messages cover. An incident of an earlier version (up to format 4) gets them at the next look. */
   faults: z.array(z.object({ replica: z.string(), kind: z.string(), seenAtMs: z.number() })).default([]),
   sinceMs: z.number(),
   reportedAtMs: z.number(),

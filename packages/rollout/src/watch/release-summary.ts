@@ -1,5 +1,5 @@
 import { firstLine } from '@windlass/interfaces/log-text'
-import type { RecordStore } from '@windlass/target/target'
+import { type RecordStore } from '@windlass/target/record-store'
 import { unverifiedIn, withUnverified } from '../plan/unverified.ts'
 import type { Action } from '../records/action-history.ts'
 import { readUsableReleases } from '../records/history.ts'
@@ -30,7 +30,9 @@ export function summarizedRecords(
 ): RecordStore & { readonly publish: (signal: AbortSignal) => Promise<void> } {
   let isWatched = false
   const notice = (name: string, value: unknown) => {
-    isWatched ||= name.startsWith(recordPrefixes.release) && watcherIn(Object(value).description) !== undefined
+    isWatched ||=
+      name.startsWith(recordPrefixes.release) &&
+      watcherIn((value as Partial<Release> | null | undefined)?.description) !== undefined
   }
   const publish = async (signal: AbortSignal) => {
     if (!isWatched) return
@@ -45,7 +47,7 @@ export function summarizedRecords(
       await copy(name, await records.read({ name, signal }).catch(() => null), signal)
   }
   const copy = (name: string, value: unknown, signal: AbortSignal) => {
-    const plain = name.startsWith('action-') ? summaryOfAction(Object(value)) : value
+    const plain = name.startsWith('action-') ? summaryOfAction((value ?? {}) as Action) : value
     return summary.write({ name, value: plain, signal })
   }
   return {

@@ -56,12 +56,15 @@ export function unusedFindings(options: {
     warnings: [
       ...unused
         .filter((one) => !noted.includes(one))
-        .map(({ name, path }) => here.placeOf(['components', name, ...path])),
-      ...unusedEnvironmentSettings(valueAt(description, ofEnvironment), target).map((path) => [
-        ...ofEnvironment,
-        ...path,
-      ]),
-    ].map((path) => warningAt(path, target)),
+        .map((one): StackFinding => {
+          const warning = warningAt(here.placeOf(['components', one.name, ...one.path]), target)
+          // Version 0.4.0 accepted such a backup under `check --strict`.
+          return isUsedElsewhere(one) ? { ...warning, isNote: true } : warning
+        }),
+      ...unusedEnvironmentSettings(valueAt(description, ofEnvironment), target).map((path) =>
+        warningAt([...ofEnvironment, ...path], target),
+      ),
+    ],
     notes:
       noted.length === 0
         ? []

@@ -145,3 +145,16 @@ export type BodyClaims = Pick<
   | 'overlapsOn'
   | 'outlivesRelease'
 > & { readonly part?: string | undefined }
+
+/** Finds a volume that a workload keeps, but sees at another path than its last version did. */
+export function movedMountPoint(last: Holder, holder: Holder): Record<'volume' | 'from' | 'to', string> | undefined {
+  const onlyIn = (one: Holder, other: Holder) =>
+    one.mountPoints.filter(
+      ({ volume, at }) => !other.mountPoints.some((same) => same.volume === volume && same.at === at),
+    )
+  for (const { volume, at } of onlyIn(last, holder)) {
+    const next = onlyIn(holder, last).find((one) => one.volume === volume)
+    if (next) return { volume, from: at, to: next.at }
+  }
+  return undefined
+}

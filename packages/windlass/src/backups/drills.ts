@@ -1,7 +1,7 @@
 import { readHistory } from '@windlass/rollout/history'
 import { migrationSince } from '@windlass/rollout/restored-jobs'
-import { type Drill, drillPrefix } from '@windlass/target/drill'
-import type { RecordStore } from '@windlass/target/target'
+import { type Drill, drillRecord } from '@windlass/target/drill'
+import { type RecordStore } from '@windlass/target/record-store'
 import { durationText } from '../reporters/duration-text.ts'
 
 export interface DatedDrill extends Drill {
@@ -11,8 +11,8 @@ export interface DatedDrill extends Drill {
 
 /** The last drill of each component. */
 export async function readDrills(records: RecordStore, signal: AbortSignal): Promise<readonly DatedDrill[]> {
-  const names = await records.list({ prefix: drillPrefix, signal })
-  const found = await Promise.all(names.map((name) => records.read({ name, signal }) as Promise<Drill | undefined>))
+  const names = await records.list({ prefix: drillRecord.nameOf(), signal })
+  const found = await Promise.all(names.map((name) => drillRecord.read({ records, signal }, drillRecord.keyOf(name))))
   const drills = found.filter((drill) => drill !== undefined)
   if (drills.length === 0) return []
   const { releases } = await readHistory({ records, signal })

@@ -4,6 +4,7 @@ import { restartIntent } from '@windlass/rollout/replica-intents'
 import { scheduleOf } from '@windlass/rollout/scheduled-jobs'
 import { forgottenAlerts } from '@windlass/stack/loss-warnings'
 import type { ObservedReplica, ObservedResource } from '@windlass/target/observation'
+import { ignoreDamage } from '@windlass/target/record-definition'
 import { type CommandContext, type CommandResult, done } from '../command.ts'
 import { sayWarningLines } from '../deploy/loss-warnings.ts'
 import { awaitCachePasswords } from '../deploy/outdated-pods.ts'
@@ -30,7 +31,7 @@ interface RestartFlags extends RunningFlags {
 export async function restart(options: RestartFlags, context: CommandContext): Promise<CommandResult> {
   const { component: names, dryRun: isDryRun } = options
   await using target = await openRunningTarget(options, context, 'restart', ...names)
-  const stack = target.place && (await runningStack(target.records, context.interruption.drain))
+  const stack = target.place && (await runningStack(target.records, context.interruption.drain).catch(ignoreDamage))
   if (stack) sayWarningLines(forgottenAlerts(stack, names.length > 0 ? names : Object.keys(stack.components)), context)
   if (stack && !isDryRun) await awaitCachePasswords(target, stack, context)
   using reporter = await chooseReporter(context)

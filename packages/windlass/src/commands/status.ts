@@ -16,6 +16,7 @@ import { onEveryCluster } from '../failover/every-cluster.ts'
 import { commandWords } from '../load/command-words.ts'
 import { openRunningTarget, type RunningFlags, readRunning, stackOfRunning } from '../load/running-release.ts'
 import { clustersOf, stackFileHere } from '../load/stack-file.ts'
+import { recordNotes } from '../operate/record-notes.ts'
 import { outputLines, runningOutputs } from '../operate/shown-outputs.ts'
 import { briefStatusLines, undeployedLines } from '../reporters/brief-status.ts'
 import { buildLines } from '../reporters/build-lines.ts'
@@ -128,6 +129,10 @@ async function outputsAndNotes(
   const { outputs, notes: outputNotes } = await runningOutputs(running, signal)
   const briefRepeats = edits.length > 0 ? 'never' : 'once'
   const notes = [
+    // A store that does not answer is among the problems already.
+    ...(health.state === 'unknown' && target.place
+      ? []
+      : await recordNotes({ records: target.records, signal }).catch(() => [])),
     ...(await restoreNotes(target, health, signal)),
     ...(await replacedDataNotes(target, context)),
     ...(await rollbackNotes(target, signal)),

@@ -1,6 +1,6 @@
 import { statSync } from 'node:fs'
 import { isLocalImage, pullTag } from '@windlass/local/pulled-images'
-import { latestRelease, readRecentReleases } from '@windlass/rollout/history'
+import { latestRelease, readIntactReleases } from '@windlass/rollout/history'
 import { deniesMigration, migratorsOf } from '@windlass/rollout/may-migrate'
 import type { Release } from '@windlass/rollout/release'
 import { mayHoldKey } from '@windlass/rollout/unnamed-starts'
@@ -35,7 +35,7 @@ export async function pullTags(flags: PullFlags, target: OpenedTarget, context: 
   if (flags.component !== undefined)
     throw usageError('--pull cannot be combined with --component.', 'Name the services after it: --pull api web.')
   const release = latestRelease(
-    await readRecentReleases({ records: target.records, signal: context.interruption.drain }),
+    await readIntactReleases({ records: target.records, signal: context.interruption.drain }),
   )
   const users = release ? tagUsersOf(release, target) : []
   const names = flags.pull === true ? [] : (flags.pull ?? [])

@@ -1,5 +1,5 @@
 import { commandText } from '@windlass/rollout/command'
-import { latestRelease, readRecentReleases } from '@windlass/rollout/history'
+import { latestRelease, readIntactReleases } from '@windlass/rollout/history'
 import { holdLocks } from '@windlass/rollout/hold-locks'
 import type { Plan } from '@windlass/rollout/plan'
 import { readPublicOutputs } from '@windlass/rollout/public-outputs'
@@ -31,7 +31,7 @@ export async function deployFile(given: DeployOptions): Promise<UpgradingResult>
 
   // A job that runs again replaces its outputs, such as a contract. Ask before taking the lock.
   const { drain, force } = context.interruption
-  const latest = latestRelease(await readRecentReleases({ records: target.records, signal: drain }))
+  const latest = latestRelease(await readIntactReleases({ records: target.records, signal: drain }))
   const planned = latest && (await planDeploy(options))
   const replaced = planned?.plan.replacedOutputs ?? []
   const announce = replacementAnnouncer(options)

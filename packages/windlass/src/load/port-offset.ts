@@ -1,20 +1,27 @@
+import { latestRelease, readUsableReleases } from '@windlass/rollout/history'
 import { portsOf, withMovedPorts } from '@windlass/stack/moved-ports'
 import type { Stack } from '@windlass/stack/stack'
+import { storedStack } from '@windlass/stack/stored-stack'
+import { defineRecord } from '@windlass/target/stored-record'
 import type { Target } from '@windlass/target/target'
 import { z } from 'zod'
 import { usageError } from '../command.ts'
 
 /** The record of a state directory whose stack does not use the ports of its file. */
-const name = 'port-offset'
+const record = defineRecord({
+  name: 'port-offset',
+  schema: z.int(),
+  onDamage: 'ignore',
+  loss: 'The ports of the last release apply instead.',
+})
 const stepPorts = 100
 const highestPort = 65_535
 
 /** Returns the stack with the ports that `up --free-ports` has chosen for this state directory. */
 export async function withPortOffset(stack: Stack, { records }: Target, signal: AbortSignal): Promise<Stack> {
-  const offset = z
-    .int()
-    .catch(0)
-    .parse(await records.read({ name, signal }))
+  const { value = 0, damage } = await record.inspect({ records, signal })
+  const latest = damage && latestRelease((await readUsableReleases({ records, signal })).releases)
+  const offset = storedStack(latest?.description).portOffset ?? value
   return offset === 0 ? stack : withMovedPorts(stack, offset)
 }
 
@@ -32,5 +39,5 @@ export async function chooseFreePorts(stack: Stack, target: Target, signal: Abor
   }
   let offset = 0
   while (!(await areFree(offset)) && Math.max(...ports) + offset + stepPorts <= highestPort) offset += stepPorts
-  await target.records.write({ name, value: offset, signal })
+  await record.write({ records: target.records, signal }, offset)
 }

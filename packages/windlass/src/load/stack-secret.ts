@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs'
-import { latestRelease, readRecentReleases } from '@windlass/rollout/history'
+import { latestRelease, readIntactReleases } from '@windlass/rollout/history'
 import type { ComponentOf } from '@windlass/stack/component'
 import type { Stack } from '@windlass/stack/stack'
 import type { CommandContext } from '../command.ts'
@@ -23,6 +23,6 @@ async function readVariable(stack: Stack, variable: string, context: CommandCont
   if (stack.target !== 'local') return secretVariables(context, 'cluster')[variable]
   if (!existsSync(context.home)) return secretVariables(context, 'local')[variable]
   await using target = (await import('../target/open-local.ts')).openLocal(context)
-  const releases = await readRecentReleases({ records: target.records, signal: context.interruption.drain })
+  const releases = await readIntactReleases({ records: target.records, signal: context.interruption.drain })
   return target.secretVariable(variable, latestRelease(releases)?.rendered)
 }

@@ -1,7 +1,6 @@
-import { once } from 'node:events'
 import { readFile } from 'node:fs/promises'
-import { connect } from 'node:tls'
 import { type CheckResult, confirms, fails, type Outcome, passes } from '@windlass/cluster/check-result'
+import { readCertificate } from '@windlass/cluster/read-certificate'
 import { isCodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
 import { keepsData } from '@windlass/interfaces/keeps-data'
@@ -132,17 +131,17 @@ async function certificateOutcome(
   const roots = 'acme' in tls ? tls.acme.roots : undefined
   const ca = roots && (await readFile(roots).catch(() => undefined))
   const address = listen?.address === undefined || listen.address === '0.0.0.0' ? '127.0.0.1' : listen.address
-  const socket = connect({ host: address, port: listen?.https ?? 443, servername: host, ca })
+  const remedy = `Point ${host} at this machine and open ports 80 and 443; the log of Caddy says more.`
   try {
-    await once(socket, 'secureConnect', { signal: AbortSignal.any([signal, AbortSignal.timeout(10_000)]) })
-    return passes(`valid until ${new Date(socket.getPeerCertificate().valid_to).toISOString().slice(0, 10)}`)
+    const { toMs, fault } = await readCertificate(
+      { host: address, port: listen?.https ?? 443, servername: host, ca },
+      signal,
+    )
+    return fault
+      ? fails(`clients refuse it: ${fault}`, remedy)
+      : passes(`valid until ${new Date(toMs).toISOString().slice(0, 10)}`)
   } catch (error) {
     signal.throwIfAborted()
-    return fails(
-      describeError(error).message.trim(),
-      `Point ${host} at this machine and open ports 80 and 443; the log of Caddy says more.`,
-    )
-  } finally {
-    socket.on('error', () => undefined).destroy()
+    return fails(describeError(error).message.trim(), remedy)
   }
 }

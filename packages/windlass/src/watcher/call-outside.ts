@@ -1,5 +1,6 @@
 import { systemCode } from '@windlass/errors/describe-error'
 import { isRecord, jsonIn } from '@windlass/interfaces/json-text'
+import { retryAfterMs } from '@windlass/interfaces/retry-after'
 import { withoutLogin } from '../target/call-reference.ts'
 
 /** Says why a request was not accepted. It quotes neither the address nor the answer: both may contain a secret. */
@@ -64,17 +65,12 @@ async function refusalIn(reply: Response): Promise<Refusal> {
   const fields = isRecord(body) ? { ...body, ...Object(body['parameters']) } : {}
   if (status === 408 || status === 429 || status >= 500) {
     // Slack names the seconds in a header, Discord in its body, and Telegram in the `parameters` of that.
-    const seconds = secondsUntil(String(fields['retry_after'] ?? headers.get('retry-after')))
-    return { kind: 'wait', problem, waitMs: seconds > 0 ? Math.min(seconds * 1_000, longestWaitMs) : undefined }
+    const waitMs = retryAfterMs(fields['retry_after'] ?? headers.get('retry-after'))
+    return { kind: 'wait', problem, waitMs: waitMs ? Math.min(waitMs, longestWaitMs) : undefined }
   }
   const chat = fields['migrate_to_chat_id']
   if (typeof chat === 'number')
     return { kind: 'wrong-address', problem: `its group has moved: set \`chat\` to ${chat}`, movedTo: String(chat) }
   if (messageStatuses.includes(status) && !addressFaults.test(text)) return { kind: 'wrong-message', problem }
   return { kind: 'wrong-address', problem: `${problem}, so check its address, key or chat` }
-}
-
-/** `Retry-After` is a number of seconds, or a date. */
-function secondsUntil(text: string): number {
-  return Number.isNaN(Number(text)) ? (Date.parse(text) - Date.now()) / 1_000 : Number(text)
 }

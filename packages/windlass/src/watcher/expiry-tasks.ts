@@ -1,6 +1,5 @@
-import { once } from 'node:events'
 import { isIP } from 'node:net'
-import { connect } from 'node:tls'
+import { readCertificate } from '@windlass/cluster/read-certificate'
 import { describeError, systemCode } from '@windlass/errors/describe-error'
 import type { Trouble } from '@windlass/rollout/troubles'
 import { timeText } from '@windlass/rollout/watch'
@@ -81,14 +80,6 @@ async function routesOf({ target, watch }: Watching, signal: AbortSignal): Promi
   return (await target.entryRoutes?.(observation, signal)) ?? []
 }
 
-/** Only reads the dates and sends nothing, so it need not trust the certificate. */
-async function validityOf(name: string, address: NonNullable<EntryRoute['address']>, signal: AbortSignal) {
-  const socket = connect({ ...address, servername: isIP(name) ? '' : name, rejectUnauthorized: false })
-  try {
-    await once(socket, 'secureConnect', { signal: AbortSignal.any([signal, AbortSignal.timeout(10_000)]) })
-    const { valid_from, valid_to } = socket.getPeerCertificate()
-    return { fromMs: Date.parse(valid_from), toMs: Date.parse(valid_to) }
-  } finally {
-    socket.on('error', () => undefined).destroy()
-  }
+function validityOf(name: string, address: NonNullable<EntryRoute['address']>, signal: AbortSignal) {
+  return readCertificate({ ...address, servername: isIP(name) ? '' : name }, signal)
 }

@@ -1,8 +1,7 @@
-import type { RecordStore } from '@windlass/target/target'
+import { defineRecord, type StoredRecords } from '@windlass/target/stored-record'
 import { z } from 'zod'
 import type { CheckResult } from '../check-result.ts'
 
-const record = 'go-live'
 const dayMs = 86_400_000
 
 const confirmationSchema = z.object({
@@ -17,23 +16,24 @@ const confirmationSchema = z.object({
   release: z.int(),
 })
 
+const record = defineRecord({
+  name: 'go-live',
+  schema: z.array(confirmationSchema),
+  onDamage: 'ignore',
+  loss: 'The confirmations of `go-live` have to be given again.',
+})
+
 /** What a person, or a load test, has confirmed about a release. */
 type Confirmation = z.infer<typeof confirmationSchema>
 
-interface Stored {
-  readonly records: RecordStore
-  readonly signal: AbortSignal
-}
-
 /** By the id of their check; unreadable ones have to be given again. */
-export async function readConfirmations({ records, signal }: Stored): Promise<ReadonlyMap<string, Confirmation>> {
-  const stored = z.array(confirmationSchema).safeParse(await records.read({ name: record, signal }))
-  return new Map((stored.data ?? []).map((one) => [one.check, one]))
+export async function readConfirmations(stored: StoredRecords): Promise<ReadonlyMap<string, Confirmation>> {
+  return new Map((await record.read(stored))?.map((one) => [one.check, one]))
 }
 
 /** Remembers that the user has confirmed these checks. Each replaces the earlier confirmation of its check. */
 export async function recordConfirmations(
-  stored: Stored,
+  stored: StoredRecords,
   checks: readonly string[],
   given: Pick<Confirmation, 'by' | 'atMs' | 'release' | 'note'> & { readonly days: number },
 ): Promise<void> {
@@ -41,7 +41,7 @@ export async function recordConfirmations(
   const { days, ...rest } = given
   const added = checks.map((check) => [check, { check, ...rest, expiresAtMs: given.atMs + days * dayMs }] as const)
   const value = [...new Map([...(await readConfirmations(stored)), ...added]).values()]
-  await stored.records.write({ name: record, value, signal: stored.signal })
+  await record.write(stored, value)
 }
 
 /** Kinds of checks whose result a later release may change. */

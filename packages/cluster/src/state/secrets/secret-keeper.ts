@@ -1,8 +1,9 @@
 import { createHash, scrypt } from 'node:crypto'
 import { promisify } from 'node:util'
 import { CodedError } from '@windlass/errors/coded-error'
+import { ignoreDamage } from '@windlass/target/record-definition'
+import { type RecordStore } from '@windlass/target/record-store'
 import type { Rendered, Resource } from '@windlass/target/resource'
-import type { RecordStore } from '@windlass/target/target'
 import { z } from 'zod'
 import { metadataOnly, patchObject } from '../../api/live/collection.ts'
 import { parseResourceId, resourceIdOf } from '../../api/live/live-object.ts'
@@ -121,7 +122,10 @@ export class SecretKeeper {
     const objects = await this.#secrets.list(`${keptLabel}=${this.#scope.stack}`, signal)
     if (objects.length === 0) return
     const names = await records.list({ prefix: '', signal })
-    const history = JSON.stringify(await Promise.all(names.map((name) => records.read({ name, signal }))))
+    const values = await Promise.all(names.map((name) => records.read({ name, signal }))).catch(ignoreDamage)
+    // A damaged record may reference any of them.
+    if (values === undefined) return
+    const history = JSON.stringify(values)
     const unnamed = objects
       .map(({ metadata }) => metadata.name)
       .filter((name) => !history.includes(JSON.stringify(name)))

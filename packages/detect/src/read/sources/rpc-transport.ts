@@ -1,3 +1,4 @@
+import { retryAfterMs } from '@windlass/interfaces/retry-after'
 import { untilAborted } from '../waiting/wait.ts'
 
 interface RpcRequest {
@@ -66,13 +67,6 @@ export async function fetchReply(url: URL, request: RequestInit): Promise<RpcRep
     if (!(error instanceof SyntaxError)) throw error
   })
   return { status: reply.status, json, retryAfterMs: retryAfterMs(reply.headers.get('retry-after')) }
-}
-
-/** RFC 9110: seconds or a date. */
-function retryAfterMs(header: string | null): number | undefined {
-  if (header === null) return undefined
-  const ms = /^\d+$/.test(header) ? 1_000 * Number(header) : Date.parse(header) - Date.now()
-  return Number.isNaN(ms) ? undefined : Math.max(0, ms)
 }
 
 function webSocketTransport(url: URL, headers: Headers): RpcTransport {

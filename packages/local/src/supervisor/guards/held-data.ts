@@ -1,11 +1,11 @@
 import { opendirSync, realpathSync, statSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { dirname } from 'node:path'
 import { deleteOwn } from '@windlass/data/own-files'
 import { z } from 'zod'
-import { writeFileAtomic } from '../../files/atomic-file.ts'
 import { ifReadable, upFrom } from '../../files/file-facts.ts'
 import type { Home } from '../../files/home.ts'
-import { firstVersionSchema, readDocument } from '../../files/json-document.ts'
+import { firstVersionSchema } from '../../files/json-document.ts'
+import { defineFile } from '../../files/record-file.ts'
 import { askRuntimeLater, containerRuntimeSchema } from '../../processes/container-runtime.ts'
 
 /*
@@ -22,6 +22,14 @@ const heldSchema = z.object({
   runtime: containerRuntimeSchema.optional(),
 })
 
+const heldFile = defineFile({
+  name: 'volumes/*.held',
+  schema: heldSchema,
+  onDamage: 'ignore',
+  spare: 'if-damaged',
+  loss: 'Until that replica has run again, a loss of its data is not noticed.',
+})
+
 type Held = z.infer<typeof heldSchema>
 type HeldDirectory = z.infer<typeof directorySchema>
 
@@ -30,10 +38,10 @@ export interface DataPlaces extends Omit<Held, 'version' | 'directories'> {
   readonly paths: readonly string[]
 }
 
-const recordOf = (home: Home, replica: string) => join(home.volumes, `${replica}.held`)
+const recordOf = (home: Home, replica: string) => heldFile.pathIn(home, replica)
 
 function readHeld(home: Home, replica: string): Held {
-  return readDocument(recordOf(home, replica), heldSchema) ?? { version: 1, directories: [], volumes: [] }
+  return heldFile.read(recordOf(home, replica)) ?? { version: 1, directories: [], volumes: [] }
 }
 
 /** Records which places of a replica that runs, or has just ended, hold data. */
@@ -46,8 +54,8 @@ export function recordHeldData(home: Home, replica: string, { paths, volumes, ru
     if (known && present?.identity !== known.identity && hasVanished(known)) return [known]
     return present && hasEntries(path) ? [present] : []
   })
-  const text = JSON.stringify({ version: 1, directories, volumes, runtime })
-  if (text !== JSON.stringify(before)) writeFileAtomic(recordOf(home, replica), text, { durable: true })
+  const held: Held = { version: 1, directories, volumes, runtime }
+  if (JSON.stringify(held) !== JSON.stringify(before)) heldFile.write(recordOf(home, replica), held)
 }
 
 /** The paths and the names of the volumes that held data of a replica and have vanished. */

@@ -4,10 +4,10 @@ import { deleteOwn } from '@windlass/data/own-files'
 import { isOlder, type Vote, voteIn } from '@windlass/data/vote'
 import type { UnseenVote } from '@windlass/target/target'
 import { z } from 'zod'
-import { writeFileAtomic } from '../../files/atomic-file.ts'
 import { ifReadable } from '../../files/file-facts.ts'
 import type { Home } from '../../files/home.ts'
-import { firstVersionSchema, readDocument } from '../../files/json-document.ts'
+import { firstVersionSchema } from '../../files/json-document.ts'
+import { defineFile } from '../../files/record-file.ts'
 import { askRuntimeLater } from '../../processes/container-runtime.ts'
 import { type DesiredReplica, type Launch, readDesiredSets } from '../../state/desired-set.ts'
 
@@ -15,15 +15,22 @@ import { type DesiredReplica, type Launch, readDesiredSets } from '../../state/d
 
 const voteSchema = z.object({ version: firstVersionSchema, height: z.number(), round: z.number(), step: z.number() })
 
-const recordOf = (home: Home, replica: string) => join(home.volumes, `${replica}.vote`)
+const voteFile = defineFile({
+  name: 'volumes/*.vote',
+  schema: voteSchema,
+  onDamage: 'refuse',
+  loss: 'The highest vote of that node is unknown, so it does not start.',
+  remedy: 'Make sure that the node has its newest vote file, and delete this record.',
+})
+
+const recordOf = (home: Home, replica: string) => voteFile.pathIn(home, replica)
 
 /** Records the vote in the file of a replica, if it is the highest so far. Says so if it has gone back instead. */
 export async function rememberVote(home: Home, { name, launch, care }: DesiredReplica): Promise<string | undefined> {
   const vote = care.lastVote === undefined ? undefined : await readVote(launch, care.lastVote)
   if (vote === undefined) return undefined
-  const highest = readDocument(recordOf(home, name), voteSchema)
-  if (highest === undefined || isOlder(highest, vote))
-    writeFileAtomic(recordOf(home, name), JSON.stringify({ version: 1, ...vote }), { durable: true })
+  const highest = voteFile.readIfIntact(recordOf(home, name))
+  if (highest === undefined || isOlder(highest, vote)) voteFile.write(recordOf(home, name), { version: 1, ...vote })
   return highest && isOlder(vote, highest)
     ? `its last vote went back from ${inWords(highest)} to ${inWords(vote)}`
     : undefined
@@ -32,7 +39,7 @@ export async function rememberVote(home: Home, { name, launch, care }: DesiredRe
 /** Says why a replica could vote twice if it started now. Its container, if it has one, must have been created. */
 export async function whyVoteIsLost(home: Home, { name, launch, care }: DesiredReplica): Promise<string | undefined> {
   if (care.lastVote === undefined) return undefined
-  const highest = readDocument(recordOf(home, name), voteSchema)
+  const highest = voteFile.read(recordOf(home, name))
   if (highest === undefined || highest.height === 0) return undefined
   const vote = await readVote(launch, care.lastVote)
   if (vote !== undefined && !isOlder(vote, highest)) return undefined
@@ -50,7 +57,7 @@ export function unseenVotes(home: Home): UnseenVote[] {
     .flatMap(({ replicas }) => replicas)
     .flatMap(({ name, launch, care: { lastVote } }) =>
       lastVote === undefined ||
-      (readDocument(recordOf(home, name), voteSchema) && (launch.container || existsSync(pathOf(launch, lastVote))))
+      (voteFile.readIfIntact(recordOf(home, name)) && (launch.container || existsSync(pathOf(launch, lastVote))))
         ? []
         : { replica: name, path: pathOf(launch, lastVote) },
     )
@@ -58,7 +65,7 @@ export function unseenVotes(home: Home): UnseenVote[] {
 
 /** Warns of a release without `lastVote` for a replica whose votes have been guarded. */
 export function unguardedVoteWarnings(home: Home, replica: string): string[] {
-  const highest = readDocument(recordOf(home, replica), voteSchema)
+  const highest = voteFile.readIfIntact(recordOf(home, replica))
   if (!highest?.height) return []
   const remedy = `Set it again, or delete ${recordOf(home, replica)} if the node no longer signs.`
   return [

@@ -5,8 +5,11 @@ import type { Home } from '../../files/home.ts'
 import { findPortHolder, type PortHolder } from '../../processes/port-holder.ts'
 import { groupOf, killGroup } from '../../processes/process-identity.ts'
 import { findStrays, homeOfProcess } from '../../processes/stray-processes.ts'
+import { refuseDamagedBootCheck } from '../../state/boot-check-record.ts'
 import type { DesiredReplica } from '../../state/desired-set.ts'
 import { hasFoundDoppelganger } from '../../state/doppelgangers.ts'
+import { isLocked } from '../../state/lease-holder.ts'
+import { restoreLostStops } from '../../state/lost-stops.ts'
 import { lostData } from '../../state/missing-data.ts'
 import { pauseOf } from '../../state/pauses.ts'
 import { isStopped } from '../../state/stops.ts'
@@ -33,6 +36,7 @@ export async function findHold(
     return { finding: { state: 'progressing', reason: 'Paused', detail: pause }, retryMs: pauseRetryMs }
   if (ignoresStop) return undefined
   if (hasFoundDoppelganger(wanted)) return { finding: stopped, retryMs: pauseRetryMs }
+  if (!isStopped(home, replica) && !isLocked(home)) restoreLostStops(home)
   if (isStopped(home, replica)) await followOutsideStart(home, wanted)
   const retryMs = launch.container?.compose ? engineRetryMs : pauseRetryMs
   return isStopped(home, replica) ? { finding: stopped, retryMs } : undefined
@@ -52,6 +56,7 @@ export async function findStartObstacle(
     return { finding: { state: 'failed', reason: 'DataLost', detail: loss }, retryMs: takenPortRetryMs }
   const missing = await findMissingData(home, wanted)
   if (missing !== undefined) return missing
+  if (care.lastVote !== undefined) refuseDamagedBootCheck(home)
   // Stored code runs without its original.
   if (isAbsolute(entry) && launch.content === undefined && !existsSync(entry))
     return forGood('ProgramMissing', `The program ${entry} does not exist.`)

@@ -8,6 +8,7 @@ import { listDocuments, listFiles } from '../../files/atomic-file.ts'
 import { directoryChanges } from '../../files/directory-changes.ts'
 import { removeGitMarker } from '../../files/git-protection.ts'
 import { type Home, ignoreFileOf, setPrefix } from '../../files/home.ts'
+import { damagedCopiesOf, sparesOf } from '../../files/record-file.ts'
 import { removeImageTags } from '../../images/image-tags.ts'
 import { deleteReleases } from '../../releases/prune-releases.ts'
 import { removeUnit } from '../../server/systemd-unit.ts'
@@ -43,6 +44,7 @@ export async function removeHome(home: Home, signal: AbortSignal): Promise<void>
   for (const id of listDocuments(home.volumes, setPrefix)) deleteVolumes(home, id)
   await deleteReleases(home)
   removeImageTags(home)
+  for (const copies of [sparesOf(home), damagedCopiesOf(home)]) deleteOwn(copies)
   const { root, ...directories } = home
   const clear = (directory: string) => deleteOwn(directory, (path) => path === directory || isStateFile(home, path))
   for (const directory of Object.values(directories)) {

@@ -1,5 +1,5 @@
 import { maySign } from '@windlass/interfaces/signing'
-import { type Claim, claimsExcept, type Holder, sharedClaims } from '@windlass/target/claim'
+import { type Claim, claimsExcept, type Holder, movedMountPoint, sharedClaims } from '@windlass/target/claim'
 import type { PastSigner } from '../../store/signer-record.ts'
 import { stopState } from '../../store/stop-record.ts'
 import {
@@ -113,14 +113,6 @@ function getsVotes(situation: Situation, signer: PastSigner, holder: Holder): bo
 /** A volume that a signer keeps, but would see at another place. Its program may then find no votes where it looks. */
 export function movedMount({ signers }: Situation, holder: Holder) {
   const last = signers.findLast(({ data }) => sharedClaims(data, holder.data).length > 0)
-  const onlyIn = (one: Holder, other: Holder) =>
-    one.mountPoints.filter(
-      ({ volume, at }) => !other.mountPoints.some((same) => same.volume === volume && same.at === at),
-    )
   if (last === undefined || !mayHaveVoted(last) || holder.slashingHistory) return undefined
-  for (const { volume, at } of onlyIn(last, holder)) {
-    const next = onlyIn(holder, last).find((one) => one.volume === volume)
-    if (next) return { volume, from: at, to: next.at }
-  }
-  return undefined
+  return movedMountPoint(last, holder)
 }

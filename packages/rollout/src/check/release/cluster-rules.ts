@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { PlannedChange } from '@windlass/target/release-queries'
 import type { Resource } from '@windlass/target/resource'
+import { objectBody } from '@windlass/target/resource-body'
 import type { ReleaseFacts, ReleaseRule } from './release-facts.ts'
 
 /** Refuses a release with objects that the cluster does not support, because it would fail halfway. */
@@ -59,7 +60,7 @@ export const gatewayRule: ReleaseRule = {
       const former = current?.rendered.resources.find(({ id }) => id === route.id)
       const parents = parentsOf(route)
       if (former === undefined || parents.length === 0 || isDeepStrictEqual(parents, parentsOf(former))) continue
-      const ownNamespace = Object(route.body).metadata.namespace
+      const ownNamespace = objectBody(route.body).metadata?.namespace ?? ''
       const answers = parents.map(({ kind = 'Gateway', name, namespace = ownNamespace }) =>
         kind !== 'Gateway' || (namespace === ownNamespace && isInRelease(name))
           ? undefined
@@ -81,13 +82,13 @@ export const gatewayRule: ReleaseRule = {
 }
 
 function parentsOf({ body }: Resource): readonly { kind?: string; name: string; namespace?: string }[] {
-  return Object(body).spec?.parentRefs ?? []
+  return objectBody(body).spec?.parentRefs ?? []
 }
 
 const entriesOf = (resources: readonly Resource[]) => resources.filter(({ id }) => /\/(Ingress|Gateway)\//.test(id))
 
 function classOf({ body }: Resource): string {
-  const { kind, spec } = Object(body)
+  const { kind, spec } = objectBody(body)
   return `${kind} ${spec?.ingressClassName ?? spec?.gatewayClassName}`
 }
 

@@ -2,12 +2,13 @@ import { CodedError } from '@windlass/errors/coded-error'
 import type { ComponentOf } from '@windlass/stack/component'
 import { lostRecipients, mistypedRecipients } from '@windlass/stack/fee-recipients'
 import type { Stack } from '@windlass/stack/stack'
+import { storedStack } from '@windlass/stack/stored-stack'
 import { lastDeployed } from '../../records/history.ts'
 import { hasData } from '../read-situation.ts'
 import type { StackRule } from './release-facts.ts'
 
 const componentsOf = (release: { readonly description: unknown } | undefined): Stack['components'] =>
-  Object(release?.description).components ?? {}
+  storedStack(release?.description).components
 
 /** Refuses a new recipient whose fees would be lost. If it runs already, or the stack has no validator, a warning is enough. */
 export const recipientRule: StackRule = {

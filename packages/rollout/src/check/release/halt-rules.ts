@@ -3,6 +3,7 @@ import { CodedError, refusalOf } from '@windlass/errors/coded-error'
 import type { ComponentOf } from '@windlass/stack/component'
 import { parseStack, type Stack } from '@windlass/stack/stack'
 import { mayUpgrade, undoesUpgrade } from '@windlass/stack/upgrades'
+import { ignoreDamage } from '@windlass/target/record-definition'
 import type { Target } from '@windlass/target/target'
 import { haltHeightIn } from '../../plan/chain-gate.ts'
 import {
@@ -105,7 +106,7 @@ export const keepsPreparedUpgrade: ReleaseRule = {
   consent: 'cancel-upgrade',
   async riskOf({ plan: { intent }, rendered, description, releases, changeContext: { target, signal } }) {
     if (intent.kind !== 'rollback') return undefined
-    const prepared = await readPreparedUpgrade({ records: target.records, signal })
+    const prepared = await readPreparedUpgrade({ records: target.records, signal }).catch(ignoreDamage)
     if (prepared === undefined || hasBegun(prepared, releases)) return undefined
     if (fitsRelease(prepared, rendered) && mayUpgrade(parseStack(description), Object.keys(prepared.settings)))
       return undefined

@@ -20,6 +20,7 @@ import {
   upgradeIsStillDue,
 } from './halt-rules.ts'
 import { imagesExist } from './image-rule.ts'
+import { mountsStay } from './moved-mounts.ts'
 import { renameRule, sameStackRule } from './name-rules.ts'
 import { overwrittenVariables, signerVotesNeeded } from './own-node-rules.ts'
 import { programsExist } from './program-rule.ts'
@@ -70,6 +71,7 @@ const targetRules: readonly ReleaseRule[] = [
   dataFitsPrograms,
   { riskOf: ({ changeContext, plan, timeoutMs }) => switchOutlasts(changeContext, plan, timeoutMs) },
   backupsCanRun,
+  mountsStay,
 ]
 
 /** Reports that the `stackRules` could not run. A refusal would block the rollback to a release of a newer Windlass. */

@@ -12,7 +12,7 @@ export function receiverFinding(component: string, replica: string, text: string
 
 /** What a watcher reports about itself. */
 export interface WatcherSeen {
-  /** The receivers that refuse its messages. One of an earlier version names none. */
+  /** The receivers that refuse its messages. One of an earlier version (up to format 8) names none. */
   readonly receivers: readonly Finding[]
   /** The titles of its open alarms. */
   readonly alarms: readonly string[]

@@ -1,3 +1,4 @@
+import { storedStack } from '@windlass/stack/stored-stack'
 import type { DescribedRelease } from '@windlass/target/holders-of'
 import { probeLimitsOf } from '@windlass/target/pod-traits'
 import { changedMigrators } from '../../plan/data/may-migrate.ts'
@@ -9,8 +10,8 @@ export function impatientProbes(wanted: DescribedRelease, good: DescribedRelease
   return changedMigrators(wanted, good).flatMap(({ resource }) => {
     const containers = probeLimitsOf(resource)
     const { component } = resource
-    const described = Object(wanted.description).components?.[component]
-    const isRendered = ['chain', 'database', 'service'].includes(described?.kind)
+    const described = storedStack(wanted.description).components[component]
+    const isRendered = described !== undefined && ['chain', 'database', 'service'].includes(described.kind)
     const subject = `${component} may migrate its data, but Kubernetes kills`
     if (isRendered) {
       const { live, startup } = described.probes ?? {}

@@ -80,7 +80,11 @@ async function migratorsSince(
       journal.flatMap(({ stage, operation }) => (stage === 'release' ? operation : [])),
     )
       .filter(({ kind, resource }) => kind !== 'job' || effectiveDeclaration(resource, later, current) !== false)
-      .filter((one) => later.status !== 'rolled-back' || !neverStarted(one, Object(evidence).observation))
+      .filter(
+        (one) =>
+          later.status !== 'rolled-back' ||
+          !neverStarted(one, (evidence as Partial<Evidence> | undefined)?.observation),
+      )
   })
   return (await Promise.all(found)).flat()
 }

@@ -1,6 +1,5 @@
 import { routedWorkload } from '@windlass/stack/checked-workloads'
-import type { Component } from '@windlass/stack/component'
-import { stackSchema } from '@windlass/stack/stack'
+import { storedStack } from '@windlass/stack/stored-stack'
 import { isOfCompose } from '@windlass/target/object-traits'
 import type { Observation } from '@windlass/target/observation'
 import { reloadsConfig } from '@windlass/target/process-set'
@@ -21,7 +20,7 @@ export function outageWarnings(plan: Plan, description: unknown, observation: Ob
 /** Names the services that a rollback reverts before their callers. It keeps that order, because the fault may lie in them. */
 export function revertedCalleeWarnings(plan: Plan, description: unknown): readonly string[] {
   if (plan.intent.kind !== 'rollback') return []
-  const components: Readonly<Record<string, Partial<Component>>> = Object(description).components ?? {}
+  const components = storedStack(description).components
   const reverted = componentChanges(plan)
     .filter(({ component, effect }) => effect === 'updated' && components[component]?.kind === 'service')
     .map(({ component }) => component)
@@ -47,7 +46,7 @@ function reloadWarnings(plan: Plan): readonly string[] {
 
 function routeWarnings(plan: Plan, description: unknown, { resources }: Observation): readonly string[] {
   const reach = new ChangeReach(plan, description)
-  const components: Readonly<Record<string, Component>> = Object(description).components ?? {}
+  const components = storedStack(description).components
   const isServing = (name: string) => {
     const own = resources.filter(({ component }) => component === name)
     // A new component interrupts requests only if it takes the place of another one.
@@ -75,7 +74,7 @@ function serviceWarnings(plan: Plan, description: unknown, { resources }: Observ
   return componentChanges(plan).flatMap(({ component, hasOutage }) => {
     const replicas = resources.filter((one) => one.component === component).flatMap((one) => one.replicas)
     const serving = replicas.filter(serves)
-    const isService = Object(description).components?.[component]?.kind === 'service'
+    const isService = storedStack(description).components[component]?.kind === 'service'
     const hasPort = serving.some(({ addresses }) => Object.keys(addresses).length > 0)
     // The services of a compose project reach each other without published ports.
     const isInProject = plan.rendered.resources.some((one) => one.component === component && isOfCompose(one.body))
@@ -89,7 +88,7 @@ function serviceWarnings(plan: Plan, description: unknown, { resources }: Observ
 
 /** Names the setting that avoids the outage of a routed service, unless the service cannot have it. */
 function sideBySideAdvice(description: unknown, name: string): string {
-  const components = stackSchema.safeParse(description).data?.components ?? {}
+  const components = storedStack(description).components
   const service = components[name]
   const isRouted = Object.values(components).some(
     (one) => one.kind === 'ingress' && one.routes.some(({ component }) => component === name),

@@ -1,4 +1,5 @@
 import { unstrippedRouteWarnings } from '@windlass/stack/node-routes'
+import { storedStack } from '@windlass/stack/stored-stack'
 import { comparableDescription } from '@windlass/stack/without-folders'
 import { canonicalJson } from '@windlass/target/canonical-json'
 import type { DescribedRelease } from '@windlass/target/holders-of'
@@ -315,7 +316,7 @@ async function planFromState(
       ...overdue.map((job) => overdueWarning(job, kept)),
       ...setups.map(({ job, store }) => `${job.component} runs again, because the data of ${store} is gone.`),
       ...(options.isDryRun ? outageWarnings(kept, description, observation) : []),
-      ...unstrippedRouteWarnings(Object(description).components ?? {}),
+      ...unstrippedRouteWarnings(storedStack(description).components),
       ...revertedCalleeWarnings(kept, description),
       ...changedKeyWarnings(situation),
       ...(await arrivingKeyWarnings({ changeContext: context, plan: kept, situation })),

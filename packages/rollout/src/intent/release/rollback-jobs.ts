@@ -1,3 +1,4 @@
+import { storedStack } from '@windlass/stack/stored-stack'
 import type { DescribedRelease } from '@windlass/target/holders-of'
 import type { Observation } from '@windlass/target/observation'
 import { isJobWorkload, type Rendered, type Resource } from '@windlass/target/resource'
@@ -41,7 +42,7 @@ export function rollbackJobs(rollback: Rollback, { observation, undone = [], rer
     .filter((job) => servicesAfter(rendered, job).length > 0 && isExempt(job))
   const repeated = assumedMigrations(rollback).filter(({ component }) => reruns.includes(component))
   const dueJobs = new Set([...undone, ...idsOf(builds), ...idsOf(repeated)])
-  const isScheduled = ({ component }: Resource) => Object(destination.description).components?.[component]?.schedule
+  const isScheduled = ({ component }: Resource) => storedStack(destination.description).components[component]?.schedule
   const declared = rendered.resources
     .filter((one) => isJobWorkload(rendered, one.id) && !isScheduled(one))
     .filter((job) => effectiveDeclaration(job, destination, current) === true)

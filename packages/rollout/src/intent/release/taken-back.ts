@@ -1,6 +1,8 @@
 import { hiddenValues } from '@windlass/interfaces/container-settings'
+import { componentsAsStored } from '@windlass/stack/stored-stack'
 import { comparableDescription } from '@windlass/stack/without-folders'
-import type { RecordStore } from '@windlass/target/target'
+import { type RecordStore } from '@windlass/target/record-store'
+import { objectBody } from '@windlass/target/resource-body'
 import { fieldDifference } from '../../plan/field-difference.ts'
 import type { FieldChange, ReleasePurpose } from '../../plan/plan.ts'
 import { masked } from '../../plan/secrets.ts'
@@ -94,8 +96,9 @@ function settingChanges({ from, to }: { readonly from: unknown; readonly to: unk
  */
 function withNamedObjects(description: unknown): unknown {
   const copy = structuredClone(description)
-  for (const component of Object.values(Object(copy).components ?? {}))
-    for (const object of Object(component).objects ?? [])
-      object.name = `0x${Buffer.from(`${object.kind} ${object.metadata?.name}`).toString('hex')}`
+  for (const object of Object.values(componentsAsStored(copy)).flatMap(({ objects = [] }) => objects)) {
+    const { kind, metadata } = objectBody(object)
+    Object.assign(object, { name: `0x${Buffer.from(`${kind} ${metadata?.name}`).toString('hex')}` })
+  }
   return copy
 }

@@ -1,4 +1,6 @@
+import { storedStack } from '@windlass/stack/stored-stack'
 import type { DescribedRelease } from '@windlass/target/holders-of'
+import { processBody } from '@windlass/target/resource-body'
 import { chainGateOf } from '../chain-gate.ts'
 import type { Operation } from '../plan.ts'
 import { changedMigrators, type Migrator, migratorsOf } from './may-migrate.ts'
@@ -53,7 +55,7 @@ function ownChange(
   const { custom, source } = chainGateOf(rendered.workloads.find((one) => one.resource === resource.id)) ?? {}
   // Windlass's own node reads the data of its other versions.
   if (custom === undefined && source === undefined) return undefined
-  const isDescribed = Object(description).components?.[resource.component]?.kind === 'chain'
+  const isDescribed = storedStack(description).components[resource.component]?.kind === 'chain'
   const [before, now] = [localClients(running, resource), localClients(wanted, resource)]
   const isReplacedInPlace = installedPrograms(running, resource) !== installedPrograms(wanted, resource)
   const hasOtherClient =
@@ -66,13 +68,13 @@ function ownChange(
 /** On one machine, the program of an Ethereum node is a script. Its clients show in their commands and its code. */
 function localClients({ rendered, description }: DescribedRelease, { id }: Migrator['resource']): string {
   const { component = '', body } = rendered.resources.find((one) => one.id === id) ?? {}
-  const { run, beacon } = Object(description).components?.[component] ?? {}
-  return JSON.stringify([run, beacon?.run, Object(body).content])
+  const { run, beacon } = storedStack(description).components[component] ?? {}
+  return JSON.stringify([run, beacon?.run, processBody(body).content])
 }
 
 /** The part of a local revision that stands for programs outside the project. */
 function installedPrograms({ rendered }: DescribedRelease, { id }: Migrator['resource']): string | undefined {
-  const { environment } = Object(rendered.resources.find((one) => one.id === id)?.body)
+  const { environment } = processBody(rendered.resources.find((one) => one.id === id)?.body)
   return environment?.WINDLASS_REVISION?.match(/program:\S+/g)?.join()
 }
 

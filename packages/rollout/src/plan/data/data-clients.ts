@@ -1,4 +1,5 @@
 import { maySign } from '@windlass/interfaces/signing'
+import { type StoredComponent, storedStack } from '@windlass/stack/stored-stack'
 import { type DescribedRelease, holdersOf } from '@windlass/target/holders-of'
 import { isJobObject } from '@windlass/target/object-traits'
 import { processSetSchema } from '@windlass/target/process-set'
@@ -16,16 +17,6 @@ export interface DataClient {
 }
 
 /** Every released format of a component has these fields in this form, or lacks them. */
-interface StoredComponent {
-  readonly kind?: string
-  readonly role?: string
-  readonly storage?: unknown
-  readonly cache?: string
-  readonly needs?: readonly string[]
-  readonly talksTo?: readonly string[]
-  readonly containers?: readonly { readonly service: string }[]
-}
-
 const adoptedKinds = ['compose', 'chart', 'manifests']
 /** On one machine, Redis often runs as a service. */
 const storeKinds = ['database', 'cache', 'service', ...adoptedKinds]
@@ -68,12 +59,12 @@ function runsOnce({ rendered }: DescribedRelease, resource: Resource): boolean {
   return (isJobWorkload(rendered, resource.id) || isJobObject(resource)) && !scheduleOf(rendered, resource.id)
 }
 
-function componentsOf({ description }: DescribedRelease): Readonly<Record<string, StoredComponent>> {
-  return Object(description).components ?? {}
+function componentsOf({ description }: DescribedRelease): Readonly<Record<string, Partial<StoredComponent>>> {
+  return storedStack(description).components
 }
 
 /** Compose services have component names of their own, which the description lacks. */
-function componentOf(release: DescribedRelease, { component }: Resource): StoredComponent {
+function componentOf(release: DescribedRelease, { component }: Resource): Partial<StoredComponent> {
   return componentsOf(release)[component] ?? { kind: 'compose' }
 }
 

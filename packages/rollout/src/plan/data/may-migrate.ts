@@ -1,4 +1,5 @@
-import { type DataFields, keepsData } from '@windlass/interfaces/keeps-data'
+import { keepsData } from '@windlass/interfaces/keeps-data'
+import { type StoredComponent, storedStack } from '@windlass/stack/stored-stack'
 import type { Holder } from '@windlass/target/claim'
 import { type DescribedRelease, holdersOf } from '@windlass/target/holders-of'
 import { choosesProgram } from '@windlass/target/object-fields'
@@ -20,25 +21,11 @@ export interface Migrator {
 }
 
 /** Every released format of a component has these fields in this form, or lacks them. */
-interface StoredComponent extends DataFields {
-  readonly migrates?: boolean | Readonly<Record<string, boolean>>
-  readonly needs?: readonly string[]
-  readonly talksTo?: readonly string[]
-  readonly before?: readonly string[]
-  readonly after?: readonly string[]
-  readonly schedule?: string
-  readonly backup?: unknown
-  readonly image?: string
-  readonly run?: readonly string[]
-  readonly args?: readonly string[]
-  readonly pod?: { readonly command?: readonly string[] }
-  readonly containers?: readonly { readonly service: string }[]
-  readonly chains?: Readonly<Record<string, unknown>>
-}
+type Owner = { readonly [Field in keyof StoredComponent]?: StoredComponent[Field] }
 
 interface Described {
   readonly rendered: Rendered
-  readonly components: Readonly<Record<string, StoredComponent>>
+  readonly components: Readonly<Record<string, Owner>>
   readonly holders: readonly Holder[]
 }
 
@@ -83,7 +70,7 @@ export function effectiveDeclaration(
   const declared = declarationOf(job, described)
   const owner = ownerOf(job, described)
   const name = Object.keys(described.components).find((one) => described.components[one] === owner) ?? ''
-  const now: StoredComponent | undefined = Object(current.description).components?.[name]
+  const now: Owner | undefined = storedStack(current.description).components[name]
   if (declared || now?.migrates === undefined || now.kind !== owner.kind) return declared
   const isSameCommand = owner.kind === 'job' ? commandOf(owner) === commandOf(now) : keepsCommand(job, current.rendered)
   if (!isSameCommand) return declared
@@ -93,12 +80,12 @@ export function effectiveDeclaration(
 
 /** Whether the component of a stored job has the same command in the `current` description. */
 export function hasSameCommand(job: Resource, stored: DescribedRelease, current: DescribedRelease): boolean {
-  const now: StoredComponent = Object(current.description).components?.[job.component] ?? {}
+  const now: Owner = storedStack(current.description).components[job.component] ?? {}
   return commandOf(ownerOf(job, describedBy(stored))) === commandOf(now)
 }
 
 /** Identifies the command of a job. If it names none, its image does, in any version. */
-function commandOf({ run, pod, image, args = [] }: StoredComponent): string {
+function commandOf({ run, pod, image, args = [] }: Owner): string {
   return JSON.stringify([run ?? pod?.command ?? image?.replace(/(:[^/:@]+)?(@\w+:\w+)?$/, ''), args])
 }
 
@@ -124,7 +111,7 @@ export function usesData(release: DescribedRelease, resource: Resource): boolean
 
 function describedBy(release: DescribedRelease): Described {
   const { rendered, description } = release
-  return { rendered, components: Object(description).components ?? {}, holders: holdersOf(release) }
+  return { rendered, components: storedStack(description).components, holders: holdersOf(release) }
 }
 
 function asMigrator(resource: Resource, described: Described): Migrator | undefined {
@@ -162,7 +149,7 @@ function servicesOf({ id }: Resource, { holders }: Described): readonly string[]
 }
 
 /** Compose services and adopted chains have component names of their own, which the description lacks. */
-function ownerOf(resource: Resource, described: Described): StoredComponent {
+function ownerOf(resource: Resource, described: Described): Owner {
   const all = Object.values(described.components)
   const services = servicesOf(resource, described)
   return (

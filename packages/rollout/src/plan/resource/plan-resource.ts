@@ -3,6 +3,7 @@ import { canonicalJson } from '@windlass/target/canonical-json'
 import { hasCondition } from '@windlass/target/condition'
 import type { ObservedResource } from '@windlass/target/observation'
 import type { Workload } from '@windlass/target/resource'
+import { processBody } from '@windlass/target/resource-body'
 import { chainGateOf, haltUpgradeOf } from '../chain-gate.ts'
 import { counted } from '../describe-plan.ts'
 import { changesOnlyBackup, changesSinceApplied, isRenamed, type ResourceStep, subjectOf } from '../plan-context.ts'
@@ -263,7 +264,7 @@ function creationCause({ context, resource, workload, change }: ChangeStep): App
   if (holder === 'others' || holder === 'another-release') return { reason: 'exists already and cannot be adopted' }
   // One machine remembers its completed jobs after `down`.
   const isLocalJob = workload?.rolling.kind === 'once' && resource.id.startsWith('processes/')
-  const runsOnce = isLocalJob && Object(resource.body).schedule === undefined
+  const runsOnce = isLocalJob && processBody(resource.body).schedule === undefined
   const reason = runsOnce ? 'is created, and runs unless this version has completed before' : 'is created'
   return { reason, effect: 'create' }
 }

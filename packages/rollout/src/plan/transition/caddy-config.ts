@@ -1,4 +1,5 @@
 import { upstreamPort } from '@windlass/target/caddy-upstreams'
+import { processBody } from '@windlass/target/resource-body'
 
 /** A route in the configuration that Windlass renders for Caddy. */
 export interface CaddyRoute {
@@ -7,9 +8,17 @@ export interface CaddyRoute {
   readonly handle: { readonly upstreams?: readonly { readonly dial: string }[] }[]
 }
 
+interface CaddyConfig {
+  readonly apps?: {
+    readonly http?: { readonly servers?: Partial<Record<'plain' | 'secure', { readonly routes: CaddyRoute[] }>> }
+  }
+}
+
+const configOf = (body: unknown): CaddyConfig => processBody(body).config ?? {}
+
 /** Returns the routes of each server in the body of a Caddy. */
 export function routeListsOf(body: unknown): readonly CaddyRoute[][] {
-  const { plain, secure } = Object(body).config?.apps?.http?.servers ?? {}
+  const { plain, secure } = configOf(body).apps?.http?.servers ?? {}
   return [plain?.routes ?? [], secure?.routes ?? []]
 }
 
@@ -23,12 +32,12 @@ export function upstreamPortsOf({ handle }: CaddyRoute): readonly number[] {
 
 /** Reduces the servers of a Caddy to what a reader of a plan needs: the ports behind each host and path. */
 export function withPlainRoutes(body: unknown): unknown {
-  const { program, config } = Object(body)
-  if (program !== 'caddy' || proxyRoutes(body).length === 0) return body
+  const config = configOf(body)
+  if (processBody(body).program !== 'caddy' || proxyRoutes(body).length === 0) return body
   const routes = proxyRoutes(body).map((route) => {
     const [match] = route.match ?? []
     return [`${match?.host}${match?.path.at(-1)}`, `port ${upstreamPortsOf(route).join(', ')}`]
   })
-  const http = { ...config.apps.http, servers: Object.fromEntries(routes) }
-  return { ...Object(body), config: { ...config, apps: { ...config.apps, http } } }
+  const http = { ...config.apps?.http, servers: Object.fromEntries(routes) }
+  return { ...processBody(body), config: { ...config, apps: { ...config.apps, http } } }
 }

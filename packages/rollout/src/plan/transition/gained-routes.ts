@@ -1,6 +1,7 @@
 import { canonicalJson, digestOf } from '@windlass/target/canonical-json'
 import { reloadsConfig } from '@windlass/target/process-set'
 import type { Rendered, Resource } from '@windlass/target/resource'
+import { objectBody, processBody } from '@windlass/target/resource-body'
 import { type CaddyRoute, routeListsOf, upstreamPortsOf } from './caddy-config.ts'
 
 /** The routes of one kind of entry. */
@@ -18,7 +19,7 @@ const caddyForm: RouteForm<CaddyRoute> = {
   listsOf: routeListsOf,
   matchOf: ({ match: [match] = [] }) => (match ? `${match.host}${match.path.at(-1)}` : ''),
   targetsOf: upstreamPortsOf,
-  offers: ({ body }, port) => Object.values(Object(body).replicas?.[0]?.ports ?? {}).includes(port),
+  offers: ({ body }, port) => Object.values(processBody(body).replicas?.[0]?.ports ?? {}).includes(Number(port)),
 }
 
 /** A path of an Ingress, a rule of an HTTPRoute, or a route of an IngressRoute. */
@@ -33,7 +34,7 @@ interface ClusterRoute {
 
 const clusterForm: RouteForm<ClusterRoute> = {
   listsOf(body) {
-    const { rules, routes } = Object(body).spec ?? {}
+    const { rules, routes } = objectBody(body).spec ?? {}
     return [rules?.[0]?.http?.paths ?? rules ?? routes ?? []]
   },
   matchOf: ({ path, matches, match }) => canonicalJson(path ?? matches ?? match ?? ''),

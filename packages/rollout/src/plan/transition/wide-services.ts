@@ -1,12 +1,7 @@
 import { canonicalJson, digestOf } from '@windlass/target/canonical-json'
 import type { Resource } from '@windlass/target/resource'
+import { objectBody, type ServicePort } from '@windlass/target/resource-body'
 import type { PlanContext } from '../plan-context.ts'
-
-interface ServicePort {
-  readonly name: string
-  readonly port: number
-  readonly targetPort: string | number
-}
 
 const highestPort = 65_535
 
@@ -17,13 +12,13 @@ const highestPort = 65_535
  * every desired name has endpoints before then.
  */
 export function wideService(context: PlanContext, desired: Resource): Resource | undefined {
-  const { kind, spec } = Object(desired.body)
+  const { kind, spec } = objectBody(desired.body)
   const { from, holder, way } = context.differences.get(desired.id) ?? {}
-  if (kind !== 'Service' || desired.isGuest || spec.type !== 'ClusterIP' || spec.clusterIP === 'None') return undefined
+  if (kind !== 'Service' || desired.isGuest || spec?.type !== 'ClusterIP' || spec.clusterIP === 'None') return undefined
   const isApplied = context.observed.get(desired.id)?.digest === desired.digest
   if (isApplied || holder?.kind !== 'this-release' || way?.kind !== 'in-place') return undefined
-  const live: readonly ServicePort[] = Object(from).spec?.ports ?? []
-  const next: readonly ServicePort[] = spec.ports
+  const live: readonly ServicePort[] = objectBody(from).spec?.ports ?? []
+  const next: readonly ServicePort[] = spec.ports ?? []
   if (live.every(({ name, port }) => next.some((one) => one.name === name && one.port === port))) return undefined
 
   const ports = [...live]
@@ -39,14 +34,14 @@ export function wideService(context: PlanContext, desired: Resource): Resource |
     }
   }
   if (canonicalJson(ports) === canonicalJson(next)) return undefined
-  const body = { ...Object(desired.body), spec: { ...spec, ports } }
+  const body = { ...objectBody(desired.body), spec: { ...spec, ports } }
   return { ...desired, body, digest: digestOf(body) }
 }
 
 function containerPort({ rendered }: PlanContext, service: Resource, { targetPort }: ServicePort): number | undefined {
   return rendered.resources
     .filter(({ component }) => component === service.component)
-    .flatMap(({ body }) => Object(body).spec?.template?.spec?.containers ?? [])
+    .flatMap(({ body }) => objectBody(body).spec?.template?.spec?.containers ?? [])
     .flatMap(({ ports = [] }) => ports)
     .find(({ name }) => name === targetPort)?.containerPort
 }

@@ -8,15 +8,19 @@ import type { RolloutEvent } from '../../run/rollout-event.ts'
 import type { FailedResult } from '../final-checks/final-check.ts'
 import { descriptionOf, isDeploy, reachOf, type VerifiedRun } from '../verified-run.ts'
 import { compareReplicas } from './compare-replicas.ts'
+import { DataContinuity } from './data-continuity.ts'
 import { OldVersionChecks } from './old-version.ts'
 
 /**
- * Checks a deploy while its old replicas still exist: the old version after each migration, and the first new replica of each workload
- * before another old one goes. These checks can only stop a release. The final ones decide whether it is verified.
+ * Checks a deploy while its old replicas still exist: the data of each database, the old version after each migration, and the first new replica of
+ * each workload before another old one goes. These checks can only stop a release. The final ones decide whether it is verified.
  */
 export class EarlyChecks implements AsyncDisposable {
   readonly oldVersion: OldVersionChecks | undefined
+  readonly data: DataContinuity
   failed: FailedResult | undefined
+  /** Resolves once the data of every database that has become ready is compared. */
+  dataCompared: Promise<void> = Promise.resolve()
   readonly #run: VerifiedRun
   readonly #stop = new AbortController()
   readonly #unfinished: Set<AnyOperation>
@@ -30,6 +34,7 @@ export class EarlyChecks implements AsyncDisposable {
       isDeploy(run) && previous && plan.ends !== 'applied' && hasTestRequests(plan.rendered, descriptionOf(run))
     this.#run = { ...run, signal: AbortSignal.any([signal, lost, this.#stop.signal]) }
     this.#unfinished = new Set(plan.operations)
+    this.data = new DataContinuity(this.#run)
     this.oldVersion = applies ? new OldVersionChecks(run) : undefined
   }
 
@@ -40,11 +45,30 @@ export class EarlyChecks implements AsyncDisposable {
 
   follow(event: RolloutEvent): void {
     if (event.type !== 'operation-finished') return
-    for (const operation of this.#unfinished) if (operation.id === event.operation) this.#unfinished.delete(operation)
+    const operation = [...this.#unfinished].find(({ id }) => id === event.operation)
+    if (operation === undefined) return
+    this.#unfinished.delete(operation)
+    if (isReadinessGate(operation) && this.data.covers(operation.resource)) this.#compareData(operation)
+  }
+
+  #compareData({ resource, component }: AnyOperation): void {
+    const isLast = ![...this.#unfinished].some((one) => one.resource === resource && isReadinessGate(one))
+    this.dataCompared = this.dataCompared.then(async () => {
+      try {
+        const failed = await this.data.afterGate(resource, isLast)
+        if (failed) this.#fail(failed)
+      } catch (error) {
+        const what = `the data of ${component} could not be compared: ${describeError(error).message}`
+        this.data.unverified.push({ what, command: 'windlass verify', kind: 'unobserved' })
+      }
+    })
   }
 
   /** Delays an operation until the checks that must precede it have passed. */
   async before(operation: AnyOperation, signal: AbortSignal): Promise<void> {
+    await this.dataCompared
+    signal.throwIfAborted()
+    await this.data.before(operation)
     const hasFinished = (job: string) => ![...this.#unfinished].some(({ resource }) => resource === job)
     if (operation.kind !== 'gate') await this.oldVersion?.before(operation, hasFinished, signal)
     const workload = this.#run.plan.rendered.resources.find(({ id }) => id === operation.resource)
@@ -146,4 +170,8 @@ export class EarlyChecks implements AsyncDisposable {
     this.failed ??= failed
     this.#stop.abort()
   }
+}
+
+function isReadinessGate(operation: AnyOperation): boolean {
+  return operation.kind === 'gate' && operation.gate.kind === 'replicas-ready'
 }

@@ -1,5 +1,6 @@
 import { routesWork } from '../entry-gate.ts'
 import { followersKeepUp } from '../follower-gate.ts'
+import { backupsStillWork } from './backup-check.ts'
 import { clientsGetNoMoreErrors } from './client-errors.ts'
 import { keysVoteOnce } from './duplicate-votes.ts'
 import type { FinalCheck } from './final-check.ts'
@@ -24,6 +25,7 @@ export const finalChecks: readonly FinalCheck[] = [
   clientsGetNoMoreErrors,
   keysVoteOnce,
   rewiredServicesWork,
+  backupsStillWork,
   newReplicasWereObserved,
   oldReplicasStoppedInTime,
   replicasPassProbes,

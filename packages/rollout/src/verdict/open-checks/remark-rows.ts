@@ -5,7 +5,8 @@ export const remarkRows = {
   backup: {
     lifetime: 'remark',
     subject: 'component',
-    meaning: 'A new backup has not been restored, or its files changed while they were copied',
+    meaning:
+      'A backup is untested, its files changed while they were copied, or a release has moved or broken its mounts',
     next: '`windlass drill`, or `windlass check`',
   },
   canary: {

@@ -12,6 +12,7 @@ import { isGoodDrill } from '@windlass/target/drill'
 import { drillText, readDrills } from '../../backups/drills.ts'
 import type { CommandContext } from '../../command.ts'
 import { commandWords } from '../../load/command-words.ts'
+import { pageRecord } from '../../load/page-record.ts'
 import { stackFileHere } from '../../load/stack-file.ts'
 import { runningStack } from '../../load/wanted-stack.ts'
 import { callDetector } from '../../operate/call-detector.ts'
@@ -104,11 +105,11 @@ export async function servePage(options: {
     signal,
   })
   // The address stays, for bookmarks and open tabs. What a cluster records can be read by others.
-  const kept = isLocal ? URL.parse(String(await target.records.read({ name: 'page', signal }))) : null
+  const kept = isLocal ? URL.parse((await pageRecord.read({ records: target.records, signal })) ?? '') : null
   const isFree = kept && port === 0 && (await findPortHolder(Number(kept.port))) === undefined
   const token = kept?.searchParams.get('token') ?? undefined
   const page = await startDashboard({ source, port: isFree ? Number(kept.port) : port, token, signal })
-  if (isLocal && kept === null) await target.records.write({ name: 'page', value: page.url, signal })
+  if (isLocal && kept === null) await pageRecord.write({ records: target.records, signal }, page.url)
   return {
     url: page.url,
     async [Symbol.asyncDispose]() {

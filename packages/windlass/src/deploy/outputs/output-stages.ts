@@ -1,13 +1,12 @@
 import { isDeepStrictEqual } from 'node:util'
-import { expectedRelease, latestRelease, readRecentReleases } from '@windlass/rollout/history'
+import { expectedRelease, latestRelease, readIntactReleases } from '@windlass/rollout/history'
 import { runsJob } from '@windlass/rollout/job-runs'
 import type { OutputReplacement, Plan } from '@windlass/rollout/plan'
 import { refuseMissingPrograms } from '@windlass/rollout/program-rule'
 import type { Release } from '@windlass/rollout/release'
 import type { DeployResult } from '@windlass/rollout/release-context'
 import { jobsUsedBy } from '@windlass/stack/job-outputs'
-import type { Stack } from '@windlass/stack/stack'
-import { runningStack } from '../../load/wanted-stack.ts'
+import { parseStack, type Stack } from '@windlass/stack/stack'
 import { type DeployOptions, deployStack } from '../deploy-stack.ts'
 import { checkOutputs, refuseExpanded, unusableOutput } from './check-outputs.ts'
 import { stageOfJobs } from './job-stage.ts'
@@ -47,7 +46,7 @@ export class OutputStages {
 
   static async read(options: DeployOptions): Promise<OutputStages> {
     const { stack, target, context } = options
-    const releases = await readRecentReleases({ records: target.records, signal: context.interruption.drain })
+    const releases = await readIntactReleases({ records: target.records, signal: context.interruption.drain })
     const present = outputsOfRelease(stack, latestRelease(releases))
     const lastWritten = await withWrittenOutputs(options, usedJobs(stack), recordedOutputs(stack, releases))
     const pending = pendingReplacements(stack, present, lastWritten)
@@ -171,8 +170,12 @@ export class OutputStages {
     return { open, users }
   }
 
-  #runningStack(): Promise<Stack | undefined> {
-    return runningStack(this.#options.target.records, this.#options.context.interruption.drain)
+  async #runningStack(): Promise<Stack | undefined> {
+    const { target, context } = this.#options
+    const release = expectedRelease(
+      await readIntactReleases({ records: target.records, signal: context.interruption.drain }),
+    )
+    return release?.description ? parseStack(release.description) : undefined
   }
 }
 

@@ -1,5 +1,5 @@
 import { parseOutputs, writtenOutputs } from '@windlass/interfaces/job-outputs'
-import { latestRelease, readRecentReleases } from '@windlass/rollout/history'
+import { latestRelease, readIntactReleases } from '@windlass/rollout/history'
 import { readJobRuns } from '@windlass/rollout/job-runs'
 import type { Release } from '@windlass/rollout/release'
 import { nameIn } from '@windlass/stack/former-name'
@@ -27,7 +27,7 @@ export async function withWrittenOutputs(
 ): Promise<Outputs> {
   const outputs = { ...known }
   const signal = context.interruption.drain
-  const latest = latestRelease(await readRecentReleases({ records: target.records, signal }))
+  const latest = latestRelease(await readIntactReleases({ records: target.records, signal }))
   const released = latest?.description ? parseStack(latest.description) : stack
   const runs = await readJobRuns(target.records, signal)
   for (const name of jobs) {
@@ -41,7 +41,7 @@ export async function withWrittenOutputs(
     if ('problem' in parsed || job?.kind !== 'job') continue
     const kept = (key: string, value: string) =>
       job.secretOutputs?.includes(key) ? (target.hide?.(value) ?? '') : value
-    // A value that an earlier version stored with its quotes or comment stays, because a change would restart its users.
+    // A value that an earlier version (up to format 4) stored with its quotes or comment stays, because a change would restart its users.
     const verbatim = writtenOutputs(text ?? lastRun?.text, outputNamesOf(job), { isVerbatim: true }).values
     const values = Object.entries(parsed.values).map(([key, value]) => {
       const stored = known[name]?.[key]

@@ -1,14 +1,13 @@
 import { X509Certificate } from 'node:crypto'
-import { addAbortListener } from 'node:events'
-import { connect } from 'node:tls'
+import { describeError } from '@windlass/errors/describe-error'
 import type { IIngress } from 'kubernetes-models/networking.k8s.io/v1'
 import type { ISecret } from 'kubernetes-models/v1'
+import { readCertificate } from '../../../access/read-certificate.ts'
 import type { Live, LiveObject } from '../../../api/live/live-object.ts'
 import { confirms, fails, type Outcome, passes } from '../../check-result.ts'
 import type { CheckOf, GoLiveLook } from '../go-live-check.ts'
 
 const dayMs = 86_400_000
-const handshakeMs = 5_000
 
 /**
  * Checks the certificate that a client on this host receives. If the server cannot be reached, checks the one in the
@@ -44,18 +43,15 @@ type Handshake =
   | { readonly state: 'refused' | 'unreached'; readonly why: string }
 
 async function shakeHands(host: string, signal: AbortSignal): Promise<Handshake> {
-  const { promise, resolve, reject } = Promise.withResolvers<Handshake>()
-  const socket = connect({ host, port: 443, servername: host, rejectUnauthorized: false, timeout: handshakeMs }, () => {
-    const { authorized, authorizationError } = socket
-    const why = authorizationError instanceof Error ? authorizationError.message : String(authorizationError)
-    resolve(
-      authorized ? { state: 'trusted', validTo: socket.getPeerCertificate().valid_to } : { state: 'refused', why },
-    )
-  })
-  using _ = addAbortListener(signal, () => reject(signal.reason))
-  socket.once('timeout', () => resolve({ state: 'unreached', why: 'no answer' }))
-  socket.once('error', (error) => resolve({ state: 'unreached', why: error.message }))
-  return await promise.finally(() => socket.destroy())
+  try {
+    const { toMs, fault } = await readCertificate({ host, port: 443, servername: host }, signal)
+    return fault === undefined
+      ? { state: 'trusted', validTo: new Date(toMs).toISOString() }
+      : { state: 'refused', why: fault }
+  } catch (error) {
+    signal.throwIfAborted()
+    return { state: 'unreached', why: describeError(error).message }
+  }
 }
 
 interface Gateway extends LiveObject {

@@ -1,0 +1,57 @@
+import { existsSync, statSync, utimesSync } from 'node:fs'
+import { join } from 'node:path'
+import { deleteOwn } from '@windlass/data/own-files'
+import { recentlyReplaced } from '@windlass/target/record-definition'
+import { listFiles, readFileIfPresent } from '../../files/atomic-file.ts'
+import { ifReadable } from '../../files/file-facts.ts'
+import type { Home } from '../../files/home.ts'
+import { damagedCopiesOf, recordFiles, sparesOf } from '../../files/record-file.ts'
+import { restoreLostStops } from '../../state/lost-stops.ts'
+
+function filesOf(home: Home) {
+  const lasting = recordFiles.filter(({ definition }) => !definition.isVolatile)
+  return lasting.flatMap((file) => file.pathsIn(home).map((path) => ({ file, path })))
+}
+
+/** Names the damaged files of a home, and those that were replaced lately. */
+export function damagedFileNotes(home: Home): readonly string[] {
+  const damaged = filesOf(home).flatMap(({ file, path }) => {
+    // Comparing with the spare is much quicker than parsing a large file.
+    if (file.definition.spare && readFileIfPresent(path) === readFileIfPresent(file.sparePathOf(path))) return []
+    if (file.readSpare(path) !== undefined)
+      return `The record ${path} cannot be read. Its spare copy is used, and the next change restores it.`
+    const { damage } = file.inspect(path)
+    return damage ? `${damage.message} ${damage.hint}` : []
+  })
+  const replaced = listFiles(damagedCopiesOf(home)).flatMap((copy) => {
+    const name = recentlyReplaced(copy)
+    const path = join(damagedCopiesOf(home), copy)
+    return name
+      ? `The damaged record ${decodeURIComponent(name)} was replaced. To end this note, delete its copy ${path}.`
+      : []
+  })
+  return [...damaged, ...replaced]
+}
+
+/** Restores what other records still hold, and brings the spare copies up to date. A full disk does not make it fail. */
+export function repairHome(home: Home): void {
+  ifReadable(() => restoreLostStops(home))
+  let isRestored = true
+  for (const { file, path } of filesOf(home).filter((one) => one.file.definition.spare))
+    try {
+      if (readFileIfPresent(path) === readFileIfPresent(file.sparePathOf(path))) continue
+      const spare = file.readSpare(path)
+      if (spare === undefined) file.updateSpare(path)
+      else {
+        // The time of some records is that of an event, such as the end of a job.
+        const { mtime } = statSync(file.sparePathOf(path))
+        file.write(path, spare)
+        utimesSync(path, mtime, mtime)
+      }
+    } catch {
+      isRestored = false
+    }
+  for (const name of isRestored ? listFiles(sparesOf(home)) : [])
+    if (!name.startsWith('.') && !existsSync(join(home.root, decodeURIComponent(name))))
+      deleteOwn(join(sparesOf(home), name))
+}

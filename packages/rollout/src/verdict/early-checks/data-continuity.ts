@@ -1,0 +1,165 @@
+import type { Unverified } from '@windlass/facts/gate-state'
+import { storedStack } from '@windlass/stack/stored-stack'
+import { digestOf } from '@windlass/target/canonical-json'
+import { type DatabaseIdentity, databaseIdentitySchema } from '@windlass/target/database-identity'
+import { holdersOf } from '@windlass/target/holders-of'
+import { isJobWorkload, type Resource } from '@windlass/target/resource'
+import { defineRecord } from '@windlass/target/stored-record'
+import { z } from 'zod'
+import type { AnyOperation } from '../../plan/action-operation.ts'
+import { serves } from '../../plan/replica-state.ts'
+import { flagOf } from '../../store/consent.ts'
+import { readBreaks, writeBreaks } from '../../store/data-breaks.ts'
+import type { FailedResult } from '../final-checks/final-check.ts'
+import { descriptionOf, isDeploy, type VerifiedRun } from '../verified-run.ts'
+
+/** The record exists from before a database is replaced until its successor has shown the same data. So it outlasts a killed command. */
+const record = defineRecord({
+  name: 'identity-of-*',
+  schema: z.object({ version: z.literal(1), identities: z.array(databaseIdentitySchema) }),
+  onDamage: 'ignore',
+  loss: 'An unfinished release may have started a database on other data without being noticed.',
+  remedy: 'Check that your databases have their data.',
+})
+
+/** A database without a probe may still be creating its files when it counts as ready. */
+const patienceMs = 30_000
+const retryMs = 1_000
+
+interface Observed {
+  readonly name: string
+  readonly ordinal: number
+  readonly identity: DatabaseIdentity | undefined
+}
+
+/** Checks that each PostgreSQL has the same data after its replacement, before anything else of the plan goes on. */
+export class DataContinuity {
+  readonly unverified: Unverified[] = []
+  readonly #run: VerifiedRun
+  readonly #databases: ReadonlyMap<string, Resource>
+  readonly #remembered = new Map<string, Promise<void>>()
+
+  constructor(run: VerifiedRun) {
+    this.#run = run
+    this.#databases = new Map(possibleDatabases(run).map((resource) => [resource.id, resource]))
+  }
+
+  covers(resource: string): boolean {
+    return this.#databases.has(resource)
+  }
+
+  /** Records the identity of a database before the first operation that changes it. */
+  async before({ kind, resource }: AnyOperation): Promise<void> {
+    const database = this.#databases.get(resource)
+    if (database === undefined) return
+    // These give a database other data on purpose.
+    if (kind === 'exchange-volumes' || kind === 'reset-directory') return this.#write(database, undefined)
+    if (kind === 'gate' || !isDeploy(this.#run)) return
+    if (!this.#remembered.has(resource)) this.#remembered.set(resource, this.#remember(database))
+    await this.#remembered.get(resource)
+  }
+
+  /** Compares the data of a database whose readiness gate has passed. After its last one, nothing is left to compare. */
+  async afterGate(resource: string, isLast: boolean): Promise<FailedResult | undefined> {
+    const { clock, signal, stage, plan, acceptsNewData } = this.#run
+    const database = this.#databases.get(resource)
+    const earlier = database && (await this.#read(database))
+    if (database === undefined || earlier === undefined) return undefined
+    let replicas = await this.#ask(database)
+    const isUnknown = () => replicas.length === 0 || replicas.some(({ identity }) => identity === undefined)
+    for (const endMs = clock.nowMs() + patienceMs; isUnknown() && !acceptsNewData && clock.nowMs() < endMs; ) {
+      await clock.sleep({ ms: retryMs, signal })
+      replicas = await this.#ask(database)
+    }
+    const changed = replicas.find(({ identity }) => identity && !earlier.some(({ id }) => id === identity.id))
+    const failed = changed?.identity && this.#failure(database, { ...changed, identity: changed.identity }, earlier)
+    // A user may roll back to a release with yet other data. An automatic rollback must bring the earlier data back.
+    const isAccepted = acceptsNewData || (stage === 'release' && plan.intent?.kind === 'rollback')
+    if (changed && (isAccepted || failed?.remedy !== 'undo')) await this.#markBreak(database, changed.ordinal)
+    if (failed && !isAccepted) return failed
+    if (isUnknown() && !isAccepted) {
+      const what = `the data of ${database.component} could not be identified after its replacement, so it may be empty`
+      this.unverified.push({ what, command: 'windlass verify', kind: 'unobserved' })
+    } else if (isLast) await this.#write(database, undefined)
+    return undefined
+  }
+
+  async #remember(database: Resource): Promise<void> {
+    if ((await this.#read(database)) !== undefined) return
+    const identities = (await this.#ask(database)).flatMap(({ identity }) => (identity?.hasStorage ? identity : []))
+    if (identities.length > 0) await this.#write(database, identities)
+  }
+
+  /** Asks the replicas that existed before the plan. An added one may have data of its own. */
+  async #ask({ id }: Resource): Promise<readonly Observed[]> {
+    const { target, signal, before } = this.#run
+    const { resources } = await target.observe({ isQuick: true, signal })
+    const earlierCount = before.resources.find((one) => one.id === id)?.replicas.length || 1
+    const replicas = resources.find((one) => one.id === id)?.replicas.filter(serves) ?? []
+    const answers = replicas.slice(0, earlierCount).map(async ({ name, ordinal }) => {
+      const identity = await target.databaseIdentity?.({ id, name, signal }).catch(() => undefined)
+      return { name, ordinal, identity }
+    })
+    return Promise.all(answers)
+  }
+
+  #failure(
+    { component }: Resource,
+    { name, identity }: Observed & { readonly identity: DatabaseIdentity },
+    [earlier]: readonly DatabaseIdentity[],
+  ): FailedResult {
+    const detail = [
+      `${name} has started on another database than before, probably an empty one: its data is now in ${identity.directory}, and was in ${earlier?.directory}`,
+      'Neither copy is deleted, and running clients may have written to the new one',
+      `Keep the mount and PGDATA as they were, or pass ${flagOf('new-data')}`,
+    ].join('. ')
+    const versions = `from ${earlier?.majorVersion} to ${identity.majorVersion}`
+    const whyKept = `PostgreSQL has gone ${versions}, and an upgrade may have made the old files unusable. If none has run, \`windlass rollback\` returns to them`
+    return {
+      state: 'failed',
+      name: `the data of ${component}`,
+      failure: { cause: 'gate-failed', component, detail, ordinals: [], atMs: this.#run.clock.nowMs() },
+      remedy: identity.majorVersion === earlier?.majorVersion ? 'undo' : { whyKept },
+    }
+  }
+
+  /** Records that the next backups do not continue the earlier ones. */
+  async #markBreak({ id }: Resource, ordinal: number): Promise<void> {
+    const { target, plan, clock, signal } = this.#run
+    const backedUp = target.volumes?.backedUp(plan.rendered).find(({ resource }) => resource === id)
+    const claim = backedUp?.replicas.find((replica) => replica.ordinal === ordinal)?.claim
+    if (backedUp === undefined || claim === undefined) return
+    const request = { target, rendered: plan.rendered, component: backedUp.component, report: () => undefined, signal }
+    await writeBreaks(request, [...(await readBreaks(request)), { claim, kind: 'empty', atMs: clock.nowMs() }])
+  }
+
+  async #read(database: Resource): Promise<readonly DatabaseIdentity[] | undefined> {
+    const { target, signal } = this.#run
+    return (await record.read({ records: target.records, signal }, keyOf(database)))?.identities
+  }
+
+  #write(database: Resource, identities: DatabaseIdentity[] | undefined): Promise<void> {
+    const { target, signal } = this.#run
+    return record.write({ records: target.records, signal }, identities && { version: 1, identities }, keyOf(database))
+  }
+}
+
+const keyOf = ({ id }: Resource) => digestOf(id).slice(0, 12)
+
+/** Lists the workloads of a plan that have data, before it or after it, and that may be a PostgreSQL. */
+function possibleDatabases(run: VerifiedRun): readonly Resource[] {
+  const { target, plan, previous } = run
+  if (target.databaseIdentity === undefined) return []
+  const { rendered, operations } = plan
+  const description = descriptionOf(run)
+  const candidates = rendered.resources
+    .filter(({ id }) => !isJobWorkload(rendered, id) && operations.some(({ resource }) => resource === id))
+    .filter(
+      ({ component, body }) =>
+        storedStack(description).components[component]?.kind === 'database' ||
+        /postgres|postgis|pgvector|timescale|pgdata/i.test(JSON.stringify(body)),
+    )
+  if (candidates.length === 0) return []
+  const holders = [...holdersOf({ rendered, description }), ...(previous ? holdersOf(previous) : [])]
+  return candidates.filter(({ id }) => holders.some(({ resource, data }) => resource === id && data.length > 0))
+}

@@ -1,0 +1,46 @@
+import { expect, test } from 'vitest'
+import { z } from 'zod'
+import { type RecordStore } from './record-store.ts'
+import { damagedRecordNotes, defineRecord } from './stored-record.ts'
+
+const schema = z.object({ version: z.literal(1) })
+const notes = defineRecord({ name: 'notes-of-*', schema, onDamage: 'ignore', loss: 'The notes are gone.' })
+const roles = defineRecord({
+  name: 'roles',
+  schema,
+  onDamage: 'refuse',
+  loss: 'The roles are unknown.',
+  remedy: 'Choose one.',
+})
+
+function storeWith(entries: object) {
+  const values = new Map(Object.entries(entries))
+  const records: RecordStore = {
+    list: async () => [...values.keys()],
+    read: async ({ name }) => values.get(name),
+    write: async ({ name, value }) => void values.set(name, value),
+    remove: async ({ name }) => void values.delete(name),
+  }
+  return { values, records, signal: new AbortController().signal }
+}
+
+test('a newer record is named, and copied once before it is replaced', async () => {
+  const stored = storeWith({ 'notes-of-db': { version: 2 }, 'notes-of-api': { version: 1 } })
+  expect(await notes.read(stored, 'db')).toBeUndefined()
+  expect(await damagedRecordNotes(stored, [...stored.values.keys()])).toEqual([
+    expect.stringMatching(/notes-of-db.*The notes are gone/),
+  ])
+  for (const key of ['db', 'db', 'api']) await notes.write(stored, { version: 1 }, key)
+  expect([...stored.values.values()]).toEqual([{ version: 1 }, { version: 1 }, { version: 2 }])
+  expect(await damagedRecordNotes(stored, [...stored.values.keys()])).toEqual([
+    expect.stringContaining('notes-of-db was replaced'),
+  ])
+})
+
+test('a record that refuses damage throws its remedy, but may be missing', async () => {
+  await expect(roles.read(storeWith({ roles: {} }))).rejects.toMatchObject({
+    code: 'ROLLOUT_RECORD_INVALID',
+    hint: 'Choose one.',
+  })
+  expect(await roles.read(storeWith({}))).toBeUndefined()
+})

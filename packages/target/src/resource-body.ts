@@ -1,0 +1,47 @@
+import type { ProcessSet } from './process-set.ts'
+
+/* Typed views of the body of a resource. Every field is optional, because the body may be of another kind or target. */
+
+export interface ServicePort {
+  readonly name: string
+  readonly port: number
+  readonly targetPort: string | number
+}
+
+interface Container {
+  readonly ports?: readonly { readonly name?: string; readonly containerPort: number }[]
+  readonly readinessProbe?: object
+}
+
+/** The fields of Kubernetes objects that plans and verdicts read. */
+interface ObjectBody {
+  readonly kind?: string
+  readonly metadata?: { readonly name?: string; readonly namespace?: string }
+  readonly spec?: {
+    readonly replicas?: number
+    readonly strategy?: {
+      readonly type?: string
+      readonly rollingUpdate?: Readonly<Record<'maxSurge' | 'maxUnavailable', number | string>>
+    }
+    readonly template?: {
+      readonly spec?: { readonly containers?: readonly Container[]; readonly volumes?: readonly object[] }
+    }
+    readonly type?: string
+    readonly clusterIP?: string
+    readonly ports?: readonly ServicePort[]
+    readonly podSelector?: object
+    readonly ingressClassName?: string
+    readonly gatewayClassName?: string
+    readonly parentRefs?: readonly { readonly kind?: string; readonly name: string; readonly namespace?: string }[]
+    readonly rules?: { readonly http?: { readonly paths?: object[] } }[]
+    readonly routes?: object[]
+  }
+}
+
+export function objectBody(body: unknown): ObjectBody {
+  return body ?? {}
+}
+
+export function processBody(body: unknown): Partial<ProcessSet> {
+  return body ?? {}
+}

@@ -1,0 +1,46 @@
+import { execFileSync } from 'node:child_process'
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { backupIn, requirePrograms, writeWatchedStack } from '../../support/harness/backed-up-place.ts'
+import { Place } from '../../support/harness/place.ts'
+import { postgresProgram } from '../../support/harness/postgres-program.ts'
+
+test('a database that starts on other data is rolled back before its migration, unless that is accepted', async (context) => {
+  requirePrograms(context, 'initdb', 'psql')
+  await using place = await Place.make()
+  const program = postgresProgram(place.directory, place.ports.api)
+  const sql = (text: string) =>
+    execFileSync('psql', ['-Atc', text], { env: program.env, encoding: 'utf8', stdio: 'pipe' }).trim()
+  const tables = () => sql("select count(*) from pg_tables where tablename = 'orders'")
+  const migrated = join(place.directory, 'migrated')
+  const describe = (env: object, others = {}) =>
+    writeWatchedStack(place, {
+      db: { ...program, env: { ...program.env, ...env }, backup: backupIn(place, { preset: 'postgres' }) },
+      ...others,
+    })
+  describe({})
+  await place.done(['up', '--detach'])
+  await expect.poll(tables).toBe('0')
+  sql('create table orders ()')
+  describe({ TZ: 'UTC' })
+  await place.done(['deploy', '--strict'])
+
+  const moved = { PGDATA: '$(WINDLASS_DATA_DIR)/pgdata' }
+  describe(moved, { migrate: { kind: 'job', run: ['touch', migrated], needs: ['db'] } })
+  const failure = {
+    exitCode: 3,
+    stdout: expect.stringMatching(/another database.*may have written.*--accept-new-data/s),
+  }
+  expect(await place.run(['deploy'])).toMatchObject(failure)
+  await expect.poll(tables).toBe('1')
+  expect([existsSync(migrated), existsSync(join(place.home, 'data/db-0/pgdata'))]).toEqual([false, true])
+
+  describe(moved)
+  await place.done(['deploy', '--wait=false'])
+  expect(await place.run(['verify'])).toMatchObject({ stdout: failure.stdout })
+  await place.done(['deploy', '--accept-new-data'])
+  await expect.poll(tables).toBe('0')
+  await place.done(['backup'])
+  expect((await place.done(['backup', 'list'])).stdout).toContain('empty data')
+})
