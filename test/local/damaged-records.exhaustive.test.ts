@@ -11,7 +11,14 @@ import { storedRecords } from '../../packages/target/src/records/stored-record.t
 import { Place } from '../support/harness/place.ts'
 
 const packages = resolve(import.meta.dirname, '../../packages')
-const search = ['-rlE', 'define(Record|File)\\(', '--include=*.ts', '--exclude-dir=node_modules', packages]
+const search = [
+  '-rlE',
+  'define(Record|File)\\(',
+  '--include=*.ts',
+  '--exclude=*.test.ts',
+  '--exclude-dir=node_modules',
+  packages,
+]
 for (const module of execFileSync('grep', search, { encoding: 'utf8' }).trim().split('\n')) await import(module)
 
 /** Every record, with the pattern of its files. Those of one group are damaged together, since none of them stands in for another. */
