@@ -9,15 +9,23 @@ import { Place } from '../support/harness/place.ts'
 
 const host = 'index.example.test'
 
-/** Listens at once, but is unready and has no rows for INDEX_MS, or until the file INDEXED exists. */
+const headHeight = 'Math.floor(Date.now() / 1000)'
+
+const nodeProgram = `
+http.createServer((request, response) => response.end(JSON.stringify({ height: ${headHeight}, hash: request.url })))
+  .listen(process.env.WINDLASS_RPC_PORT, '127.0.0.1')`
+
+/** Listens at once, but is unready and has no rows for INDEX_MS, or until the file INDEXED exists. For LAG_MS, it is behind. */
 const indexerProgram = `
-const { WINDLASS_HTTP_PORT: port, STATUS = 200, INDEX_MS = 1500, INDEXED, VERSION, SCHEMA } = process.env
+const { WINDLASS_HTTP_PORT: port, STATUS = 200, INDEX_MS = 1500, INDEXED, VERSION, SCHEMA, LAG_MS = 0 } = process.env
 const startedMs = Date.now()
 http.createServer(async (request, response) => {
   const query = (await request.toArray()).join('')
   const isIndexed = INDEXED ? fs.existsSync(INDEXED) : Date.now() - startedMs > INDEX_MS
   if (request.url === '/ready') return response.writeHead(isIndexed ? 200 : 503).end()
-  response.writeHead(Number(STATUS)).end(isIndexed ? [query, VERSION, SCHEMA].join(' ') : 'empty')
+  const isBehind = Date.now() - startedMs < LAG_MS
+  if (request.url === '/height') return response.end(JSON.stringify({ height: isBehind ? 10 : ${headHeight} }))
+  response.writeHead(Number(STATUS)).end(isIndexed && !isBehind ? [query, VERSION, SCHEMA].join(' ') : 'empty')
 }).listen(port, '127.0.0.1')`
 
 function indexerAt(place: Place) {
@@ -29,7 +37,7 @@ function indexerAt(place: Place) {
   }
   return {
     query,
-    write(env: object, settings: object = { replace: 'side-by-side' }) {
+    write(env: object, settings: object = { replace: 'side-by-side' }, others: object = {}) {
       const indexer = {
         kind: 'service',
         run: [process.execPath, '-e', indexerProgram],
@@ -40,7 +48,7 @@ function indexerAt(place: Place) {
       }
       const listen = { address: '127.0.0.1', http: api, https: trafficMetrics }
       const entry = { kind: 'ingress', host, listen, routes: [{ component: 'indexer', port: 'http' }] }
-      place.write('windlass.yaml', JSON.stringify({ name: 'index', components: { indexer, entry } }))
+      place.write('windlass.yaml', JSON.stringify({ name: 'index', components: { indexer, entry, ...others } }))
     },
     /** Runs a command, and returns its result with the distinct responses that a client has got meanwhile. */
     async during(...words: string[]) {
@@ -125,4 +133,34 @@ test('without the setting, a replica that has never been ready gets no clients',
   await place.done(['up', '--detach'])
   write({ VERSION: 'b', INDEX_MS: '7000' }, {})
   expect(await during('deploy')).toMatchObject({ exitCode: 0, responses: [rowsOf('a'), '502 ', rowsOf('b')] })
+})
+
+test('a follower that is ready too early gets the routes only at the height of the old version', async () => {
+  await using place = await Place.make()
+  const { write, during, query } = indexerAt(place)
+  const node = {
+    kind: 'chain',
+    client: 'custom',
+    facts: { head: { get: '/', height: 'height' }, hash: { get: '/{height}', value: 'hash' } },
+    run: [process.execPath, '-e', nodeProgram],
+    replicas: 1,
+    blockSeconds: 1,
+    signs: false,
+    ports: { rpc: place.ports.metrics, p2p: place.ports.p2p },
+  }
+  const edit = (env: object, stallSeconds = 60) => {
+    const follows = { chain: 'node', port: 'http', get: '/height', height: 'height', maxLagBlocks: 5, stallSeconds }
+    write({ INDEX_MS: '0', ...env }, { replace: 'side-by-side', follows }, { node })
+  }
+  edit({ VERSION: 'a', LAG_MS: '6000' })
+  await place.done(['up', '--detach'])
+  await expect.poll(query, { timeout: 30_000 }).toEqual(rowsOf('a'))
+  edit({ VERSION: 'b', LAG_MS: '6000' })
+  expect(await during('deploy')).toMatchObject({ exitCode: 0, responses: [rowsOf('a'), rowsOf('b')] })
+  expect(await during('rollback')).toMatchObject({ exitCode: 0, responses: [rowsOf('b'), rowsOf('a')] })
+
+  edit({ VERSION: 'stuck', LAG_MS: 'Infinity' }, 5)
+  const stuck = await during('deploy', '--json')
+  expect(stuck).toMatchObject({ exitCode: 3, responses: [rowsOf('a')] })
+  expect(stuck.stdout).toContain('while the old indexer-0 serves at height')
 })

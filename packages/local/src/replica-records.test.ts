@@ -46,10 +46,10 @@ test('new records have a version beside the fields that older supervisors read',
 test('records of a later version are not misread, and a stop lasts', async () => {
   const home = homeWith({
     vote: '{"version":2,"height":0,"round":0,"step":0}',
-    held: '{"version":2,"directories":[],"volumes":[]}',
+    held: '{"version":2,"directories":[{"path":"/lost/node-0","mountPoint":"/","identity":"1-2"}],"volumes":[]}',
     stopped: '{"version":2}',
   })
-  expect(() => unguardedVoteWarnings(home, 'node-0')).toThrow('node-0.vote is not in the format')
-  await expect(findLostData(home, 'node-0')).rejects.toThrow('node-0.held is not in the format')
+  expect(unguardedVoteWarnings(home, 'node-0')).toEqual([expect.stringContaining('node-0.vote cannot be read')])
+  expect(await findLostData(home, 'node-0')).toEqual([])
   expect(isStopped(home, 'node-0')).toBe(true)
 })

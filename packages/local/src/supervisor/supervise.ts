@@ -67,8 +67,9 @@ export async function supervise(options: {
 
   // An unreadable status of the previous supervisor is skipped: its processes are treated as strays.
   for (const id of listDocuments(home.status, setPrefix)) {
-    const status = tryOrLog(() => readSetStatus(home, id), 'cannot read status', { set: id })
-    if (status !== undefined) runners.adopt(status)
+    const status = tryOrLog(() => readSetStatus(home, id), 'cannot open status', { set: id })
+    if (status === undefined) log('cannot read status', { set: id })
+    else runners.adopt(status)
   }
   await stopStrays(home, new Set(runners.runningReplicas().keys()), log)
   const running = new Set([...runners.runningReplicas().values()].map(({ name }) => name))

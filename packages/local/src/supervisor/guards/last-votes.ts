@@ -65,7 +65,11 @@ export function unseenVotes(home: Home): UnseenVote[] {
 
 /** Warns of a release without `lastVote` for a replica whose votes have been guarded. */
 export function unguardedVoteWarnings(home: Home, replica: string): string[] {
-  const highest = voteFile.readIfIntact(recordOf(home, replica))
+  const { value: highest, damage } = voteFile.inspect(recordOf(home, replica))
+  if (damage)
+    return [
+      `${replica} has voted before. Without \`lastVote\`, it can sign twice. ${recordOf(home, replica)} cannot be read.`,
+    ]
   if (!highest?.height) return []
   const remedy = `Set it again, or delete ${recordOf(home, replica)} if the node no longer signs.`
   return [

@@ -175,7 +175,7 @@ function planTogether(options: ChangeStep): ResourcePlan {
 /** Starts a version beside the one that serves, and ends that one afterwards. Even `--wait false` has to wait in between. */
 function planSideBySide(options: ChangeStep): ResourcePlan {
   const sequence = operationSequence({ ...options, context: { ...options.context, gates: 'changed' } })
-  const reason = `the other version of ${options.resource.component} stops`
+  const reason = `the other version of ${options.resource.component} serves until this one has proven itself`
   sequence.apply({ reason: 'changes beside the version that serves' }, 'hold')
   sequence.gate({ kind: 'replicas', ordinals: [0], moved: [0] })
   sequence.replace({ ordinals: [predecessorOrdinal], quorum: 0, reason })

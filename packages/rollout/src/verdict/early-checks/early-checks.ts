@@ -1,4 +1,5 @@
 import { describeError } from '@windlass/errors/describe-error'
+import { hasSpareReplica } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'
 import type { AnyOperation } from '../../plan/action-operation.ts'
 import { serves } from '../../plan/replica-state.ts'
@@ -7,6 +8,7 @@ import { hasTestRequests } from '../../routes/test-request.ts'
 import type { RolloutEvent } from '../../run/rollout-event.ts'
 import type { FailedResult } from '../final-checks/final-check.ts'
 import { descriptionOf, isDeploy, reachOf, type VerifiedRun } from '../verified-run.ts'
+import { awaitCatchUp } from './catch-up.ts'
 import { compareReplicas } from './compare-replicas.ts'
 import { DataContinuity } from './data-continuity.ts'
 import { OldVersionChecks } from './old-version.ts'
@@ -72,6 +74,8 @@ export class EarlyChecks implements AsyncDisposable {
     const hasFinished = (job: string) => ![...this.#unfinished].some(({ resource }) => resource === job)
     if (operation.kind !== 'gate') await this.oldVersion?.before(operation, hasFinished, signal)
     const workload = this.#run.plan.rendered.resources.find(({ id }) => id === operation.resource)
+    if (operation.kind === 'replace-replica' && workload && hasSpareReplica(workload.body))
+      await this.#beforeSwitch(workload, signal)
     if (workload?.id.startsWith('apps/v1/Deployment/')) await this.#beforeDeploymentStep(operation, workload)
     else if (workload) await this.#beforeReplacement(operation, workload, signal)
     signal.throwIfAborted()
@@ -81,6 +85,13 @@ export class EarlyChecks implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#stop.abort()
     await Promise.allSettled(this.#comparisons.values())
+  }
+
+  /** Keeps the routes with the old version of a side-by-side follower until the new one has caught up. */
+  async #beforeSwitch(workload: Resource, signal: AbortSignal): Promise<void> {
+    const failed = await awaitCatchUp({ ...this.#run, signal }, workload)
+    if (failed) this.#fail(failed)
+    signal.throwIfAborted()
   }
 
   /** Guards a workload whose replicas the plan replaces one by one. */
