@@ -35,3 +35,27 @@ test('a rollback names the keys of Secrets that go back, and --keep-secrets keep
   )
   expect(await state()).toEqual(['one', 'key one'])
 })
+
+test('production refuses a new placeholder by its key, and warns of one that runs', async () => {
+  await using place = await CommandPlace.make({
+    stack: { components: { app: { kind: 'manifests', path: 'app.yaml' } } },
+    tier: 'production',
+  })
+  const write = (version: string) => {
+    const stringData = { NODE_KEY: 'change-me-node-key', UNUSED: '', VERSION: version }
+    const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'keys' }, stringData }
+    writeFileSync(join(place.directory, 'app.yaml'), JSON.stringify(secret))
+  }
+  const refusal = 'The Secret keys would get a placeholder under NODE_KEY.'
+  write('one')
+  expect((await place.ends(1, 'preflight', '--mirror', '*=http://127.0.0.1:1')).stdout).toContain(refusal)
+  const { stderr } = await place.ends(1, 'deploy')
+  expect(stderr).toContain(refusal)
+  expect(stderr).not.toMatch(/UNUSED|change-me/)
+  expect(await place.names('/api/v1', 'secrets')).not.toContain('keys')
+
+  await place.ends(0, 'deploy', '--accept-placeholders')
+  write('two')
+  const warned = await place.ends(0, 'deploy', '--strict')
+  expect(warned.stdout + warned.stderr).toContain('The Secret keys already has a placeholder under NODE_KEY.')
+})

@@ -1,3 +1,5 @@
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { apiServer } from './harness/api-server.ts'
 import { CommandPlace } from './harness/command-place.ts'
@@ -109,4 +111,23 @@ describe('the go-live checks of a release', () => {
     expect(volumes.map(({ claim }) => claim)).toEqual(['data-tested-store-0'])
     expect(fit.present.state).toBe('fits')
   })
+})
+
+test('go-live names the safeguards that the running release lacks, whatever the files say', async () => {
+  await using place = await CommandPlace.make({
+    stack: { components: { app: { kind: 'manifests', path: 'app.yaml' } } },
+    tier: 'production',
+  })
+  const write = (object: object) =>
+    writeFileSync(join(place.directory, 'app.yaml'), JSON.stringify({ ...object, metadata: { name: 'app' } }))
+  const ids = async () => [...(await goLiveChecks(place)).keys()]
+  const missing = ['monitoring', 'alerts', 'network-policies'].map((name) => `safeguard-waived/tested/${name}`)
+  write({ apiVersion: 'v1', kind: 'ConfigMap' })
+  await place.ends(0, 'deploy')
+  write({ apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', spec: { podSelector: {} } })
+  expect(await ids()).toEqual(missing)
+  await place.ends(0, 'deploy')
+  expect(await ids()).toEqual(missing.slice(0, 2))
+  await place.ends(1, 'go-live')
+  await place.ends(0, 'go-live', ...missing.slice(0, 2).flatMap((id) => ['--confirmed', id]))
 })

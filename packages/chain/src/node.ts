@@ -103,6 +103,11 @@ export async function startNode(options: {
       lifetimeMs: config.poolLifetimeSeconds * 1_000,
       clock,
       onRefused: (reason) => countRefusedTransaction(metrics, reason),
+      onEvicted: (entries) =>
+        logger.warn(
+          { hashes: entries.map(({ id }) => id) },
+          'the pool is full and has dropped transactions, which their senders must send again',
+        ),
     }),
   )
   opened.use(

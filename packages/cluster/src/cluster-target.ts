@@ -170,6 +170,7 @@ export function createClusterTarget(options: ClusterTargetOptions): ClusterTarge
     probation,
     existing: existingObjects(scope, context.kinds),
     storedValues,
+    findSecretKeys: (resources, matches, signal) => storedValues.findKeys(resources, matches, signal),
     async observe(request) {
       const fill = async (one: Resource) => ({ ...one, body: await storedValues.filled(one.body, request.signal) })
       return observeNamespace(

@@ -31,6 +31,8 @@ export type GoLiveFact =
   | { readonly kind: 'restore-drilled'; readonly maxMinutes: number }
   /** A person accepts that a volume has no backup. */
   | { readonly kind: 'backup-waived' }
+  /** The stack is meant to do without one of these. */
+  | { readonly kind: 'safeguard-waived'; readonly safeguard: 'monitoring' | 'alerts' | 'network-policies' }
   /** The password of the copies is kept outside the cluster too. */
   | { readonly kind: 'password-kept' }
   /** The ingress answered under the load that its limits allow for one client. */

@@ -19,6 +19,12 @@ export interface ReleaseQueries {
   ): Promise<SafetyAnswer>
   /** Returns the image of a CronJob if its registry says that it does not have it, and `undefined` in every other case. */
   missingImageOf?(cronJob: Resource, signal: AbortSignal): Promise<string | undefined>
+  /** Finds the keys whose values match in the Secrets that come from manifests and charts. */
+  findSecretKeys?(
+    resources: readonly Resource[],
+    matches: (value: string) => boolean,
+    signal: AbortSignal,
+  ): Promise<readonly FoundSecretKey[]>
   /** The names of the pods that others run in the namespace. */
   podsOfOthers?(signal: AbortSignal): Promise<readonly string[]>
   /** Whether a password fails to open the keystore at `path`, on the machine of the command. */
@@ -46,6 +52,13 @@ export interface ReleaseQueries {
   repeatedSetups?(): readonly RepeatedSetup[]
   /** Compares the directory of a service that runs in place with its release, which was deployed at `sinceMs`. */
   inPlaceChanges?(service: Resource, sinceMs: number): Promise<InPlaceChanges>
+}
+
+export interface FoundSecretKey {
+  readonly secret: string
+  readonly key: string
+  /** Whether the Secret in the cluster has the same value already. */
+  readonly isLive: boolean
 }
 
 export interface MissingProgram {

@@ -44,3 +44,29 @@ test('a database that starts on other data is rolled back before its migration, 
   await place.done(['backup'])
   expect((await place.done(['backup', 'list'])).stdout).toContain('empty data')
 })
+
+test.for([
+  { stop: ['stop', 'db'], start: ['start', 'db'] },
+  { stop: ['down'], start: ['deploy'] },
+])('other data is noticed after $stop.0, and the way back needs no consent', async ({ stop, start }, context) => {
+  requirePrograms(context, 'initdb', 'psql')
+  await using place = await Place.make()
+  const program = postgresProgram(place.directory, place.ports.api)
+  const describe = (env: object) => {
+    const db = { ...program, env: { ...program.env, ...env } }
+    place.write('windlass.yaml', JSON.stringify({ name: 'shop', components: { db } }))
+  }
+  describe({})
+  await place.done(['deploy'])
+  await place.done(stop)
+  await place.done(start)
+
+  await place.done(stop)
+  describe({ PGDATA: '$(WINDLASS_DATA_DIR)/pgdata' })
+  if (start[0] === 'start') await place.done(['deploy'])
+  const { exitCode, stdout, stderr } = await place.run(start)
+  expect(stdout + stderr).toContain('another database')
+  expect(exitCode).not.toBe(0)
+  describe({})
+  await place.done(['deploy'])
+})

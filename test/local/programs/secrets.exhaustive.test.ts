@@ -1,3 +1,4 @@
+import { globSync, writeFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { Place } from '../../support/harness/place.ts'
 import { programProject, serverAnswering } from '../../support/harness/program-project.ts'
@@ -47,4 +48,19 @@ test.for([{ prepare: [] }, {}])('--keep-secrets runs the old code with the new p
   expect(await windlass('rollback --dry-run')).toContain('--keep-secrets')
   expect(await windlass('rollback --keep-secrets')).toMatch(/^0 /)
   expect(await get()).toBe('old code,new password')
+})
+
+test('a damaged file of a secret is reported, and restored from .env before a restart', async () => {
+  await using place = await Place.make()
+  const { describe, windlass, get } = programProject(place)
+  place.write('api/main.js', serverAnswering('process.env.A'))
+  place.write('.env', 'PASSWORD=right\n')
+  describe({ prepare: [], secrets: { a: { from: 'env', variable: 'PASSWORD' } }, secretEnv: { A: 'a' } })
+  await windlass('deploy')
+  for (const path of globSync(`${place.home}/secrets/*.secret`)) writeFileSync(path, '')
+  expect(await windlass('status')).toContain('no longer holds the deployed secret')
+  expect(await windlass('plan')).not.toContain('.env is ignored')
+  expect(await windlass('restart api')).toMatch(/^0 /)
+  expect(await get()).toBe('right')
+  expect(await windlass('status')).not.toContain('no longer holds')
 })

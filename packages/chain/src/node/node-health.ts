@@ -62,6 +62,8 @@ export function createProgressWatch(graceMs: number, now: () => number) {
 export interface ReadinessFacts {
   readonly peers: number
   readonly minPeers: number
+  /** Whether a peer has been connected since the node started. */
+  readonly hadPeers: boolean
   /** Whether no bootstrap address leads to another node, so that this node is a network by itself. */
   readonly standalone: boolean
   readonly maxLagBlocks: number
@@ -82,8 +84,11 @@ export function readinessChecks(facts: ReadinessFacts): HealthCheck[] {
   return [peers(facts), lag(facts), progress(facts), agreement(facts), clock(facts)]
 }
 
-function peers({ peers, minPeers, standalone }: ReadinessFacts): HealthCheck {
+function peers({ peers, minPeers, hadPeers, standalone, progress }: ReadinessFacts): HealthCheck {
   if (standalone) return check('peers', true, `${peers} connected, none needed: no bootstrap peer is configured`)
+  // Even a node that may start alone serves stale data once it is cut off.
+  if (minPeers === 0 && peers === 0 && hadPeers && progress.state === 'waiting')
+    return check('peers', false, 'all peers are gone, and the head no longer advances')
   return check('peers', peers >= minPeers, `${peers} connected, ${minPeers} needed`)
 }
 
@@ -138,11 +143,13 @@ interface WatchedParts {
 /** Creates the health checks of a node. */
 export function createNodeHealth(config: ProgramSettings, clock: () => number) {
   let writeFailure: unknown
+  let hadPeers = false
   let watched: (WatchedParts & { readonly progress: ProgressWatch }) | undefined
 
   const sample = (): void => {
     if (watched === undefined) return
-    const { ownTotalDifficulty, agreement } = watched.network
+    const { ownTotalDifficulty, agreement, peers } = watched.network
+    hadPeers ||= peers.length > 0
     watched.progress.sample({ ownTotalDifficulty, bestTotalDifficulty: agreement.bestTotalDifficulty })
   }
   const startup = (): HealthCheck =>
@@ -175,6 +182,7 @@ export function createNodeHealth(config: ProgramSettings, clock: () => number) {
       const checks = readinessChecks({
         peers: network.peers.length,
         minPeers: config.readiness.minPeers,
+        hadPeers,
         standalone: network.standalone,
         maxLagBlocks: config.readiness.maxLagBlocks,
         agreement: network.agreement,

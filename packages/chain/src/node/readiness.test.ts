@@ -4,6 +4,7 @@ import { type ReadinessFacts, readinessChecks } from './node-health.ts'
 const ready: ReadinessFacts = {
   peers: 2,
   minPeers: 1,
+  hadPeers: true,
   standalone: false,
   maxLagBlocks: 5,
   agreement: { shared: 2, refused: 0, outvoted: false, lagBlocks: 0, bestTotalDifficulty: 10n },
@@ -25,6 +26,13 @@ describe('readiness', () => {
   test('requires peers, unless no bootstrap peer is configured', () => {
     expect(failing({ peers: 0 })).toEqual(['peers'])
     expect(failing({ peers: 0, standalone: true })).toEqual([])
+  })
+
+  test('is lost by a node that needs no peers, once it is cut off and its head stands still', () => {
+    const alone = { peers: 0, minPeers: 0, progress: { state: 'waiting', leftBehindMs: 0 } } as const
+    expect(failing(alone)).toEqual(['peers'])
+    expect(failing({ ...alone, hadPeers: false })).toEqual([])
+    expect(failing({ ...alone, progress: ready.progress })).toEqual([])
   })
 
   test('allows a lag up to the limit', () => {

@@ -172,6 +172,19 @@ describe('a full pool', () => {
   })
 })
 
+test('reports what a full pool evicts', async () => {
+  const evicted: unknown[] = []
+  await using small = new TransactionPool({
+    ledger,
+    maxTransactions: 1,
+    onEvicted: (entries) => evicted.push(...entries.map(({ transaction }) => transaction)),
+  })
+  const cheap = send({ from: 0, nonce: 0n, tipWei: 1n })
+  await small.add(cheap)
+  await small.add(send({ from: 1, nonce: 0n, tipWei: 2n }))
+  expect(evicted).toEqual([cheap])
+})
+
 test('limits the total size of all transactions and of those of one sender', async () => {
   await using small = new TransactionPool({ ledger, maxTransactions: 100, maxBytes: 1_000 })
   const results = []

@@ -43,6 +43,8 @@ export interface TransactionPoolOptions {
   /** Milliseconds since the epoch. */
   readonly clock?: () => number
   readonly onRefused?: (reason: string) => void
+  /** Gets the accepted transactions that a full pool has dropped for a better one. */
+  readonly onEvicted?: (entries: readonly PoolEntry[]) => void
 }
 
 /** Pending transactions, validated against the head of a ledger, which it follows until it is disposed of. */
@@ -53,6 +55,7 @@ export class TransactionPool implements AsyncDisposable {
   readonly #lifetimeMs: number
   readonly #clock: () => number
   readonly #onRefused: TransactionPoolOptions['onRefused']
+  readonly #onEvicted: TransactionPoolOptions['onEvicted']
   readonly #entries = new Map<string, PoolEntry>()
   readonly #queues = new Map<string, SenderQueue>()
   readonly #admission = new Admission()
@@ -77,6 +80,7 @@ export class TransactionPool implements AsyncDisposable {
     this.#lifetimeMs = options.lifetimeMs ?? defaultLifetimeMs
     this.#clock = options.clock ?? Date.now
     this.#onRefused = options.onRefused
+    this.#onEvicted = options.onEvicted
     this.#expiredAtMs = this.#clock()
     this.#common = options.ledger.common
     this.#unsubscribe = options.ledger.onHead((change) => this.#follow(change))
@@ -211,10 +215,13 @@ export class TransactionPool implements AsyncDisposable {
       Number(a.offer.maxPriorityFeePerGas - b.offer.maxPriorityFeePerGas),
     )
     const minEvicted = Math.max(1, Math.floor(this.#maxTransactions * evictedFraction))
-    for (const [index, other] of cheapestFirst.entries()) {
-      if (index >= minEvicted && this.#hasRoom(entry)) break
+    const evicted: PoolEntry[] = []
+    for (const other of cheapestFirst) {
+      if (evicted.length >= minEvicted && this.#hasRoom(entry)) break
       this.#remove(other)
+      evicted.push(other)
     }
+    if (evicted.length > 0) this.#onEvicted?.(evicted)
     return this.#hasRoom(entry)
   }
 

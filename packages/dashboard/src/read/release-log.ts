@@ -2,7 +2,7 @@ import { isCodedError } from '@windlass/errors/coded-error'
 import { expectedRelease, readHistory, readRecentReleases } from '@windlass/rollout/history'
 import type { Release } from '@windlass/rollout/release'
 import { parseStack, type Stack } from '@windlass/stack/stack'
-import { type RecordStore } from '@windlass/target/record-store'
+import type { RecordStore } from '@windlass/target/record-store'
 
 /** Readers within this time share one answer. */
 const freshMs = 500

@@ -70,7 +70,7 @@ export function withSecretFiles(
     if (!value) continue
     const fingerprintOf = (text: string) => revisions.fingerprint(`${variable}=${text}`)
     const isFromDotenv = (text: string) => fingerprintOf(text) in revisions.baselineOf(dotenvId).parts
-    const running = runningValues(context, uses)
+    const running = runningValues(context, uses, value)
     const isReplaceable =
       running.length > 0
         ? running.every((text) => text === value || isFromDotenv(text))
@@ -138,9 +138,16 @@ function usesIn(resource: Resource): readonly Use[] {
 }
 
 /** Returns the distinct values in use. A job with outputs does not follow a new value, so it counts only if nothing else has one. */
-function runningValues({ home }: SecretContext, uses: readonly Use[]): readonly string[] {
+function runningValues(
+  { home, revisions }: SecretContext,
+  uses: readonly Use[],
+  candidate?: string,
+): readonly string[] {
   const valueFor = ({ resource, secret: { name }, isOfBackup }: Use) => {
     const running = readDesiredSet(home, resource.id)
+    // The name of the file proves its value, even if its content is damaged.
+    const path = isOfBackup ? undefined : running?.applied[0]?.launch.secretFiles[name]
+    if (path && candidate && revisions.isFileOf(path, candidate)) return candidate
     const hidden = running?.backup?.values?.[name]
     const value = isOfBackup
       ? hidden && ifReadable(() => new HiddenValues(home).reveal(hidden))

@@ -47,6 +47,11 @@ export class RevisionRecord {
       .slice(0, 16)
   }
 
+  /** Whether the file of a secret is named after this value. */
+  isFileOf(path: string, value: string): boolean {
+    return path.endsWith(`-${this.fingerprint(value)}.secret`)
+  }
+
   baselineOf(id: string): Baseline {
     return this.#added.get(id) ?? this.#read()?.baselines[id] ?? { parts: {}, maySign: false }
   }

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { deleteOwn } from '@windlass/data/own-files'
-import { type RecordStore } from '@windlass/target/record-store'
+import type { RecordStore } from '@windlass/target/record-store'
 import { z } from 'zod'
 import { pruneCode } from '../code/code-store.ts'
 import { listDocuments, syncDirectory, writeFileAtomic } from '../files/atomic-file.ts'

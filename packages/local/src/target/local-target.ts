@@ -178,7 +178,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
     builds: localBuilds({ ...revisionContext, values }, () => prepared?.builds ?? []),
     description: `local (${options.name ?? shortPath(home)})`,
     records: createFileRecords(home),
-    lock: createLeaseLock(home, Date.now, () => repairHome(home)),
+    lock: createLeaseLock(home, Date.now, () => repairHome(revisionContext)),
 
     async observe({ wanted = [], compare = 'all', signal }) {
       const observation = { ...(await observeHome(home, signal)), original: originalOf(home) }

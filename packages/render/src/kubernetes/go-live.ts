@@ -48,7 +48,28 @@ export function goLiveChecks(stack: Stack): readonly GoLiveCheck[] {
         : rights(stack, name, component)),
     ]),
     ...connections(stack),
+    ...missingSafeguards(stack, resources),
   ]
+}
+
+/** Lists what a production stack lacks altogether. No other check would mention it. */
+function missingSafeguards({ name, tier, components }: Stack, resources: readonly Resource[]): readonly GoLiveCheck[] {
+  if (tier !== 'production') return []
+  const all = Object.values(components)
+  const hasObject = (...kinds: string[]) => resources.some(({ id }) => kinds.some((kind) => id.includes(`${kind}/`)))
+  const hasReceiver = all.some(
+    (one) => one.kind === 'watcher' || (one.kind === 'monitoring' && Object.values(one.alerts).some(Boolean)),
+  )
+  const safeguards = [
+    ['monitoring', all.some(({ kind }) => kind === 'monitoring') || hasObject('ServiceMonitor', 'PodMonitor')],
+    ['alerts', hasReceiver || hasObject('AlertmanagerConfig')],
+    ['network-policies', hasObject('NetworkPolicy')],
+  ] as const
+  return safeguards.flatMap(([safeguard, isPresent]) =>
+    isPresent
+      ? []
+      : check(name, `${name} needs no ${safeguard.replace('-', ' ')}`, { kind: 'safeguard-waived', safeguard }),
+  )
 }
 
 function check(component: string, title: string, fact: GoLiveFact): GoLiveCheck {

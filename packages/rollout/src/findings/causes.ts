@@ -289,8 +289,8 @@ export const causes = {
   'record-damaged': row(
     { severity: 'unknown', notify: 'if-lasting', runbook: null },
     'The record was edited, or written by another version of Windlass. The running workloads are not affected.',
-    task('Use the version that wrote it, if there is one.'),
-    run('Or deploy the stack file again; if that fails, the running state is restored.', 'deploy'),
+    run('Deploy the stack file again; if that fails, the running state is restored.', 'deploy'),
+    task('Or use the version that wrote it, if there is one.'),
   ),
   'access-refused': row(
     { severity: 'unknown', notify: 'if-lasting', runbook: null },

@@ -1,5 +1,5 @@
 import { nodeBaselineSchema } from '@windlass/facts/node-baseline'
-import { type RecordStore } from '@windlass/target/record-store'
+import type { RecordStore } from '@windlass/target/record-store'
 import { defineRecord } from '@windlass/target/stored-record'
 import { z } from 'zod'
 

@@ -1,6 +1,6 @@
 import type { Unverified } from '@windlass/facts/gate-state'
 import type { Observation } from '@windlass/target/observation'
-import { type AppliedResource } from '@windlass/target/resource'
+import type { AppliedResource } from '@windlass/target/resource'
 import type { Changed } from '../change/change.ts'
 import type { ChangeContext, HeldChangeContext, Hold } from '../change/change-context.ts'
 import { lookCloser } from '../change/checked-advice.ts'

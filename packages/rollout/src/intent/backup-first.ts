@@ -43,7 +43,7 @@ export const backupFirst: Preparation = async (facts) => {
   for (const [why, names] of unprotected) {
     const subject = `${names.length > 1 ? 'Each of ' : ''}${names.join(', ')}`
     const advice = volumes.withAddedBackups
-      ? 'Set `backup`, and the deploy takes one first.'
+      ? 'With `backup` and a watcher, the deploy takes one first.'
       : 'To take one, deploy `backup` without this change first.'
     say(`${subject} lacks a backup to return to: ${why}. ${advice}`)
   }

@@ -1,5 +1,5 @@
 import type { ObservedResource } from '@windlass/target/observation'
-import { type Rendered } from '@windlass/target/resource'
+import type { Rendered } from '@windlass/target/resource'
 import { headingOf } from '../change/hold-locks.ts'
 import { readSituation } from '../check/read-situation.ts'
 import { unnamedStarts } from '../check/unnamed-starts.ts'

@@ -1,7 +1,7 @@
 import type { Unverified } from '@windlass/facts/gate-state'
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered, Resource } from '@windlass/target/resource'
-import { type StoredRecords } from '@windlass/target/stored-record'
+import type { StoredRecords } from '@windlass/target/stored-record'
 import type { BackedUpComponent } from '@windlass/target/volumes'
 import { commandNameOf } from '@windlass/target/workload-names'
 import type { AnyOperation, AnyOperationOf, RunnablePlan } from '../plan/action-operation.ts'

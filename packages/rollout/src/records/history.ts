@@ -2,7 +2,7 @@ import { CodedError } from '@windlass/errors/coded-error'
 import type { Unverified } from '@windlass/facts/gate-state'
 import { omitEmpty } from '@windlass/interfaces/omit-empty'
 import type { Observation } from '@windlass/target/observation'
-import { type RecordStore } from '@windlass/target/record-store'
+import type { RecordStore } from '@windlass/target/record-store'
 import { isBroken } from './failed-checks.ts'
 import {
   evidenceRecord,

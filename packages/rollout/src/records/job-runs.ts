@@ -1,4 +1,4 @@
-import { type RecordStore } from '@windlass/target/record-store'
+import type { RecordStore } from '@windlass/target/record-store'
 import type { Workload } from '@windlass/target/resource'
 import { defineRecord } from '@windlass/target/stored-record'
 import type { Target } from '@windlass/target/target'

@@ -1,5 +1,5 @@
 import type { Clock } from '@windlass/facts/clock'
-import { type RecordStore } from '@windlass/target/record-store'
+import type { RecordStore } from '@windlass/target/record-store'
 import type { OperationJournal } from '../run/run-plan.ts'
 import { type JournalEntry, recordName } from './release.ts'
 

@@ -1,4 +1,4 @@
-import { type RecordStore } from '@windlass/target/record-store'
+import type { RecordStore } from '@windlass/target/record-store'
 import { expect, test } from 'vitest'
 import { backupsFor, retryWarnings } from './release-backups.ts'
 

@@ -1,5 +1,5 @@
 import { describeError } from '@windlass/errors/describe-error'
-import { type RecordStore } from '@windlass/target/record-store'
+import type { RecordStore } from '@windlass/target/record-store'
 import { defineRecord } from '@windlass/target/stored-record'
 import type { Volumes } from '@windlass/target/target'
 import type { BackedUpComponent, VolumeRequest } from '@windlass/target/volumes'

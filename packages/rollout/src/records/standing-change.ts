@@ -1,4 +1,4 @@
-import { type StoredRecords } from '@windlass/target/stored-record'
+import type { StoredRecords } from '@windlass/target/stored-record'
 import type { Target } from '@windlass/target/target'
 import { type OpenChange, readOpenChange } from '../store/open-change.ts'
 import { readUsableReleases } from './history.ts'

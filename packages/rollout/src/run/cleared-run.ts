@@ -1,4 +1,4 @@
-import { type RecordStore } from '@windlass/target/record-store'
+import type { RecordStore } from '@windlass/target/record-store'
 import type { AnyOperation } from '../plan/action-operation.ts'
 import type { CheckedPlan, ClearedOperation } from '../plan/clearance.ts'
 import { readSigners, withLatest, writeSigners } from '../store/signer-record.ts'

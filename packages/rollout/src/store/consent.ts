@@ -20,6 +20,8 @@ export type Consent =
   | 'conflicts'
   /** A database may start on other data than it had before the release. */
   | 'new-data'
+  /** A value that looks like a placeholder may become a secret in production. */
+  | 'placeholders'
   /** An upgrade that is prepared for a halt height may be dropped. */
   | 'cancel-upgrade'
 
@@ -38,6 +40,7 @@ const flags = {
   'reference-mismatch': { flag: '--accept-reference-mismatch', option: 'acceptReferenceMismatch' },
   conflicts: { flag: '--force-conflicts', option: 'forceConflicts' },
   'new-data': { flag: '--accept-new-data', option: 'acceptNewData' },
+  placeholders: { flag: '--accept-placeholders', option: 'acceptPlaceholders' },
   'cancel-upgrade': { flag: '--cancel-upgrade', option: 'cancelUpgrade' },
 } as const satisfies Record<Consent, { flag: string; option: string }>
 

@@ -1,6 +1,6 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { ignoreDamage } from '@windlass/target/record-definition'
-import { type RecordStore } from '@windlass/target/record-store'
+import type { RecordStore } from '@windlass/target/record-store'
 import type { Rendered } from '@windlass/target/resource'
 import { defineRecord, type StoredRecords } from '@windlass/target/stored-record'
 import type { Target } from '@windlass/target/target'

@@ -1,4 +1,4 @@
-import { type RecordStore } from '@windlass/target/record-store'
+import type { RecordStore } from '@windlass/target/record-store'
 import { expect, test } from 'vitest'
 import { chainRelease } from '../../testing/simulated-release.ts'
 import { simulate } from '../../testing/simulation.ts'

@@ -1,5 +1,5 @@
 import { firstLine } from '@windlass/interfaces/log-text'
-import { type RecordStore } from '@windlass/target/record-store'
+import type { RecordStore } from '@windlass/target/record-store'
 import { unverifiedIn, withUnverified } from '../plan/unverified.ts'
 import type { Action } from '../records/action-history.ts'
 import { readUsableReleases } from '../records/history.ts'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { z } from 'zod'
-import { type RecordStore } from './record-store.ts'
+import type { RecordStore } from './record-store.ts'
 import { damagedRecordNotes, defineRecord } from './stored-record.ts'
 
 const schema = z.object({ version: z.literal(1) })

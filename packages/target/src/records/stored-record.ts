@@ -7,7 +7,7 @@ import {
   type RecordDefinition,
   recentlyReplaced,
 } from './record-definition.ts'
-import { type RecordStore } from './record-store.ts'
+import type { RecordStore } from './record-store.ts'
 
 export interface StoredRecords {
   readonly records: RecordStore

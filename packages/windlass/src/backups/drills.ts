@@ -1,7 +1,7 @@
 import { readHistory } from '@windlass/rollout/history'
 import { migrationSince } from '@windlass/rollout/restored-jobs'
 import { type Drill, drillRecord } from '@windlass/target/drill'
-import { type RecordStore } from '@windlass/target/record-store'
+import type { RecordStore } from '@windlass/target/record-store'
 import { durationText } from '../reporters/duration-text.ts'
 
 export interface DatedDrill extends Drill {

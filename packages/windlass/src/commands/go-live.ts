@@ -1,6 +1,12 @@
 import { writeFile } from 'node:fs/promises'
 import type { CheckResult } from '@windlass/cluster/check-result'
-import { readConfirmations, recordConfirmations, withConfirmation } from '@windlass/cluster/confirmations'
+import {
+  failureIdOf,
+  readConfirmations,
+  recordConfirmations,
+  withConfirmation,
+  withFailure,
+} from '@windlass/cluster/confirmations'
 import { goLiveChecks } from '@windlass/render/kubernetes/go-live'
 import { renderObjects } from '@windlass/render/kubernetes/render-kubernetes'
 import { expectedRelease, readHistory } from '@windlass/rollout/history'
@@ -14,7 +20,7 @@ import { type CommandContext, type CommandResult, exitCode, usageError } from '.
 import { withImages } from '../images/with-images.ts'
 import { commandWords } from '../load/command-words.ts'
 import { readSourcesAt } from '../load/read-sources.ts'
-import { loadWanted, releasedStack } from '../load/wanted-stack.ts'
+import { loadWanted, runningStack } from '../load/wanted-stack.ts'
 import { currentUser } from '../operate/procedure.ts'
 import { checkLines } from '../reporters/check-lines.ts'
 import { withCompleteCommands } from '../reporters/complete-commands.ts'
@@ -57,7 +63,9 @@ async function onCluster(described: Stack, options: GoLiveFlags, context: Comman
   const signal = context.interruption.drain
   await using target = await openClusterOf(described, context)
   const { place } = target
-  const stack = await readSourcesAt((await withImages(described, target, context)).stack, target, signal)
+  const stack =
+    (await judgedRelease(target, context)) ??
+    (await readSourcesAt((await withImages(described, target, context)).stack, target, signal))
   const checks = goLiveChecks(stack)
   refuseUnknown(options, checks)
   sayTarget(target, context, 'go-live', file)
@@ -73,7 +81,7 @@ async function onCluster(described: Stack, options: GoLiveFlags, context: Comman
     const title = `${stack.name} in ${stack.environment}, release ${release}`
     await writeFile(report, goLiveReport({ title, atMs, checks, results, objects: renderObjects({ stack }) }))
   }
-  const completed = withCompleteCommands(results, commandWords(options, stack, context))
+  const completed = withCompleteCommands(results, commandWords(options, described, context))
   return resultOf(target, completed, [...ruleRecommendations(stack), ...uncheckedRouteAdvice(stack)])
 }
 
@@ -84,13 +92,22 @@ async function onServer(stack: Stack, options: GoLiveFlags, context: CommandCont
   const { serverGoLive } = await import('../server/server-go-live.ts')
   await using target = (await import('../target/open-local.ts')).openLocal(context)
   sayTarget(target, context, 'go-live', options.file)
-  const seen = await serverGoLive(stack, target, signal)
+  const released = (await judgedRelease(target, context)) ?? stack
+  const seen = await serverGoLive(released, target, signal)
   refuseUnknown(options, seen)
   const { results } = await withRecords(seen, { target, options, atMs: Date.now(), signal })
-  // Only a release lists the containers of its compose files.
-  const released = await releasedStack(target.records, signal).catch(() => stack)
   const completed = withCompleteCommands(results, commandWords(options, stack, context))
   return resultOf(target, completed, uncheckedRouteAdvice(released))
+}
+
+/** Returns the stack of the running release. Says so if there is none, or if the user may not read it. */
+async function judgedRelease({ records }: OpenedTarget, context: CommandContext): Promise<Stack | undefined> {
+  const signal = context.interruption.drain
+  const stack = await runningStack(records, signal).catch(() => undefined)
+  signal.throwIfAborted()
+  if (stack === undefined && context.format !== 'json')
+    context.terminal.stderr.write('No running release could be read, so the checks follow the stack file.\n')
+  return stack
 }
 
 function refuseUnknown({ confirmed = [] }: GoLiveFlags, checks: readonly { readonly id: string }[]): void {
@@ -129,10 +146,10 @@ async function withRecords(
   })
   const results = seen.map((result) => {
     const drill = drills.find(({ component }) => result.id.startsWith(`restore-drilled/${component}/`))
-    return withConfirmation(drill ? withDrill(result, drill, releases) : result, confirmations.get(result.id), {
-      atMs,
-      release,
-    })
+    const tried = drill
+      ? withDrill(result, drill, releases)
+      : withFailure(result, confirmations.get(failureIdOf(result.id)))
+    return withConfirmation(tried, confirmations.get(result.id), { atMs, release })
   })
   return { results, release }
 }

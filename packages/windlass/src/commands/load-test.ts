@@ -1,4 +1,4 @@
-import { recordConfirmations } from '@windlass/cluster/confirmations'
+import { failureIdOf, readConfirmations, recordConfirmations } from '@windlass/cluster/confirmations'
 import { systemClock } from '@windlass/facts/clock'
 import { authorizationOf } from '@windlass/facts/described-request'
 import { apiAnswers } from '@windlass/render/detector-access'
@@ -96,18 +96,16 @@ export async function loadTest(options: LoadTestFlags, context: CommandContext):
   const time = seconds < 120 ? `${seconds} s` : `${Math.round(seconds / 60)} min`
   const held = `${rate} requests/s for ${time}: ${errors} error${errors === 1 ? '' : 's'}, p99 ${Math.round(p99Ms)} ms`
   const limit = problem === undefined ? `${most}/s are answered as well` : `at ${most}/s ${problem}`
-  if (isBorne && rate >= rateLimitPerSecond) {
-    const stored = { records: target.records, signal }
+  const stored = { records: target.records, signal }
+  const check = `load-tested/${name}/${host}/${rateLimitPerSecond}`
+  const record = async (id: string, note: string) => {
     const release = expectedRelease(await readRecentReleases(stored))?.number ?? 0
-    const check = `load-tested/${name}/${host}/${rateLimitPerSecond}`
-    await recordConfirmations(stored, [check], {
-      by: currentUser(),
-      atMs: systemClock.nowMs(),
-      release,
-      days: 90,
-      note: held,
-    })
+    await recordConfirmations(stored, [id], { by: currentUser(), atMs: systemClock.nowMs(), release, days: 90, note })
   }
+  if (isBorne && rate >= rateLimitPerSecond) await record(check, held)
+  // A failure above the rate limit does not refute an earlier pass.
+  if (!isBorne && (rate <= rateLimitPerSecond || !(await readConfirmations(stored)).has(check)))
+    await record(failureIdOf(check), limit)
   return {
     exitCode: isBorne ? exitCode.done : exitCode.failed,
     data: { target: target.description, rate, seconds, errors, p99Ms, most, problem },

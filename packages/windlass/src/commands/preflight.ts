@@ -3,6 +3,7 @@ import type { PreflightOptions } from '@windlass/cluster/preflight'
 import { keepsData } from '@windlass/interfaces/keeps-data'
 import { renderStack } from '@windlass/render/render-stack'
 import { expectedRelease, readRecentReleases } from '@windlass/rollout/history'
+import { findPlaceholders, placeholderHint } from '@windlass/rollout/placeholder-rule'
 import { workloadsOf } from '@windlass/rollout/workloads'
 import { backupsOf } from '@windlass/stack/backups'
 import type { Stack } from '@windlass/stack/stack'
@@ -86,6 +87,7 @@ const onCluster: RunChecks = async (described, { mirrors, thresholds, isReadOnly
   const rendered = await renderStack(await readSourcesAt(stack, target, signal))
   // The checks report an API server that does not answer.
   sayWarnings(await checkControllerPods({ stack, rendered }, target.place, signal).catch(() => []), context)
+  const placeholders = await findPlaceholders({ tier: stack.tier, rendered, target, signal })
   const checks = await target.place.preflight({
     running: expectedRelease(releases)?.rendered,
     rendered,
@@ -94,6 +96,11 @@ const onCluster: RunChecks = async (described, { mirrors, thresholds, isReadOnly
     tier: stack.tier,
     keptData: keptData(stack, rendered),
     secrets: secretPlaces(context),
+    secretProblems: placeholders.map(({ text, isRefused }) => ({
+      state: isRefused ? 'fail' : 'warn',
+      detail: text,
+      remedy: placeholderHint,
+    })),
     mirrors: registry ? [...mirrors, mirrorOfRegistry(registry)] : mirrors,
     built: images.filter(({ state }) => isRenamed || state === 'build').map(({ image }) => image),
     // These are only warnings, because the deploy may run on another machine.

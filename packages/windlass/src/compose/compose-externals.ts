@@ -1,6 +1,6 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import type { Stack } from '@windlass/stack/stack'
-import { type RecordStore } from '@windlass/target/record-store'
+import type { RecordStore } from '@windlass/target/record-store'
 import type { CommandContext } from '../command.ts'
 import { readComposeProjects, withUnreadProjects } from '../load/compose-projects.ts'
 import { releasedStack } from '../load/wanted-stack.ts'

@@ -3,7 +3,7 @@ import { expectedRelease, latestRelease, readRecentReleases } from '@windlass/ro
 import type { Omissions } from '@windlass/stack/load-stack'
 import { describeProblem, invalidStack, type Problem } from '@windlass/stack/problem'
 import { parseStack, type Stack } from '@windlass/stack/stack'
-import { type RecordStore } from '@windlass/target/record-store'
+import type { RecordStore } from '@windlass/target/record-store'
 import type { CommandContext } from '../command.ts'
 import { openLocalTarget } from '../target/open-target.ts'
 import {

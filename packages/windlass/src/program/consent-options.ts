@@ -15,6 +15,7 @@ export const consentOptions: Readonly<Record<Consent, readonly [flag: string, de
   'stalled-network': ['--accept-stalled-network', 'allow changes to nodes while the chain produces no blocks'],
   'reference-mismatch': ['--accept-reference-mismatch', 'allow changes to nodes that disagree with their reference'],
   conflicts: ['--force-conflicts', 'take over objects and fields that others manage'],
+  placeholders: ['--accept-placeholders', 'allow secrets of manifests and charts that look like placeholders'],
   'new-data': ['--accept-new-data', 'allow a database to start on other data than it had'],
   'cancel-upgrade': ['--cancel-upgrade', 'cancel the prepared upgrade first'],
 }
@@ -22,7 +23,13 @@ export const consentOptions: Readonly<Record<Consent, readonly [flag: string, de
 const ofRestarts: readonly Consent[] = ['double-signing', 'quorum-loss', 'abandon-migration', 'missed-proposal']
 const ofReleases: readonly Consent[] = [...ofRestarts, 'start-stopped', 'consensus-risk', 'conflicts']
 const ofRollbacks: readonly Consent[] = [...ofReleases, 'cancel-upgrade']
-const ofDeploys: readonly Consent[] = [...ofRollbacks, 'stalled-network', 'reference-mismatch', 'new-data']
+const ofDeploys: readonly Consent[] = [
+  ...ofRollbacks,
+  'stalled-network',
+  'reference-mismatch',
+  'new-data',
+  'placeholders',
+]
 
 /** The consents of the rules that can refuse or delay each command. Those of `set` go to its subcommands. */
 const consentsByCommand: Readonly<Record<string, readonly Consent[]>> = {

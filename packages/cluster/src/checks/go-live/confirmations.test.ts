@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { CheckResult } from '../check-result.ts'
-import { readConfirmations, recordConfirmations, withConfirmation } from './confirmations.ts'
+import { failureIdOf, readConfirmations, recordConfirmations, withConfirmation, withFailure } from './confirmations.ts'
 
 const dayMs = 86_400_000
 const drill: CheckResult = {
@@ -34,6 +34,18 @@ describe('a confirmation before going live', () => {
       detail: 'confirmed by sam on build-3 on 1970-01-01: in 12 minutes (until 1970-04-01)',
     })
     expect(at(90)).toMatchObject({ state: 'confirm', detail: expect.stringContaining('expired on 1970-04-01') })
+  })
+
+  it('replaces a failed attempt, and is replaced by one', async () => {
+    const load = { ...drill, id: 'load-tested/entry/example.test/100' }
+    const stateAfter = async (id: string) => {
+      await recordConfirmations(stored, [id], given)
+      const all = await readConfirmations(stored)
+      return withConfirmation(withFailure(load, all.get(failureIdOf(load.id))), all.get(load.id), given).state
+    }
+    expect(await stateAfter(failureIdOf(load.id))).toBe('fail')
+    expect(await stateAfter(load.id)).toBe('confirmed')
+    expect(await stateAfter(failureIdOf(load.id))).toBe('fail')
   })
 
   it('of a restore drill counts until another release runs', async () => {

@@ -31,7 +31,7 @@ export async function readConfirmations(stored: StoredRecords): Promise<Readonly
   return new Map((await record.read(stored))?.map((one) => [one.check, one]))
 }
 
-/** Remembers that the user has confirmed these checks. Each replaces the earlier confirmation of its check. */
+/** Remembers that the user has confirmed these checks. Each replaces the earlier confirmation or failure of its check. */
 export async function recordConfirmations(
   stored: StoredRecords,
   checks: readonly string[],
@@ -40,8 +40,21 @@ export async function recordConfirmations(
   if (checks.length === 0) return
   const { days, ...rest } = given
   const added = checks.map((check) => [check, { check, ...rest, expiresAtMs: given.atMs + days * dayMs }] as const)
-  const value = [...new Map([...(await readConfirmations(stored)), ...added]).values()]
-  await record.write(stored, value)
+  const isReplaced = (id: string) => checks.some((check) => id === failureIdOf(check) || check === failureIdOf(id))
+  const kept = [...(await readConfirmations(stored))].filter(([id]) => !isReplaced(id))
+  await record.write(stored, [...new Map([...kept, ...added]).values()])
+}
+
+/** Returns the id under which a failed attempt at a check is recorded. Earlier versions know no such check, and ignore the entry. */
+export function failureIdOf(check: string): string {
+  return `failed/${check}`
+}
+
+/** Fails an open check whose last attempt has failed. */
+export function withFailure(result: CheckResult, failure: Confirmation | undefined): CheckResult {
+  if (result.state !== 'confirm' || failure === undefined) return result
+  const { atMs, release, note } = failure
+  return { ...result, state: 'fail', detail: `it failed on ${dateOf(atMs)} with release ${release}: ${note}` }
 }
 
 /** Kinds of checks whose result a later release may change. */

@@ -37,7 +37,9 @@ export function testLabels({ receiver }: CheckOf<'alert-delivered'>, { namespace
 
 /** The checks that only a person can make, each with instructions. */
 export function checkByPerson(
-  check: CheckOf<'alert-delivered' | 'restore-drilled' | 'load-tested' | 'password-kept' | 'backup-waived'>,
+  check: CheckOf<
+    'alert-delivered' | 'restore-drilled' | 'load-tested' | 'password-kept' | 'backup-waived' | 'safeguard-waived'
+  >,
   scope: Place,
 ): Outcome {
   switch (check.kind) {
@@ -52,6 +54,11 @@ export function checkByPerson(
       return confirms(
         'there was no drill yet',
         `Run \`windlass drill ${check.component}\`: it must restore the last backup within ${check.maxMinutes} minutes.`,
+      )
+    case 'safeguard-waived':
+      return confirms(
+        'the release has none',
+        `${safeguardRemedies[check.safeguard]}, or confirm that this is intended.`,
       )
     case 'backup-waived':
       return confirms(
@@ -74,4 +81,10 @@ function loadTestAdvice({ host, requestsPerSecond, isAllowed, needsLogin }: Chec
     ...(needsLogin ? ['Put USER:PASSWORD of a client into the variable LOGIN.'] : []),
     `Run \`windlass load-test --rate ${requestsPerSecond}${needsLogin ? ' --auth env:LOGIN' : ''}\` from the clients' network.`,
   ].join(' ')
+}
+
+const safeguardRemedies = {
+  monitoring: 'Add a component of the kind `monitoring`',
+  alerts: 'Add a receiver to the `alerts` of a monitoring component, or add a watcher',
+  'network-policies': 'Set `rules.defaultDeny: true`',
 }

@@ -82,6 +82,7 @@ async function run(look: GoLiveLook, check: SingleCheck): Promise<Outcome> {
       return checkAlert(look, check)
     case 'restore-drilled':
     case 'backup-waived':
+    case 'safeguard-waived':
     case 'password-kept':
     case 'load-tested':
       return checkByPerson(check, look.facts.scope)

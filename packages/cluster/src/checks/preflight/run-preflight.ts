@@ -37,6 +37,8 @@ export interface PreflightOptions {
   readonly built?: readonly string[]
   /** Why this machine could not build or push them. */
   readonly buildProblems?: readonly Problem[]
+  /** The problems of the Secrets that come from manifests and charts. */
+  readonly secretProblems?: readonly Problem[]
   readonly signal: AbortSignal
 }
 
@@ -78,7 +80,7 @@ export async function runPreflight(options: PreflightOptions): Promise<readonly 
     ['storage', () => checkStorage(facts, rendered)],
     ['pod-security', () => checkPodSecurity(facts, rendered)],
     ['images', () => checkImages(facts, rendered, options)],
-    ['secrets', () => checkSecrets(facts, rendered, secrets)],
+    ['secrets', () => checkSecrets(facts, rendered, secrets, options.secretProblems)],
     unlessTest('domains', () => checkDomains(rendered, (host) => findHost(host, signal))),
     tier === 'test' && saved.length > 0
       ? ['backups', () => checkBackups(facts, saved)]

@@ -1,5 +1,5 @@
 import { CodedError } from '@windlass/errors/coded-error'
-import { type RecordStore } from '@windlass/target/record-store'
+import type { RecordStore } from '@windlass/target/record-store'
 import { metadataOnly } from '../../api/live/collection.ts'
 import type { NamespaceScope } from '../../api/ownership.ts'
 import { type SecretsApi, secretsApi } from '../secrets-api.ts'

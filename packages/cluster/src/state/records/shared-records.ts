@@ -1,4 +1,4 @@
-import { type RecordStore } from '@windlass/target/record-store'
+import type { RecordStore } from '@windlass/target/record-store'
 import { createObject, metadataOnly, patchObject, readIfAllowed } from '../../api/live/collection.ts'
 import type { LiveObject } from '../../api/live/live-object.ts'
 import type { NamespaceScope } from '../../api/ownership.ts'

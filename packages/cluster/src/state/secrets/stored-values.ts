@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import { CodedError } from '@windlass/errors/coded-error'
+import type { FoundSecretKey } from '@windlass/target/release-queries'
 import { type AppliedResource, storedValuesAnnotation } from '@windlass/target/resource'
 import type { ISecret } from 'kubernetes-models/v1'
 import { listObjects } from '../../api/live/collection.ts'
@@ -45,6 +46,23 @@ export class StoredValues {
     const name = storeOf(body)
     const data = name && (this.#unwritten.get(name) ?? (await this.#read(signal)).get(name))
     return data ? { ...body, data } : body
+  }
+
+  /** Finds the keys whose values match, and compares those with the Secrets in the cluster. */
+  async findKeys(
+    resources: readonly Pick<AppliedResource, 'body'>[],
+    matches: (value: string) => boolean,
+    signal: AbortSignal,
+  ): Promise<readonly FoundSecretKey[]> {
+    const found: FoundSecretKey[] = []
+    for (const { body } of resources.filter((one) => storeOf(one.body))) {
+      const { metadata, data = {} } = await this.filled(body as Live<ISecret>, signal)
+      const keys = Object.keys(data).filter((key) => matches(Buffer.from(data[key] ?? '', 'base64').toString()))
+      if (keys.length === 0) continue
+      const live = (await secretsApi(this.#scope).get(metadata.name, signal, 'application/json')) as ISecret | undefined
+      found.push(...keys.map((key) => ({ secret: metadata.name, key, isLive: live?.data?.[key] === data[key] })))
+    }
+    return found
   }
 
   /** Stores the values of a Secret that is about to be applied, and returns it with them. Throws `CLUSTER_SECRET_GONE`. */

@@ -6,7 +6,9 @@ import { listFiles, readFileIfPresent } from '../../files/atomic-file.ts'
 import { ifReadable } from '../../files/file-facts.ts'
 import type { Home } from '../../files/home.ts'
 import { damagedCopiesOf, recordFiles, sparesOf } from '../../files/record-file.ts'
+import type { SecretContext } from '../../revisions/secret-variables.ts'
 import { restoreLostStops } from '../../state/lost-stops.ts'
+import { damagedSecretNotes, restoreSecrets } from './damaged-secrets.ts'
 
 function filesOf(home: Home) {
   const lasting = recordFiles.filter(({ definition }) => !definition.isVolatile)
@@ -30,11 +32,13 @@ export function damagedFileNotes(home: Home): readonly string[] {
       ? `The damaged record ${decodeURIComponent(name)} was replaced. To end this note, delete its copy ${path}.`
       : []
   })
-  return [...damaged, ...replaced]
+  return [...damaged, ...(ifReadable(() => damagedSecretNotes(home)) ?? []), ...replaced]
 }
 
 /** Restores what other records still hold, and brings the spare copies up to date. A full disk does not make it fail. */
-export function repairHome(home: Home): void {
+export function repairHome(context: SecretContext): void {
+  const { home } = context
+  ifReadable(() => restoreSecrets(context))
   ifReadable(() => restoreLostStops(home))
   let isRestored = true
   for (const { file, path } of filesOf(home).filter((one) => one.file.definition.spare))

@@ -23,6 +23,7 @@ import { imagesExist } from './image-rule.ts'
 import { mountsStay } from './moved-mounts.ts'
 import { renameRule, sameStackRule } from './name-rules.ts'
 import { overwrittenVariables, signerVotesNeeded } from './own-node-rules.ts'
+import { placeholderRule } from './placeholder-rule.ts'
 import { programsExist } from './program-rule.ts'
 import type { Occasion, ReleaseFacts, ReleaseRule, StackRule } from './release-facts.ts'
 import { dataFitsPrograms, restoresAreFinished } from './restore-rules.ts'
@@ -52,6 +53,7 @@ const stackRules: readonly StackRule[] = [
   cacheModeRule,
   roleRule,
   userManifestRule,
+  placeholderRule,
   programsExist,
 ]
 

@@ -1,5 +1,5 @@
 import type { Observation } from '@windlass/target/observation'
-import { type RecordStore } from '@windlass/target/record-store'
+import type { RecordStore } from '@windlass/target/record-store'
 import type { Canary, Resource, Workload } from '@windlass/target/resource'
 import type { RunnablePlan } from '../../plan/action-operation.ts'
 import { operationOn } from '../../plan/plan-context.ts'

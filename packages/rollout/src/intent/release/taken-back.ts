@@ -1,7 +1,7 @@
 import { hiddenValues } from '@windlass/interfaces/container-settings'
 import { componentsAsStored } from '@windlass/stack/stored-stack'
 import { comparableDescription } from '@windlass/stack/without-folders'
-import { type RecordStore } from '@windlass/target/record-store'
+import type { RecordStore } from '@windlass/target/record-store'
 import { objectBody } from '@windlass/target/resource-body'
 import { fieldDifference } from '../../plan/field-difference.ts'
 import type { FieldChange, ReleasePurpose } from '../../plan/plan.ts'

@@ -1,5 +1,7 @@
+import { hasSpareReplica } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'
 import { type Follower, followerPollMs, followerText, positionOf, sampleFollowers } from '../../findings/followers.ts'
+import { serves } from '../../plan/replica-state.ts'
 import type { FailedResult } from '../final-checks/final-check.ts'
 import { isDeploy, mayWait, type VerifiedRun } from '../verified-run.ts'
 
@@ -8,6 +10,13 @@ const steadyGapMs = 10_000
 /** During a rollback, the version that serves may be broken, so a stale one is soon the better choice. */
 const rollbackPatienceMs = 30_000
 const reportEveryMs = 25_000
+
+/** Whether a workload follows a chain, and starts beside another version that serves. */
+export function mustCatchUp({ plan, before }: VerifiedRun, { id, body, digest }: Resource): boolean {
+  const isFollower = plan.rendered.workloads.some(({ resource, follows }) => resource === id && follows)
+  const replicas = before.resources.find((one) => one.id === id)?.replicas ?? []
+  return isFollower && hasSpareReplica(body) && replicas.some((one) => one.digest !== digest && serves(one))
+}
 
 /**
  * Waits until the new version of a follower has the height of the one that serves, so that clients never see its data go back.

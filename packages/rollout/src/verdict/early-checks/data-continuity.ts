@@ -13,10 +13,18 @@ import { readBreaks, writeBreaks } from '../../store/data-breaks.ts'
 import type { FailedResult } from '../final-checks/final-check.ts'
 import { descriptionOf, isDeploy, type VerifiedRun } from '../verified-run.ts'
 
-/** The record exists from before a database is replaced until its successor has shown the same data. So it outlasts a killed command. */
+const recordSchema = z.object({
+  version: z.literal(1),
+  identities: z.array(databaseIdentitySchema),
+  wasStopped: z.boolean().optional(),
+})
+
+type IdentityRecord = z.infer<typeof recordSchema>
+
+/** The record exists from before a database is replaced or stopped until its successor has shown the same data. So it outlasts a killed command. */
 const record = defineRecord({
   name: 'identity-of-*',
-  schema: z.object({ version: z.literal(1), identities: z.array(databaseIdentitySchema) }),
+  schema: recordSchema,
   onDamage: 'ignore',
   loss: 'An unfinished release may have started a database on other data without being noticed.',
   remedy: 'Check that your databases have their data.',
@@ -49,11 +57,16 @@ export class DataContinuity {
   }
 
   /** Records the identity of a database before the first operation that changes it. */
-  async before({ kind, resource }: AnyOperation): Promise<void> {
+  async before(operation: AnyOperation): Promise<void> {
+    const { kind, resource } = operation
     const database = this.#databases.get(resource)
     if (database === undefined) return
     // These give a database other data on purpose.
     if (kind === 'exchange-volumes' || kind === 'reset-directory') return this.#write(database, undefined)
+    if (kind === 'remove' && operation.volumes === 'delete') return this.#write(database, undefined)
+    // A record that cannot be written must not keep a database from stopping.
+    if (kind === 'stop-replicas' || (kind === 'remove' && this.#run.stage === 'removal'))
+      return this.#remember(database, { wasStopped: true }).catch(() => undefined)
     if (kind === 'gate' || !isDeploy(this.#run)) return
     if (!this.#remembered.has(resource)) this.#remembered.set(resource, this.#remember(database))
     await this.#remembered.get(resource)
@@ -63,19 +76,23 @@ export class DataContinuity {
   async afterGate(resource: string, isLast: boolean): Promise<FailedResult | undefined> {
     const { clock, signal, stage, plan, acceptsNewData } = this.#run
     const database = this.#databases.get(resource)
-    const earlier = database && (await this.#read(database))
-    if (database === undefined || earlier === undefined) return undefined
+    const { identities: earlier, wasStopped } = (database && (await this.#read(database))) ?? {}
+    if (database === undefined || earlier === undefined || (await this.#staysStopped(database))) return undefined
     let replicas = await this.#ask(database)
     const isUnknown = () => replicas.length === 0 || replicas.some(({ identity }) => identity === undefined)
     for (const endMs = clock.nowMs() + patienceMs; isUnknown() && !acceptsNewData && clock.nowMs() < endMs; ) {
       await clock.sleep({ ms: retryMs, signal })
       replicas = await this.#ask(database)
     }
-    const changed = replicas.find(({ identity }) => identity && !earlier.some(({ id }) => id === identity.id))
+    // A user may replace the files of a stopped database. If they have vanished, the rules for lost data report that.
+    const isExpected = ({ id, directory }: DatabaseIdentity) =>
+      earlier.some((one) => one.id === id || (wasStopped && one.directory === directory))
+    const changed = replicas.find(({ identity }) => identity && !isExpected(identity))
     const failed = changed?.identity && this.#failure(database, { ...changed, identity: changed.identity }, earlier)
     // A user may roll back to a release with yet other data. An automatic rollback must bring the earlier data back.
     const isAccepted = acceptsNewData || (stage === 'release' && plan.intent?.kind === 'rollback')
-    if (changed && (isAccepted || failed?.remedy !== 'undo')) await this.#markBreak(database, changed.ordinal)
+    if (changed && (isAccepted || wasStopped || failed?.remedy !== 'undo'))
+      await this.#markBreak(database, changed.ordinal)
     if (failed && !isAccepted) return failed
     if (isUnknown() && !isAccepted) {
       const what = `the data of ${database.component} could not be identified after its replacement, so it may be empty`
@@ -84,10 +101,16 @@ export class DataContinuity {
     return undefined
   }
 
-  async #remember(database: Resource): Promise<void> {
+  async #staysStopped({ id }: Resource): Promise<boolean> {
+    const { target, signal } = this.#run
+    const observed = (await target.observe({ isQuick: true, signal })).resources.find((one) => one.id === id)
+    return observed?.stopped !== undefined && !observed.replicas.some(serves)
+  }
+
+  async #remember(database: Resource, { wasStopped } = { wasStopped: false }): Promise<void> {
     if ((await this.#read(database)) !== undefined) return
     const identities = (await this.#ask(database)).flatMap(({ identity }) => (identity?.hasStorage ? identity : []))
-    if (identities.length > 0) await this.#write(database, identities)
+    if (identities.length > 0) await this.#write(database, { version: 1, identities, wasStopped })
   }
 
   /** Asks the replicas that existed before the plan. An added one may have data of its own. */
@@ -109,7 +132,7 @@ export class DataContinuity {
     [earlier]: readonly DatabaseIdentity[],
   ): FailedResult {
     const detail = [
-      `${name} has started on another database than before, probably an empty one: its data is now in ${identity.directory}, and was in ${earlier?.directory}`,
+      `${name} has started on another database than before, which may be empty: its data is now in ${identity.directory}, and was in ${earlier?.directory}`,
       'Neither copy is deleted, and running clients may have written to the new one',
       `Keep the mount and PGDATA as they were, or pass ${flagOf('new-data')}`,
     ].join('. ')
@@ -133,14 +156,14 @@ export class DataContinuity {
     await writeBreaks(request, [...(await readBreaks(request)), { claim, kind: 'empty', atMs: clock.nowMs() }])
   }
 
-  async #read(database: Resource): Promise<readonly DatabaseIdentity[] | undefined> {
+  #read(database: Resource): Promise<IdentityRecord | undefined> {
     const { target, signal } = this.#run
-    return (await record.read({ records: target.records, signal }, keyOf(database)))?.identities
+    return record.read({ records: target.records, signal }, keyOf(database))
   }
 
-  #write(database: Resource, identities: DatabaseIdentity[] | undefined): Promise<void> {
+  #write(database: Resource, value: IdentityRecord | undefined): Promise<void> {
     const { target, signal } = this.#run
-    return record.write({ records: target.records, signal }, identities && { version: 1, identities }, keyOf(database))
+    return record.write({ records: target.records, signal }, value, keyOf(database))
   }
 }
 
@@ -150,8 +173,9 @@ const keyOf = ({ id }: Resource) => digestOf(id).slice(0, 12)
 function possibleDatabases(run: VerifiedRun): readonly Resource[] {
   const { target, plan, previous } = run
   if (target.databaseIdentity === undefined) return []
-  const { rendered, operations } = plan
-  const description = descriptionOf(run)
+  const { operations } = plan
+  const { rendered, description } =
+    run.stage === 'removal' && previous ? previous : { rendered: plan.rendered, description: descriptionOf(run) }
   const candidates = rendered.resources
     .filter(({ id }) => !isJobWorkload(rendered, id) && operations.some(({ resource }) => resource === id))
     .filter(

@@ -1,5 +1,4 @@
 import { describeError } from '@windlass/errors/describe-error'
-import { hasSpareReplica } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'
 import type { AnyOperation } from '../../plan/action-operation.ts'
 import { serves } from '../../plan/replica-state.ts'
@@ -8,7 +7,7 @@ import { hasTestRequests } from '../../routes/test-request.ts'
 import type { RolloutEvent } from '../../run/rollout-event.ts'
 import type { FailedResult } from '../final-checks/final-check.ts'
 import { descriptionOf, isDeploy, reachOf, type VerifiedRun } from '../verified-run.ts'
-import { awaitCatchUp } from './catch-up.ts'
+import { awaitCatchUp, mustCatchUp } from './catch-up.ts'
 import { compareReplicas } from './compare-replicas.ts'
 import { DataContinuity } from './data-continuity.ts'
 import { OldVersionChecks } from './old-version.ts'
@@ -74,8 +73,6 @@ export class EarlyChecks implements AsyncDisposable {
     const hasFinished = (job: string) => ![...this.#unfinished].some(({ resource }) => resource === job)
     if (operation.kind !== 'gate') await this.oldVersion?.before(operation, hasFinished, signal)
     const workload = this.#run.plan.rendered.resources.find(({ id }) => id === operation.resource)
-    if (operation.kind === 'replace-replica' && workload && hasSpareReplica(workload.body))
-      await this.#beforeSwitch(workload, signal)
     if (workload?.id.startsWith('apps/v1/Deployment/')) await this.#beforeDeploymentStep(operation, workload)
     else if (workload) await this.#beforeReplacement(operation, workload, signal)
     signal.throwIfAborted()
@@ -87,13 +84,6 @@ export class EarlyChecks implements AsyncDisposable {
     await Promise.allSettled(this.#comparisons.values())
   }
 
-  /** Keeps the routes with the old version of a side-by-side follower until the new one has caught up. */
-  async #beforeSwitch(workload: Resource, signal: AbortSignal): Promise<void> {
-    const failed = await awaitCatchUp({ ...this.#run, signal }, workload)
-    if (failed) this.#fail(failed)
-    signal.throwIfAborted()
-  }
-
   /** Guards a workload whose replicas the plan replaces one by one. */
   async #beforeReplacement({ kind }: AnyOperation, workload: Resource, signal: AbortSignal): Promise<void> {
     const { target, plan } = this.#run
@@ -101,11 +91,14 @@ export class EarlyChecks implements AsyncDisposable {
     const isReplaced = plan.operations.some((one) => one.kind === 'replace-replica' && one.resource === id)
     if (!isReplaced || (kind !== 'apply' && kind !== 'replace-replica')) return
     if (this.#comparisons.has(id)) return this.#comparisons.get(id)
-    if ((await this.#requestsFor(workload)).length === 0) return
+    const hasRequests = (await this.#requestsFor(workload)).length > 0
+    if (!hasRequests && !mustCatchUp(this.#run, workload)) return
     const { resources } = await target.observe({ isQuick: true, signal })
     const hasNewReplica = resources.some(
       (one) => one.id === id && one.replicas.some((replica) => replica.digest === digest && serves(replica)),
     )
+    // A rollback may return to a version that still runs, which must keep its clients.
+    if (kind === 'apply' && hasNewReplica && !hasRequests) return
     if (kind === 'apply' || !hasNewReplica) return target.probation?.begin(workload, signal)
     this.#comparisons.set(id, this.#compare(workload, signal))
     return this.#comparisons.get(id)
@@ -156,7 +149,10 @@ export class EarlyChecks implements AsyncDisposable {
   async #compare(workload: Resource, signal: AbortSignal): Promise<void> {
     const requests = await this.#requestsFor(workload)
     const isComparable = requests.length > 0 && !this.oldVersion?.hasFailed && !this.#awaitsCallee(workload)
-    const failed = isComparable && (await compareReplicas({ ...this.#run, signal }, workload, requests))
+    const run = { ...this.#run, signal }
+    const failed =
+      (mustCatchUp(run, workload) && (await awaitCatchUp(run, workload))) ||
+      (isComparable && (await compareReplicas(run, workload, requests)))
     if (failed) this.#fail(failed)
     else await this.#run.target.probation?.end(workload, signal)
   }

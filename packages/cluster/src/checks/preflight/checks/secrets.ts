@@ -19,6 +19,7 @@ export async function checkSecrets(
   facts: ClusterFacts,
   rendered: Rendered,
   places: SecretPlaces,
+  known: readonly Problem[] = [],
 ): Promise<CheckResult> {
   const { problems } = await resolveSecrets(sourcedSecrets(rendered.resources), places)
   const findings: Problem[] = problems.map((problem) =>
@@ -39,7 +40,7 @@ export async function checkSecrets(
   const unread = hasStore ? ' The entries of the secret store were not checked: only a deploy reads them.' : ''
   return checkOf(
     'secrets',
-    findings,
+    [...findings, ...known],
     `All ${count} Secrets with values from outside the stack file are complete.${unread}`,
   )
 }

@@ -1,0 +1,39 @@
+import { CodedError } from '@windlass/errors/coded-error'
+import { isPlaceholder } from '@windlass/stack/placeholder'
+import type { Stack } from '@windlass/stack/stack'
+import type { ReleaseQueries } from '@windlass/target/release-queries'
+import type { Rendered } from '@windlass/target/resource'
+import { flagOf } from '../../store/consent.ts'
+import type { StackRule } from './release-facts.ts'
+
+export const placeholderHint = `Replace the value in your manifests or in the values of the chart. If it is no placeholder, deploy with ${flagOf('placeholders')}.`
+
+/** Refuses a new placeholder in a Secret of manifests or charts in production. Warns in other tiers, and of one that already runs. */
+export const placeholderRule: StackRule = {
+  exempts: ['rollback', 'halt'],
+  consent: 'placeholders',
+  warnsInDryRun: true,
+  async riskOf({ stack: { tier }, rendered, changeContext: { target, signal } }) {
+    const found = await findPlaceholders({ tier, rendered, target, signal })
+    const refused = found.filter(({ isRefused }) => isRefused).map(({ text }) => text)
+    if (refused.length > 0)
+      return new CodedError('CLUSTER_SECRET_UNRESOLVED', refused.join(' '), { hint: placeholderHint })
+    return { unverified: [], warnings: found.map(({ text }) => text) }
+  },
+}
+
+/** Describes the placeholders in the Secrets of manifests and charts. Empty values do not count: charts use them for unused options. */
+export async function findPlaceholders(query: {
+  readonly tier: Stack['tier']
+  readonly rendered: Rendered
+  readonly target: ReleaseQueries
+  readonly signal: AbortSignal
+}): Promise<readonly { readonly text: string; readonly isRefused: boolean }[]> {
+  const { tier, rendered, target, signal } = query
+  const matches = (value: string) => value.trim() !== '' && isPlaceholder(value)
+  const keys = (await target.findSecretKeys?.(rendered.resources, matches, signal)) ?? []
+  return keys.map(({ secret, key, isLive }) => ({
+    text: `The Secret ${secret} ${isLive ? 'already has' : 'would get'} a placeholder under ${key}.`,
+    isRefused: tier === 'production' && !isLive,
+  }))
+}
