@@ -35,7 +35,16 @@ const actions = ['restart', 'stop', 'start', 'backup', 'restore', 'drill', 'resy
 
 /** The rules that cannot refuse a command. */
 const exemptions: readonly (readonly [commands: string[], consents: Consent[], reason: string])[] = [
-  [['rollback', 'abort', 'failover'], ['stalled-network', 'reference-mismatch'], 'a recovery always accepts these'],
+  [
+    ['rollback', 'abort', 'failover'],
+    ['stalled-network', 'reference-mismatch', 'placeholders'],
+    'a recovery always accepts these',
+  ],
+  [
+    ['rollback', 'abort', 'failover', ...actions],
+    ['new-data'],
+    'it refuses nothing, and only a deploy brings other settings',
+  ],
   [['failover'], ['cancel-upgrade'], 'it neither rolls back nor drops an upgrade from the file'],
   [actions, ['start-stopped'], 'they bring back no removed node'],
   [['start', 'drill'], ['quorum-loss', 'abandon-migration', 'missed-proposal'], 'they stop nothing'],

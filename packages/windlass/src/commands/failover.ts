@@ -187,6 +187,7 @@ async function deployRole(
       backup: false,
       acceptStalledNetwork: true,
       acceptReferenceMismatch: true,
+      acceptPlaceholders: true,
     },
     context,
   })

@@ -9,13 +9,13 @@ import { refuseDamagedBootCheck } from '../../state/boot-check-record.ts'
 import type { DesiredReplica } from '../../state/desired-set.ts'
 import { hasFoundDoppelganger } from '../../state/doppelgangers.ts'
 import { isLocked } from '../../state/lease-holder.ts'
-import { restoreLostStops } from '../../state/lost-stops.ts'
 import { lostData } from '../../state/missing-data.ts'
 import { pauseOf } from '../../state/pauses.ts'
 import { isStopped } from '../../state/stops.ts'
 import { followOutsideStart } from '../outside-stops.ts'
 import type { RunningReplicas, StartObstacle } from '../runner-context.ts'
 import { findMissingData } from './data-guard.ts'
+import { restoreLostStops } from './lost-stops.ts'
 
 /** There is no notification when a port becomes free, so it must be checked again. */
 const takenPortRetryMs = 5_000

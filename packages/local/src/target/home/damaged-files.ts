@@ -7,7 +7,7 @@ import { ifReadable } from '../../files/file-facts.ts'
 import type { Home } from '../../files/home.ts'
 import { damagedCopiesOf, recordFiles, sparesOf } from '../../files/record-file.ts'
 import type { SecretContext } from '../../revisions/secret-variables.ts'
-import { restoreLostStops } from '../../state/lost-stops.ts'
+import { restoreLostStops } from '../../supervisor/guards/lost-stops.ts'
 import { damagedSecretNotes, restoreSecrets } from './damaged-secrets.ts'
 
 function filesOf(home: Home) {

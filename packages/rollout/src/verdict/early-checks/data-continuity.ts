@@ -134,7 +134,7 @@ export class DataContinuity {
     const detail = [
       `${name} has started on another database than before, which may be empty: its data is now in ${identity.directory}, and was in ${earlier?.directory}`,
       'Neither copy is deleted, and running clients may have written to the new one',
-      `Keep the mount and PGDATA as they were, or pass ${flagOf('new-data')}`,
+      `Keep the mount and PGDATA as they were, or deploy with ${flagOf('new-data')}`,
     ].join('. ')
     const versions = `from ${earlier?.majorVersion} to ${identity.majorVersion}`
     const whyKept = `PostgreSQL has gone ${versions}, and an upgrade may have made the old files unusable. If none has run, \`windlass rollback\` returns to them`

@@ -2,9 +2,9 @@ import { X509Certificate } from 'node:crypto'
 import { describeError } from '@windlass/errors/describe-error'
 import type { IIngress } from 'kubernetes-models/networking.k8s.io/v1'
 import type { ISecret } from 'kubernetes-models/v1'
-import { readCertificate } from '../../../access/read-certificate.ts'
 import type { Live, LiveObject } from '../../../api/live/live-object.ts'
 import { confirms, fails, type Outcome, passes } from '../../check-result.ts'
+import { readCertificate } from '../../read-certificate.ts'
 import type { CheckOf, GoLiveLook } from '../go-live-check.ts'
 
 const dayMs = 86_400_000

@@ -1,13 +1,13 @@
 import { join } from 'node:path'
 import { jsonIn } from '@windlass/interfaces/json-text'
 import { stopsRecord } from '@windlass/target/stops-record'
-import { readFileIfPresent } from '../files/atomic-file.ts'
-import { fileAt } from '../files/file-facts.ts'
-import { fileOfName, type Home } from '../files/home.ts'
-import { logPathOf } from '../logs/log-files.ts'
-import { readDesiredSet } from './desired-set.ts'
-import { readSetStatus } from './set-status.ts'
-import { isStopped, recordStop, wasStartedOutside } from './stops.ts'
+import { readFileIfPresent } from '../../files/atomic-file.ts'
+import { fileAt } from '../../files/file-facts.ts'
+import { fileOfName, type Home } from '../../files/home.ts'
+import { logPathOf } from '../../logs/log-files.ts'
+import { readDesiredSet } from '../../state/desired-set.ts'
+import { readSetStatus } from '../../state/set-status.ts'
+import { isStopped, recordStop, wasStartedOutside } from '../../state/stops.ts'
 
 const markAuthors = { user: 'windlass', 'key-guard': 'key-guard', 'vote-guard': 'boot-guard' } as const
 
