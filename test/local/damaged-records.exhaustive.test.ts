@@ -107,8 +107,8 @@ test.for(rows)('with $group $damage, the stack can still be run', async ({ membe
       mkdirSync(dirname(path), { recursive: true })
       if (text === undefined) rmSync(path, { force: true })
       else writeFileSync(path, text)
-      // A later version may add fields to the record of the unit.
-      if (text !== undefined && isReported && !(path.endsWith('service.json') && text.includes('99')))
+      // A later version may add fields to the record of the unit, and any object is a valid configuration.
+      if (text !== undefined && isReported && !(/service\.json$|\/config\//.test(path) && text.includes('99')))
         reported.push(basename(path, '.json'))
     }
 
@@ -158,12 +158,13 @@ test('`stop` ends a replica whose desired state is damaged, and a deploy keeps a
   expect((await place.done(['status'])).stdout).toContain('records/verdicts.json was replaced')
 })
 
-test('`stop` and `up` work although the only release is damaged', async () => {
+test('`stop` and `up` work although the only release and its configuration are damaged', async () => {
   await using place = await Place.make()
   const api = { kind: 'service', run: [process.execPath, '-e', server], ports: { http: place.ports.rpc } }
   place.write('windlass.yaml', JSON.stringify({ name: 'shop', components: { api } }))
   await place.done(['deploy'])
   place.write('home/records/release-000001.json', '')
+  for (const path of globSync(join(place.home, 'config/*'))) writeFileSync(path, '')
   await place.done(['stop', 'api'])
   await expect(fetch(`http://127.0.0.1:${place.ports.rpc}`)).rejects.toThrow()
   await place.done(['up', '--detach'])

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import { existsSync } from 'node:fs'
+import { existsSync, globSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { backupIn, requirePrograms, writeWatchedStack } from '../../support/harness/backed-up-place.ts'
@@ -47,7 +47,7 @@ test('a database that starts on other data is rolled back before its migration, 
 
 test.for([
   { stop: ['stop', 'db'], start: ['start', 'db'] },
-  { stop: ['down'], start: ['deploy'] },
+  { stop: ['down', '--yes'], start: ['deploy'] },
 ])('other data is noticed after $stop.0, and the way back needs no consent', async ({ stop, start }, context) => {
   requirePrograms(context, 'initdb', 'psql')
   await using place = await Place.make()
@@ -69,4 +69,8 @@ test.for([
   expect(exitCode).not.toBe(0)
   describe({})
   await place.done(['deploy'])
+
+  await place.done(stop)
+  for (const path of globSync(`${place.home}/data/db-0/*`)) rmSync(path, { recursive: true })
+  expect((await place.done(start)).stdout).toContain('another database than when it was stopped')
 })

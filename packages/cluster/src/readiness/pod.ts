@@ -59,7 +59,8 @@ export function podReadiness(view: PodView): Readiness {
     return withCondition({ ...ready('completed', timeMs(condition?.lastTransitionTime)), reason: 'Completed' })
   if (condition?.status === 'True')
     return worst(eachContainer(view, judgeSteadiness)) ?? ready('', timeMs(condition.lastTransitionTime))
-  if (view.lostNode !== undefined) return progressing('NodeLost', view.lostNode, timeMs(condition?.lastTransitionTime))
+  const lostNode = view.lostNode ?? lossShownBy(pod)
+  if (lostNode !== undefined) return progressing('NodeLost', lostNode, timeMs(condition?.lastTransitionTime))
   if (isSyncing(pod)) {
     const sinceMs = timeMs(condition?.lastTransitionTime)
     return worst(eachContainer(view, judgeSteadiness)) ?? ready('gets no requests until it is in sync', sinceMs)
@@ -67,6 +68,13 @@ export function podReadiness(view: PodView): Readiness {
   const scheduled = conditionOf(pod, 'PodScheduled')
   if (scheduled?.status !== 'True') return unscheduled(view)
   return worst(eachContainer(view, judgeUnready)) ?? starting(view)
+}
+
+/** Recognises a lost machine without the right to read nodes: only the node controller marks a pod as unready without a reason. */
+function lossShownBy(pod: Live<IPod>): string | undefined {
+  const { status, reason } = conditionOf(pod, 'Ready') ?? {}
+  const isMarked = status === 'False' && !reason && conditionOf(pod, 'ContainersReady')?.status === 'True'
+  return isMarked ? `its node ${pod.spec?.nodeName} is not ready` : undefined
 }
 
 /** Whether both clients of an Ethereum node answer, and only the probe for its sync fails. */

@@ -1,10 +1,8 @@
-import { readFileSync } from 'node:fs'
 import { configFileVariable } from '@windlass/interfaces/process-environment'
 import { processSetSchema } from '@windlass/target/process-set'
 import type { AppliedResource } from '@windlass/target/resource'
-import { z } from 'zod'
 import { dataDirectoryVariable, type Home } from '../files/home.ts'
-import { parseDocument } from '../files/json-document.ts'
+import { configFile } from './config-file.ts'
 import { type DesiredReplica, type DesiredSet, type Launch, readDesiredSets } from './desired-set.ts'
 
 /** The process sets of a home as resources that can be applied again, derived from how their processes are started. */
@@ -52,7 +50,7 @@ function appliedSet(
 function configOf({ environment }: Launch): Readonly<Record<string, unknown>> {
   const path = environment[configFileVariable]
   if (path === undefined) return {}
-  return parseDocument(readFileSync(path, 'utf8'), z.record(z.string(), z.unknown()), path)
+  return configFile.read(path) ?? {}
 }
 
 /** Variables other than those that every process gets. */

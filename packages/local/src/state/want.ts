@@ -11,6 +11,7 @@ import { backedUpAtMs, recordBackedUp } from './backup-times.ts'
 import { bootCheckFile } from './boot-check-record.ts'
 import { redirectToSpare } from './caddy/port-marks.ts'
 import { updateWrittenConfig } from './caddy/written-config.ts'
+import { configFile } from './config-file.ts'
 import { recordContainer, recordSharedVolume, sharedDirectoryOf } from './container-records.ts'
 import {
   type DesiredReplica,
@@ -56,6 +57,7 @@ export function wantApplied(options: Application): number {
   for (const secret of secrets) writeFileAtomic(secret.path, secret.value, { durable: true })
   const config = configFileOf(home, id, set)
   writeFileAtomic(config.path, config.text, { durable: true })
+  configFile.updateSpare(config.path)
   const directories = replicas.map((replica) => replica.launch.dataDirectory)
   claimVolumes(home, id, directories)
   keepStops(home, applied, options.stopped)
@@ -208,6 +210,7 @@ export function forgetSet(home: Home, id: string): void {
   if (hasDamagedSet(home)) return
   const sets = readDesiredSets(home)
   const used = new Set(sets.flatMap(filesUsedBy))
+  for (const path of configFile.pathsIn(home)) if (!used.has(path)) deleteOwn(configFile.sparePathOf(path))
   deleteOwn(home.config, (path) => !used.has(path) && isStateFile(home, path))
   // A rollback needs the earlier values of the secrets that are still in use.
   const names = new Set(sets.flatMap(({ applied }) => Object.keys(applied[0]?.launch.secretFiles ?? {})))

@@ -12,13 +12,18 @@ export function isEvicted(replica: ObservedReplica): boolean {
   return hasCondition(replica, 'terminating') || isBlockedBy(replica, 'eviction')
 }
 
+/** Whether a pod is gone with its machine, and gets a successor elsewhere. That of a StatefulSet gets none by itself. */
+export function movesOffLostMachine(workload: string, replica: ObservedReplica): boolean {
+  return workload.startsWith('apps/v1/Deployment/') && isOnLostMachine(replica)
+}
+
 /** Lists the ids of the workloads that were ready `before`, and whose controllers are now replacing a pod without any sign of trouble. */
 export function replacingPods(before: Observation, { resources }: Observation): readonly string[] {
   return resources
     .filter(({ id, desiredReplicas, readiness, replicas }) => {
       if (desiredReplicas === undefined || readiness.state !== 'progressing') return false
       if (before.resources.some((one) => one.id === id && one.readiness.state !== 'ready')) return false
-      if (replicas.some(isOnLostMachine)) return false
+      if (replicas.some(isOnLostMachine)) return replicas.some((one) => movesOffLostMachine(id, one))
       return replicas.length < desiredReplicas || replicas.some((one) => isEvicted(one) || isOnItsWay(one))
     })
     .map(({ id }) => id)

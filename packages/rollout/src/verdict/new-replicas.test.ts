@@ -44,6 +44,20 @@ test('the successor of an evicted pod is observed for the whole time', () => {
   expect(observe('StatefulSet', ...ofSet)).toEqual({ failures: [], leftMs: { a: 0, b: 20_000 } })
 })
 
+test('a pod on a lost machine is followed by its successor', () => {
+  expect(observe('Deployment', { a: 'Ready', b: 'NodeLost' }, { a: 'Ready', c: 'Ready' })).toEqual({
+    failures: [],
+    leftMs: { a: 0, c: 20_000 },
+  })
+})
+
+test('a pod that a restart marks as outdated has stayed up', () => {
+  expect(observe('Deployment', { a: 'Ready', b: 'Updating' })).toEqual({
+    failures: [],
+    leftMs: { a: 10_000, b: 10_000 },
+  })
+})
+
 test('a successor that cannot start fails the release', () => {
   expect(observe('Deployment', { a: 'Ready', c: 'CrashLoop' }).failures).toMatchObject([
     { detail: expect.stringMatching(/^c .*CrashLoop/) },

@@ -6,7 +6,7 @@ import { storeAwayAt, storesBeside } from '../plan/data/absent-stores.ts'
 import type { OperationOf } from '../plan/plan.ts'
 import type { Failure } from '../run/rollout-event.ts'
 import { crashCondition } from './crash-lines.ts'
-import { isEvicted, replacingPods, successorMs } from './evictions.ts'
+import { isEvicted, movesOffLostMachine, replacingPods, successorMs } from './evictions.ts'
 
 /** A replica that has passed its readiness gate, and now has to stay up. */
 export interface NewReplica {
@@ -105,7 +105,8 @@ export class NewReplicas {
       const stopped = observed?.stopped?.find((one) => one.name === name)
       if (stopped) return failureOf(known, stopped, nowMs)
       const replica = observed?.replicas.find((one) => one.name === name)
-      const isReplaced = !replica || isEvicted(replica) || known.evictedAtMs !== undefined
+      const isReplaced =
+        !replica || isEvicted(replica) || movesOffLostMachine(gate.resource, replica) || known.evictedAtMs !== undefined
       if (isReplaced && observed?.desiredReplicas !== undefined) {
         const failure = this.#followSuccessor(known, observed, nowMs)
         if (failure) return failure
@@ -114,7 +115,8 @@ export class NewReplicas {
       // The observation of a replica that has no successor never completes, so it is reported as not verified.
       if (!replica || hasCondition(replica, 'terminating') || replica.readiness.state === 'unknown') continue
       if (hasCondition(replica, 'exited') && this.leftMs(known) > 0) continue
-      const { state } = replica.readiness
+      // While a restart tries to add a pod, those that it has already replaced count as outdated. They still serve.
+      const state = hasCondition(replica, 'outdated') ? 'ready' : replica.readiness.state
       const isDown = state === 'failed' || (state !== 'ready' && nowMs >= known.graceUntilMs)
       if (isDown || replica.restarts > first.restarts) {
         if (!this.#lostItsStore(gate, replica, observation)) return failureOf(known, replica, nowMs)

@@ -4,7 +4,7 @@ import { serves } from '../../plan/replica-state.ts'
 import type { Judgement } from '../../routes/judge-response.ts'
 import { askReplica, type ReplicaRequest } from '../../routes/replica-requests.ts'
 import { works } from '../../routes/route-history.ts'
-import { isEvicted, isOnItsWay, successorMs } from '../evictions.ts'
+import { isEvicted, isOnItsWay, movesOffLostMachine, successorMs } from '../evictions.ts'
 import type { FailedResult } from '../final-checks/final-check.ts'
 import { unavailableRemedy } from '../route-rules.ts'
 import { leastRoundMs, roundMs } from '../test-client.ts'
@@ -43,7 +43,8 @@ export async function compareReplicas(
     const next = fresh.find(serves) ?? fresh[0]
     if (old === undefined || next === undefined) return undefined
     // The successor of an evicted pod gets the whole time once it is ready.
-    const awaitsSuccessor = desiredReplicas !== undefined && (isEvicted(next) || isOnItsWay(next))
+    const awaitsSuccessor =
+      desiredReplicas !== undefined && (isEvicted(next) || isOnItsWay(next) || movesOffLostMachine(id, next))
     if (awaitsSuccessor && clock.nowMs() - startedMs < successorMs) {
       await clock.sleep({ ms: roundMs, signal })
       endMs = clock.nowMs() + limitMs

@@ -84,16 +84,19 @@ export class DataContinuity {
       await clock.sleep({ ms: retryMs, signal })
       replicas = await this.#ask(database)
     }
-    // A user may replace the files of a stopped database. If they have vanished, the rules for lost data report that.
-    const isExpected = ({ id, directory }: DatabaseIdentity) =>
-      earlier.some((one) => one.id === id || (wasStopped && one.directory === directory))
-    const changed = replicas.find(({ identity }) => identity && !isExpected(identity))
+    const changed = replicas.find(({ identity }) => identity && !earlier.some(({ id }) => id === identity.id))
     const failed = changed?.identity && this.#failure(database, { ...changed, identity: changed.identity }, earlier)
     // A user may roll back to a release with yet other data. An automatic rollback must bring the earlier data back.
     const isAccepted = acceptsNewData || (stage === 'release' && plan.intent?.kind === 'rollback')
     if (changed && (isAccepted || wasStopped || failed?.remedy !== 'undo'))
       await this.#markBreak(database, changed.ordinal)
-    if (failed && !isAccepted) return failed
+    // A user may have replaced the files of a stopped database, or may start it empty in order to restore it.
+    const isReplacedInPlace = wasStopped && earlier.some(({ directory }) => directory === changed?.identity?.directory)
+    if (failed && !isAccepted && !isReplacedInPlace) return failed
+    if (failed && !isAccepted) {
+      const what = `${database.component} has another database than when it was stopped, which may be empty`
+      this.unverified.push({ what, command: `windlass logs ${database.component}`, kind: 'unobserved' })
+    }
     if (isUnknown() && !isAccepted) {
       const what = `the data of ${database.component} could not be identified after its replacement, so it may be empty`
       this.unverified.push({ what, command: 'windlass verify', kind: 'unobserved' })
@@ -153,7 +156,9 @@ export class DataContinuity {
     const claim = backedUp?.replicas.find((replica) => replica.ordinal === ordinal)?.claim
     if (backedUp === undefined || claim === undefined) return
     const request = { target, rendered: plan.rendered, component: backedUp.component, report: () => undefined, signal }
-    await writeBreaks(request, [...(await readBreaks(request)), { claim, kind: 'empty', atMs: clock.nowMs() }])
+    const breaks = await readBreaks(request)
+    if (breaks.some((one) => one.claim === claim && one.atMs >= this.#run.before.atMs)) return
+    await writeBreaks(request, [...breaks, { claim, kind: 'empty', atMs: clock.nowMs() }])
   }
 
   #read(database: Resource): Promise<IdentityRecord | undefined> {
