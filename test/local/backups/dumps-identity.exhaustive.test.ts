@@ -72,5 +72,6 @@ test.for([
 
   await place.done(stop)
   for (const path of globSync(`${place.home}/data/db-0/*`)) rmSync(path, { recursive: true })
+  place.write('home/data/db-0/note', 'A directory that is not empty does not count as lost.')
   expect((await place.done(start)).stdout).toContain('another database than when it was stopped')
 })

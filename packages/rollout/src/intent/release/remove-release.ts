@@ -124,7 +124,7 @@ async function beginRemoval(
   const journal = new Journal({ records: target.records, clock, signal: lost, release: release.number })
   const finish = (changes: Partial<Release>) => finishRelease(context, { ...release, ...changes })
   return {
-    settings: { stage: 'removal', release, journal, confirms: { ...plan, left } },
+    settings: { stage: 'removal', release, previous: expectedRelease(releases), journal, confirms: { ...plan, left } },
     async end({ ran }) {
       if (ran.state === 'completed') {
         const entry = await finish({ status: 'removed', ...remarksOn(ran.left) })
