@@ -13,7 +13,7 @@ const inventoryFile = defineFile({
   schema: inventorySchema,
   onDamage: 'refuse',
   spare: 'if-damaged',
-  loss: 'What the program has written in that build cannot be told from the rest.',
+  loss: 'What the program has written in that build cannot be distinguished from the rest.',
   remedy: 'Move its data out of the build, and delete the record.',
 })
 
