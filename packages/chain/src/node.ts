@@ -106,7 +106,7 @@ export async function startNode(options: {
       onEvicted: (entries) =>
         logger.warn(
           { hashes: entries.map(({ id }) => id) },
-          'the pool is full and has dropped transactions, which their senders must send again',
+          'the pool is full and has dropped transactions; if no peer has them, they must be sent again with the same nonce',
         ),
     }),
   )

@@ -230,6 +230,17 @@ describe('when the head changes', () => {
     await expect.poll(() => pool.size).toBe(0)
   })
 
+  test('transactions of dropped blocks that do not fit are added once there is room', async () => {
+    await using small = new TransactionPool({ ledger, maxTransactions: 1 })
+    const [first, second] = [send({ from: 0, nonce: 0n }), send({ from: 0, nonce: 1n })]
+    await extend(ledger, ledger.genesis, { transactions: [first, second] })
+    const rival = await extend(ledger, await extend(ledger, ledger.genesis, { coinbase: new Uint8Array(20).fill(2) }))
+    await expect.poll(() => small.get(first.hash())).toBeDefined()
+    expect(small.size).toBe(1)
+    await extend(ledger, rival, { transactions: [first] })
+    await expect.poll(() => small.get(second.hash())).toBeDefined()
+  })
+
   test('transactions of dropped blocks are added again unless the new chain includes them', async () => {
     const lost = send({ from: 0, nonce: 0n })
     const kept = send({ from: 1, nonce: 0n })

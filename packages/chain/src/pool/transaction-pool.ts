@@ -24,6 +24,8 @@ const defaultLifetimeMs = 3 * 3_600_000
 /** Fraction of its lifetime in which a transaction after a missing nonce is announced again. */
 const announcedFraction = 0.1
 const expiryCheckMs = 60_000
+const poolIsFull = 'txpool is full'
+const senderIsFull = 'account limit exceeded'
 /** Prefix of the code of an account that delegates to a contract (EIP-7702). */
 const delegationPrefix = '0xef0100'
 
@@ -64,6 +66,8 @@ export class TransactionPool implements AsyncDisposable {
   readonly #unsubscribe: () => void
   /** Adds the transactions of dropped blocks to the pool again, one head change at a time. */
   #returning: Promise<void> = Promise.resolve()
+  /** The transactions of dropped blocks that have not fitted into the pool yet. Each new head tries them again. */
+  #overflow: readonly TypedTransaction[] = []
   /** Rules that all transactions were last validated under. */
   #common: Common
   #arrivals = 0
@@ -185,9 +189,9 @@ export class TransactionPool implements AsyncDisposable {
     if (replaced && !outbids(entry.offer, replaced.offer))
       return { state: 'refused', reason: 'replacement transaction underpriced' }
     const senderBytes = (queue?.sizeBytes ?? 0) - (replaced?.sizeBytes ?? 0) + entry.sizeBytes
-    if (senderBytes > this.#maxBytes * senderFraction) return { state: 'refused', reason: 'account limit exceeded' }
+    if (senderBytes > this.#maxBytes * senderFraction) return { state: 'refused', reason: senderIsFull }
     const nextNonce = queue?.nextNonce ?? account.nonce
-    if (!replaced && !this.#makeRoom(entry, nextNonce)) return { state: 'refused', reason: 'txpool is full' }
+    if (!replaced && !this.#makeRoom(entry, nextNonce)) return { state: 'refused', reason: poolIsFull }
     if (replaced) this.#remove(replaced)
     this.#put(entry, account.nonce)
     return { state: 'added' }
@@ -261,7 +265,7 @@ export class TransactionPool implements AsyncDisposable {
     this.#removeUnpayable(drained)
     this.#removeExpired()
     this.#omissions.count(change.head, this.#queues.values())
-    if (dropped.length > 0) this.#returning = this.#returning.then(() => this.#return(dropped))
+    if (dropped.length + this.#overflow.length > 0) this.#returning = this.#returning.then(() => this.#return(dropped))
     const { common } = this.#ledger
     if (common === this.#common) return
     this.#common = common
@@ -288,8 +292,13 @@ export class TransactionPool implements AsyncDisposable {
   }
 
   async #return(dropped: readonly TypedTransaction[]): Promise<void> {
-    for (const transaction of dropped)
-      if (!this.#disposed) await this.#admission.run(async () => this.#add(transaction))
+    const overflow: TypedTransaction[] = []
+    for (const transaction of [...dropped, ...this.#overflow]) {
+      if (this.#disposed) return
+      const result = await this.#admission.run(async () => this.#add(transaction))
+      if (result.state === 'refused' && [poolIsFull, senderIsFull].includes(result.reason)) overflow.push(transaction)
+    }
+    this.#overflow = overflow
   }
 
   /** Removes transactions that exceed their sender's balance, highest nonce first. */
