@@ -87,8 +87,16 @@ function killEverything(home: Home) {
   for (const one of [presentSupervisor(home), ...replicas]) if (one?.process) process.kill(one.process.pid, 'SIGKILL')
 }
 
+/** Deleting these is not survived: a build without its records counts as pruned, and unlisted data outlasts `down --volumes`. */
+const needsPresence = /^(programs\/releases\/|volumes\/processes)/
+
 const rows = [...Map.groupBy(records, ({ group }) => group)].flatMap(([group, members]) =>
-  Object.entries(damages).map(([damage, apply]) => ({ group, members, damage, apply })),
+  Object.entries(damages).map(([damage, apply]) => ({
+    group,
+    members: members.filter(({ pattern }) => damage !== 'deleted' || !needsPresence.test(pattern)),
+    damage,
+    apply,
+  })),
 )
 
 test.for(rows)('with $group $damage, the stack can still be run', async ({ members, apply }) => {
