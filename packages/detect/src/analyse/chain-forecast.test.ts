@@ -13,6 +13,7 @@ interface SimulatedBlock {
   readonly atSeconds: number
   readonly transactions: number
   readonly gwei: number
+  readonly isBlockAssumed?: boolean
 }
 
 interface Conditions {
@@ -54,7 +55,7 @@ function* simulateChain(options: {
   }
 }
 
-function eventOf({ number, atSeconds, gwei }: SimulatedBlock) {
+function eventOf({ number, atSeconds, gwei, isBlockAssumed }: SimulatedBlock) {
   return chainEventOf({
     transaction: {
       hash: '0x1',
@@ -64,6 +65,7 @@ function eventOf({ number, atSeconds, gwei }: SimulatedBlock) {
       gas: 21_000n,
       gasPriceWei: BigInt(Math.round(gwei * 1e9)),
       blockNumber: BigInt(number),
+      isBlockAssumed,
       timestampSeconds: BigInt(atSeconds),
     },
   })
@@ -120,6 +122,12 @@ test.each<[string, Conditions, RegExp]>([
   expect(episode?.explanation).toMatch(explanation)
   expect((episode?.afterSeconds ?? 0) - startsAt).toBeLessThan(660)
   expect(others).toEqual([])
+})
+
+test('an export without block numbers has no block time', () => {
+  const conditionsAt = (seconds: number) => (seconds > 12 * hour ? { blockSeconds: 41 } : {})
+  const chain = simulateChain({ seed: 2, seconds: 13 * hour, isRegular: true, conditionsAt })
+  expect(new Watch().add(Array.from(chain, (block) => ({ ...block, isBlockAssumed: true })))).toEqual([])
 })
 
 test('missing blocks and wrong timestamps are not deviations', () => {

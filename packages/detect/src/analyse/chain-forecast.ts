@@ -32,6 +32,7 @@ const hasGap = 4
 const transactions = 5
 const paying = 6
 const gasPriceLogs = 7
+const hasAssumedBlocks = 8
 const counters = 16
 
 /** An unusual value of a series of the whole chain. */
@@ -80,6 +81,7 @@ export class ChainForecast {
     saveOld(0, counters)
     const deviation = block > (numbers[lastBlock] as number) ? this.#enter(block, atSeconds) : undefined
     numbers[transactions] = (numbers[transactions] as number) + 1
+    if (subject.transaction.isBlockAssumed) numbers[hasAssumedBlocks] = 1
     const gasPrice = Number(subject.transaction.gasPriceWei) / weiPerGwei
     if (gasPrice > 0) {
       numbers[paying] = (numbers[paying] as number) + 1
@@ -111,7 +113,7 @@ export class ChainForecast {
     const [last = 0, lastSeconds = 0, first = 0, sinceSeconds = 0, gap = 0, count = 0, payments = 0, logs = 0] = numbers
     const seconds = lastSeconds - sinceSeconds
     const values = [
-      seconds / (last - first),
+      numbers[hasAssumedBlocks] ? undefined : seconds / (last - first),
       gap > 0 ? undefined : (60 * count) / seconds,
       gap > 0 || payments === 0 ? undefined : Math.exp(logs / payments),
     ]

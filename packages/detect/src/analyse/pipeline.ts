@@ -13,7 +13,7 @@ import { type Finding, forecastKind, modelFinding, type ScoredByModel } from './
 import { Habits } from './habits/habits.ts'
 import { allOwnAddresses, Outflows } from './habits/outflows.ts'
 import { withPayment } from './habits/payments.ts'
-import { unusualOutflow } from './habits/unusual-outflow.ts'
+import { distrustRecipients, type OutflowContext, unusualOutflow } from './habits/unusual-outflow.ts'
 import { unusualPayment } from './habits/unusual-payment.ts'
 import { isService } from './history/account.ts'
 import { type Assets, type AssetsOfChain, assetsByChain, type Token } from './history/assets.ts'
@@ -210,6 +210,7 @@ export class Pipeline {
     const modelScore = scores[row] as number
     const finding = attack ?? deviation ?? modelFinding(event, this.#history, { scored, row, payment })
     const matches = this.#monitors?.inspect(event, surroundings) ?? []
+    if (attack !== undefined && !teachesNothing) this.#distrustRecipients(attack, event)
     if (!isSeeded) this.#rules.learn(event, attack)
     const outcome = this.#hasOnlyMonitors ? noAlert : this.#rules.decide(finding, event)
     const { alert, withheld, assumedNew, folded } =
@@ -227,7 +228,7 @@ export class Pipeline {
     const isAttack = isMarkedAsAttack || this.#rules.lessons.isAttack(transaction.hash)
     if (!isAttack) {
       this.#addPayments(event)
-      this.#addOutflows(event)
+      this.#addOutflows(event, { isSeeding: true })
     }
     // A past payment to a look-alike must not make it trusted.
     const found = this.#state.tentatively(() => this.#rules.find(event))
@@ -268,10 +269,16 @@ export class Pipeline {
     })
   }
 
-  #addOutflows(event: ChainEvent): Finding | undefined {
+  #addOutflows(event: ChainEvent, options?: Pick<OutflowContext, 'isSeeding'>): Finding | undefined {
     if (this.#outflows === undefined) return undefined
     const { lessons, surroundings } = this.#rules
-    return unusualOutflow(event, { outflows: this.#outflows, own: this.#own, lessons, surroundings })
+    return unusualOutflow(event, { outflows: this.#outflows, own: this.#own, lessons, surroundings, ...options })
+  }
+
+  #distrustRecipients(finding: Finding, event: ChainEvent): void {
+    if (this.#outflows === undefined) return
+    const { lessons, surroundings } = this.#rules
+    distrustRecipients(finding, event, { outflows: this.#outflows, own: this.#own, lessons, surroundings })
   }
 
   #readLabels(): void {

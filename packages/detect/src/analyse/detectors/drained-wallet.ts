@@ -47,6 +47,8 @@ const unusualLoss = 5
 const minSuspicion = 3
 /** Minimum ratio to the largest earlier payment for the first part of a loss in several parts. */
 const unusualPart = 2
+/** A regular recipient has got this many payments, the first of them this long ago. */
+const regular = { payments: 3, seconds: 3 * 86_400 }
 
 /** Detects a wallet with a history of smaller payments that sends nearly all its coins or tokens to a new address. */
 export const drainedWallet: Detector = {
@@ -83,7 +85,7 @@ function inspectCoins(event: ChainEvent, movement: Movement, surroundings: Surro
   const { history, assets } = surroundings
   const { sender, atSeconds, paymentFee } = event
   const wallet = walletOf(event, history)
-  const isNew = isUnused(history.accountOf(to))
+  const isNew = isNewRecipient(movement, event, surroundings)
   if (!isNew && !isToStranger(movement, surroundings)) return undefined
   const before = history.paidBefore(sender, to)
   const { previous } = before
@@ -95,6 +97,8 @@ function inspectCoins(event: ChainEvent, movement: Movement, surroundings: Surro
   const rows = isSplit ? [before, history.paidBefore(sender, previous)] : [before]
   for (const { largest, lastAt, inRow } of rows) {
     if (!isBusy && inRow > 0 && inRow < unusualPart * largest) continue
+    // A busy wallet goes on paying its customers after a large payment.
+    if (isBusy && isSplit && inRow > 0 && paid < unusualPart * largest) continue
     // An address that only made a test payment, or is emptied right after its first use, probably belongs to an
     // exchange.
     const isWallet =
@@ -139,6 +143,17 @@ function inspectCoins(event: ChainEvent, movement: Movement, surroundings: Surro
     }
   }
   return undefined
+}
+
+/** Returns whether a recipient looks unused, and is no regular one of a listed wallet, such as its custodian. */
+function isNewRecipient(
+  { from, to }: Movement,
+  { atSeconds }: ChainEvent,
+  { history, isListed }: Surroundings,
+): boolean {
+  if (!isUnused(history.accountOf(to))) return false
+  const relation = isListed(from) ? history.relationOf(from, to) : undefined
+  return relation === undefined || relation.paid < regular.payments || atSeconds - relation.firstAt < regular.seconds
 }
 
 /** Returns the account of the sender, with all transactions that its nonce shows and the history does not. */
@@ -218,7 +233,7 @@ function inspectTokens(event: ChainEvent, movement: Movement, surroundings: Surr
   const isPayout = payoutHarm > 0
   if (balance > 0 && !isAll && !isUnique && !isPayout) return undefined
   const isPassedOn = balance > 0 && atSeconds - receivedAt < minPauseSeconds
-  const isNew = isUnused(history.accountOf(to))
+  const isNew = isNewRecipient(movement, event, surroundings)
   if (wallet.sent === 0 || !(isNew || isToStranger(movement, surroundings))) return undefined
   // Even an exchange does not pay one customer all that it was seen to hold, in one token after the other.
   const isSwept =

@@ -106,3 +106,57 @@ describe('after a month', () => {
     expect(fanOuts.filter(({ index }) => index > month.length / 10)).toEqual([])
   })
 })
+
+describe('a wallet that has paid at most 5,000 dollars', () => {
+  const nextDay = 26 * 3_600
+  const past = Array.from({ length: 480 }, (_, hour) => pay('hot', `customer ${hour}`, 500 * (1 + (hour % 10)), 3_600))
+  const daily = (to: string, amounts: number[]) => amounts.map((amount) => pay('hot', to, amount, nextDay))
+  const payCoins = (to: string, wei: bigint) => ({ from: addressFrom('hot'), to: addressFrom(to), wei, after: 600 })
+
+  test.each([
+    [
+      [400_000, 1e6, 400_000, 400_000, 30_000],
+      [0, 1, 2, 3, 4],
+    ],
+    [
+      [9_000, 25_000, 70_000, 600_000, 5e6],
+      [2, 3, 4],
+    ],
+    [
+      [5_000, 5_000, 5_000, 45_000, 400_000, 3.5e6],
+      [4, 5],
+    ],
+  ])('daily payments of %j to one address page at %j', (amounts, expected) => {
+    expect(pages(past, daily('thief', amounts))).toEqual(expected)
+  })
+
+  test('payments just below the limit do not multiply it by five', () => {
+    const thefts = [24_000, 24_000, 24_000, 60_000].map((amount, day) => pay('hot', `thief ${day}`, amount, nextDay))
+    expect(pages(past, thefts)).toEqual([3])
+  })
+
+  test('a partner whose business grows by a tenth a day does not page', () => {
+    const amounts = Array.from({ length: 40 }, (_, day) => Math.round(9_000 * 1.1 ** day))
+    expect(pages(past, daily('partner', amounts))).toEqual([])
+  })
+
+  test('its limits apply to a new wallet, but not to a cold one, even after a test payment', () => {
+    const later = [pay('fresh', 'customer', 20_000), pay('cold', 'thief', 10), pay('cold', 'thief', 20_000)]
+    expect(pages([pay('cold', 'hot', 2e6), ...past], later)).toEqual([2])
+  })
+
+  test('coins page for a stranger, but neither for the next customer nor for the custodian of its tokens', () => {
+    const usual = Array.from({ length: 300 }, (_, index) => payCoins(`customer ${index}`, coin))
+    const before = [...daily('custodian', Array(10).fill(250_000)), ...past, ...usual]
+    expect(pages(before, [payCoins('thief', 160n * coin), payCoins('customer', coin / 3n)])).toEqual([0])
+    expect(pages(before, [payCoins('custodian', 100n * coin)])).toEqual([])
+  })
+
+  test("an address that only ends like a customer's pages only after a poisoning transfer", () => {
+    const original = addressFrom('customer 100')
+    const similar = `${original.slice(0, 3)}${'0'.repeat(34)}${original.slice(-5)}`
+    const payment = { ...pay('hot', 'customer', 3_000), input: call('a9059cbb', similar, 3_000) }
+    expect(pages(past, [payment])).toEqual([])
+    expect(pages([...past, { from: similar, to: addressFrom('hot'), wei: 1n }], [payment])).toEqual([0])
+  })
+})

@@ -10,15 +10,19 @@ import { isForgeable } from '../history/trust.ts'
 import type { Lessons } from '../lessons.ts'
 import type { OwnAddresses } from '../own-addresses.ts'
 import { minPayments } from './habits.ts'
-import { allOwnAddresses, type DayOutflow, type Outflows, type PayerOutflows } from './outflows.ts'
+import { allOwnAddresses, type DayOutflow, type OutflowKey, type Outflows, type PayerOutflows } from './outflows.ts'
 import { paidAmount } from './payments.ts'
 
 /** The limits are this many times a busy day. */
 const limitFactor = 5
-/** A payment above the limit is learned as this many times a busy day's, so that only recurring ones raise the limit much. */
+/** A day is learned as at most this many times a busy day, so that only recurring ones raise the limits much. */
 const growthFactor = 2
 /** The limits without any history: in dollars, or in whole tokens if a named asset has no price. */
 const initialLimits: DayOutflow = { toOne: 25_000, total: 250_000 }
+/** The limits of a cold wallet in dollars. What the other wallets pay strangers says nothing about it. */
+const coldLimits: DayOutflow = { toOne: lossLevels.large, total: lossLevels.large }
+/** For this long after the start of a history, the regular recipients of a wallet look like strangers too. */
+const warmUpSeconds = 7 * 86_400
 /** The other own addresses raise the initial limits in dollars by at most this factor. */
 const maxSharedFactor = 10
 /** A payer with a short history may pay strangers less than this share of its balance in a day. */
@@ -26,11 +30,13 @@ const balanceShare = 0.5
 /** Below that of the other rules and the model, which explain the same loss better. */
 const suspicion = 1.5
 
-interface OutflowContext {
+export interface OutflowContext {
   readonly outflows: Outflows
   readonly own: OwnAddresses
   readonly lessons: Lessons
   readonly surroundings: Surroundings
+  /** Whether the transaction is from an export that seeds the history, which raises no alerts. */
+  readonly isSeeding?: boolean
 }
 
 /**
@@ -38,21 +44,51 @@ interface OutflowContext {
  * far more in a day than usual. Must be called before the transaction is added to the history.
  */
 export function unusualOutflow(event: ChainEvent, context: OutflowContext): Finding | undefined {
-  const { own, lessons, surroundings } = context
+  const { outflows, own, lessons, surroundings } = context
   const { history, assets } = surroundings
   const findings: Finding[] = []
   for (const movement of event.movements) {
     const { from, to, token } = movement
-    if (!own.isListed(from) || own.isInternal(movement)) continue
+    if (!own.isListed(from)) continue
+    if (own.isInternal(movement)) {
+      if (assets.usdOf(movement)) outflows.countDestination(keyOf(movement, event, context), 'own')
+      continue
+    }
     // `known-attacker` reports these payments, and they must raise no limit.
     if (lessons.tracks(to)) continue
     const amount = paidAmount(movement, event)
     if (amount <= 0 || isForgeable(movement, from, { event, history, assets })) continue
     if (assets.usdOf(movement) === undefined && isTradeOrCollectible(movement, event)) continue
     const finding = inspectPayment({ from, to, token, amount }, event, context)
-    if (finding !== undefined) findings.push(finding)
+    if (finding === undefined) outflows.countDestination(keyOf(movement, event, context), 'other')
+    else findings.push(finding)
   }
   return largestOf(findings, ({ lossUsd = 1 }) => lossUsd)
+}
+
+/** Withholds trust from the recipients of the losses for which any rule pages, unless a benign label covers them. */
+export function distrustRecipients({ harm, losses = [] }: Finding, event: ChainEvent, context: OutflowContext): void {
+  const { outflows, own, lessons, surroundings } = context
+  if (!harm) return
+  for (const loss of losses) {
+    if (!own.isListed(loss.from) || loss.amount <= lessons.allowanceOf(loss, surroundings.assets)) continue
+    if (isForgeable(loss, loss.from, { ...surroundings, event })) continue
+    const key = keyOf(loss, event, context)
+    if (!isWarmingUp(key, context)) outflows.withholdTrust(key, loss.to)
+  }
+}
+
+function keyOf(payment: Movement, { atSeconds }: ChainEvent, { surroundings }: OutflowContext): OutflowKey {
+  const hasPrice = surroundings.assets.usdOf(payment) !== undefined
+  return { payer: payment.from, unpriced: hasPrice ? undefined : (payment.token ?? addressZero), atSeconds }
+}
+
+/** Returns whether a payer's business is still being learned, so that even payments above its limits earn trust. */
+function isWarmingUp(key: OutflowKey, { outflows, surroundings, isSeeding }: OutflowContext): boolean {
+  if (isSeeding) return true
+  if (surroundings.trust.ageSeconds(key.atSeconds) >= warmUpSeconds) return false
+  const { isKnown, isCold } = outflows.of(key)
+  return !isKnown && !isCold
 }
 
 /** Without a price, anything in return may be a fair trade. Non-fungible tokens move one by one. */
@@ -67,16 +103,15 @@ function inspectPayment(payment: Movement, event: ChainEvent, context: OutflowCo
   const usd = assets.usdOf(payment)
   const size = usd ?? amount
   const unitSize = size / amount
-  const unpriced = usd === undefined ? (token ?? addressZero) : undefined
-  const key = { payer: from, unpriced, atSeconds: event.atSeconds }
+  const key = keyOf(payment, event, context)
   const { received, trusted } = outflows.addToRecipient(key, to, size)
-  if (received <= Math.max(trusted, unitSize * lessons.allowanceOf(payment, assets))) return undefined
+  const isAllowed = received <= unitSize * lessons.allowanceOf(payment, assets)
+  if (isAllowed || context.isSeeding) outflows.grantTrust(key, to)
+  if (isAllowed || received <= trusted) return undefined
 
   const ofPayer = outflows.of(key)
   const { today, isKnown } = ofPayer
-  const fallback = isKnown
-    ? undefined
-    : fallbackLimits(payment, outflows.of({ ...key, payer: allOwnAddresses }), context)
+  const fallback = isKnown ? undefined : fallbackLimits(payment, key, context)
   const minSize = usd === undefined ? 0 : lossLevels.large
   const limits = limitsOf(ofPayer, fallback, minSize)
 
@@ -97,10 +132,21 @@ function inspectPayment(payment: Movement, event: ChainEvent, context: OutflowCo
   // A flood is reported whenever it doubles, so that the honest payments in between raise no alert.
   const isMuchInAll = total >= Math.max(totalLimit, 2 * today.reportedTotal)
   const reportedTotal = isMuchInAll ? total : 0
-  outflows.addToPayer(key, { total, toOne: Math.min(counted, total), reportedTotal, isOverdrawn })
-  if (!isMuchForOne && !isLargeShare && !isMuchInAll) return undefined
-
   const isAboutOne = isMuchForOne || isLargeShare
+  const isLearned = (!isAboutOne && total < totalLimit) || isWarmingUp(key, context)
+  if (isLearned) outflows.grantTrust(key, to)
+  else outflows.withholdTrust(key, to)
+  const ceilingOf = (limit: number) => (isKnown && !context.isSeeding ? (growthFactor * limit) / limitFactor : Infinity)
+  const learned = (value: number, limit: number) => (isLearned ? Math.min(value, ceilingOf(limit)) : 0)
+  outflows.addToPayer(key, {
+    total,
+    learnedTotal: learned(today.learnedTotal + Math.min(size, counted), limits.total),
+    toOne: learned(Math.min(counted, total), limits.toOne),
+    reportedTotal,
+    isOverdrawn,
+  })
+  if (!isAboutOne && !isMuchInAll) return undefined
+
   const lossUsd = usd && (isAboutOne ? received : total)
   return {
     detector: 'unusual-outflow',
@@ -115,7 +161,9 @@ function inspectPayment(payment: Movement, event: ChainEvent, context: OutflowCo
       const text = (value: number) =>
         usd === undefined ? amountText({ token, amount: value }) : `${Math.round(value).toLocaleString('en')} dollars`
       const sent = `${shortAddress(from)} sent ${amountText(payment)} to ${shortAddress(to)}`
-      const limit = isKnown ? 'the limit learned from its history' : 'the limit while its history is short'
+      const limit = isKnown
+        ? 'the limit learned from its history'
+        : 'the limit for a wallet with few payments to strangers'
       const untrusted = `${sent}, an address that it has not trusted with such an amount`
       if (isLargeShare) return `${untrusted}: ${shareText(amount / balance, realBalance)}.`
       if (isMuchForOne) return `${untrusted}: ${text(received)} within a day, and ${limit} is ${text(limits.toOne)}.`
@@ -132,8 +180,10 @@ function limitsOf({ busyDay, today }: PayerOutflows, fallback: DayOutflow | unde
   return { toOne, total: Math.max(toOne, fallback?.total ?? 0, limitFactor * busyDay.total) }
 }
 
-/** Returns the limits of a payer with a short history: those of the busiest own addresses, or else the initial ones. */
-function fallbackLimits(payment: Movement, shared: PayerOutflows, { surroundings }: OutflowContext): DayOutflow {
+/** Returns the limits of a payer with a short history: those of a cold wallet, of the busiest own addresses, or the initial ones. */
+function fallbackLimits(payment: Movement, key: OutflowKey, { outflows, surroundings }: OutflowContext): DayOutflow {
+  if (outflows.of(key).isCold) return coldLimits
+  const shared = outflows.of({ ...key, payer: allOwnAddresses })
   const hasPrice = surroundings.assets.usdOf(payment) !== undefined
   const { name, units } = surroundings.assets.named(payment)
   const limitOf = (kind: keyof DayOutflow) => {

@@ -65,6 +65,11 @@ export class Trust {
     )
   }
 
+  /** Returns how long before a time the first transaction was added. */
+  ageSeconds(atSeconds: number): number {
+    return atSeconds - (this.#since.numbers[0] || atSeconds)
+  }
+
   /** Adds those payments of a transaction that its sender or one of the user's addresses has made. */
   add(payments: readonly Movement[], event: ChainEvent, assets: Assets): void {
     const { sender, atSeconds } = event

@@ -29,7 +29,7 @@ test('an endless table in order of time yields its first blocks, and is closed a
   const blocks = []
   for await (const block of joinBlocks([endless()], new ExportContext({}))) if (blocks.push(block) === 2) break
   expect(blocks).toMatchObject([
-    { number: 1n, timestampSeconds: 100n, transactions: [{ hash: '0' }, { hash: '1' }] },
+    { number: 1n, timestampSeconds: 100n, transactions: [{ hash: '0', isBlockAssumed: true }, { hash: '1' }] },
     { number: 2n, timestampSeconds: 101n, transactions: [{ hash: '2' }, { hash: '3' }] },
   ])
   expect(isClosed).toBe(true)

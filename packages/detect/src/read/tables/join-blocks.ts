@@ -30,7 +30,8 @@ export async function* joinBlocks(
 async function* streamByTime(tables: readonly AsyncIterable<Row>[], context: ExportContext): AsyncGenerator<Block> {
   context.note(numberedTimes)
   let height = 0n
-  for await (const rows of groupByBlock(tables.map(withTimeAsHeight))) yield* blocksAt(++height, rows, context)
+  for await (const rows of groupByBlock(tables.map(withTimeAsHeight)))
+    yield* blocksAt(++height, rows, context, { isBlockAssumed: true })
 }
 
 async function* withTimeAsHeight(rows: AsyncIterable<Row>): AsyncGenerator<Row> {
@@ -62,10 +63,16 @@ async function* joinByHeight(tables: readonly AsyncIterable<Row>[], context: Exp
 function* blocksByTime(transactions: readonly Row[][], context: ExportContext): Generator<Block> {
   const groups = [...Map.groupBy(transactions, timeOf)].sort(([one], [other]) => Number(one - other))
   if (groups.length > 0) context.note(numberedTimes)
-  for (const [index, [, rows]] of groups.entries()) yield* blocksAt(BigInt(index + 1), rows.flat(), context)
+  for (const [index, [, rows]] of groups.entries())
+    yield* blocksAt(BigInt(index + 1), rows.flat(), context, { isBlockAssumed: true })
 }
 
-function* blocksAt(height: bigint, rows: readonly Row[], context: ExportContext): Generator<Block> {
+function* blocksAt(
+  height: bigint,
+  rows: readonly Row[],
+  context: ExportContext,
+  marks?: Pick<Transaction, 'isBlockAssumed'>,
+): Generator<Block> {
   const details = Map.groupBy(
     rows.filter((row) => 'file' in row),
     ({ hash }) => hash,
@@ -82,7 +89,7 @@ function* blocksAt(height: bigint, rows: readonly Row[], context: ExportContext)
   const timestampSeconds = timeOf(rows)
   const listed = rowsOfKind(rows, 'transaction')
   if (timestampSeconds === noTime && listed[0] !== undefined) throw missingTime(listed[0])
-  const place = { blockNumber: height, timestampSeconds }
+  const place = { blockNumber: height, timestampSeconds, ...marks }
   const entries = listed.map(({ transaction, transactionIndex }) => {
     const isPlaced = transaction.blockNumber !== null && transaction.timestampSeconds !== noTime
     return { transaction: isPlaced ? transaction : { ...transaction, ...place }, transactionIndex }

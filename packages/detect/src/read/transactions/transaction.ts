@@ -54,6 +54,8 @@ export interface Transaction {
   readonly gasPriceWei: bigint
   /** `null` while the transaction is pending. */
   readonly blockNumber: bigint | null
+  /** Whether an export has no block numbers, so that `blockNumber` merely counts its distinct times. */
+  readonly isBlockAssumed?: boolean | undefined
   readonly timestampSeconds: bigint
   /** EIP-2718 type; 0 for a legacy transaction. */
   readonly type?: number | undefined
