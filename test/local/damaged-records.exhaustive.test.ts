@@ -87,13 +87,17 @@ function killEverything(home: Home) {
   for (const one of [presentSupervisor(home), ...replicas]) if (one?.process) process.kill(one.process.pid, 'SIGKILL')
 }
 
-/** Deleting these is not survived: a build without its records counts as pruned, and unlisted data outlasts `down --volumes`. */
-const needsPresence = /^(programs\/releases\/|volumes\/processes)/
+const exemptions: Readonly<Record<string, RegExp>> = {
+  // A build without its records counts as pruned, and unlisted data outlasts `down --volumes`.
+  deleted: /^(programs\/releases\/|volumes\/processes)/,
+  // A configuration has no version.
+  newer: /^config\//,
+}
 
 const rows = [...Map.groupBy(records, ({ group }) => group)].flatMap(([group, members]) =>
   Object.entries(damages).map(([damage, apply]) => ({
     group,
-    members: members.filter(({ pattern }) => damage !== 'deleted' || !needsPresence.test(pattern)),
+    members: members.filter(({ pattern }) => !exemptions[damage]?.test(pattern)),
     damage,
     apply,
   })),
@@ -115,8 +119,8 @@ test.for(rows)('with $group $damage, the stack can still be run', async ({ membe
       mkdirSync(dirname(path), { recursive: true })
       if (text === undefined) rmSync(path, { force: true })
       else writeFileSync(path, text)
-      // A later version may add fields to the record of the unit, and any object is a valid configuration.
-      if (text !== undefined && isReported && !(/service\.json$|\/config\//.test(path) && text.includes('99')))
+      // A later version may add fields to the record of the unit.
+      if (text !== undefined && isReported && !(path.endsWith('service.json') && text.includes('99')))
         reported.push(basename(path, '.json'))
     }
 
@@ -176,6 +180,7 @@ test('`stop` and `up` work although the only release and its configuration are d
   await place.done(['stop', 'api'])
   await expect(fetch(`http://127.0.0.1:${place.ports.rpc}`)).rejects.toThrow()
   await place.done(['up', '--detach'])
+  expect((await place.done(['history'])).stdout).toMatch(/^2 +superseded +\S/m)
   await place.done(['start', 'api'])
   expect((await fetch(`http://127.0.0.1:${place.ports.rpc}`)).ok).toBe(true)
 })

@@ -103,7 +103,8 @@ const desiredFile = defineFile({
   schema: desiredSetSchema,
   onDamage: 'ignore',
   loss: 'The running replicas of that component continue, but none starts after a reboot.',
-  remedy: 'Run `windlass deploy`, which writes it again.',
+  remedy:
+    'Run `windlass deploy` with the files of the running version. That writes it again, and restarts the component in place.',
 })
 
 export type Launch = z.infer<typeof launchSchema>

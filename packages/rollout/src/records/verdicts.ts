@@ -42,11 +42,17 @@ async function readRecord(stored: StoredRecords) {
   return (await record.read(stored))?.verdicts ?? []
 }
 
+/** Marks a stored release as recovered, so it must not be reworded. */
+export const recoveredParagraph =
+  'There was no record of the running release, so this one was created from the running state. A failed release is rolled back to it.'
+
 export async function readVerdicts(stored: StoredRecords): Promise<Verdicts> {
   const byDigest = new Map((await readRecord(stored)).map(({ digest, verdict }) => [digest, verdict]))
   return (entry) => {
     const verdict = byDigest.get(fingerprintOf(entry))
-    if (verdict === undefined) return migratedVerdict(entry)
+    // A release that was recovered from the running state has passed no check.
+    const isRecovered = entry.status === 'deployed' && entry.paragraph === recoveredParagraph
+    if (verdict === undefined) return isRecovered ? { ...verified, outcome: 'not-verified' } : migratedVerdict(entry)
     return withStandingFailure({ ...verdict, unverified: verdict.unverified.map(migratedCheck) }, entry)
   }
 }

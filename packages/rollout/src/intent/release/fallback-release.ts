@@ -16,6 +16,7 @@ import {
 } from '../../records/history.ts'
 import type { Release } from '../../records/release.ts'
 import { rollbackTarget } from '../../records/rollback-destination.ts'
+import { recoveredParagraph } from '../../records/verdicts.ts'
 import { observedState, servingRevisions } from './observed-state.ts'
 import type { Fallback } from './release-context.ts'
 
@@ -140,8 +141,7 @@ export async function recoverRelease(
     createdAtMs: clock.nowMs(),
     finishedAtMs: clock.nowMs(),
     operations: [],
-    paragraph:
-      'There was no record of the running release, so this one was created from the running state. A failed release is rolled back to it.',
+    paragraph: recoveredParagraph,
   }
   return { release, warning: lossWarning(history) }
 }
