@@ -343,7 +343,7 @@ test('serves on during an outage of its node, which it reports and counts, and r
     status: 200,
     body: { checks: [{}, {}, { name: 'source node', reason: expect.stringContaining('503') }] },
   })
-  expect((await detector.status()).problems).toEqual([expect.stringMatching(/^source node: No answer .* 503/)])
+  expect((await detector.status()).problems).toEqual([expect.stringMatching(/^source node: No response .* 503/)])
   expect(await detector.text('/api/metrics')).toMatch(/detector_source_errors_total\{source="node"\} [1-9]/)
   node.failWith = undefined
   await eventually(async () => expect((await detector.status()).problems).toEqual([]))

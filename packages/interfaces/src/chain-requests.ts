@@ -23,7 +23,7 @@ export const valueSchema = z
       add: z.int().optional().describe('Added to a number: -1 for a height that counts block 0'),
     }),
   ])
-  .meta({ id: 'answerValue', description: 'Path into the answer: result.blocks' })
+  .meta({ id: 'answerValue', description: 'Path into the response: result.blocks' })
 
 const urlPathSchema = z.string().regex(/^\/\S*$/, 'expected a path that starts with /')
 
@@ -49,7 +49,7 @@ const powerSchema = requestSchema({
   id: valueSchema.optional().describe('What `signers` calls a validator'),
 }).meta({ id: 'powerFact' })
 
-/** A request without a height has the same answer for every block. */
+/** A request without a height has the same response for every block. */
 function namesHeight({ get, post, params }: ChainRequest): boolean {
   return /\{(height|hexHeight)\}/.test(JSON.stringify([get, post, params]))
 }

@@ -40,7 +40,7 @@ test('a process that stops answering its live probe is restarted', async () => {
   await suite.ready(resource)
   await suite.post(resource, 0, '/stop-living', '')
   const { replicas } = await suite.until(resource, (seen) => seen.replicas[0]?.restarts === 1)
-  expect(replicas[0]?.readiness.detail).toMatch(/its live probe failed 3 times in a row.*no answer within 100 ms/s)
+  expect(replicas[0]?.readiness.detail).toMatch(/its live probe failed 3 times in a row.*no response within 100 ms/s)
   await suite.ready(resource)
 })
 

@@ -25,7 +25,7 @@ async function renderComponents(stack: Stack, running?: RunningRelease, latest?:
   return renderKubernetes({ stack, running })
 }
 
-/** Whether the running release can affect how a stack is rendered. On this machine, it does for jobs, entries and other programs' nodes. */
+/** Whether the running release can affect how a stack is rendered. On this machine, it does for jobs, ingresses and other programs' nodes. */
 export function dependsOnRunning({ target, components }: Stack): boolean {
   return (
     target !== 'local' ||

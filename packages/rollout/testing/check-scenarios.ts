@@ -89,7 +89,7 @@ async function deployValidator(stack: CheckedStack, cosmos = new SimulatedCosmos
 /** One way to open each kind of check. Remarks need none, and the generated test fails for any other row without one. */
 export const checkScenarios: Partial<Record<UnverifiedKind, CheckScenario>> = {
   attestation: reported(checkOf('attestation', { subject: 'app' }), 'verify'),
-  bystander: reported(bystanderTrouble('app', 'no answer'), 'verify', 'release'),
+  bystander: reported(bystanderTrouble('app', 'no response'), 'verify', 'release'),
   chain: reported(checkOf('chain', { subject: 'app' }), 'verify'),
   detector: reported(checkOf('detector', { subject: 'app' }), 'verify'),
   'external-nodes': reported(checkOf('external-nodes'), 'verify', 'release'),
@@ -236,7 +236,7 @@ export const checkScenarios: Partial<Record<UnverifiedKind, CheckScenario>> = {
   },
   probe: {
     async open(stack) {
-      stack.extendTarget({ probeReplica: async () => ({ state: 'fail', detail: 'no answer' }) })
+      stack.extendTarget({ probeReplica: async () => ({ state: 'fail', detail: 'no response' }) })
       await stack.edit('sim/app').deploy({ observe: { defaultMs: 1_000 } })
       return () => stack.extendTarget({ probeReplica: async () => ({ state: 'pass' }) })
     },

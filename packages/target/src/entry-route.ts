@@ -1,6 +1,6 @@
 import type { CallReply, CallRequest } from '@windlass/interfaces/caller'
 
-/** A route of an entry as the target runs it now. */
+/** A route of an ingress as the target runs it now. */
 export interface EntryRoute {
   /** The id of the resource that serves the route. */
   readonly resource: string
@@ -16,21 +16,21 @@ export interface EntryRoute {
   readonly servicePort?: string | number | undefined
   /** The adopted route to another Service that gets these requests if the controller drops this route. */
   readonly broaderRoute?: Pick<EntryRoute, 'path' | 'askReplicas'> | undefined
-  /** The entry listens here. There is no address until a controller has reported one. */
+  /** The ingress listens here. There is no address until a controller has reported one. */
   readonly address: { readonly host: string; readonly port: number } | undefined
-  /** Whether the entry runs on this machine, so that neither a network nor a slow controller can be to blame. */
+  /** Whether the ingress runs on this machine, so that neither a network nor a slow controller can be to blame. */
   readonly isLocal: boolean
   /** The name of its ingress class, if the cluster provably lacks that. */
   readonly absentClass?: string | undefined
   /** Whether a chart or manifests define the route. It may then be unused, or restricted in ways that Windlass does not know. */
   readonly isAdopted?: boolean | undefined
-  /** Says why the address of the entry could not be read. */
+  /** Says why the address of the ingress could not be read. */
   readonly whyUnseen?: string | undefined
   /** The Secret with the certificate, if no issuer is known to fill it. */
   readonly certificateSecret?: string | undefined
   /** Reads the state of an adopted route's backend, which that of its whole component does not show. */
   readonly backendState?: ((signal: AbortSignal) => Promise<BackendState>) | undefined
-  /** Whether the entry words its own errors like this answer. The application may do so too. */
+  /** Whether the ingress words its own errors like this answer. The application may do so too. */
   resemblesOwnError(answer: RouteAnswer): boolean
   /** Sends a request directly to replicas, and returns the responses of those that answer. `onSent` reports that one has got it. */
   askReplicas(request: CallRequest, signal: AbortSignal, onSent?: () => void): Promise<readonly CallReply[]>
@@ -65,7 +65,7 @@ export interface RouteAnswer extends CallReply {
   readonly defect?: 'a truncated body' | 'a redirect to itself' | 'a body that is not JSON-RPC' | undefined
 }
 
-/** A client gets one of these replies. An entry is `silent` if it takes the connection and does not answer in time. */
+/** A client gets one of these replies. An ingress is `silent` if it takes the connection and does not answer in time. */
 export type RouteReply =
   | ({ readonly kind: 'answer' } & RouteAnswer)
   | {

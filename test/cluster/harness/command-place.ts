@@ -112,7 +112,7 @@ export class CommandPlace implements AsyncDisposable {
   async ends(exitCode: number, ...words: readonly string[]): Promise<CommandEnd> {
     let end = await this.run(...words)
     const isLate = ({ stdout }: CommandEnd) =>
-      words[0] === 'health' && exitCode === 0 && /(no answer|no connection) within \d+ s/.test(stdout)
+      words[0] === 'health' && exitCode === 0 && /(no response|no connection) within \d+ s/.test(stdout)
     // On a busy machine, a pod may not answer within the time limit of `health`.
     for (let tries = 1; tries < maxHealthTries && isLate(end); tries++) end = await this.run(...words)
     expect(end.exitCode, `windlass ${words.join(' ')}\n${end.stdout}\n${end.stderr}`).toBe(exitCode)

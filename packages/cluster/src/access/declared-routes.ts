@@ -39,7 +39,7 @@ export interface HttpRoute extends LiveObject {
   }
 }
 
-/** Both forms of an entry say this about a route. */
+/** Both forms of an ingress say this about a route. */
 export interface DeclaredRoute extends Pick<EntryRoute, 'host' | 'path' | 'isSecure' | 'address'> {
   readonly backend: Backend
   readonly stripsPrefix?: true | undefined
@@ -48,7 +48,7 @@ export interface DeclaredRoute extends Pick<EntryRoute, 'host' | 'path' | 'isSec
   readonly namesIssuer: boolean
 }
 
-/** Lists the routes of an Ingress. A rule without a host is requested at the address of the entry. */
+/** Lists the routes of an Ingress. A rule without a host is requested at the address of the ingress. */
 export function routesOfIngress(ingress: Live<IIngress>): readonly DeclaredRoute[] {
   const { rules, tls = [], defaultBackend = {} } = ingress.spec ?? {}
   const [reported] = ingress.status?.loadBalancer?.ingress ?? []

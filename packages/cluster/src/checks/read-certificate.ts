@@ -16,7 +16,7 @@ export async function readCertificate(
   signal: AbortSignal,
 ): Promise<ServedCertificate> {
   const socket = connect({ ...server, rejectUnauthorized: false, timeout: handshakeMs })
-  socket.once('timeout', () => socket.destroy(new Error('no answer')))
+  socket.once('timeout', () => socket.destroy(new Error('no response')))
   try {
     await once(socket, 'secureConnect', { signal })
     const { valid_from, valid_to } = socket.getPeerCertificate()

@@ -80,7 +80,7 @@ function sourceCheck(source: Source, { detector, nowMs }: ReadyChecksOptions): D
   const awayMs = nowMs - awaySinceMs
   if (phase === 'away') {
     const cause = lastError === undefined ? '' : `: ${describeError(lastError.error).message}`
-    const check = problem(`No answer for ${awayMs} ms${at}${cause}${earlier}`)
+    const check = problem(`No response for ${awayMs} ms${at}${cause}${earlier}`)
     return { ...check, isDegraded: !wasRead || awayMs > toleratedOutageMs || losses.length > 0 }
   }
   const { gaps = [], late } = source.state

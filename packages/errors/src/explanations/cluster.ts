@@ -65,7 +65,7 @@ export const clusterErrors = {
     'Nothing was changed. Check the node; requests are repeated when it is back.',
   ],
   CLUSTER_FORWARD_UNANSWERED: [
-    '`windlass port-forward` forwarded a local port to a replica, but got no answer through it: the connection was',
+    '`windlass port-forward` forwarded a local port to a replica, but got no response through it: the connection was',
     'closed, or the health endpoint did not answer with a status below 400. Check the logs of the replica, and whether',
     'you chose the right port.',
   ],

@@ -8,7 +8,7 @@ import { callReplica, jsonBody } from './replica-call.ts'
 interface Answer {
   readonly state: 'answered'
   values(value: AnswerValue | undefined): unknown[]
-  /** Says that the answer has no such value, and what it has instead. */
+  /** Says that the response has no such value, and what it has instead. */
   lacks(what: string, value: AnswerValue): Silence
 }
 
@@ -96,7 +96,7 @@ async function send(node: AskedNode, request: ChainRequest, call: CallRequest): 
           : ''
       return {
         state: 'silent',
-        reason: `its answer to ${request.rpc ?? call.path} has ${place} (HTTP ${status}${shown})`,
+        reason: `its response to ${request.rpc ?? call.path} has ${place} (HTTP ${status}${shown})`,
         // Bitcoin Core answers with an error while it loads or converts its data.
         isWrong: status < 500 && valuesAt(json, 'error').length === 0,
       }

@@ -146,7 +146,7 @@ export async function askIsSyncing(node: AskedNode): Promise<boolean | undefined
 async function askWitness(witness: Witness, query: Hearing): Promise<Testimony> {
   const { clock, signal, spec } = witness
   const callMs = Math.min(callLimitsMs.most, Math.max(callLimitsMs.least, watchMsOf(spec)))
-  let latest = { state: 'silent', reason: 'no answer in time' } as Testimony
+  let latest = { state: 'silent', reason: 'no response in time' } as Testimony
   const task = async (limited: AbortSignal) => {
     for await (const testimony of testify({ ...witness, callMs, signal: limited }, query)) latest = testimony
   }

@@ -32,7 +32,7 @@ export async function probe(options: {
   } catch (error) {
     options.signal.throwIfAborted()
     const failure = systemCode(error) === 'ECONNREFUSED' ? 'connection refused' : describeError(error).message
-    const why = timeout.aborted ? `no answer within ${options.timeoutMs} ms` : failure
+    const why = timeout.aborted ? `no response within ${options.timeoutMs} ms` : failure
     return { state: 'silent', detail: `${path || 'a connection'} on port ${port} (${portName}): ${why}` }
   }
 }

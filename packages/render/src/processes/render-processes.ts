@@ -54,7 +54,7 @@ export function renderProcesses(options: { readonly stack: Stack }): Rendered {
   }
 }
 
-/** An entry does not wait for the services of a compose project that it has no route to. After a reboot, one may stay down. */
+/** An ingress does not wait for the services of a compose project that it has no route to. After a reboot, one may stay down. */
 function neededParts(
   { components }: Stack,
   { name, other }: { readonly name: string; readonly other: string },

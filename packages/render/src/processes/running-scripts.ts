@@ -20,7 +20,7 @@ function scriptedComponents({ components }: Stack): readonly string[] {
 
 /**
  * Renders a stack to processes. Those that the description has not changed keep the scripts and limits that they run with: an update
- * of Windlass restarts no node, no validator and no entry.
+ * of Windlass restarts no node, no validator and no ingress.
  */
 export function renderWithRunningScripts(
   stack: Stack,

@@ -112,7 +112,7 @@ export const causes = {
   ),
   'route-fails': row(
     { severity: 'unhealthy', notify: 'if-lasting', runbook: null },
-    'Nothing answers HTTP on the routed port, or the entry cannot reach it.',
+    'Nothing answers HTTP on the routed port, or the ingress cannot reach it.',
     run('Compare the port of the route with the one that the program listens on.', 'status'),
     run('Or roll back to the previous release.', 'rollback'),
   ),
@@ -190,7 +190,7 @@ export const causes = {
   ),
   'source-away': row(
     { severity: 'degraded', notify: 'if-lasting', runbook: null },
-    'The source is down or gives incomplete answers, or the detector cannot reach it.',
+    'The source is down or gives incomplete responses, or the detector cannot reach it.',
     run('Read its log.', 'logs', workload),
     task('Fix the source; the detector then continues where it stopped.'),
   ),

@@ -23,7 +23,7 @@ export const replicaCauses = {
   'registry-away': row(
     { severity: 'degraded', notify: 'if-lasting', runbook: 'pod-not-ready' },
     'The node cannot reach the registry. It retries the pull at least every five minutes.',
-    kubectl('Read the answer of the registry.', (it) => `describe pod ${it.replica}`),
+    kubectl('Read the response of the registry.', (it) => `describe pod ${it.replica}`),
     task('Once the registry answers, delete the pod to retry at once.'),
   ),
   crash: row(

@@ -50,7 +50,7 @@ export interface ReleaseSnapshot {
   readonly endpoints: EndpointsSeen | undefined
   /** Adopted Services that do not reach their pods. */
   readonly services?: readonly Finding[] | undefined
-  /** The answer that a client gets through each route of the entries, and to each check. */
+  /** The answer that a client gets through each route of the ingresses, and to each check. */
   readonly routes?: readonly AskedRoute[] | undefined
   /** Problems that ready detectors report. */
   readonly detectors?: readonly Finding[] | undefined
@@ -104,7 +104,7 @@ const syncShare = 0.5
 export interface SnapshotOptions extends TargetContext {
   /** Whether detectors and the keys of validators are asked at any depth. */
   readonly asksDetectors?: boolean
-  /** A display that is redrawn all the time sends no requests through the entry. */
+  /** A display that is redrawn all the time sends no requests through the ingress. */
   readonly sparesRoutes?: boolean
   /** The watcher does not ask itself about its receivers. */
   readonly sparesWatcher?: boolean
@@ -182,7 +182,7 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
     const { description } = expectedRelease(releases) ?? {}
     return askRoutes(asked, asked.observation, { description, canaries: runningCanaries(releases, asked.observation) })
   }
-  const routes = options.sparesRoutes ? undefined : ask('the entry', askEntry)
+  const routes = options.sparesRoutes ? undefined : ask('the ingress', askEntry)
   const named = isWhole || options.asksDetectors ? ask('versions', askVersions) : undefined
   const followers = rendered.then((release) =>
     release?.workloads.some(({ follows }) => follows)

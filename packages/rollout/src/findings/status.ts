@@ -45,7 +45,7 @@ export interface ReplicaStatus {
   readonly peers?: number | undefined
   /** Named ports as seen from this host. */
   readonly addresses: Readonly<Record<string, string>>
-  /** The entry of one machine answers only under the names of its hosts, at these addresses. */
+  /** The ingress of one machine answers only under the names of its hosts, at these addresses. */
   readonly urls?: readonly string[] | undefined
 }
 

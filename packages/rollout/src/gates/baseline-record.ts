@@ -27,7 +27,7 @@ export const baselineSchema = z.object({
   routesBeforeChange: z.array(z.string()).optional(),
   /** The ids of the test requests for which a replica's response does not count, because a release has cut them off at the ingress. */
   ingressOnlyRoutes: z.array(z.string()).optional(),
-  /** The URL at which each check has last passed through an entry, by the id of the check. */
+  /** The URL at which each check has last passed through an ingress, by the id of the check. */
   checkUrls: z.record(z.string(), z.string()).optional(),
   /** The URLs of the routes that failed before the last release too, so that it is not to blame. */
   excusedRoutes: z.array(z.string()).optional(),

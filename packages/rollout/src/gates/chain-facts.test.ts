@@ -69,7 +69,7 @@ describe('the facts of a chain', () => {
   it('name the silent nodes, with reasons', async () => {
     const hung: Answer = () => new Promise(() => undefined)
     expect((await collect([hung])).nodes).toEqual([
-      { state: 'silent', ordinal: 0, name: 'node-0', reason: 'no answer within 4 s' },
+      { state: 'silent', ordinal: 0, name: 'node-0', reason: 'no response within 4 s' },
       { state: 'silent', ordinal: 1, name: 'node-1', reason: 'connection refused' },
     ])
   })

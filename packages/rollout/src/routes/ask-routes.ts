@@ -50,7 +50,7 @@ export async function askWithRetries(context: RouteContext, test: TestRequest, f
   }
 }
 
-/** Sends a test request, unless its entry or its backend is known to be down. */
+/** Sends a test request, unless its ingress or its backend is known to be down. */
 export async function askOnce(
   context: RouteContext,
   test: TestRequest,

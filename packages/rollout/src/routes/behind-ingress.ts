@@ -43,7 +43,7 @@ async function queryOnce(
   try {
     const result = await withDeadline({ clock, ms: 2 * callMs, signal, task })
     if (result.state !== 'done')
-      return { kind: isSent ? 'silent' : 'unreachable', detail: `no answer within ${(2 * callMs) / 1_000} s` }
+      return { kind: isSent ? 'silent' : 'unreachable', detail: `no response within ${(2 * callMs) / 1_000} s` }
     const [response] = result.value
     return response ? { kind: 'response', response } : { kind: 'absent', detail: 'its Service leads to no ready pod' }
   } catch (error) {

@@ -9,7 +9,7 @@ import type { TestSubject } from './test-request.ts'
 export interface Judgement {
   readonly state:
     | 'answers'
-    /** The entry itself gives clients an error. */
+    /** The ingress itself gives clients an error. */
     | 'fails'
     | 'check-fails'
     /** The application answers with a server error or a defect although the route used to work, or with 3xx or 4xx instead of 2xx. */
@@ -26,12 +26,12 @@ export interface Judgement {
     | 'unseen'
     /** The request was not sent. */
     | 'skipped'
-    /** The entry or all replicas behind it are stopped or down, or a check stands in for the request. Those have their own findings. */
+    /** The ingress or all replicas behind it are stopped or down, or a check stands in for the request. Those have their own findings. */
     | 'unserved'
   /** A sentence without its full stop. */
   readonly facts: string
   readonly status?: number | undefined
-  /** Says why a replica was queried instead of the entry. */
+  /** Says why a replica was queried instead of the ingress. */
   readonly detour?: string | undefined
   /** What a client on this machine has got instead, if the ingress was out of reach, or has denied or diverted the request. */
   readonly atIngress?: Judgement | undefined
@@ -45,7 +45,7 @@ export interface Judgement {
   /** Whether the state is `unseen` because a read of the target has failed. */
   readonly isUnread?: true
   readonly defect?: RouteAnswer['defect']
-  /** Whether a request hangs only on its way through the entry. */
+  /** Whether a request hangs only on its way through the ingress. */
   readonly isHeldByEntry?: true
   readonly isRateLimited?: true
   /** Whether the way that clients used to take is gone: the route of a check, or HTTPS. */

@@ -25,7 +25,7 @@ export async function withLostTls(
   return { ...asked, hasLostRoute: true, facts }
 }
 
-/** Whether a reply shows that the entry has stopped serving a route over HTTPS. An error of the application does not. */
+/** Whether a reply shows that the ingress has stopped serving a route over HTTPS. An error of the application does not. */
 function isLost(reply: RouteReply | undefined, plain: AskedRoute, earlierStatus: number): boolean {
   switch (reply?.kind) {
     case 'no-certificate':
@@ -47,7 +47,7 @@ async function callSecurely(
   route: EntryRoute,
   request: RouteRequest,
 ): Promise<RouteReply | undefined> {
-  // The entry on this machine serves HTTPS only where a route has TLS.
+  // The ingress on this machine serves HTTPS only where a route has TLS.
   if (route.isLocal || route.address === undefined) return undefined
   const secure = { ...route, isSecure: true, address: { ...route.address, port: 443 } }
   return target.callRoute?.(secure, request, { timeoutMs: callMs, signal })

@@ -41,7 +41,7 @@ async function whyOfBroaderRoute(
   const isSame = (response: CallReply) => response.status === status && response.body === ofBroader.body
   const reply = await target.callRoute?.(route, { method: 'GET', path, needsBody: true }, { timeoutMs: bodyMs, signal })
   if (reply?.kind !== 'answer' || !isSame(reply)) return undefined
-  // The entry may strip the prefix.
+  // The ingress may strip the prefix.
   const own = await Promise.all([path, '/'].map((one) => queryReplica(context, route, one)))
   if (own.some((response) => response === undefined || isSame(response))) return undefined
   return `the route of ${broaderRoute.path} answers in its place; check its annotations, its pathType and the log of the controller`

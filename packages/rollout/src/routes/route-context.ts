@@ -2,7 +2,7 @@ import { withDeadline } from '@windlass/facts/clock'
 import type { TargetContext } from '../store/target-context.ts'
 
 export interface RouteContext extends TargetContext {
-  /** The time limit for a request to a replica. One through the entry may take twice as long, because Caddy retries for 5 s. */
+  /** The time limit for a request to a replica. One through the ingress may take twice as long, because Caddy retries for 5 s. */
   readonly callMs?: number
 }
 

@@ -146,9 +146,9 @@ async function judgeAnswer(context: RouteContext, test: RoutedRequest, answer: R
   const backend = mayLackBackend && route.backendState ? await ifAnswered(context, route.backendState) : undefined
   if (backend?.kind === 'scaled-to-zero') return { state: 'unserved', facts: `nothing serves ${name}` }
   if (backend?.kind === 'missing')
-    return { state: 'fails', status, facts: `the entry answers ${name} with ${status}, because ${backend.reason}` }
+    return { state: 'fails', status, facts: `the ingress answers ${name} with ${status}, because ${backend.reason}` }
   if (!mayBeOfEntry) return judgeResponse(test, answer)
-  // The application gets as much time for this error as it had through the entry.
+  // The application gets as much time for this error as it had through the ingress.
   const reached = await queryReplicas({ ...context, callMs: 2 * callMs }, test)
   // Many applications send these responses too.
   const isAmbiguous = answer.body === '' && [500, 503].includes(status)
@@ -161,7 +161,7 @@ async function judgeAnswer(context: RouteContext, test: RoutedRequest, answer: R
   // Every server that is written in Go has the 404 of Traefik, so that one counts only if a replica contradicts it.
   if (direct.some((one) => one.status === status) || (direct.length === 0 && status === 404))
     return judgeResponse(test, answer)
-  return { state: 'fails', status, facts: `the entry answers ${name} with its own error ${status}` }
+  return { state: 'fails', status, facts: `the ingress answers ${name} with its own error ${status}` }
 }
 
 function queryReplicas(context: RouteContext, { route, request }: RoutedRequest) {

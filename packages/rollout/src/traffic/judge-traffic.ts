@@ -40,7 +40,7 @@ export function judgeTraffic(options: {
   const [failures, tails] = [moreFailures(next, old), slowerTail(next, old)]
   const [failure, tail] = [failures, tails].map((found) => found.find(({ grade }) => grade === 'certain'))
   const slow = [
-    ...(enough && isSlower(next, old) ? [`an answer takes ${millis(next)} ms instead of ${millis(old)} ms`] : []),
+    ...(enough && isSlower(next, old) ? [`a response takes ${millis(next)} ms instead of ${millis(old)} ms`] : []),
     ...(enough && tail ? [inWords(tail)] : []),
   ]
   const unmeasured =

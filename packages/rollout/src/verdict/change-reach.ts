@@ -47,7 +47,7 @@ export class ChangeReach {
     return this.operations.some((one) => one.component === component)
   }
 
-  /** Whether the plan changes the entry or a backend of a route. */
+  /** Whether the plan changes the ingress or a backend of a route. */
   touches({ component, backends }: Route): boolean {
     return [component, ...backends].some((name) => this.changes(name))
   }
@@ -114,7 +114,7 @@ export class ChangeReach {
     )
   }
 
-  /** Lists the components that a route depends on. The entry needs the backends of all its routes, so its own needs are not followed. */
+  /** Lists the components that a route depends on. The ingress needs the backends of all its routes, so its own needs are not followed. */
   dependenciesOf({ component, backends }: Route): readonly string[] {
     const reached = new Set(backends)
     for (const name of reached) for (const used of this.#usedBy(name)) reached.add(used)

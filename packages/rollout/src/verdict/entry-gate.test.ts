@@ -123,7 +123,7 @@ test('a route that was broken before rolls nothing back, not even through a work
   expect(await health()).toMatchObject({ state: 'unhealthy', reasons: [{ isExternal: true }] })
 })
 
-const silence: RouteReply = { kind: 'silent', detail: 'no answer within 8 s' }
+const silence: RouteReply = { kind: 'silent', detail: 'no response within 8 s' }
 
 test.each([
   ['not-verified', 'unhealthy', answer(200)],

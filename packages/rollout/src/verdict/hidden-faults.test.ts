@@ -18,7 +18,7 @@ const inCluster = { route: { isLocal: false }, hasReplicas: true }
 const faults: Record<string, RouteReply> = {
   '500': page(500),
   'wrong content': page(200, 'nothing'),
-  'a hang': { kind: 'silent', detail: 'no answer within 8 s' },
+  'a hang': { kind: 'silent', detail: 'no response within 8 s' },
 }
 
 /** Each returns the response that hides the application, if it has one for a request. */

@@ -41,7 +41,7 @@ export function prevailingResult(result: AskedRoute, results: readonly AskedRout
 
 /** Returns how long a route may take to work after a plan has completed. */
 export function patienceMs(asked: AskedRoute, before: AskedRoute | undefined, reach: ChangeReach): number {
-  // A backend that sends this error itself has started, and the entry reaches it. Only what it calls may still be starting.
+  // A backend that sends this error itself has started, and the ingress reaches it. Only what it calls may still be starting.
   const isOwnError = asked.status === 500 && asked.state !== 'fails' && isFault(asked, before)
   if (isOwnError && reach.unprobed(asked).every((name) => asked.backends.includes(name))) return 30_000
   // The controller of a cluster may have to reprogram a load balancer.
@@ -51,7 +51,7 @@ export function patienceMs(asked: AskedRoute, before: AskedRoute | undefined, re
   return asked.state === 'fails' ? 15_000 : 30_000
 }
 
-/** Whether the change has cost the entry a certificate that a rollback brings back, because Caddy or the user's Secret keeps it. */
+/** Whether the change has cost the ingress a certificate that a rollback brings back, because Caddy or the user's Secret keeps it. */
 export function hasLostCertificate(asked: AskedRoute, before: AskedRoute | undefined, reach: ChangeReach): boolean {
   const { route, component, state } = asked
   const isInSecret = before?.route?.isSecure === true && route?.certificateSecret !== undefined
@@ -103,7 +103,7 @@ export function resultOfRoute(asked: AskedRoute): CheckResult {
   return { state: works(asked) ? 'passed' : 'not-applicable', name }
 }
 
-/** Whether a release has made the entry itself fail a route. */
+/** Whether a release has made the ingress itself fail a route. */
 function hasBrokenEntry({ before, last, afterwards }: RouteCourse, reach: ChangeReach): boolean {
   if (!reach.touches(last)) return false
   // Such a program may still be starting, or migrating its data.

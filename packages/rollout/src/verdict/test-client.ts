@@ -33,7 +33,7 @@ export function leastRoundMs(tests: readonly TestSubject[], description: unknown
   return (1_000 * tests.length) / Math.min(mostRequestsPerSecond, ...limits)
 }
 
-/** Sends test requests through the entry at a steady pace, until its signal aborts. */
+/** Sends test requests through the ingress at a steady pace, until its signal aborts. */
 export class TestClient {
   readonly #options: TestClientOptions
   /** The workloads whose requests a canary is counting. */

@@ -1,6 +1,6 @@
 import type { Stack } from '../stack.ts'
 
-/** Lists the URLs at which the entries of a stack serve a component. A host with a wildcard has none. */
+/** Lists the URLs at which the ingresses of a stack serve a component. A host with a wildcard has none. */
 export function routedAddresses(
   name: string,
   { components, target }: Pick<Stack, 'components' | 'target'>,
@@ -14,7 +14,7 @@ export function routedAddresses(
   })
 }
 
-/** Lists the routes of all entries, except for those below another one. One Caddy serves them all. */
+/** Lists the routes of all ingresses, except for those below another one. One Caddy serves them all. */
 export function entryUrls(components: Stack['components']): readonly string[] {
   const urls = Object.keys(components).flatMap((name) => routedAddresses(name, { components, target: 'local' }))
   return urls.filter((url) => !urls.some((other) => other !== url && other.endsWith('/') && url.startsWith(other)))

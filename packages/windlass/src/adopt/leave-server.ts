@@ -172,7 +172,7 @@ function whatEnds({ target, stack, rest }: Departure): readonly string[] {
       return [`the gates, rollbacks and key checks of ${name}`, ...backups, ...calls]
     }
     if (one.kind !== 'ingress') return []
-    if (!rest?.components[name]) return `the entry ${one.host}${one.tls ? ', with its TLS' : ''}`
+    if (!rest?.components[name]) return `the ingress ${one.host}${one.tls ? ', with its TLS' : ''}`
     return one.routes.flatMap(({ component, path }) =>
       rest.components[component] ? [] : `the route ${one.host}${path}`,
     )

@@ -122,11 +122,11 @@ function failuresOf({ errors, non2xx, mismatches }: Result): number {
   return errors + non2xx + mismatches
 }
 
-/** `312 with status 429, 2 without an answer` */
+/** `312 with status 429, 2 without a response` */
 function failureKinds({ errors, mismatches, statusCodeStats = {} }: Result): string {
   const statuses = Object.entries(statusCodeStats).filter(([status]) => Number(status) >= 300)
   const kinds = statuses.map(([status, { count }]) => `${count} with status ${status}`)
-  return [...kinds, mismatches && `${mismatches} with a JSON-RPC error`, errors && `${errors} without an answer`]
+  return [...kinds, mismatches && `${mismatches} with a JSON-RPC error`, errors && `${errors} without a response`]
     .filter(Boolean)
     .join(', ')
 }

@@ -61,7 +61,7 @@ export async function askClusters(all: readonly DescribedCluster[], signal: Abor
       const target = await open()
       return [{ name, stack, target, roles: await readRoles(target, AbortSignal.any([signal, limit])) }]
     } catch (error) {
-      silent.set(name, limit.aborted ? `no answer within ${answerMs / 1000} s.` : describeError(error).message)
+      silent.set(name, limit.aborted ? `no response within ${answerMs / 1000} s.` : describeError(error).message)
       return []
     }
   })

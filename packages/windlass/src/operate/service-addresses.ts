@@ -9,7 +9,7 @@ interface ServiceAddresses {
   readonly name: string
   /** Maps the name of a port to an address such as `127.0.0.1:8090`. */
   readonly addresses: Readonly<Record<string, string>>
-  /** An entry answers only under the names of its hosts, at these addresses. */
+  /** An ingress answers only under the names of its hosts, at these addresses. */
   readonly urls?: readonly string[] | undefined
 }
 
@@ -30,7 +30,7 @@ export function serviceAddresses(
     .filter(({ addresses }) => Object.keys(addresses).length > 0)
 }
 
-/** Selects the resources whose addresses a deploy repeats: the entry and what is new, or without an entry all that has changed. */
+/** Selects the resources whose addresses a deploy repeats: the ingress and what is new, or without an ingress all that has changed. */
 export function worthNaming(
   { components }: Stack,
   { operations }: Plan,
@@ -65,7 +65,7 @@ export function serviceAddressLines(services: readonly ServiceAddresses[]): read
   })
 }
 
-/** `api: https://shop.example.com/api`. Clients reach the services of a cluster only through its entries. */
+/** `api: https://shop.example.com/api`. Clients reach the services of a cluster only through its ingresses. */
 export function routeLines(stack: Stack): readonly string[] {
   return Object.keys(stack.components).flatMap((name) => {
     const addresses = routedAddresses(name, stack)

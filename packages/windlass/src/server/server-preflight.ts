@@ -53,7 +53,7 @@ async function outcomeOf(attempt: () => unknown, detail: string): Promise<Outcom
   }
 }
 
-/** Looks for the programs of all components but the entry, which has a check of its own. */
+/** Looks for the programs of all components but the ingress, which has a check of its own. */
 function programsOutcome(stack: Stack, { resources }: Rendered, target: LocalTarget): Outcome {
   const { clients } = codeOptionsOf(stack, undefined, undefined)
   const absent = resources

@@ -18,7 +18,7 @@ const lacksCertificate = /ALERT_INTERNAL_ERROR|UNRECOGNIZED_NAME/
 
 let secureContext: SecureContext | undefined
 
-/** Sends a request through a route, and follows no redirect. It connects to the address of the entry, so it needs no DNS record for the host. */
+/** Sends a request through a route, and follows no redirect. It connects to the address of the ingress, so it needs no DNS record for the host. */
 export async function callRoute(
   route: EntryRoute,
   request: RouteRequest,
@@ -46,7 +46,7 @@ export async function callRoute(
     return await send(secure, sent, signal)
   } catch (error) {
     outer.throwIfAborted()
-    if (isConnected && signal.aborted) return { kind: 'silent', detail: `no answer within ${timeoutMs / 1_000} s` }
+    if (isConnected && signal.aborted) return { kind: 'silent', detail: `no response within ${timeoutMs / 1_000} s` }
     const code = systemCode(error) ?? describeError(error).message
     if (lacksCertificate.test(code)) return { kind: 'no-certificate', detail: 'every handshake fails' }
     const { host, port } = route.address
@@ -81,7 +81,7 @@ async function shakeHands(
 function certificateFault(socket: TLSSocket, name: string): RouteReply | undefined {
   const certificate = socket.getPeerX509Certificate()
   if (certificate?.checkHost(name) === undefined)
-    return { kind: 'no-certificate', detail: 'the entry shows one for another name' }
+    return { kind: 'no-certificate', detail: 'the ingress shows one for another name' }
   const { validToDate } = certificate
   if (validToDate.getTime() > Date.now()) return undefined
   return { kind: 'expired-certificate', detail: `it expired on ${validToDate.toISOString().slice(0, 10)}` }

@@ -49,10 +49,10 @@ export async function callOutside(
       return { kind: 'wrong-address', problem: 'the service has no check with its address' }
     // A gateway may pass on a refusal with the status 200.
     const isRefused = Object(jsonIn(text)).ok === false
-    return isRefused ? { kind: 'wrong-address', problem: 'its answer says that it has failed' } : undefined
+    return isRefused ? { kind: 'wrong-address', problem: 'its response says that it has failed' } : undefined
   } catch (error) {
     signal.throwIfAborted()
-    if (late.aborted) return { kind: 'wait', problem: `no answer within ${timeoutMs / 1_000} s` }
+    if (late.aborted) return { kind: 'wait', problem: `no response within ${timeoutMs / 1_000} s` }
     return { kind: 'wait', problem: `no connection (${systemCode(Object(error).cause) ?? 'unknown reason'})` }
   }
 }

@@ -253,7 +253,7 @@ export async function lookAt(
     }
   } catch (error) {
     signal.throwIfAborted()
-    return gap(late?.aborted ? `no answer within ${lookMs / 1000} s` : describeError(error).message)
+    return gap(late?.aborted ? `no response within ${lookMs / 1000} s` : describeError(error).message)
   }
   if (reply.status === 403) gap(`not permitted (needs ${right})`)
   if (reply.status === 404) gap('this cluster does not provide it')

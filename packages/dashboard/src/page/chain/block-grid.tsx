@@ -47,7 +47,7 @@ export function BlockGrid({ chain, most = chain.nodes.length }: { readonly chain
               <span class="start">{node.name.slice(0, -nameEnd)}</span>
               <span>{node.name.slice(-nameEnd)}</span>{' '}
               <span class={node.height === undefined ? 'bad' : 'faint'}>
-                {node.height === undefined ? 'no answer' : numberText(node.height)}
+                {node.height === undefined ? 'no response' : numberText(node.height)}
               </span>
             </span>
             {node.height && node.hashes.length === 0 ? (

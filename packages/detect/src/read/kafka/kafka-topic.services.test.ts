@@ -87,7 +87,7 @@ test('no message is lost when the broker crashes, and the consumer reports it me
   expect((await consumer.get('/health/ready')).status).toBe(200)
   nowMs += 10_001
   expect((await consumer.get('/health/ready')).status).toBe(200)
-  expect((await consumer.status()).problems).toEqual([expect.stringMatching(/^broker of .*: No answer/)])
+  expect((await consumer.status()).problems).toEqual([expect.stringMatching(/^broker of .*: No response/)])
   await crashed.restart()
   // The producer may send twice to a broker that has just restarted.
   await topic.send(messages.slice(500))

@@ -89,7 +89,7 @@ export async function restic(
     if (sink) child.on('error', () => child.stdout.unpipe().resume())
     const [code, output] = await Promise.all([ended, sink ? '' : textOf(child.stdout)])
     if (code === 0 || allowed.includes(code)) return { code, output }
-    const ending = child.killed ? 'got no answer in time' : `failed with exit code ${code}`
+    const ending = child.killed ? 'got no response in time' : `failed with exit code ${code}`
     throw new CodedError('LOCAL_BACKUP_FAILED', `restic ${words[0]} ${ending}: ${lastProblems(4)}`, {
       hint: `Check the destination, the password and the free space. ${resticSource}`,
     })

@@ -26,7 +26,7 @@ export async function untilReady(
 
 /** Repeats an attempt until it succeeds. If `signal` aborts first, the error begins with `otherwise`. */
 export async function until(attempt: () => Promise<unknown>, signal: AbortSignal, otherwise: string): Promise<void> {
-  const aborted = new Promise<string>((resolve) => signal.addEventListener('abort', () => resolve('no answer')))
+  const aborted = new Promise<string>((resolve) => signal.addEventListener('abort', () => resolve('no response')))
   for (let problem = ''; ; await delay(askAgainMs)) {
     if (signal.aborted) throw drillFailure(`${otherwise}: ${problem}`)
     const outcome = await Promise.race([

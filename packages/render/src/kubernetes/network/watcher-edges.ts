@@ -51,7 +51,7 @@ export function watcherEdges(stack: Stack, name: string, component: Component): 
   ]
 }
 
-/** A watcher calls the address of an entry. Most clusters turn that into a pod of the controller before they apply a policy. */
+/** A watcher calls the address of an ingress. Most clusters turn that into a pod of the controller before they apply a policy. */
 export function watcherEntryEdges(
   stack: Stack,
   ingress: ComponentOf<'ingress'>,
@@ -63,7 +63,7 @@ export function watcherEntryEdges(
     .map(([name]) => ({ from: podsOf(stack, name), to: controller, ports, why: 'checks its routes' }))
 }
 
-/** The watcher also queries a replica for a routed check, if the entry asks for a password. */
+/** The watcher also queries a replica for a routed check, if the ingress asks for a password. */
 function checkedPorts(name: string, components: Stack['components']): readonly number[] {
   const component = components[name]
   const checks = checkedWorkloads(components).find((one) => one.name === name)?.checks || []

@@ -25,7 +25,7 @@ export const kindRule: ReleaseRule = {
   },
 }
 
-/** Refuses to move an entry to a class that the cluster lacks, because its controller would drop it and none would take it. */
+/** Refuses to move an ingress to a class that the cluster lacks, because its controller would drop it and none would take it. */
 export const entryClassRule: ReleaseRule = {
   warnsInDryRun: true,
   async riskOf({ rendered, current, changeContext: { target, signal } }) {
@@ -46,7 +46,7 @@ export const entryClassRule: ReleaseRule = {
         hint: 'Nothing was changed. Install its controller first, or choose a class of `kubectl get ingressclasses,gatewayclasses`.',
       })
     }
-    // The gate of the entry settles what is unknown here.
+    // The gate of the ingress settles what is unknown here.
     return { unverified: [], warnings: [...new Set(warnings)] }
   },
 }
@@ -66,7 +66,7 @@ export const gatewayRule: ReleaseRule = {
           ? undefined
           : target.lacksGateway?.({ name, namespace }, signal),
       )
-      // The gate of the entry settles what is unknown here.
+      // The gate of the ingress settles what is unknown here.
       if (!(await Promise.all(answers)).every((answer) => answer?.state === 'yes')) continue
       const names = parents.map(({ name, namespace = ownNamespace }) => `${namespace}/${name}`).join(' or ')
       return new CodedError(

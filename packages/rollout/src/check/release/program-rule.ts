@@ -85,7 +85,7 @@ export function withSuppliers(
   // All builds run before the first job.
   const earlier = isOfBuild ? builds.slice(0, builds.indexOf(component)) : [...builds, ...earlierJobs]
   if (stack.components[component]?.kind === 'ingress') {
-    // Nearly every job precedes the entry, so only one whose settings name its program counts.
+    // Nearly every job precedes the ingress, so only one whose settings name its program counts.
     const suppliers = earlier.filter((name) => commandsOf(stack, name).includes(program))
     return { ...missing, reason: `\`${program}\` is not on the PATH`, suppliers }
   }

@@ -14,7 +14,7 @@ const adoptedRouteSteps: readonly Step[] = [
   { what: 'Or roll back to the previous release.', command: commandOf('rollback') },
 ]
 
-/** Returns what clients find wrong with the entries of a release. The routes of a host share the finding about its certificate. */
+/** Returns what clients find wrong with the ingresses of a release. The routes of a host share the finding about its certificate. */
 export function routeFindings({ routes = [], baseline, endpoints }: ReleaseSnapshot): readonly Finding[] {
   // The finding about a detector's endpoint says the same as its built-in check, and names the replica.
   const isRepeated = ({ state, check, backends }: AskedRoute) =>
@@ -55,7 +55,7 @@ function findingOf(asked: AskedRoute, baseline: Baseline | undefined): Finding |
     case 'certificate-missing':
       return findingFor('certificate-missing', { ...ofHost, ...adviceOnSecret(route?.certificateSecret) })
     case 'untaken':
-      // Some controllers serve an entry without ever reporting an address.
+      // Some controllers serve an ingress without ever reporting an address.
       return route?.absentClass ? findingFor('entry-untaken', ofHost) : findingFor('not-seen', ofHost)
     case 'silent':
     case 'skipped':

@@ -22,7 +22,7 @@ export function closeByHand(context: ChangeContext & CheckContext, components: r
         hint:
           subjects.length > 0
             ? `These components have one: ${subjects.join(', ')}.`
-            : 'Run `windlass verify` without it, and follow the advice of each entry.',
+            : 'Run `windlass verify` without it, and follow the advice for each open check.',
       })
     const closed = closable.filter(({ subject = '' }) => components.includes(subject))
     for (const [kind, checks] of Map.groupBy(closed, (check) => check.kind))

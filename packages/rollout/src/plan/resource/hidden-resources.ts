@@ -33,7 +33,7 @@ export function hiddenRemovalWarnings(observation: Observation, obsolete: readon
     : [`These objects are not removed, because you may not list them: ${names.join(', ')}.`]
 }
 
-/** Reports the entries whose routes could not be tested because they are hidden. */
+/** Reports the ingresses whose routes could not be tested because they are hidden. */
 export function unverifiedHiddenEntries(observation: Observation, resources: readonly Resource[]): Unverified[] {
   return resources
     .filter(({ id }) => /\/(Gateway|Ingress)\//.test(id) && isHidden(observation, id))

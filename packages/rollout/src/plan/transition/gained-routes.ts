@@ -4,7 +4,7 @@ import type { Rendered, Resource } from '@windlass/target/resource'
 import { objectBody, processBody } from '@windlass/target/resource-body'
 import { type CaddyRoute, routeListsOf, upstreamPortsOf } from './caddy-config.ts'
 
-/** The routes of one kind of entry. */
+/** The routes of one kind of ingress. */
 interface RouteForm<Route> {
   /** Returns the lists of routes in a body, which the caller may change. */
   listsOf(body: unknown): readonly Route[][]
@@ -44,7 +44,7 @@ const clusterForm: RouteForm<ClusterRoute> = {
 }
 
 /**
- * Returns the running version of an entry together with the desired routes that are new or lead elsewhere, and the components behind
+ * Returns the running version of an ingress together with the desired routes that are new or lead elsewhere, and the components behind
  * those. Returns `undefined` if there are none.
  */
 export function withGainedRoutes(
@@ -70,7 +70,7 @@ export function withGainedRoutes(
   return backends.length === 0 ? undefined : { version: { ...running, body, digest: digestOf(body) }, backends }
 }
 
-/** Whether two versions of an entry differ in nothing but their routes. */
+/** Whether two versions of an ingress differ in nothing but their routes. */
 export function haveSameSettings(running: Resource, desired: Resource): boolean {
   const settingsOf = (resource: Resource) => {
     const body = structuredClone(resource.body)

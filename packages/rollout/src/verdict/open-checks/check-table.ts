@@ -50,7 +50,7 @@ export const checkTable: Readonly<Record<UnverifiedKind, CheckRow>> = {
     lifetime: 'state',
     subject: 'component',
     meaning: 'A replica may see other files than its release has, such as a changed secret file',
-    next: 'repair what the entry names, and run its command',
+    next: 'repair what the message names, and run its command',
     find: ({ target }) => target.unverifiedFiles?.({}),
   },
   crashing: {
@@ -112,7 +112,7 @@ export const checkTable: Readonly<Record<UnverifiedKind, CheckRow>> = {
   route: {
     lifetime: 'state',
     subject: 'route',
-    meaning: 'A client gets no good answer through a route, or a check fails',
+    meaning: 'A client gets no good response through a route, or a check fails',
     next: 'repair the route, or correct its `checks`; you can accept only a redirect, a 4xx, or the removal of a route or its TLS',
     find: failingRoutes,
     isCheckableByHand: true,
@@ -265,7 +265,7 @@ export const checkTable: Readonly<Record<UnverifiedKind, CheckRow>> = {
   probe: {
     lifetime: 'event',
     subject: 'component',
-    meaning: 'A ready replica gives no good answer to its last probe',
+    meaning: 'A ready replica gives no good response to its last probe',
     next: '`windlass verify`',
     isSettled: passesProbes,
   },
@@ -288,7 +288,7 @@ export const checkTable: Readonly<Record<UnverifiedKind, CheckRow>> = {
   unknown: {
     lifetime: 'event',
     subject: 'release',
-    meaning: 'Another version of Windlass has stored an entry without a known kind',
+    meaning: 'Another version of Windlass has stored an open check of an unknown kind',
     next: '`windlass verify`',
     isSettled: isJudgedAgain,
   },
@@ -341,7 +341,7 @@ function rerunsJob({ operations }: CompletedRun, { release }: CheckContext): boo
 async function failingRoutes(now: CheckContext): Promise<readonly Unverified[] | undefined> {
   const { run, snapshot, observation } = now
   if (snapshot) return snapshot.routes && unverifiedRoutes(snapshot.routes)
-  // In the other stages, the gate of the entry has just tested every route.
+  // In the other stages, the gate of the ingress has just tested every route.
   const isUntested = run === undefined || run.stage === 'action' || run.stage === 'unchanged'
   return isUntested ? unverifiedRoutes(await askRoutes(now, observation, now.release)) : []
 }

@@ -73,7 +73,7 @@ export const remarkRows = {
     lifetime: 'remark',
     subject: 'component',
     meaning: 'Restored data may be inconsistent, incomplete or of another schema',
-    next: 'run the command in the entry',
+    next: 'run the command in the message',
   },
   'upgrade-program': {
     lifetime: 'remark',

@@ -34,12 +34,12 @@ export const strategySchema = z
     rpcPort: z
       .string()
       .optional()
-      .describe('Port that answers JSON-RPC: both versions must give the same answers before the new one serves'),
+      .describe('Port that answers JSON-RPC: both versions must give the same responses before the new one serves'),
     queries: z
       .strictObject({
         requests: querySchema.describe('Counter of all requests'),
         failed: querySchema.describe('Counter of the failed ones'),
-        seconds: querySchema.optional().describe('Counter of the time that the answers took'),
+        seconds: querySchema.optional().describe('Counter of the time that the responses took'),
       })
       .optional()
       .describe('Prometheus queries that compare the versions instead of the counters of the ingress controller'),

@@ -85,7 +85,7 @@ export async function takesConnections(
   } catch (error) {
     facts.signal.throwIfAborted()
     return late.aborted
-      ? `no answer through the API server within ${connectMs / 1_000} s`
+      ? `no response through the API server within ${connectMs / 1_000} s`
       : describeError(error).message
   }
 }
