@@ -14,7 +14,10 @@ const annotationsOf = ({ body }: Resource): Readonly<Record<string, unknown>> =>
   Object(body).metadata?.annotations ?? {}
 const isKept = (resource: Resource) => annotationsOf(resource)['helm.sh/resource-policy'] === 'keep'
 
-/** A plan hides the values of Secrets, so it has to say when those of a chart or of manifests are overwritten. */
+/**
+ * Warns when a release overwrites the Secrets of a chart or manifests. The plan would not show this, as it hides their
+ * values.
+ */
 export function replacedSecrets(
   { components }: ComponentKinds,
   applied: readonly Resource[],
@@ -34,7 +37,7 @@ export function replacedSecrets(
   })
 }
 
-/** Warns of custom resources that ask for storage. Their operator owns the volumes, so Windlass cannot keep them. */
+/** Warns when a removed custom resource has storage. Its operator owns the volumes, so Windlass cannot retain them. */
 export function operatorVolumes(removed: readonly Resource[]): readonly string[] {
   return removed.flatMap((resource) => {
     const [group = ''] = resource.id.split('/')
@@ -46,7 +49,10 @@ export function operatorVolumes(removed: readonly Resource[]): readonly string[]
   })
 }
 
-/** Earlier versions of Windlass (up to format 4) did not mark the Secrets that a chart generates, so `down` cannot keep them with the data. */
+/**
+ * Warns that `down` may delete a password that a chart generated. Windlass up to format 4 did not annotate such
+ * Secrets, so `down` cannot recognise them and retain them with the data.
+ */
 export function unmarkedSecrets({ components }: ComponentKinds, removed: readonly Resource[]): readonly string[] {
   if (!removed.some(({ id }) => /\/(StatefulSet|PersistentVolumeClaim)\//.test(id))) return []
   const secrets = removed.filter((one) => isSecret(one) && !isKept(one) && components[one.component]?.kind === 'chart')
@@ -58,7 +64,10 @@ export function unmarkedSecrets({ components }: ComponentKinds, removed: readonl
     )
 }
 
-/** Pods keep the script that they were started with. The first guard could not tell a refused key from a missing repository. */
+/**
+ * Warns about pods that still run the failover guard of 0.1.0, which mistakes a rejected key for a missing repository.
+ * Pods keep their original script when Windlass is upgraded.
+ */
 export function outdatedGuards(resources: readonly Resource[]): readonly string[] {
   return resources.flatMap(({ component, body }) => {
     const guard = Object(body).spec?.template?.spec?.initContainers?.[0] ?? {}
@@ -68,7 +77,7 @@ export function outdatedGuards(resources: readonly Resource[]): readonly string[
   })
 }
 
-/** Warns of the nodes in a cluster that lose their `lastVote`. The local target warns by itself, with the height. */
+/** Warns when a release removes `lastVote` from nodes in a cluster. The local target has its own warning, with the height. */
 export function unguardedVotes(running: readonly Resource[], wanted: readonly Resource[]): readonly string[] {
   return running
     .filter(({ id }) => id.startsWith('apps/v1/'))
@@ -76,7 +85,7 @@ export function unguardedVotes(running: readonly Resource[], wanted: readonly Re
     .map(({ component }) => `Without \`lastVote\`, ${component} can start with an older vote and sign twice.`)
 }
 
-/** Warns of a new or changed `lastVote` in a cluster, where `health` cannot see that a wrong path guards nothing. */
+/** Warns about a new or changed `lastVote` path in a cluster, where a wrong path can disable the guard unnoticed. */
 export function uncheckedVotes(running: readonly Resource[], wanted: readonly Resource[]): readonly string[] {
   return wanted.flatMap((next) => {
     const path = guardedPath(next)
@@ -85,7 +94,7 @@ export function uncheckedVotes(running: readonly Resource[], wanted: readonly Re
   })
 }
 
-/** The file with the last vote is the first argument of the script that guards it. */
+/** Returns the path of the vote file, which is the first argument of the guard script. */
 function guardedPath(resource: Resource): string | undefined {
   if (!guardsVote(resource)) return undefined
   const containers: { command?: string[] }[] = Object(resource.body).spec?.template?.spec?.containers ?? []

@@ -15,21 +15,24 @@ export const slotTimesSchema = z.union([
 ])
 const syncingSchema = z.object({ head_slot: number, sync_distance: number })
 
-/** One consensus client of the chain that a validator asks. */
+/** A connection to one of the beacon nodes that a validator uses. */
 export interface Beacon {
   readonly slotsPerEpoch: number
   readonly epochMs: number
-  /** The epoch of its newest block, and that of the present time. */
+  /** The epoch of the node's newest block. It is behind `presentEpoch` while the node syncs. */
   readonly headEpoch: number
   readonly presentEpoch: number
   readonly presentSlot: number
-  /** The `data` of an answer; undefined if there is none in that form. */
+  /** Calls the Beacon API, and returns the response's `data`. Returns `undefined` if no response matches the schema. */
   ask<T>(schema: z.ZodType<T>, path: string, body?: unknown): Promise<T | undefined>
 }
 
 type Asked = NodeContext & { readonly spec: DutiesGateSpec; readonly callMs?: number | undefined }
 
-/** The node with the newest head; `silent` if none answers, `unknown` if none says where its chain is. */
+/**
+ * Returns the validator's beacon node with the newest head. Returns `silent` if no node responds, and `unknown` if none
+ * reports both its slot times and its sync status.
+ */
 export async function findBeacon(options: Asked): Promise<Beacon | 'silent' | 'unknown'> {
   const { chain: component, nodes, beaconNodes = [] } = options.spec
   let hasAnswered = false
@@ -62,7 +65,7 @@ export async function findBeacon(options: Asked): Promise<Beacon | 'silent' | 'u
   return newest ?? (hasAnswered ? 'unknown' : 'silent')
 }
 
-/** Finds a node that is in sync. Any other one knows only the past. */
+/** Finds a beacon node that is in sync. A lagging node would report outdated duties and activity. */
 export async function findSyncedBeacon(options: Asked): Promise<Beacon | undefined> {
   const beacon = await findBeacon(options)
   return typeof beacon !== 'string' && isSynced(beacon) ? beacon : undefined
@@ -72,7 +75,7 @@ export function isSynced({ presentEpoch, headEpoch }: Beacon): boolean {
   return presentEpoch - headEpoch <= 1
 }
 
-/** Returns the keys and the nodes of a workload, if it is a validator of Ethereum that signs. */
+/** Returns the gate that lists a signing Ethereum validator's keys and beacon nodes, or `undefined` for other workloads. */
 export function dutiesGateOf({ gates }: { readonly gates: readonly GateSpec[] }): DutiesGateSpec | undefined {
   return gates.find((gate) => gate.kind === 'validator-duties')
 }

@@ -7,12 +7,12 @@ import type { Home } from '../files/home.ts'
 
 const keptOf = (home: Home) => join(home.programs, 'kept')
 
-/** A new place for what one run of a replica leaves. It is created with its first file. */
+/** Returns a new directory path for preserving the files of one run of a replica. `keepFile` creates it on first use. */
 export function keepingPlace(home: Home, replica: string): string {
   return join(keptOf(home), `${replica}-${new Date().toISOString().replaceAll(':', '-')}`)
 }
 
-/** Keeps a file under a name in a place, beside earlier versions of it. */
+/** Preserves `file` as `name` in the directory `place`. Adds a numeric suffix instead of overwriting an earlier version. */
 export function keepFile(file: string, place: string, name: string): void {
   const first = join(place, name.replaceAll('../', ''))
   let path = first

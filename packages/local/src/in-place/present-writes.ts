@@ -11,8 +11,10 @@ const answerMs = 10_000
 const lookMs = 20
 
 /**
- * The files that programs have written until now: as the supervisor has recorded them when asked, or, without its answer, with
- * all files among this code that changed while programs ran unwatched.
+ * Returns an up-to-date record of the files that programs have written, so that these are not mistaken for edited code.
+ *
+ * Signals the supervisor to update the record. If it does not respond in time, falls back to the stored record, and
+ * adds the files of `manifests` that changed while programs were running without a supervisor watching them.
  */
 export async function presentWrites(home: Home, manifests: readonly Manifest[]): Promise<WrittenFiles> {
   const askedAtMs = Date.now()

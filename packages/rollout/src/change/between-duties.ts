@@ -11,13 +11,13 @@ import { type Stop, stopsOf } from '../plan/stops.ts'
 import type { RunPlanOptions } from '../run/run-plan.ts'
 import { flagOf } from '../store/consent.ts'
 
-/** An operation keeps a working validator of Ethereum from signing: it stops the validator itself, or its only beacon node. */
+/** An operation that keeps a working Ethereum validator from signing, by stopping the validator or its only beacon node. */
 interface Interruption {
   readonly operation: string
   readonly component: string
   readonly spec: DutiesGateSpec
   readonly isOwn: boolean
-  /** Whether the replicas come back by themselves. A stop for good may be an emergency, and never waits. */
+  /** Whether the replicas restart automatically. A permanent stop may be an emergency, so it never waits for a proposal. */
   readonly isBrief: boolean
 }
 
@@ -60,13 +60,13 @@ export function interruptionsOf(
   })
 }
 
-/** Says for each interrupted validator what that costs, and which duties lie ahead. */
+/** Returns a warning for each interrupted validator, with the cost of the interruption and the upcoming duties. */
 export function dutyWarnings(
   context: NodeContext,
   interruptions: readonly Interruption[],
   waits: boolean,
 ): Promise<readonly string[]> {
-  // A validator that restarts itself is silent for longer than its node.
+  // Prefer the validator's own restart, which interrupts signing for longer than a restart of its beacon node.
   const ownLast = interruptions.toSorted(
     (one, other) => Number(one.isOwn) - Number(other.isOwn) || Number(one.isBrief) - Number(other.isBrief),
   )
@@ -97,7 +97,10 @@ export function dutyWarnings(
   return Promise.all(warnings)
 }
 
-/** Holds each interrupting operation back until the proposals in its gap are over. All waits share two epochs, or `mostMs`. */
+/**
+ * Returns a hook that delays an operation until after the proposals that it would cause a validator to miss. The total
+ * wait is limited to two epochs or `mostMs`.
+ */
 export function awaitingProposals(
   context: NodeContext,
   interruptions: readonly Interruption[],
@@ -119,13 +122,16 @@ export function awaitingProposals(
       report(`waiting ${spanInWords(next.ms)} for the proposal of ${next.component} in slot ${next.slot}`)
       const untilMs = waitedMs + next.ms
       await clock.sleep({ ms: next.ms, signal })
-      // Operations that wait side by side count once.
+      // Concurrent waits count only once towards the limit.
       waitedMs = Math.max(waitedMs, untilMs)
     }
   }
 }
 
-/** A validator is silent for longer than any proposal is known ahead. A node is expected back within an epoch. */
+/**
+ * Whether a proposal in this slot would be missed. A restarted validator misses every proposal that is known in
+ * advance, whereas a beacon node is expected back within an epoch.
+ */
 function fallsIntoGap(slot: number, beacon: Beacon, { isOwn, isBrief }: Interruption): boolean {
   return isBrief && (isOwn || timeTo(slot, beacon) <= beacon.epochMs)
 }
@@ -138,7 +144,10 @@ const proposersSchema = z.array(z.object({ pubkey: z.string(), slot: z.coerce.nu
 
 const genesisSchema = z.object({ genesis_time: z.coerce.number() })
 
-/** Takes the present slot from the clock, because a node that counts itself as synced may report the slot of its newest block. */
+/**
+ * Finds a synced beacon node, and corrects its current slot with the clock. A node that considers itself synced may
+ * report the slot of its newest block instead.
+ */
 export async function findTimedBeacon(context: NodeContext, spec: DutiesGateSpec): Promise<Beacon | undefined> {
   const beacon = await findSyncedBeacon({ ...context, spec })
   const genesis = await beacon?.ask(genesisSchema, '/eth/v1/beacon/genesis')
@@ -149,7 +158,7 @@ export async function findTimedBeacon(context: NodeContext, spec: DutiesGateSpec
   return { ...beacon, presentSlot, presentEpoch: Math.floor(presentSlot / beacon.slotsPerEpoch) }
 }
 
-/** The slots from now on in which the keys propose, in order. Some clients do not tell those of the next epoch. */
+/** Queries the upcoming slots in which the keys propose, in order. Some clients do not report the next epoch's. */
 async function askProposals(context: NodeContext, spec: DutiesGateSpec) {
   const beacon = await findTimedBeacon(context, spec)
   if (beacon === undefined) return undefined

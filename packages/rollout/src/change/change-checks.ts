@@ -35,7 +35,7 @@ export async function checksOfChange(
   return openChecks({ ...context, release, observation, run, isQuick: plan.ends === 'applied' }, stored)
 }
 
-/** Stores what an action or an automatic rollback has opened and settled. A new release has that in its own verdict. */
+/** Stores the checks that an action or automatic rollback opened or closed. A new release stores them in its own verdict. */
 export async function updateRunningChecks(
   context: TargetContext,
   { stage, plan, stored }: CheckedChange,
@@ -48,7 +48,7 @@ export async function updateRunningChecks(
   if (release === undefined) return
   if (isRolledBack) return storeChecks(context, release, found)
   const observation = await target.observe({ isQuick: true, signal })
-  // The operations of an action that did not complete settle nothing.
+  // An incomplete action does not close any checks.
   const run = { stage, operations: left === undefined ? plan.operations : [], found }
   await storeChecks(
     context,

@@ -8,7 +8,7 @@ import type { ObserveSettings } from '../verdict/verified-run.ts'
 export interface ChangeContext {
   readonly target: Target
   readonly clock: Clock
-  /** On abort the change stops in order: nothing new starts, and operations in progress finish. */
+  /** Requests a graceful stop: no new operation starts, and operations in progress finish. */
   readonly signal: AbortSignal
   readonly emit: Emit
   /** Holder of the lock: command, user, host, process id. */
@@ -25,9 +25,9 @@ export interface ChangeContext {
 export interface Hold {
   /** Aborts when another command has taken over a lock: nothing may be changed any more, not even the history. */
   readonly lost: AbortSignal
-  /** A change that is continued keeps the time of its first command. */
+  /** When the change began. A resumed change keeps the start time of the original command. */
   readonly startedAtMs: number
-  /** Records the change, unless that is done already. It must precede the first effect. */
+  /** Records the change as in progress. Idempotent. Must be called before the first side effect. */
   open(): Promise<void>
   /** Deletes the record of an indivisible change that has reached its end. */
   close(): Promise<void>

@@ -28,20 +28,20 @@ import { traceRun } from './trace-run.ts'
 
 export interface ChangeOptions<IsDryRun extends boolean = boolean> {
   readonly consents?: Consents | undefined
-  /** The change is only planned and checked, without the lock. */
+  /** Whether to only plan and check the change, without taking the lock. */
   readonly isDryRun?: IsDryRun | undefined
 }
 
-/** A change that has run, or had nothing to do, has a verdict. */
+/** The result of a change: only the plan for a dry run, and otherwise also the verdict, even if there was nothing to do. */
 export type Changed<Plan, Result, IsDryRun extends boolean = boolean> =
   | (IsDryRun extends true ? { readonly state: 'planned'; readonly plan: Plan } : never)
   | (Result & { readonly plan: Plan; readonly verdict: Verdict })
 
 /**
- * Makes a change: intent → plan → check → run → verdict.
+ * Takes a change through all stages: intent → plan → check → run → verdict.
  *
- * Throws, with nothing changed, `ROLLOUT_LOCKED` and the refusals of the planner and the checker. If the lock is lost meanwhile,
- * it stops at once and throws the reason.
+ * Throws before changing anything if the stack is locked (`ROLLOUT_LOCKED`), or if the planner or a safety rule refuses
+ * the change. If the lock is lost later, stops immediately and throws the reason.
  */
 export function change<Plan extends RunnablePlan, Result, IsDryRun extends boolean = false>(
   changeContext: ChangeContext,
@@ -86,7 +86,8 @@ export async function change<Plan extends RunnablePlan, Result>(
     const before = draft.situation.observation
     const disputed = await excusedDisputes(planning, plan, { before, consents })
     const facts = { changeContext: locked, plan, situation: draft.situation }
-    // A full disk must not prevent a stop. The marks and the record of signers then stand in for the record.
+    // A full disk must not prevent a stop. If this write fails, the replicas' stop marks and the signer record are the
+    // fallback.
     if (!intent.lock) await recordStopsBefore(facts).catch(() => hold.lost.throwIfAborted())
     const begun = await draft.begin(held, plan)
     if ('verdict' in begun) {
@@ -103,7 +104,7 @@ export async function change<Plan extends RunnablePlan, Result>(
     const awaitMoment: RunPlanOptions['awaitMoment'] = async (operation, say, signal) => {
       await awaitProposals(operation, say, signal)
       await awaitPredecessors(operation, say, signal)
-      // The witnesses come last, so that their answer is as recent as possible.
+      // Query the witnesses last, so that their information is as recent as possible.
       await witnesses.check(operation, say, signal)
     }
     const { release, stage } = begun.settings
@@ -138,7 +139,10 @@ export async function change<Plan extends RunnablePlan, Result>(
   })
 }
 
-/** A key that signs twice is worse than a chain that halts, so neither the quorum nor an interruption holds this part back. */
+/**
+ * Stops nodes that started with another node's key, and returns a hint for the user. Ignores the quorum and Ctrl-C,
+ * because double signing is worse than a halted chain.
+ */
 async function stopSecondSigners(changeContext: HeldChangeContext, sharing: KeySharingChange): Promise<string> {
   const { target, clock, holder, hold } = changeContext
   const part = { target, clock, holder, hold, signal: hold.lost, emit: () => undefined }
@@ -149,7 +153,7 @@ async function stopSecondSigners(changeContext: HeldChangeContext, sharing: KeyS
   }
 }
 
-/** The history has the end already, so a target that fails now takes only details from the verdict. */
+/** Builds the verdict. The history already has the outcome, so an error from the target now only makes it less detailed. */
 async function conclude<Plan extends RunnablePlan, Result>(
   changeContext: HeldChangeContext,
   intent: Intent<Plan, Result>,

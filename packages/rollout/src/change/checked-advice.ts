@@ -9,12 +9,12 @@ import type { ChangeHeading } from './hold-locks.ts'
 import type { Intent, ProposedStep } from './intent.ts'
 import { rehearse } from './plan-and-check.ts'
 
-/** An operator who copies a line at night must not lose stake or fork a chain by it, so only a refusal names these consents. */
+/** Consents that a suggested command never includes: pasting it during an incident must not lose stake or fork a chain. */
 const neverAdvised: readonly Consent[] = ['double-signing', 'consensus-risk']
 const rehearsalMs = 30_000
 export const lookCloser = { kind: 'command', purpose: 'see what is wrong', command: commandOf('diagnose') } as const
 
-/** Keeps the commands that the checker would pass now, and gives each the consents that it needs. */
+/** Filters suggested commands down to those that pass the safety rules now, and adds the consents that each needs. */
 export async function checkedAdvice(
   changeContext: ChangeContext,
   advice: readonly ProposedStep[],
@@ -35,14 +35,14 @@ export async function checkedAdvice(
     const consents = found.state === 'done' ? found.value : undefined
     const abandonsMigration = consents?.includes('abandon-migration')
     const purpose = abandonsMigration ? `${one.purpose}, which stops the migration and can ruin the data` : one.purpose
-    // Only a rollback has the flag that gives a migration up.
+    // Suggest abandoning a migration only as part of a rollback.
     if (consents && (one.command.name === 'rollback' || !abandonsMigration))
       steps.push({ kind: 'command', purpose, command: { ...one.command, consents } })
   }
   return steps.length === 0 && advice.length > 0 ? [lookCloser] : steps
 }
 
-/** Returns `undefined` if no consents that may be advised let the rehearsal pass. */
+/** Finds the consents that a command needs to pass its dry run. Returns `undefined` if no advisable consents suffice. */
 async function neededConsents(
   rehearse: (consents: Consents) => Promise<void>,
   given: Consents = noConsents,
@@ -57,7 +57,7 @@ async function neededConsents(
   }
 }
 
-/** Proposes to make a change once more. */
+/** Returns a next step that repeats the change. */
 export function repetition<Plan extends RunnablePlan>(intent: Intent<Plan, unknown>, purpose: string): ProposedStep {
   const { command } = intent
   if (command === undefined) return { kind: 'person', task: `to ${purpose}, run the same command again` }
@@ -69,7 +69,7 @@ export function repetition<Plan extends RunnablePlan>(intent: Intent<Plan, unkno
   }
 }
 
-/** Asks a person to remove the cause of a failure. */
+/** Returns a next step that asks the user to fix the cause of a failure. */
 export function correction({ command }: Pick<ChangeHeading, 'command'>): ProposedStep {
   const task = command ? 'correct the cause' : 'correct the cause, then run the same command again'
   return { kind: 'person', task, afterwards: command }

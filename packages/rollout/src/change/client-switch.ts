@@ -7,7 +7,7 @@ import { findTimedBeacon } from './between-duties.ts'
 
 type AwaitMoment = NonNullable<RunPlanOptions['awaitMoment']>
 
-/** States what each switch of a plan costs. */
+/** Returns a warning for each switch of validator client, stating how long its keys will be idle. */
 export async function switchWarnings(context: NodeContext, plan: RunnablePlan): Promise<readonly string[]> {
   return (await pendingWaits(context, plan)).map(
     ({ component, client, ms }) =>
@@ -15,7 +15,7 @@ export async function switchWarnings(context: NodeContext, plan: RunnablePlan): 
   )
 }
 
-/** Delays the start of each new client until the last attestations of its predecessor are too old for its check. */
+/** Returns a hook that delays a new client until its predecessor's attestations are too old to look like a doppelganger's. */
 export function awaitingPredecessors(context: NodeContext, plan: RunnablePlan): AwaitMoment {
   const { clock } = context
   return async (operation, report, signal) => {

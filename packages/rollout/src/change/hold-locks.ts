@@ -6,23 +6,23 @@ import { type Command, commandOf, commandText } from '../store/command.ts'
 import { writeOpenChange } from '../store/open-change.ts'
 import type { ChangeContext, Hold } from './change-context.ts'
 
-/** These fields say how a change appears on record while it is open. */
+/** Describes how a change is locked and recorded while it is in progress. */
 export interface ChangeHeading {
   /** The change in words: `restart node-1`. */
   readonly what: string
-  /** This command repeats the change. It is omitted if its arguments may be secret. */
+  /** The command that repeats the change. Omitted if its arguments may be secret. */
   readonly command?: Command | undefined
-  /** A change that leaves alone what runs holds this lock instead of that of the release, and is not recorded as open. */
+  /** A separate lock, for a change that does not touch the running release. Such a change is not recorded as open. */
   readonly lock?: LeaseLock | undefined
   /** Whether the change stays open until it calls `close`. */
   readonly isIndivisible?: boolean | undefined
-  /** Whether the change takes the place of an unfinished indivisible one. Otherwise that stays on record. */
+  /** Whether this change replaces the record of an unfinished indivisible change. By default, that record is kept. */
   readonly supersedes?: boolean | undefined
 }
 
 /**
- * Runs `task` as one change, with the locks of all targets and the same record in each. If the command is killed, that record
- * stays. Throws `ROLLOUT_LOCKED`.
+ * Runs `task` while holding the locks of all targets, and records the change in each of them. The record remains if the
+ * command is killed. Throws `ROLLOUT_LOCKED`.
  */
 export function holdLocks<Result>(
   changeContexts: readonly ChangeContext[],
@@ -62,7 +62,8 @@ async function whileRecorded<Result>(locked: Locked, task: (hold: Hold) => Promi
       const afterRelease = Math.max(0, ...names.map(releaseNumber))
       const record = { version: 1, what, command, by, startedAtMs, afterRelease, isIndivisible } as const
       const written = writeOpenChange(stored, record)
-      // A single plan is also on record in the history, so a full disk or quota need not prevent it.
+      // A change with a single plan also appears in the history, so it may proceed if a full disk or quota fails this
+      // write.
       await (isIndivisible ? written : written.catch(() => lost.throwIfAborted()))
     }
   }
@@ -77,12 +78,15 @@ async function whileRecorded<Result>(locked: Locked, task: (hold: Hold) => Promi
     hasEnded = true
     return result
   } finally {
-    // A refused change leaves the record of an earlier one. A record that cannot be deleted must not hide the result.
+    // If the change was refused, keep any earlier change's record. A failure to delete must not hide the result.
     if (!isIndivisible && (isOpen || hasEnded) && !lost.aborted) await close().catch(() => undefined)
   }
 }
 
-/** The watcher continues its changes by itself, and must not take the record of a person's change away. */
+/**
+ * Lists the targets in which to record the change. The watcher records nothing: it resumes its own changes, and must
+ * not overwrite the record of a user's change.
+ */
 async function placesOfRecord({ changeContexts, heading, lost: signal }: Locked) {
   const recording = heading.lock ? [] : changeContexts.filter((changeContext) => !isWatcher(changeContext))
   const places = recording.map(async ({ target: { records }, holder: by }) => {

@@ -10,13 +10,13 @@ import type { ChangeContext, HeldChangeContext } from './change-context.ts'
 import type { ChangeHeading } from './hold-locks.ts'
 import type { RunSettings } from './trace-run.ts'
 
-/** An intent says what a user or the watcher wants. It makes a plan and writes the history; `change` does all the rest. */
+/** A request from a user or the watcher. An intent creates the plan and writes the history; `change` does everything else. */
 export interface Intent<Plan extends RunnablePlan, Result> extends ChangeHeading {
-  /** Reads the target and plans. It changes nothing, and throws if there is no plan. */
+  /** Reads the target and creates a plan, without side effects. Throws if no plan is possible. */
   draft(changeContext: ChangeContext, options: DraftOptions): Promise<Draft<Plan, Result>>
   /** Proposes next steps. By default, an interrupted change is repeated, and a failed one after its cause is corrected. */
   advise?(changeContext: ChangeContext, ending: Ending<Result>): Promise<readonly ProposedStep[] | undefined>
-  /** Returns another attempt, which follows under the same lock and whose result counts. */
+  /** Returns a follow-up attempt, if one is needed. It runs under the same lock, and its result replaces this one. */
   retry?(changeContext: ChangeContext, result: Result): Intent<Plan, Result> | undefined
 }
 
@@ -25,15 +25,15 @@ export interface DraftOptions {
   readonly isDryRun: boolean
 }
 
-/** A draft is a plan that the checker has not seen yet. */
+/** A plan that has not yet been checked against the safety rules. */
 export interface Draft<Plan extends RunnablePlan, Result> {
   readonly plan: Plan
   readonly situation: Situation
   /** The `releaseRules` or `removalRules`, which need more facts than the rules that every plan passes. */
   readonly rules?: readonly Rule<Plan>[]
-  /** Says whether the `rest` of a plan is worth running if the checker refuses some of its workloads. By default it is not. */
+  /** Whether to run the `rest` of a plan if the safety rules refuse some of its workloads. Defaults to false. */
   mayRunInPart?(rest: Plan & Checked): boolean
-  /** Asks the user whether the checked plan may run, and returns the result if it may not. */
+  /** Asks the user to confirm the checked plan. Returns the final result if the user declines. */
   ask?(plan: Plan & Checked): Promise<Result | undefined>
   /** Waits for the right moment, and takes precautions such as a backup. A dry run only returns what it would do. */
   prepare?(changeContext: ChangeContext, plan: Plan & Checked): Promise<readonly string[]>
@@ -49,20 +49,20 @@ export interface Settled<Result> {
 /** A change that is in the history, and about to run. */
 export interface Begun<Result> {
   readonly settings: RunSettings
-  /** Undoes a failure where that is wanted, and writes the end into the history. */
+  /** Rolls back a failure if appropriate, and writes the outcome to the history. */
   end(trace: Trace): Promise<Ending<Result>>
 }
 
 export interface Ending<Result> extends Aftereffects {
   readonly result: Result
-  /** The verdict is stored for this entry. */
+  /** The history entry under which the verdict is stored. */
   readonly entry?: HistoryEntry
 }
 
-/** A next step that an intent proposes. A command is offered only after its rehearsal. */
+/** A next step that an intent suggests. A command is shown to the user only if `rehearse` succeeds. */
 export type ProposedStep =
   | Extract<NextStep, { kind: 'person' }>
   | (Extract<NextStep, { kind: 'command' }> & {
-      /** Throws what the checker would refuse. */
+      /** Checks the command in a dry run, and throws if it would be refused. */
       rehearse(changeContext: ChangeContext, consents: Consents): Promise<void>
     })

@@ -7,7 +7,10 @@ import type { Consents } from '../store/consent.ts'
 import type { ChangeContext } from './change-context.ts'
 import type { Draft, DraftOptions, Intent } from './intent.ts'
 
-/** Makes the plan of an intent, and throws what the checker refuses. A dry run lists the obstacles of the planner instead. */
+/**
+ * Plans and checks an intent. Throws if a safety rule refuses it. A dry run lists the planner's obstacles instead of
+ * throwing.
+ */
 export async function planAndCheck<Plan extends RunnablePlan, Result>(
   changeContext: ChangeContext,
   intent: Intent<Plan, Result>,
@@ -26,7 +29,7 @@ export async function planAndCheck<Plan extends RunnablePlan, Result>(
   const rules = [...(draft.rules ?? []), ...withFacts(changeRules, { changeContext, situation: draft.situation })]
   const { warnings, wouldRefuse, ...report } = await applyRules<Plan>(rules, plan, options)
   if (!isPartial && !options.isDryRun) refuseObstacles(plan)
-  // An account that only reads plans for another one, which may not be refused.
+  // A read-only account plans on behalf of another account, whose deploy might not be refused.
   const isRefused = wouldRefuse ? await changeContext.target.mayWrite?.(changeContext.signal) : undefined
   return { draft, report, plan: { ...plan, isRefused, warnings: [...warnings, ...plan.warnings] } }
 }

@@ -3,14 +3,14 @@ import { stopOf } from '../check/decode-stops.ts'
 import { updateBaseline } from '../gates/baseline-record.ts'
 import { overriddenInWords, type ReplicaStop, stopState, updateStopRecord, withNewStops } from '../store/stop-record.ts'
 
-/** Warns of the signers whose stop another tool has ended. The change then removes these stops from the record. */
+/** Warns about stopped signers that another tool has started. The change then removes their stops from the record. */
 export function overriddenStopWarnings({ stops = [], observation }: ChangeFacts['situation']): readonly string[] {
   return stops
     .filter((stop) => stop.by !== 'key-guard' && stopState(stop, observation) === 'overridden')
     .map(overriddenInWords)
 }
 
-/** Records all stops before a plan runs, because a removal deletes their marks. */
+/** Records all stopped replicas before a plan runs, because removing a replica also deletes its stop mark. */
 export async function recordStopsBefore({ changeContext, situation }: ChangeFacts): Promise<void> {
   const { stops = [], observation } = situation
   if (stops.length === 0) return
@@ -21,7 +21,7 @@ export async function recordStopsBefore({ changeContext, situation }: ChangeFact
   await updateBaseline(changeContext.target.records, changeContext.signal, () => imported)
 }
 
-/** Records the stops that a plan has made, and removes those that it has ended. */
+/** Updates the stop record with the replicas that a plan has stopped or started. */
 export async function recordStopsAfter(
   { changeContext, situation, plan }: ChangeFacts,
   isCompleted: boolean,

@@ -20,7 +20,7 @@ export interface KeySharingChange {
   readonly rendered: Rendered
   readonly release: Release | undefined
   readonly before: Observation
-  /** These nodes have reported that key to the gate. */
+  /** The nodes that reported the shared key to the gate. */
   readonly sharers: readonly KeyedNode[]
 }
 
@@ -35,8 +35,8 @@ interface SecondSigner {
 export const stopByHand = 'Stop one of them now with `windlass stop`.'
 
 /**
- * Makes the part of a change that stops the replicas which it has started with the validator key of another. They stay stopped
- * through a rollback, because the key may be in their data. The hint goes into the history of the whole change.
+ * Returns an intent that stops the replicas that a change started with another node's validator key. They stay stopped
+ * during a rollback, because the key may be in their data. The resulting hint is stored in the outer change's history.
  */
 export function secondSignersIntent(failed: KeySharingChange): Intent<RunnablePlan, { readonly hint: string }> {
   const { rendered, release } = failed
@@ -66,7 +66,7 @@ export function secondSignersIntent(failed: KeySharingChange): Intent<RunnablePl
   }
 }
 
-/** If the user has to stop one node of a pair, `signs: false` must not let it start unasked. */
+/** Records key sharers that have `signs: false`, so that if the user stops one, it is not started again automatically. */
 function recordSuspects(context: ChangeContext, situation: Situation, sharers: readonly KeyedNode[]): Promise<void> {
   const denying = sharers.filter(({ spec }) => spec.custom?.signs === false).map(({ name }) => name)
   const suspects = situation.observation.resources.flatMap(({ id, replicas }) =>
@@ -87,7 +87,10 @@ function namesIn(stops: readonly Stop[]): readonly string[] {
   return stops.flatMap(({ replicas }) => replicas.map(({ name }) => name))
 }
 
-/** Nodes that ran before keep running. Among new ones, the key stays with a node that is meant to sign, and then with the oldest. */
+/**
+ * Chooses which nodes to stop. Nodes that were running before the change keep running. Among new nodes, one that is
+ * declared as a signer keeps the key, and the oldest wins a tie.
+ */
 async function stopsOf(changeContext: ChangeContext, failed: KeySharingChange): Promise<Stop[]> {
   const { rendered, before } = failed
   const { nodes: recorded } = await readBaseline(changeContext.target.records, changeContext.signal)
@@ -124,7 +127,10 @@ async function stopsOf(changeContext: ChangeContext, failed: KeySharingChange): 
   })
 }
 
-/** Finds the started nodes of a pair that does not answer again. A node that has crashed would come back with the same key. */
+/**
+ * Finds the key sharers that this change started, for use when they no longer respond. They must still be stopped,
+ * because a crashed node would restart with the same key.
+ */
 async function startedSharers(
   { target, signal }: ChangeContext,
   { before, sharers }: KeySharingChange,

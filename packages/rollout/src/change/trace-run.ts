@@ -13,11 +13,11 @@ import { runVerified } from '../verdict/run-verified.ts'
 import type { VerifiedRun } from '../verdict/verified-run.ts'
 import type { HeldChangeContext } from './change-context.ts'
 
-/** These settings differ between the runs of releases, rollbacks, removals and actions. */
+/** The settings that differ between releases, rollbacks, removals and actions. */
 export interface RunSettings
   extends Pick<RunPlanOptions, 'stage' | 'journal' | 'migrations' | 'numbers' | 'onFailure' | 'timeoutMs'>,
     Pick<VerifiedRun, 'release' | 'description' | 'previous' | 'unfinished' | 'endsChange'> {
-  /** These operations wait until the end of the change is recorded. */
+  /** Operations that run only after the change's outcome has been recorded. */
   readonly postponed?: readonly AnyOperation[]
   /** If this is set, the whole target is compared with the plan at the end. */
   readonly confirms?: Confirmation | undefined
@@ -31,7 +31,7 @@ interface TracedRun extends RunSettings, Pick<VerifiedRun, 'awaitMoment' | 'acce
   /** The checks of the safety rules that could not run. */
   readonly unverified?: Trace['unverified']
   readonly disputed: Set<string>
-  /** Is called at once if a gate finds two nodes with one key, and returns the hint of that failure. */
+  /** Called as soon as a gate finds two nodes with the same key. Returns the hint for that failure. */
   onSharedKey(sharers: readonly KeyedNode[]): Promise<string>
 }
 
@@ -64,7 +64,7 @@ export async function traceRun(changeContext: HeldChangeContext, run: TracedRun)
   return { ...trace, explained: { ...found, record } }
 }
 
-/** Returns the name of the record. Evidence that cannot be written must not keep a broken change from being undone. */
+/** Stores the evidence, and returns the record's name. A failed write must not prevent the rollback. */
 async function keepEvidence(
   changeContext: HeldChangeContext,
   name: string,

@@ -8,13 +8,13 @@ import type { Situation } from './situation.ts'
 
 /** Facts that every change has before it runs. */
 export interface ChangeFacts {
-  /** `holder` names the command, which has a `hold` once it has the lock. */
+  /** `holder` identifies the command. `hold` is set once the command has the lock. */
   readonly changeContext: TargetContext & { readonly holder: string; readonly hold?: object | undefined }
   readonly plan: RunnablePlan
   readonly situation: Situation
 }
 
-/** What a rule that does not refuse has to report. */
+/** The findings of a rule that lets the change proceed. */
 export interface RuleReport {
   /** The checks that could not run. The change goes on, and ends as not verified. */
   readonly unverified: readonly Unverified[]
@@ -24,20 +24,20 @@ export interface RuleReport {
   readonly checkedReplicas?: readonly string[]
 }
 
-/** A rule finds a risk, cannot tell, or finds none. */
+/** A rule's result: an error if it found a risk, a report if it was inconclusive, or `undefined` if it found nothing. */
 type RuleAnswer = CodedError | RuleReport | undefined
 
-/** A rule about one risk that the claims of workloads do not show. It changes nothing, and knows no flags. */
+/** A rule for a risk that cannot be derived from the workloads' claims. It has no side effects, and does not read flags. */
 export interface Rule<Subject> {
-  /** This consent accepts the risk. If it is omitted, none does. */
+  /** The consent that overrides this rule. If omitted, the rule cannot be overridden. */
   readonly consent?: Consent
   /** Whether a dry run only warns, because the cause may be gone by the time of the change. */
   readonly warnsInDryRun?: boolean
-  /** Returns the risk, in the words in which it is refused. */
+  /** Evaluates the rule. A risk is returned as the error that the user will see. */
   riskOf(subject: Subject): RuleAnswer | Promise<RuleAnswer>
 }
 
-/** Supplies rules with all their facts except the plan, which the checker may still reduce. */
+/** Binds all of the rules' inputs except the plan, from which the checker may still remove operations. */
 export function withFacts<Facts extends { readonly plan: RunnablePlan }>(
   rules: readonly Rule<Facts>[],
   facts: NoInfer<Omit<Facts, 'plan'>>,
@@ -45,7 +45,10 @@ export function withFacts<Facts extends { readonly plan: RunnablePlan }>(
   return rules.map((rule) => ({ ...rule, riskOf: (plan) => rule.riskOf({ ...facts, plan } as Facts) }))
 }
 
-/** Throws the first risk that is not accepted, with all others that its consent would accept. A dry run may only warn. */
+/**
+ * Evaluates the rules, and throws the first risk that the user has not accepted. The error also lists every other risk
+ * that the same consent would accept. In a dry run, some rules only warn.
+ */
 export async function applyRules<Subject>(
   rules: readonly Rule<Subject>[],
   subject: Subject,
@@ -79,7 +82,7 @@ export async function applyRules<Subject>(
   return { warnings, unverified, checkedReplicas, wouldRefuse }
 }
 
-/** Returns the consents that would lift a refusal. There are none if any part of it cannot be lifted. */
+/** Returns the consents that would override a refusal, or an empty list if any part of it cannot be overridden. */
 export function consentsLifting(refusal: unknown): readonly Consent[] {
   if (!isCodedError(refusal)) return []
   const parts = (refusal.details.obstacles ?? [refusal.details]) as readonly Pick<Obstacle, 'consent'>[]

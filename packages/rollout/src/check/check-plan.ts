@@ -88,7 +88,7 @@ function warningOf(risk: Risk, situation: Situation): string {
   return risk.isWarning ? `${why.replace(/^the/, 'The')}. ${hint}`.trim() : `You have accepted that ${why}.`
 }
 
-/** A validator that an earlier Windlass (up to format 4) has deployed lacks the limit, and adding one would restart it. */
+/** Warns about validators without `newHistoryUntil`. Windlass up to format 4 did not set it, and adding it restarts them. */
 function unguardedHistories(effects: PlanEffects, { wanted }: Situation): readonly string[] {
   return wanted
     .filter((one) => one.signs === 'yes' && one.slashingHistory?.isRemote === false && effects.starts(one))
@@ -138,7 +138,7 @@ function withheldBy(refused: readonly Risk[], effects: PlanEffects, { wanted }: 
     resources.has(resource) || (kind === 'remove' && components.has(component) && !workloads.has(resource))
 }
 
-/** A signer on a machine that does not answer may still run, so its removal waits for it. */
+/** Makes the removal of a signer wait for replicas on unreachable machines, because they may still be signing. */
 function awaitingSigners<Operation extends AnyOperation>(operation: Operation, { present }: Situation): Operation {
   if (operation.kind !== 'remove' || operation.replicas !== 'give-up-lost') return operation
   const stopsSigner = present.some(({ resource, signs }) => resource === operation.resource && maySign(signs))
@@ -172,7 +172,10 @@ function clear({ kind, resource }: AnyOperation, review: Review): ClearedOperati
   }
 }
 
-/** A signer that starts without its votes begins a new history, and the data that it leaves behind is older from then on. */
+/**
+ * Returns the record for a signer that the plan starts. If it starts without its votes, it begins a new history, and
+ * the data that it leaves behind counts as outdated from then on.
+ */
 function startedSigner(holder: Holder, { situation, risks }: Review): PastSigner {
   const signer = asPastSigner(situation, holder)
   const own = risks.filter((risk) => risk.holder === holder && !risk.isWarning)
@@ -183,7 +186,7 @@ function startedSigner(holder: Holder, { situation, risks }: Review): PastSigner
   return { ...signer, filled: claimsExcept(signer.filled, lost), supersedes }
 }
 
-/** The part of a plan that has no obstacle. In a rollback, a resource that cannot be restored must not block the others. */
+/** Removes the blocked operations from a plan, so that one resource that cannot be rolled back does not hold up the others. */
 export function withoutObstructed<Plan extends RunnablePlan & Checked>(plan: Plan): Plan {
   const obstructed = new Set(plan.obstacles.map(({ resource }) => resource))
   const mustNotRun = ({ id, resource }: AnyOperation) => !plan.clearance.operations.has(id) || obstructed.has(resource)

@@ -34,7 +34,7 @@ export class PlanEffects {
   /** Whether the plan takes its keys and secrets from a stored release, instead of from what the user has written now. */
   readonly revivesRelease: boolean
   readonly rendered: Rendered
-  /** The stops are in the order of the plan. */
+  /** The stops, in plan order. */
   readonly stops: readonly PlannedStop[]
   readonly #operations: readonly AnyOperation[]
   readonly #keptStops: readonly ReplicaStop[]
@@ -61,7 +61,7 @@ export class PlanEffects {
     return this.#on(holder).some(({ kind }) => kind === 'apply')
   }
 
-  /** Whether the plan creates the replica of this stop as stopped. */
+  /** Whether the plan recreates this replica in the stopped state. */
   keeps(stop: ReplicaStop): boolean {
     return this.#keptStops.some((kept) => isSameReplica(kept, stop))
   }
@@ -74,7 +74,10 @@ export class PlanEffects {
     return this.#on(holder).some(({ kind }) => kind === 'exchange-volumes')
   }
 
-  /** Whether its replicas start only by exchanges that carry their last vote, and that leave them stopped without one. */
+  /**
+   * Whether the holder starts only through volume exchanges that carry its last vote over, and stays stopped if there
+   * is none.
+   */
   carriesVote(holder: Holder): boolean {
     const carries = (one: AnyOperation) =>
       one.kind === 'exchange-volumes' && one.isDeployed && one.keeps?.needsVote && one.keeps.votes.length > 0

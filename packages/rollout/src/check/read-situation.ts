@@ -64,7 +64,7 @@ export async function readSituation(
   const absent = deployed.filter(({ id }) => isSameStack && !present.some((holder) => holder.id === id))
 
   const data = await inspectData(context, { before: [...present, ...absent], wanted, recorded })
-  // An earlier Windlass (up to format 4) kept no record, so its last release stands for what has signed.
+  // Windlass up to format 4 kept no signer record, so infer the past signers from its last release.
   const unrecorded = [...absent, ...present].filter(({ id }) => !recorded.some((signer) => signer.id === id))
   const running = present.filter((holder) => replicasOf(known, holder).length > 0)
   const entriesOf = (holders: readonly Holder[]) =>
@@ -117,7 +117,7 @@ export async function rememberSigners(context: TargetContext, release: Release, 
   await writeSigners({ records: target.records, signal }, signers)
 }
 
-/** The holders of what the target has, from the newest source that knows each revision. */
+/** Returns the holders that currently exist on the target, using the newest source that describes each revision. */
 async function presentHolders({ target, signal }: TargetContext, known: Known): Promise<readonly Holder[]> {
   const { wanted, releases, observation } = known
   const sources: DescribedRelease[] = releases.toReversed()
@@ -139,7 +139,7 @@ async function presentHolders({ target, signal }: TargetContext, known: Known): 
   })
 }
 
-/** Adds the keys in the files of a signer to its inputs. One that is `recorded` has the keys that it was started with. */
+/** Adds the keys found in a signer's files to its inputs. A `recorded` signer keeps the keys that it was started with. */
 function withKeyFiles(target: Target, holder: Holder, recorded: readonly Holder[]): Holder {
   if (!maySign(holder.signs) || holder.slashingHistory) return holder
   const { inputs = [] } = recorded.findLast(({ id, digest }) => id === holder.id && digest === holder.digest) ?? {}
@@ -153,7 +153,10 @@ function withKeyFiles(target: Target, holder: Holder, recorded: readonly Holder[
   return { ...holder, inputs: [...holder.inputs, ...keys] }
 }
 
-/** A workload that has signed remains a signer until it has `signs: false`. It keeps its keys while its secrets and data stay. */
+/**
+ * Adds what earlier records know about a holder. A workload that has signed remains a signer until it has
+ * `signs: false`, and is assumed to have the same keys as long as its secrets and data are unchanged.
+ */
 function withKnown(holder: Holder, earlier: readonly Holder[]): Holder {
   if (holder.signs === 'no' || holder.slashingHistory) return holder
   const hasItsData = ({ data }: Holder) => data.length > 0 && claimsExcept(data, holder.data).length === 0
@@ -195,7 +198,7 @@ async function withAnswers(context: TargetContext, holder: Holder, known: Known)
   }
 }
 
-/** Asks the running chains who votes and who serves. The readiness of Windlass's own node already says that. */
+/** Queries which nodes of each running chain vote and serve. For Windlass's own node, readiness already shows this. */
 async function askChains(
   context: TargetContext,
   { wanted, releases, observation }: Known,
@@ -255,7 +258,10 @@ function signsAs(signer: Holder, { id, slashingHistory }: Holder): boolean {
   return maySign(signer.signs) && signer.id === id && signer.slashingHistory?.client === slashingHistory?.client
 }
 
-/** `signs: false` always wins, so such a workload is forgotten. `signing: false` exports a history that is still needed. */
+/**
+ * Updates the record of a signer that may have been retired. `signs: false` drops the record. `signing: false` keeps
+ * it, because the exported slashing history is still needed.
+ */
 function afterRetirement(signer: PastSigner, retired: readonly Holder[]): readonly PastSigner[] {
   if (!retired.some((holder) => signsAs(signer, holder))) return [signer]
   return signer.slashingHistory ? [{ ...signer, isRetired: true }] : []

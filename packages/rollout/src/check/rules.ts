@@ -30,12 +30,12 @@ import {
   wasMoved,
 } from './situation.ts'
 
-/** A rule finds one kind of risk for one wanted holder. `risk.ts` has the words for each. */
+/** Finds one kind of risk for one holder in the desired state. The messages are in `risk.ts`. */
 type Rule<Kind> = (holder: Holder, plan: PlanEffects, situation: Situation) => Iterable<Risk & { readonly kind: Kind }>
 
-/** These rules protect keys and votes in every plan. Each has the name of its risk. */
+/** The rules that protect keys and votes in every plan, keyed by the risk that each detects. */
 export const rules: { [Kind in Risk['kind']]: Rule<Kind> } = {
-  /** A claim is taken only after its holder has ended. */
+  /** A workload may take over a claim only after the previous holder has exited. */
   *'still-running'(holder, plan) {
     if (!plan.starts(holder)) return
     for (const handover of plan.handoversTo(holder))
@@ -43,7 +43,7 @@ export const rules: { [Kind in Risk['kind']]: Rule<Kind> } = {
         yield { kind: 'still-running', holder, other: handover.from, because: handover.because }
   },
 
-  /** No key goes to a second workload of the stack. */
+  /** Two workloads in the stack must not get the same key. */
   *'shared-key'(holder, plan, situation) {
     for (const other of situation.wanted) {
       const claims = keysOfBoth(holder, other)
@@ -64,7 +64,7 @@ export const rules: { [Kind in Risk['kind']]: Rule<Kind> } = {
     }
   },
 
-  /** No signer starts beside a pod of another deployer that gets its secrets. */
+  /** A signer must not start while a pod that another tool deployed has its secrets. */
   *outsider(holder, plan, situation) {
     if (!plan.starts(holder) || !mayHaveVoted(holder)) return
     const runsAlready = situation.pods.some(({ resource }) => resource === holder.resource)
@@ -72,7 +72,7 @@ export const rules: { [Kind in Risk['kind']]: Rule<Kind> } = {
       yield { kind: 'outsider', holder, ...outsider, isWarning: runsAlready }
   },
 
-  /** A signer gets no further replicas with the same secrets. */
+  /** A signer must not be scaled up, because the added replicas would get the same secrets. */
   *'more-replicas'(holder, plan, situation) {
     if (!plan.starts(holder) || !mayHaveVoted(holder) || holder.signs !== 'yes') return
     const before = formerSelf(situation, holder)
@@ -81,7 +81,7 @@ export const rules: { [Kind in Risk['kind']]: Rule<Kind> } = {
       yield { kind: 'more-replicas', holder, isWarning: holder.isChain || before === undefined }
   },
 
-  /** A signer that finds its key by itself is not started a second time under another name. */
+  /** A program that loads its key without a visible secret or mount must not be started again under a second name. */
   *'same-program'(holder, _plan, situation) {
     if (!mayHaveVoted(holder) || formerSelf(situation, holder) || holder.program === undefined) return
     if (!hidesKey(holder) || holder.keys.length > 0) return
@@ -105,7 +105,7 @@ export const rules: { [Kind in Risk['kind']]: Rule<Kind> } = {
     const ended = removedStops(situation, plan.rendered, holder).filter((stop) => !plan.keeps(stop))
     if (ended.length > 0 && plan.applies(holder)) {
       const hasSharedKey = ended.some(({ by }) => by === 'key-guard')
-      // The beacon nodes of an Ethereum validator are removed with it, so nothing could be asked about its keys.
+      // An Ethereum validator's beacon nodes are removed with it, so there would be no witness for its keys.
       const isRemoved = holder.isChain && !holder.slashingHistory && !hasSharedKey
       yield { kind: 'stopped-key', holder, other: holder, isRemoved, hasSharedKey }
     }
@@ -116,7 +116,7 @@ export const rules: { [Kind in Risk['kind']]: Rule<Kind> } = {
         yield { kind: 'stopped-key', holder, other }
   },
 
-  /** A signer on a machine that does not answer is not replaced. */
+  /** A signer on an unreachable machine must not be replaced, because it may still be running. */
   *'lost-machine'(holder, plan, situation) {
     if (!maySign(holder.signs) || !plan.givesUpLost(holder) || !situation.observation.lostNodes?.length) return
     if (replicasOf(situation, holder).some(({ readiness }) => readiness.state !== 'ready'))
@@ -129,13 +129,13 @@ export const rules: { [Kind in Risk['kind']]: Rule<Kind> } = {
     yield { kind: 'overlap', holder, isWarning: !holder.overlapsOn.some((change) => plan.replaces(holder, change)) }
   },
 
-  /** The votes of a signer are not replaced along with the data of another workload. */
+  /** Restoring another workload's data must not overwrite a signer's votes. */
   *'shared-votes'(holder, plan) {
     const other = mayHaveVoted(holder) && plan.restoredBeside(holder)
     if (other) yield { kind: 'shared-votes', holder, other }
   },
 
-  /** A signer gets older data only if its last vote comes along. */
+  /** A signer may get older data only if its last vote is carried over. */
   *'older-votes'(holder, plan) {
     if (mayHaveVoted(holder) && plan.restores(holder) && !plan.carriesVote(holder))
       yield { kind: 'older-votes', holder }
@@ -149,7 +149,7 @@ export const rules: { [Kind in Risk['kind']]: Rule<Kind> } = {
     if (claims.length > 0) yield { kind: 'lost-votes', holder, claims, isAccepted }
   },
 
-  /** A signer sees its data at the same path as before. */
+  /** A signer's data must stay mounted at the same path. */
   *'moved-mount'(holder, plan, situation) {
     const moved = startsWithVotes(holder, plan) && movedMount(situation, holder)
     if (moved) yield { kind: 'moved-mount', holder, ...moved }
@@ -162,7 +162,7 @@ export const rules: { [Kind in Risk['kind']]: Rule<Kind> } = {
       yield { kind: 'votes-elsewhere', holder, other, isWarning: isMereSuccessor(other, holder) }
   },
 
-  /** A release that exchanges data for other data is refused if a signer takes part, and otherwise names what stays behind. */
+  /** A signer must not be switched to different data. Other workloads get a warning about the data they leave behind. */
   *'data-left'(holder, plan, situation) {
     if (!plan.starts(holder)) return
     const former = [...situation.present, ...situation.absent]
@@ -179,21 +179,21 @@ export const rules: { [Kind in Risk['kind']]: Rule<Kind> } = {
     }
   },
 
-  /** A stored release gives a signer no secret that the user has changed or removed since. */
+  /** Returning to a stored release must not give a signer a secret that the user has since changed or removed. */
   *'removed-key'(holder, plan, situation) {
     if (!revivesSigner(holder, plan, situation) || !plan.changesSecretsOf(holder)) return
     const kept = new Set(situation.latest.flatMap(({ storedSecrets }) => storedSecrets))
     if (holder.storedSecrets.some((secret) => !kept.has(secret))) yield { kind: 'removed-key', holder }
   },
 
-  /** A stored release gives a signer no key that the running release does not sign with. */
+  /** Returning to a stored release must not give a signer a key that the running release does not sign with. */
   *'retired-key'(holder, plan, situation) {
     if (!revivesSigner(holder, plan, situation) || !plan.starts(holder) || holder.signs !== 'yes') return
     if (!signsAlready(situation, holder)) yield { kind: 'retired-key', holder }
   },
 }
 
-/** Sharing alone does not make a secret a key: it must be known to hold one, or both workloads must be signers. */
+/** Returns the keys that two holders share. A shared secret counts only if it is known to hold a key, or both may sign. */
 function keysOfBoth(one: Holder, other: Holder): readonly Claim[] {
   if (one.id === other.id || one.isJob || other.isJob) return []
   if (maySign(one.signs) && maySign(other.signs)) return sharedKeys(one, other)
@@ -218,7 +218,10 @@ function startsWithVotes(holder: Holder, plan: PlanEffects): boolean {
   return plan.starts(holder) && maySign(holder.signs) && holder.keepsVotes
 }
 
-/** If a release has given two nodes the same key, the return to their earlier keys is the remedy. */
+/**
+ * Whether the plan restores a signer from a stored release. Excludes a workload whose nodes currently share a key,
+ * because restoring their earlier keys is the fix for that.
+ */
 function revivesSigner(holder: Holder, plan: PlanEffects, { present }: Situation): boolean {
   const hasKeyTwice = present.some(({ id, keys }) => id === holder.id && new Set(keys).size < keys.length)
   return plan.revivesRelease && mayHaveVoted(holder) && !hasKeyTwice

@@ -147,13 +147,13 @@ export function hidesKey(holder: Holder): boolean {
   return claimsExcept(keySources(holder), holder.data).length === 0
 }
 
-/** Whether `holder` gets every secret and mount in which the key of a signer can be, as a copy of its entry does. */
+/** Whether `holder` gets every secret and mount that could hold the signer's key, as a copy of its definition would. */
 export function getsAllKeysOf(signer: Holder, holder: Holder): boolean {
   const sources = claimsExcept(keySources(signer), signer.data).filter(({ kind }) => kind !== 'key-file')
   return signer.signs === 'yes' && sources.length > 0 && claimsExcept(sources, holder.inputs).length === 0
 }
 
-/** The pods of other deployers that get a secret or volume of a holder, each with what they share. */
+/** Lists the pods deployed by other tools that share a secret or volume with a holder, and what each one shares. */
 export function outsidersOf({ pods, wanted, observation }: Situation, holder: Holder) {
   const own = new Set([...wanted.map(({ resource }) => resource), ...observation.resources.map(({ id }) => id)])
   return pods

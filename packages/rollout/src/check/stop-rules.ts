@@ -9,22 +9,22 @@ import type { LeftMigration } from './data/migration-rule.ts'
 import type { PlanEffects, PlannedStop } from './plan-effects.ts'
 import type { Situation } from './situation.ts'
 
-/** The risk of a stop refuses the whole plan, unless the user has accepted it. The plan then has the `warning`. */
+/** The risk of stopping a replica. It blocks the whole plan unless the user accepts it, in which case `warning` is shown. */
 export interface StopRisk {
   readonly obstacle: Obstacle
   readonly warning: string
-  /** Whether the stop has no other purpose, so that it needs no further consent. */
+  /** Whether the command explicitly asks for this effect, so that it needs no separate consent. */
   readonly isIntended?: boolean
 }
 
 type StopRule = (plan: PlanEffects, situation: Situation) => Iterable<StopRisk>
 
-/** These rules judge the replicas that a plan stops. Each has the name of its risk. */
+/** The rules for the replicas that a plan stops, keyed by the risk that each detects. */
 export const stopRules: Record<'abandoned-migration' | 'lost-quorum', StopRule> = {
   /** A replica that may be migrating keeps running, and so does the database that it migrates. */
   *'abandoned-migration'(plan, situation) {
     for (const migration of situation.migrations ?? []) {
-      // A stored release was written before the program that migrates, so its `migrates: false` says nothing about that.
+      // A stored release predates the migrating program, so its `migrates: false` does not apply to that program.
       if (migration.isDenied && !plan.revivesRelease) continue
       const stops = plan.stops.filter((stop) => interrupts(stop, migration, { plan, situation }))
       if (stops.length > 0)
@@ -42,7 +42,7 @@ export const stopRules: Record<'abandoned-migration' | 'lost-quorum', StopRule> 
       const risks = stops.flatMap(
         (stop, index) => quorumRisk(stop, stops.slice(0, index), { workload, situation }) ?? [],
       )
-      // The further replicas of a workload repeat the risk of the first.
+      // Report only the first replica, because the others have the same risk.
       yield* risks.slice(0, 1)
     }
   },
@@ -104,10 +104,10 @@ function quorumRisk(
   // A user who runs a single node expects no quorum of nodes.
   const quorum = members.length === 1 ? 0 : quorumOf(workload)
   const need = whyNeeded({ members, chain, returning, quorum }, { ...stop, ordinals })
-  // One lost request refuses no release, because the runner asks again.
+  // Do not refuse a release over one failed request. The runner checks again before each stop.
   if (need === undefined || (need.of === 'unknown-power' && stop.outcome === 'updated')) return undefined
   const risk = quorumInWords(need, { ...stop, ordinals }, { workload, members })
-  // Scripts know the refusal of an Ethereum node's task by a code of its own.
+  // Scripts expect a separate error code when a task on an Ethereum node is refused.
   const isTask = stop.operation.kind === 'restart-replica' && stop.operation.task !== undefined
   return isTask ? { ...risk, obstacle: { ...risk.obstacle, code: 'WINDLASS_QUORUM' } } : risk
 }

@@ -68,9 +68,9 @@ export const backupFirst: Preparation = async (facts) => {
     const owner = { component: originalNameOf(running, component), release: current.number }
     const isRetry = unfinishedReleases(releases).length > 0
     const isHalted = haltUpgrades(plan, current).includes(wanted)
-    // A copy may stop a node for hours, so it is taken unasked only where a migration is likely.
+    // A copy may stop a node for hours, so take one automatically only if a migration is likely.
     if (backedUp === undefined || !(isLikely || backedUp.places[0] === 'snapshot')) {
-      // Only the reader of a plan can still follow this advice.
+      // Advise a manual backup only in a dry run. During a deploy, it is too late.
       const advice = backedUp && isDryRun ? ` ${await lastBackupNote(volumes, backedUp, request)}` : ''
       if (backedUp) say(`${component} is not backed up first: ${why}.${advice}`)
       // After a failed release the newest backup may hold migrated data, and at a halt every second counts.
@@ -134,7 +134,7 @@ export async function backUpOrRefuse(...[changeContext, backup]: Parameters<type
 
 const listingMs = 20_000
 
-/** Gives the age of the last backup, and the command for a new one. It starts no pod, and no plan depends on its answer. */
+/** Describes the age of the last backup, and how to take a new one. This is only informational, and starts no pod. */
 async function lastBackupNote(
   volumes: Volumes,
   { places: [from = 'copy'] }: BackedUpComponent,

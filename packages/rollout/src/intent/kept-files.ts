@@ -8,7 +8,10 @@ import { mayHaveVoted } from '../check/situation.ts'
 import type { KeptFiles } from '../store/restore-record.ts'
 import type { ActionFacts } from './action-intent.ts'
 
-/** Asks the nodes of a chain which files they keep in an exchange, and whether they may have a key. It changes nothing. */
+/**
+ * Returns the files that a chain's nodes must keep when their data is replaced, and whether the nodes may hold a
+ * signing key. Queries the nodes, but changes nothing.
+ */
 export async function keptFilesOf(
   context: ChangeContext,
   known: ActionFacts & { readonly wanted: DescribedRelease },

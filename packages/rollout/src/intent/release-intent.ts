@@ -18,7 +18,10 @@ import { rollBackWithData } from './roll-back-data.ts'
 
 export type ReleaseOptions = RollOutOptions & Pick<ChangeHeading, 'command'>
 
-/** Makes the intent that brings a release to run, or keeps the previous one. It stands behind `up`, `deploy`, `set` and `rollback`. */
+/**
+ * Returns the intent that deploys a release, or keeps the previous one on failure. Used by `up`, `deploy`, `set` and
+ * `rollback`.
+ */
 export function releaseIntent(wanted: WantedRelease, options: ReleaseOptions = {}): ReleaseIntent {
   const { command } = options
   return {
@@ -35,7 +38,7 @@ export function releaseIntent(wanted: WantedRelease, options: ReleaseOptions = {
   }
 }
 
-/** Returns an earlier release as the one that is wanted. */
+/** Converts an earlier release into the desired state of a rollback. */
 export function returnTo({ number, rendered, description, environment }: Release): WantedRelease {
   return { rendered, description, environment, intent: { kind: 'rollback', to: number } }
 }
@@ -82,7 +85,7 @@ async function adviseAfter(
     // A release may never have run, because its component was stopped.
     const older = lastWorking(releases.filter((one) => one.number < purpose.to && !isHalfway(one, releases)))
     const further = older ? [repetition(rollbackTo(older), 'try the release before it')] : []
-    // The old programs may have failed on migrated data, even if the later ones are back and so nothing stays changed.
+    // The old programs may have failed because of migrated data, even if the failed rollback has been fully reverted.
     const backups = await backupsFor(purpose.to, records, signal).catch(() => [])
     const lastResort = good && !hasNewerData && backups.length > 0 ? returnWithData(good) : []
     return [...withData, ...withBuilds, ...further, correction(intent), ...lastResort]
@@ -117,7 +120,7 @@ async function waysOutOfBroken(
   ]
 }
 
-/** A release can fail for the lack of a signer that it has left stopped, as when that is the only peer of a node. */
+/** Suggests starting replicas that the release left stopped. A stopped signer can fail a release, e.g. as a node's only peer. */
 async function startsByName(
   { target, signal }: Pick<ChangeContext, 'target' | 'signal'>,
   { command }: ReleaseIntent,

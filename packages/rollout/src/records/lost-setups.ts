@@ -21,7 +21,7 @@ interface Loss extends Pick<LostSetup, 'isUnmounted' | 'runsAgain'> {
   readonly store: string
 }
 
-/** Returns the losses for which a deploy runs a job again, one for each job. */
+/** Finds the jobs that a deploy can safely rerun because the data they set up was lost. Returns one loss per job. */
 export async function repeatableSetups(context: Context, release: DescribedRelease): Promise<readonly Loss[]> {
   const losses = await findLosses(context, release)
   if (losses.length === 0) return []
@@ -29,7 +29,8 @@ export async function repeatableSetups(context: Context, release: DescribedRelea
   const mayRepeat = (job: Resource): boolean => {
     const own = losses.filter((loss) => loss.job === job)
     const needed = losses.map((loss) => loss.job).filter(({ id }) => job.needs.includes(id))
-    // New outputs are passed on by the next release of the same deploy, so the jobs that follow wait for that.
+    // A job's new outputs reach other jobs only in the next release of this deploy, so its dependents must wait until
+    // then.
     const isBlocked = needed.some((need) => !mayRepeat(need) || stack?.outputs?.[need.component] !== undefined)
     if (isBlocked || own.some(({ isUnmounted }) => isUnmounted)) return false
     if (own.some(({ runsAgain }) => runsAgain)) return true
@@ -41,7 +42,7 @@ export async function repeatableSetups(context: Context, release: DescribedRelea
   return [...new Map(losses.filter(({ job }) => mayRepeat(job)).map((loss) => [loss.job, loss])).values()]
 }
 
-/** Lists the jobs whose work may be missing, or whose outputs in the release are from before a loss. */
+/** Returns open checks for jobs whose work may have been lost, or whose outputs in the release predate a data loss. */
 export async function unverifiedSetups(
   context: Context,
   release: Pick<DescribedRelease, 'rendered'>,
@@ -97,7 +98,7 @@ async function stackOf({ target, signal }: Context, rendered: Rendered): Promise
   return stackSchema.safeParse(release?.description).data
 }
 
-/** Whether one of these runs of a job has written the outputs that a stack uses. A stack does not hold the secret ones. */
+/** Whether any of these runs wrote the outputs that the stack uses. Ignores secret outputs, which a stack does not store. */
 function usesOneOf({ components, outputs }: Stack, job: string, runs: readonly string[]): boolean {
   const settings = components[job]
   const secret = (settings?.kind === 'job' && settings.secretOutputs) || []

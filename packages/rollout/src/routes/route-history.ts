@@ -1,7 +1,7 @@
 import type { Baseline } from '../gates/baseline-record.ts'
 import type { AskedRoute } from './send-request.ts'
 
-/** What is remembered of the earlier results of test requests. */
+/** The stored results of earlier test requests. */
 export interface RouteHistory
   extends Pick<Baseline, 'answeredRoutes' | 'workingRoutes' | 'checkUrls' | 'ingressOnlyRoutes'> {
   /** The ingress may begin to deny or divert these requests, because the running change edits its rules. */
@@ -10,17 +10,17 @@ export interface RouteHistory
 
 const serverErrors = [500, 502, 503, 504]
 
-/** Whether a status turns a client away or elsewhere. The application may intend that, but it shows nothing of its work. */
+/** Whether a status is a redirect or a client error. It may be intended, but does not show that the application works. */
 function isRefusal(status: number): boolean {
   return status >= 300 && status < 500
 }
 
-/** Whether a result is good in itself: a passed check, or a response that is no server error. */
+/** Whether a result is acceptable regardless of history: a passed check, or any response other than a server error. */
 export function works({ state, status = 0, check, defect }: AskedRoute): boolean {
   return state === 'answers' && !defect && (check !== undefined || !serverErrors.includes(status))
 }
 
-/** Whether a result shows that the application does its work. A refusal or a redirect shows that only to a check that expects it. */
+/** Whether a result proves that the application works. A 3xx or 4xx does so only for a check that expects it. */
 export function provesWork(asked: AskedRoute): boolean {
   const { status = 0, checkId } = asked
   return works(asked) && (status < 300 || checkId !== undefined)
@@ -35,12 +35,12 @@ export function directKeyOf({ id }: Pick<AskedRoute, 'id'>): string {
   return `${id} at a replica`
 }
 
-/** Whether a client was let down. A result that neither fails nor {@link works} proves nothing. */
+/** Whether a client would see a failure. A result that neither fails nor {@link works} is inconclusive. */
 export function isFailure({ state }: AskedRoute): boolean {
   return ['fails', 'check-fails', 'regressed', 'hangs'].includes(state)
 }
 
-/** Judges the result of a route that has just worked: its clients get an error once its certificate is gone. */
+/** Treats a missing certificate as a failure. Use this for a route that worked just before. */
 export function afterSuccess(asked: AskedRoute): AskedRoute {
   return asked.state === 'certificate-missing' ? { ...asked, state: 'fails' } : asked
 }
@@ -51,11 +51,11 @@ export function isWithdrawn({ state, status = 0, hasLostRoute, isBlocked, defect
   return hasLostRoute === true || (state === 'regressed' && isRefusal(status) && !defect)
 }
 
-/** Judges a result by the earlier ones: a route that has never done better is accepted as it is. */
+/** Evaluates a result against earlier ones. A route that has never worked better is accepted as it is. */
 export function withHistory(asked: AskedRoute, history: RouteHistory): AskedRoute {
   const judged = onDecisiveWay(asked, history)
   const { isBesideCheck, state } = judged
-  // The checks of a route say what else its clients need.
+  // If a route has checks, its default request counts only when it succeeds or regresses.
   const counts = !isBesideCheck || provesWork(judged) || state === 'regressed'
   return counts ? judged : { ...judged, state: 'unserved', status: undefined, detour: undefined }
 }
@@ -65,7 +65,8 @@ function onDecisiveWay(asked: AskedRoute, history: RouteHistory): AskedRoute {
   const judged = comparedWith(asked, history)
   const { id, route, atIngress } = asked
   if (atIngress === undefined || isFailure(judged)) return judged
-  // A good replica excuses neither a change that has cut its route off, nor an ingress of the stack that no controller has taken.
+  // A working replica is not enough if the change cut off its route, or no controller has accepted the stack's own
+  // ingress.
   const needsIngress = history.ingressOnlyRoutes?.includes(id) || (atIngress.state === 'untaken' && !route?.isAdopted)
   const isRestricted = atIngress.status !== undefined && history.restrictedRoutes?.includes(id)
   if (!needsIngress || isRestricted) return judged
@@ -84,7 +85,7 @@ function comparedWith(asked: AskedRoute, history: RouteHistory): AskedRoute {
   if (url !== undefined && state === 'answers' && !asked.route && check?.routes.length === 0)
     return { ...asked, hasLostRoute: true, facts: `${url} passed its check, but is no longer routed to ${component}` }
   const key = historyKeyOf(asked)
-  // A server error is one on either way.
+  // A server error is a regression whether the earlier success came through the ingress or directly from a replica.
   const earlier =
     workingRoutes[key] ?? (status >= 500 ? (workingRoutes[id] ?? workingRoutes[directKeyOf(asked)]) : undefined)
   const isUnproven =
@@ -102,7 +103,7 @@ function comparedWith(asked: AskedRoute, history: RouteHistory): AskedRoute {
   return isWorse ? { ...asked, state: 'regressed', facts: `${name} answers ${status} instead of ${earlier}` } : asked
 }
 
-/** An adopted route that gets TLS is known to be in use if it has worked without. */
+/** Returns a route's history ids. For an adopted route, these include its HTTP id, in case it has just gained TLS. */
 function idsOf({ id, route }: Pick<AskedRoute, 'id' | 'route'>): readonly string[] {
   return route?.isAdopted ? [id, id.replace(/^https:/, 'http:')] : [id]
 }
@@ -143,7 +144,7 @@ export function historyOf(
   }
 }
 
-/** Makes these results the usual ones, with which later results are compared. */
+/** Makes these results the baseline for later comparisons. */
 export function accept(
   { workingRoutes = {}, checkUrls = {}, ingressOnlyRoutes }: RouteHistory,
   results: readonly AskedRoute[],

@@ -59,7 +59,7 @@ export interface RunPlanOptions {
   readonly journal?: OperationJournal
   /** Delays an operation. Its time limit starts afterwards. */
   readonly delay?: (operation: AnyOperation, signal: AbortSignal) => Promise<void>
-  /** Waits for the moment at which an operation does the least harm, and reports what for. It follows `delay`. */
+  /** Waits until an operation is least disruptive, and reports why it is waiting. Runs after `delay`. */
   readonly awaitMoment?:
     | ((operation: AnyOperation, report: (reason: string) => void, signal: AbortSignal) => Promise<void>)
     | undefined
@@ -195,7 +195,7 @@ class PlanRun {
     }
   }
 
-  /** The first failure counts; others are only reported. */
+  /** Handles a failed operation. The first failure becomes the run's result, and later ones are only reported. */
   #fail(operation: AnyOperation, tookMs: number, found: OperationFault): void {
     const failure = { ...blamedIn(operation), ...found, atMs: this.#options.clock.nowMs() }
     const isExcused = this.#isOfBystander(operation) && found.condition !== sharedKeyCondition
@@ -344,7 +344,7 @@ class PlanRun {
     return { stage, operation: id, kind, component, phase, atMs: clock.nowMs() }
   }
 
-  /** Says why an operation was stopped, because its own error only says that it was. */
+  /** Returns why an operation was aborted, which its own error does not say. */
   #haltedBy(detail: string): string {
     if (this.#failure) return 'the release has failed'
     return this.#options.signal.aborted ? 'interrupted by the user' : detail
@@ -370,7 +370,7 @@ class PlanRun {
     this.#expired.abort()
   }
 
-  /** Blames the operation that is waiting; of several, the one that has waited longest. */
+  /** Builds the failure for a plan that timed out, blaming the operation that has waited longest. */
   #lateFailure(timeoutMs: number): Failure {
     const isRunning = (one: AnyOperation) => this.#running.has(one.id) && !this.#isOfBystander(one)
     const [waiting] = [...this.#waits].filter(([operation]) => isRunning(operation))

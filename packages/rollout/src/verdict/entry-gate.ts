@@ -39,9 +39,9 @@ import { askRoutesBefore, comparisonFor, type RoutesBefore, recordRoutes } from 
 import { leastRoundMs, roundMs, TestClient } from './test-client.ts'
 import { descriptionOf, isDeploy, mayWait, reachOf, type VerifiedRun } from './verified-run.ts'
 
-/** A route has settled once this many results in a row are no failures. */
+/** A route has settled after this many consecutive results without a failure. */
 const settlingResults = 3
-/** The first repetitions follow quickly, so that a stray error costs a good release little time. */
+/** The first retries are quick, so that a transient error barely delays a good release. */
 const quickRounds = { count: 8, ms: 100 }
 
 /** Tests the routes and checks of a stack as a client: before a plan, while it runs, and afterwards. */
@@ -92,7 +92,7 @@ class EntryGate implements StartedCheck {
     for (const asked of results.values())
       if (this.#isAffected(asked) && (works(asked) || stage === 'rollback')) this.#samples.add(asked, startedMs)
     const affected = tests.filter((test) => this.#isAffected(test) && this.#hasClients(test))
-    // The port of a single replica on this machine is what its clients call.
+    // On one machine, clients call a single replica's port directly.
     const isPublished = ({ component }: TestSubject) =>
       observation.resources.some(
         (one) => one.component === component && one.id.startsWith('processes/') && one.replicas.length === 1,
@@ -130,7 +130,7 @@ class EntryGate implements StartedCheck {
     this.#samples.keepOnly(courses.map(({ last }) => last.id))
     const results = courses.flatMap((course) => this.#judge(course)).map((result) => withRemedy(result, this.#run))
     const failures = failuresAmong(results)
-    // The rollback compares with what worked before, and takes back what has changed for clients.
+    // Do not record these results: the rollback will revert the change, and must compare with what worked before it.
     if (failures.some(({ remedy }) => remedy === 'undo')) return results
     await this.#recordEnd(failures.map(({ name }) => name))
     this.#noteChanges(courses.map(({ last }) => last))
@@ -165,7 +165,7 @@ class EntryGate implements StartedCheck {
     return this.#run.endsChange === true || this.#reach.affects(test)
   }
 
-  /** Whether a failure of this request during the plan is an outage. The time that a stopped stack takes to start is none. */
+  /** Whether a failure of this request during the plan counts as an outage. Starting a stopped stack does not. */
   #hasClients({ id }: TestSubject): boolean {
     const { results, history } = this.#before
     const state = results.get(id)?.state
@@ -174,7 +174,7 @@ class EntryGate implements StartedCheck {
     return this.#run.stage === 'rollback' || state !== 'unserved'
   }
 
-  /** Repeats each request until its route works, or its time is over. */
+  /** Repeats each request until its route works or times out. */
   async #settle(only?: readonly AskedRoute[]): Promise<readonly RouteCourse[]> {
     const { clock, signal } = this.#run
     const description = descriptionOf(this.#run)
@@ -221,7 +221,7 @@ class EntryGate implements StartedCheck {
     return [...courses.values()]
   }
 
-  /** Returns for how long a result may still be that of the route before the plan. */
+  /** Returns how long the ingress controller may keep serving the route's previous configuration. */
   #controllerDelayMs(asked: AskedRoute): number {
     if (this.#reach.isDeletion) return 0
     if (this.#mayTlsChange(asked)) return controllerDelayMs.certificate
@@ -248,12 +248,12 @@ class EntryGate implements StartedCheck {
     emit({ type: 'route-progress', component: asked.backends[0] ?? asked.component, reason, atMs: clock.nowMs() })
   }
 
-  /** Sends the `awaited` requests, or at first all that the plan answers for. */
+  /** Sends one round of requests: the `awaited` ones, or in the first round all that the plan is responsible for. */
   async #askRound(awaited: readonly TestSubject[] | undefined): Promise<readonly AskedRoute[]> {
     const { target, clock, signal, plan, stage } = this.#run
     const observation = await target.observe({ isQuick: true, isPolled: true, signal })
     const tests = (await listTestRequests(this.#run, observation, descriptionOf(this.#run)))
-      // What a release drops is removed only after this gate.
+      // Skip routes that the release removes. They still exist, because removals run after this gate.
       .filter(({ route }) => !route || plan.rendered.resources.some(({ id }) => id === route.resource))
       .filter((test) => awaited?.some(({ id }) => id === test.id) ?? (stage !== 'action' || this.#isAffected(test)))
     const sentAtMs = clock.nowMs()
@@ -267,7 +267,7 @@ class EntryGate implements StartedCheck {
     return results
   }
 
-  /** Whether a route may still change for the better, or has to show that it has. */
+  /** Whether to keep testing a route, because it may still recover or its recovery is not yet confirmed. */
   #isOpen({ last: asked, afterwards }: Pick<RouteCourse, 'last' | 'afterwards'>): boolean {
     const before = this.#before.results.get(asked.id)
     if (this.#run.stage === 'verification' && asked.state === 'fails') return true
@@ -317,7 +317,7 @@ class EntryGate implements StartedCheck {
     ]
   }
 
-  /** Records what `health` and the watcher compare with. No workflow may undo the release for a `kept` failure either. */
+  /** Records the baseline for `health` and the watcher, and the `kept` failures, for which CI workflows must not roll back. */
   async #recordEnd(kept: readonly string[]): Promise<void> {
     const run = this.#run
     const results = this.#courses.map(({ last }) => last)
@@ -339,7 +339,7 @@ class EntryGate implements StartedCheck {
   }
 }
 
-/** Adds to the facts of a failure whether the release may be its cause. */
+/** Extends a failure's description with the route's earlier state, which shows whether the release may be the cause. */
 function factsWithPast(last: AskedRoute, before: AskedRoute | undefined): string {
   if (before === undefined || !isFailure(last)) return last.facts
   if (isFailure(before)) return `${last.facts}, and it did not work before this release either`

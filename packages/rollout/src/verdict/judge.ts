@@ -16,13 +16,13 @@ import type { CheckResult } from './final-checks/final-check.ts'
 import type { RunningChecks } from './final-checks/running-checks.ts'
 import { failuresAmong } from './remedy.ts'
 
-/** A trace is everything that was seen while a plan ran. */
+/** Everything that was observed while a plan ran. */
 export interface Trace {
   readonly ran: RunResult
   readonly unverified: readonly Unverified[]
-  /** The results of the final checks of a completed plan. Nothing is undone for the failures among them. */
+  /** The results of a completed plan's final checks. Failures listed here do not cause a rollback. */
   readonly results?: readonly CheckResult[] | undefined
-  /** Whether the run has stopped at a failed check for which nothing may be undone. */
+  /** Whether the run stopped at a failed check, and must not be rolled back. */
   readonly mustStay?: boolean | undefined
   /** Whether the old version has failed on the data that the plan has migrated. */
   readonly hasBrokenOldVersion?: boolean | undefined
@@ -39,11 +39,11 @@ export interface Trace {
   }
 }
 
-/** These facts become known after the run, for example through a rollback. */
+/** Facts that become known only after the run, for example during a rollback. */
 export interface Aftereffects extends Partial<Pick<Verdict, 'left' | 'stays' | 'unverified' | 'testRequests'>> {
   /** Says why the change has failed although its plan has completed. */
   readonly fault?: string | undefined
-  /** Replaces these parts of the trace, because the final checks have gone on. */
+  /** Overrides these fields of the trace with the results of final checks that ran later. */
   readonly rechecked?: Pick<Trace, 'results' | 'testRequests'> | undefined
 }
 
@@ -72,7 +72,7 @@ export function judge(trace: Trace, effects: Aftereffects, after: Observation | 
   return { ...seen, outcome: 'failed', left: effects.left, cause, whyKept }
 }
 
-/** Whether anything but a gate has begun. */
+/** Whether any operation other than a gate has started, so that the target may have been modified. */
 export function isTouched({ events }: Pick<Trace, 'events'>): boolean {
   return events.some((event) => event.type === 'operation-started' && event.kind !== 'gate')
 }

@@ -11,7 +11,7 @@ import { isEvicted, movesOffLostMachine, replacingPods, successorMs } from './ev
 /** A replica that has passed its readiness gate, and now has to stay up. */
 export interface NewReplica {
   readonly gate: OperationOf<'gate'>
-  /** The replica had this state when the gate passed, or after its last crash that did not count. */
+  /** The replica's state when the gate passed, or after its last excused crash. */
   first: ObservedReplica
   /** Start and end of the time in which it was seen to be ready. */
   fromMs: number
@@ -37,10 +37,11 @@ export function isJob(rendered: Rendered, id: string): boolean {
 }
 
 /**
- * Remembers the replicas that a plan has started, and judges them at every observation until the plan has ended.
+ * Tracks the replicas that a plan has started, and checks them at every observation until the plan ends.
  *
- * A crash is a failure, unless the plan has taken a database away. So is lost readiness, unless the plan is at work on something
- * that the replica may depend on. In both cases its time starts again, as it does for the successor of an evicted pod.
+ * A crash is a failure, unless the plan made a database unavailable. Lost readiness is a failure, unless the plan is
+ * changing something that the replica may depend on. In both excused cases, the observation period restarts. It also
+ * restarts for the replacement of an evicted pod.
  */
 export class NewReplicas {
   readonly #rendered: Rendered
@@ -61,7 +62,7 @@ export class NewReplicas {
     return [...this.#byName.values()]
   }
 
-  /** The time for which a replica still has to be seen ready. */
+  /** Returns the remaining observation time of a replica. */
   leftMs({ fromMs, toMs }: NewReplica): number {
     return Math.max(0, fromMs + this.#observeMs - toMs)
   }
@@ -129,7 +130,7 @@ export class NewReplicas {
     return undefined
   }
 
-  /** Puts the successor of an evicted pod in its place once that is ready. Returns a failure if it cannot start. */
+  /** Tracks an evicted pod's replacement once it is ready. Returns a failure if the replacement cannot start. */
   #followSuccessor(known: NewReplica, observed: ObservedResource, nowMs: number): Failure | undefined {
     const { gate, first } = known
     const { replicas, desiredReplicas = 0, readiness } = observed
@@ -154,7 +155,7 @@ export class NewReplicas {
     return undefined
   }
 
-  /** Whether a replica has last ended while a store was away that the plan changes, that was evicted, or that was still starting. */
+  /** Whether a replica last exited while a data store was down because of the plan, an eviction or its own startup. */
   #lostItsStore(
     { resource }: AnyOperation,
     { lastEnd, readiness }: ObservedReplica,
@@ -178,7 +179,7 @@ export class NewReplicas {
 
 function failureOf({ gate, first }: NewReplica, replica: ObservedReplica, atMs: number): Failure {
   const { name, ordinal, restarts, readiness, lastEnd } = replica
-  // A restart is counted only once the next run has begun. A lack of memory has a cause of its own.
+  // The restart count rises only when the next run begins. Running out of memory is reported as a separate cause.
   const crash = crashOf(replica)
   const hasEnded = hasCondition(replica, 'exited') || (crash !== undefined && !crash.isOutOfMemory)
   const what =

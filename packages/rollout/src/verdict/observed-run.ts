@@ -56,7 +56,7 @@ export class ObservedRun {
     try {
       const ran = await runPlan({
         ...this.#options,
-        // The waits for first nodes do not count against the time limit.
+        // Observing the first replica of each workload does not count against the timeout.
         timeoutMs: timeoutMs && timeoutMs + waits * observeMs,
         signal: this.#signal,
         emit: (event) => this.#follow(event),
@@ -132,7 +132,7 @@ export class ObservedRun {
     if (this.#isFinishing || this.#options.stage !== 'rollback') this.#ended.abort()
   }
 
-  /** Waits until the replicas have had their time, and reports that as the progress of `operation`. */
+  /** Waits until the replicas have completed their observation period, and reports this as the progress of `operation`. */
   async #waitFor(replicas: readonly NewReplica[], operation: AnyOperation, signal: AbortSignal): Promise<void> {
     const { clock, emit, cutShort } = this.#options
     while (!cutShort?.aborted) {
@@ -165,7 +165,7 @@ export class ObservedRun {
     await this.#look(undefined, { isPolled: false })
   }
 
-  /** Reporters see the wait as a second run of the readiness gate. */
+  /** Completes the observation of one resource's replicas. Reporters show the wait as a second run of the readiness gate. */
   async #finishResource(replicas: readonly NewReplica[]): Promise<void> {
     const { clock, emit, observeMs, cutShort, onUnverified } = this.#options
     const gate = replicas.at(-1)?.gate
@@ -185,7 +185,7 @@ export class ObservedRun {
     emit({ type: 'operation-finished', ...this.#event(gate), tookMs: clock.nowMs() - startedMs })
   }
 
-  /** A replica can stay ready while it hangs, stands still or loses its peers. So the last gate that asked it runs again. */
+  /** Reruns the resource's last chain or endpoint gate, because a replica can stay ready while it hangs or loses its peers. */
   async #askAgain(resource: string): Promise<void> {
     const { plan, clock, deadlines, emit } = this.#options
     const gates = plan.operations.filter((one) => one.kind === 'gate').filter((one) => one.resource === resource)

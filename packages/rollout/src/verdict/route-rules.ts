@@ -5,11 +5,11 @@ import { routeDelayMs } from '../run/network-waits.ts'
 import type { ChangeReach } from './change-reach.ts'
 import type { CheckResult, FailedResult } from './final-checks/final-check.ts'
 
-/** Everything that a change has seen of one route or check. */
+/** All results for one route or check during a change. */
 export interface RouteCourse {
-  /** There is no result from before the change if the route is new. */
+  /** The result before the change, or `undefined` for a new route. */
   readonly before: AskedRoute | undefined
-  /** Whether `before` stands for an earlier release, because the one that ran had broken the route already. */
+  /** Whether `before` comes from an older release, because the previous release had already broken the route. */
   readonly wasBroken: boolean
   readonly isAffected: boolean
   readonly last: AskedRoute
@@ -24,13 +24,13 @@ export interface RouteCourse {
 /** The controller of a cluster may take this long to apply the change of a route, or of its certificate. */
 export const controllerDelayMs = { route: routeDelayMs, certificate: 10_000 } as const
 
-/** A 503 is missing here, because it may be a maintenance page. */
+/** The statuses that indicate a broken application. Excludes 503, which may be a maintenance page. */
 const faultStatuses = [500, 502, 504]
 export const unavailableRemedy = { whyKept: 'a 503 may be a maintenance page, or a program that is still starting' }
 const leastLastingFailures = 3
 const comparedResults = 7
 
-/** Replaces an error by the most common one of the latest results, so that a stray error of another kind decides nothing. */
+/** Replaces an error with the most frequent recent error, so that a single outlier does not decide the outcome. */
 export function prevailingResult(result: AskedRoute, results: readonly AskedRoute[]): AskedRoute {
   const isError = (asked: AskedRoute) => isFailure(asked) || asked.state === 'unseen'
   if (!isError(result)) return result
@@ -41,7 +41,7 @@ export function prevailingResult(result: AskedRoute, results: readonly AskedRout
 
 /** Returns how long a route may take to work after a plan has completed. */
 export function patienceMs(asked: AskedRoute, before: AskedRoute | undefined, reach: ChangeReach): number {
-  // A backend that sends this error itself has started, and the ingress reaches it. Only what it calls may still be starting.
+  // If the backend itself returns 500, it has started and is reachable. Only its dependencies may still be starting.
   const isOwnError = asked.status === 500 && asked.state !== 'fails' && isFault(asked, before)
   if (isOwnError && reach.unprobed(asked).every((name) => asked.backends.includes(name))) return 30_000
   // The controller of a cluster may have to reprogram a load balancer.
@@ -51,7 +51,7 @@ export function patienceMs(asked: AskedRoute, before: AskedRoute | undefined, re
   return asked.state === 'fails' ? 15_000 : 30_000
 }
 
-/** Whether the change has cost the ingress a certificate that a rollback brings back, because Caddy or the user's Secret keeps it. */
+/** Whether the change lost a certificate that a rollback would restore, because Caddy or the user's Secret still has it. */
 export function hasLostCertificate(asked: AskedRoute, before: AskedRoute | undefined, reach: ChangeReach): boolean {
   const { route, component, state } = asked
   const isInSecret = before?.route?.isSecure === true && route?.certificateSecret !== undefined
@@ -85,7 +85,7 @@ export function resultsOfCourse(course: RouteCourse, reach: ChangeReach): readon
   const doubts = [...unverifiedOutage(course, reach), ...unverifiedUndecided(course)]
   return [
     resultOfRoute(course.last),
-    // An outage that is over does not take the pass away.
+    // Report a past outage without the route's name, so that the route still counts as passed.
     ...doubts.map(
       (unverified): CheckResult =>
         unverified.kind === 'outage'

@@ -91,7 +91,7 @@ async function finishChecks(run: VerifiedRun, checks: RunningChecks, planned: Se
   })
   try {
     for await (const ofCheck of checks.finish(finalState)) {
-      // Without the final state, every further check would report the same.
+      // If the final state is unreadable, stop here instead of letting every remaining check report that.
       await observing
       results.push(...ofCheck.map((result) => withRemedy(result, run)))
       const undone = failuresAmong(results).find(({ remedy }) => remedy === 'undo')
@@ -103,7 +103,7 @@ async function finishChecks(run: VerifiedRun, checks: RunningChecks, planned: Se
   }
 }
 
-/** A service that an automatic rollback leaves alone may still be reconnecting to what it has replaced. */
+/** Whether this gate is for a service that an automatic rollback left unchanged, and that may still be reconnecting. */
 function isReconnecting(operation: AnyOperation, { stage, plan }: VerifiedRun): boolean {
   if (stage !== 'rollback' || operation.kind !== 'gate' || operation.gate.kind === 'chain') return false
   const { resource } = operation

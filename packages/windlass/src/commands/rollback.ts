@@ -45,7 +45,7 @@ import { chooseReporter } from '../reporters/rollout/choose-reporter.ts'
 import { sayTarget } from '../target/open-target.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
 
-/** Rolls back to an earlier release, exactly as it was rendered then, in a new release. */
+/** Runs `windlass rollback`, which creates a new release with exactly the rendered resources of an earlier one. */
 export const rollback = onEveryCluster(rollBackTarget, { isChanging: true, choose: rollbackClusters })
 
 interface RollbackFlags extends RunningFlags, ConsentFlags {
@@ -53,7 +53,7 @@ interface RollbackFlags extends RunningFlags, ConsentFlags {
   readonly dryRun: boolean
   /** Deletes every workload first but keeps its data, for releases that can no longer be changed step by step. */
   readonly emergency: boolean
-  /** Whether to return also to the data from before the releases that may have migrated it. */
+  /** Whether to also restore the backups that later releases took before their migrations. */
   readonly restore?: boolean
   readonly clients?: ClientHandling | undefined
   /** Whether to back up data that the rollback may migrate. */
@@ -64,7 +64,7 @@ interface RollbackFlags extends RunningFlags, ConsentFlags {
   readonly timeout?: number | undefined
 }
 
-/** The release that a rollback returns to, with what all its modes need to know about it. */
+/** The release to roll back to, and the facts about it that all rollback modes share. */
 interface Destination {
   readonly number: number
   readonly wanted: WantedRelease
@@ -98,7 +98,8 @@ export async function rollBackTarget(flags: RollbackFlags, context: CommandConte
 
   using reporter = await chooseReporter(context)
   const { say } = reporter
-  // A restore sets the present data aside, and an emergency cannot wait for replicas that may be lost, or for a migration.
+  // Skip the backup with `--restore`, which keeps the current data anyway, and with `--emergency`, which cannot wait
+  // for unreachable replicas or a migration.
   const backup = flags.backup !== false && !restore && !emergency
   const consents = consentsOf({ ...flags, abandonMigration: flags.abandonMigration || emergency })
   const release = await releaseOn({ target, context, flags: { ...flags, backup }, say }, wanted)
@@ -163,7 +164,7 @@ async function chooseDestination(
   return { number, wanted, releases, backups, replacedOutputs: rollbackReplacements(latestRelease(releases), release) }
 }
 
-/** Replaces the programs step by step. Only this mode has a time limit, because the others must not be cut off. */
+/** Performs a normal rolling rollback. Only this mode has a timeout, because the other modes must not be interrupted. */
 async function rollBackPrograms(rollback: Rollback): Promise<CommandResult> {
   const { flags, changeContext, changeOptions } = rollback
   const timeoutMs = flags.timeout === undefined ? undefined : flags.timeout * 1_000
@@ -171,7 +172,7 @@ async function rollBackPrograms(rollback: Rollback): Promise<CommandResult> {
   return resultOfPrograms(rollback, await change(changeContext, intent, changeOptions))
 }
 
-/** Deletes every workload and creates it again, without a question. */
+/** Performs `--emergency`: deletes and recreates every workload, without asking for confirmation. */
 async function recreatePrograms(rollback: Rollback): Promise<CommandResult> {
   const intent = rollback.intentWith({ confirmations: confirmationsOf(rollback, true), recreate: true })
   return resultOfPrograms(rollback, await change(rollback.changeContext, intent, rollback.changeOptions))
@@ -181,12 +182,12 @@ function confirmationsOf({ replacedOutputs, context }: Rollback, yes: boolean) {
   return [confirmRepeatedMigrations(yes, context), confirmReturningOutputs(replacedOutputs, yes, context)]
 }
 
-/** Restores the backups from before the migrations, and then the programs. */
+/** Performs `--restore`: restores the pre-migration backups, and then rolls back the programs. */
 async function rollBackProgramsAndData(rollback: Rollback): Promise<CommandResult> {
   const { number, wanted, releases, backups, flags, target, context } = rollback
   const { windlass } = commandWords(flags, undefined, context)
   const names = backups.map(({ component }) => currentNameOf(latestRelease(releases)?.description, component))
-  // Scripts have always rolled back without `--yes`, so only a terminal is asked.
+  // Prompt only in a terminal, because existing scripts roll back without `--yes`.
   const question = `Replace the data of ${names.join(', ')}? The present data is kept beside it.`
   if (!flags.dryRun && !(await agrees(question, flags.yes ?? false, context, 'agree')))
     return { exitCode: exitCode.failed, data: { state: 'declined' }, lines: ['nothing was changed'] }
@@ -210,7 +211,7 @@ async function rollBackProgramsAndData(rollback: Rollback): Promise<CommandResul
     }
   const { state, verdict } = ended.programs
 
-  // Only the later program can read the replaced data.
+  // To undo this rollback, the user must roll forward first: only the newer program can read the replaced data.
   const forward = state === 'deployed' ? [`rollback ${latestRelease(releases)?.number}`] : []
   const undo = [...forward, ...names.map((name) => `restore ${name} --undo`)].map(windlass).join(' && ')
   const lines = [
@@ -223,11 +224,12 @@ async function rollBackProgramsAndData(rollback: Rollback): Promise<CommandResul
   return { ...ofPrograms, lines }
 }
 
-/** Gives the jobs their earlier outputs back, and converts the end of the release into that of the command. */
+/** Restores the jobs' earlier outputs, and converts the release's result into the command's result. */
 async function resultOfPrograms(rollback: Rollback, result: DeployResult): Promise<CommandResult> {
   const { number, wanted, releases, backups, replacedOutputs: replaced, flags, target, context } = rollback
   const { windlass } = commandWords(flags, undefined, context)
-  // The first release of a deploy has the new job but the former outputs, so the next deploy still offers the new ones.
+  // The destination may be the intermediate release of a deploy, which has the new job but still its old outputs. In
+  // that case, the next deploy should offer the new outputs again.
   const isHalfway = releases.some(({ intent }) => intent.kind === 'deploy' && intent.completes === number)
   settleOutputs(target, result, isHalfway || flags.dryRun ? [] : replaced.map(({ component }) => component))
   const isBriefSuccess = context.isBrief && result.state === 'deployed'

@@ -50,7 +50,10 @@ export async function deployFile(given: DeployOptions): Promise<UpgradingResult>
   return settleUpgrade(whole, upgrade, { ...result, startedAtMs: chosen.startedAtMs, remarks })
 }
 
-/** Runs the jobs whose outputs are used, and then the rest. A release is rendered before it runs, so it cannot use its own outputs. */
+/**
+ * Deploys the jobs whose outputs are used first, and then the rest of the stack. This takes several releases, because a
+ * release is rendered before it runs, and so cannot use outputs that it produces.
+ */
 async function runReleases(options: DeployOptions, announce: (plan: Plan) => void): Promise<DeployResult> {
   if (usedJobs(options.stack).length === 0) return deployStack(options)
   const stages = await OutputStages.read(options)
@@ -83,7 +86,7 @@ function withLock(
   return holdLocks([changeContext], heading, (held) => run({ ...options, hold: held }))
 }
 
-/** Adds the command that is advised after a failure. */
+/** Adds the command that repeats this deploy, which is suggested after a failure. */
 function withRepeatingCommand(options: DeployOptions): DeployOptions {
   const envFiles = hasSecretVariables(options.stack) ? options.context.envFiles : undefined
   // The arguments of `set` may be secret.

@@ -53,7 +53,7 @@ export function planRelease(options: PlanReleaseOptions): Plan {
   const canaries = canariesIn(context)
   const later = new Set(canaries.flatMap(({ resource, route }) => [resource.id, route.id]))
   const abandoned = abandonedCanaries(context)
-  /** Resources that divide requests: a rollback gives them back to the old version before anything else. */
+  /** The routes that split traffic for a canary. A rollback first points them back at the old version. */
   const divided = new Set(abandoned.map(({ trial: canary }) => canary.steps[0]?.route.id))
   let phase = -1
   let phaseExits = new Set<string>()
@@ -102,7 +102,7 @@ export function planRelease(options: PlanReleaseOptions): Plan {
   const begunNow = tried.filter(({ trialOf }) => canaries.some(({ resource }) => resource.id === trialOf))
   const present = unique([...observed.keys(), ...[...leftovers, ...begunNow].map((resource) => resource.id)])
   const kept = new Set([...wanted].map(withoutVersion))
-  // A new version that was being tried never stays, even if a killed command had started it.
+  // Always remove an abandoned canary, even if a killed command started it.
   const isTried = (id: string) =>
     abandoned.some(({ trial: canary }) => canary.component === observed.get(id)?.component)
   const stays = (id: string) => context.keptIds.has(id) && !isTried(id)
