@@ -2,14 +2,14 @@ import { CodedError } from '@windlass/errors/coded-error'
 import { maySign } from '@windlass/interfaces/signing'
 import type { Holder } from '@windlass/target/claim'
 
-/** The keys that take part in a failover. No plan shows their risk, because a plan knows only its own cluster. */
+/** The signers involved in a failover. They need their own rule, because each plan sees only one cluster. */
 export interface KeysOfFailover {
   /** The holders that the next active cluster will run. */
   readonly wanted: readonly Holder[]
   /** The signers that any answering cluster has on record. */
   readonly signers: readonly Holder[]
   readonly isMoved: (holder: Holder) => boolean
-  /** The clusters that a person has declared off. Windlass has not seen them stop. */
+  /** The clusters that the user has declared to be down, without Windlass having seen them stop. */
   readonly unseen: readonly string[]
 }
 

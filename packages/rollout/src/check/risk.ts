@@ -5,7 +5,7 @@ import { flagOf } from '../store/consent.ts'
 import type { PastSigner } from '../store/signer-record.ts'
 import { replicasOf, type Situation } from './situation.ts'
 
-/** A rule reports a risk. That refuses the plan, unless it is a warning or the user has accepted it. */
+/** A risk that a rule has found. It blocks the plan, unless it is a warning or the user has accepted it. */
 export type Risk = {
   readonly holder: Holder
   readonly isWarning?: boolean
@@ -183,7 +183,7 @@ function stillRunning(holder: Holder, other: Holder, because: string): Words {
   }
 }
 
-/** Each client of Ethereum keeps the slashing history in a database of its own, on the volume of its component. */
+/** Explains that a key would start without its slashing history, which each Ethereum client keeps on its own volume. */
 function historyStays(next: Holder, last: PastSigner, situation: Situation): Words {
   const key = next.keys.find((own) => last.keys.includes(own)) ?? ''
   const [running] = last.id === next.id || last.isRetired ? [] : replicasOf(situation, last)

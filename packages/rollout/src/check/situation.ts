@@ -18,9 +18,9 @@ import type { LeftMigration } from './data/migration-rule.ts'
 
 /** Everything that the safety rules know besides the plan. */
 export interface Situation {
-  /** The holders that the plan is for. */
+  /** The holders in the desired state. A holder is a workload together with the keys, data and ports that it claims. */
   readonly wanted: readonly Holder[]
-  /** Whether the plan leaves nothing of the stack. */
+  /** Whether the plan removes the whole stack. */
   readonly wantsNothing: boolean
   /** The holders of the last good release. */
   readonly deployed: readonly Holder[]
@@ -38,17 +38,17 @@ export interface Situation {
   readonly strangers: readonly Signer[]
   /** Why `strangers` may be incomplete. */
   readonly whyStrangersUnseen?: string | undefined
-  /** The pods of all deployers. They are listed only if a signer is about to start. */
+  /** All pods, including those deployed by other tools. Listed only if a signer is about to start. */
   readonly pods: readonly RunningPod[]
   /** The state of the data of each claim, by claim id. */
   readonly data: ReadonlyMap<string, DataState>
   readonly migrations?: readonly LeftMigration[] | undefined
-  /** The answers of the chains whose readiness does not show who can be spared, by resource id. */
+  /** The nodes' responses by resource id, for chains where readiness alone does not show which nodes the quorum needs. */
   readonly chains: ReadonlyMap<string, AskedChain>
   readonly observation: Observation
   /** The recent history, oldest first. */
   readonly releases?: readonly Release[]
-  /** The sources about other holders of keys that could not be read, in words. */
+  /** Descriptions of the sources that could not be read while looking for other holders of keys. */
   readonly unread?: readonly string[]
   readonly warnings: readonly string[]
 }
@@ -65,7 +65,7 @@ export function isVacant(situation: Pick<Situation, 'data'>, claim: Claim): bool
   return ['empty', 'missing'].includes(stateOf(situation, claim))
 }
 
-/** This is the only definition of a holder's data: what it mounts or declares, and its data directory once that has files. */
+/** Returns a holder's data: what it mounts or declares, plus its data directory if not empty. All rules use this definition. */
 export function dataOf(situation: Pick<Situation, 'data'>, { data, declaresData }: Holder): readonly Claim[] {
   return data.filter((claim) => claim.kind !== 'directory' || declaresData || stateOf(situation, claim) === 'filled')
 }
@@ -80,7 +80,7 @@ export function replicasOf(
   return replicas.filter(({ name }) => names.length === 0 || names.includes(name))
 }
 
-/** Whether a holder signs or has voting power, or has not said that it has none. */
+/** Whether a holder may have votes to protect: it is a signer, or a possible signer that may have voting power. */
 export function mayHaveVoted({ signs, mayHavePower, keepsVotes }: Holder): boolean {
   return keepsVotes && (signs === 'yes' || (signs === 'maybe' && mayHavePower))
 }
@@ -90,7 +90,7 @@ export function haveOtherKeys(one: Holder, other: Holder): boolean {
   return one.keys.length > 0 && other.keys.length > 0 && !one.keys.some((key) => other.keys.includes(key))
 }
 
-/** All nodes of a network get files with these names, which are no signing keys. */
+/** Matches files that all nodes of a network commonly share, and that are not signing keys. */
 const commonFile = /(genesis|jwt)[^/]*$|\.(sh|toml|crt)$|(^|[/._-])(ca|cert|cacert)\.pem$/i
 
 /** The secrets and mounts through which a holder may get its key. */
@@ -106,7 +106,7 @@ export function sharedKeys(one: Holder, other: Holder): readonly Claim[] {
   return known.length > 0 ? known : sharedClaims(keySources(one), keySources(other))
 }
 
-/** Windlass cannot read most secrets, so their names have to say that they are keys. */
+/** Matches secret names that suggest a signing key. Windlass cannot read most secrets, so it relies on their names. */
 const keyName = /(?<!(api|access|secret|encryption|license|tls)[-_.]?)key|mnemonic|seed|wallet|validator|signer/i
 
 /** Whether an input of a signer is known to hold a key, or is a volume, which may hold anything. */
@@ -125,7 +125,7 @@ export function publicKeys({ keys }: Holder): readonly Claim[] {
   return keys.map((name) => ({ kind: 'key', name }))
 }
 
-/** The places of `data` that `others` lack. The volumes of further replicas do not count, since scaling moves no key. */
+/** Returns the claims in `data` that `others` lacks. Ignores the volumes of added replicas, because scaling moves no key. */
 export function dataExcept(data: readonly Claim[], others: readonly Claim[]): readonly Claim[] {
   const seriesOf = (claim: Claim) =>
     claim.kind === 'directory' || claim.kind === 'volume-claim' ? claimId(claim).replace(/-\d+$/, '') : claimId(claim)
@@ -142,7 +142,7 @@ export function wasMoved(situation: Situation, from: readonly Claim[], to: reado
   return left.length === from.length && arrived.length > 0
 }
 
-/** Whether a holder gets no secret or mount that could stand for its key. */
+/** Whether the source of a holder's key is unknown, because it has no secret or mount, besides its data, that could hold one. */
 export function hidesKey(holder: Holder): boolean {
   return claimsExcept(keySources(holder), holder.data).length === 0
 }

@@ -4,9 +4,9 @@ import type { ReleasePurpose } from './plan.ts'
 export interface PlanStrategy {
   /** Whether the running version is the baseline that the desired one must match, in a canary and in the answers of nodes. */
   readonly trustsRunningVersion: boolean
-  /** Whether what is down or frees capacity comes first, and nothing waits for what is merely slow or had failed before. */
+  /** Whether to first handle what is down or frees capacity, without waiting for slow or previously failing resources. */
   readonly restoresServiceFirst: boolean
-  /** Whether jobs and upgrades at a halt height still lie ahead. Otherwise they have happened, and are not repeated. */
+  /** Whether to run jobs and upgrades at a halt height. A rollback treats them as already done. */
   readonly runsOneTimeSteps: boolean
   /** Whether a change that is lossy or cannot be verified is refused, because the user can still correct the files. */
   readonly refusesRiskyChanges: boolean

@@ -8,7 +8,7 @@ import { isFailure, type RouteHistory, withHistory, works } from './route-histor
 import { type AskedRoute, sendRequest } from './send-request.ts'
 import { listTestRequests, type TestRequest } from './test-request.ts'
 
-/** A test request is judged with these facts. */
+/** The context in which a test request's result is evaluated. */
 export interface RouteFacts {
   readonly observation: Observation
   readonly history: RouteHistory
@@ -38,7 +38,7 @@ export async function askRoutes(
   return Promise.all(tests.map((test) => askWithRetries(context, spared(test), { observation, history })))
 }
 
-/** Repeats a request that gets an error, so that a single one decides nothing. */
+/** Sends a test request, and retries on errors so that a single one does not decide the result. */
 export async function askWithRetries(context: RouteContext, test: TestRequest, facts: RouteFacts): Promise<AskedRoute> {
   const { clock, signal } = context
   const startedMs = clock.nowMs()

@@ -6,9 +6,9 @@ import type { AskedRoute } from './send-request.ts'
 const errorShare = { background: 0.02, faulty: 0.25 }
 const failureWeight = Math.log(errorShare.faulty / errorShare.background)
 const successWeight = Math.log((1 - errorShare.faulty) / (1 - errorShare.background))
-/** These are log-likelihood ratios. The ceiling lets a route recover from the failures of its old version. */
+/** Thresholds as log-likelihood ratios. The ceiling lets a route recover from the failures of its old version. */
 const evidence = { likely: 7.5, certain: 12, ceiling: 15 }
-/** A doubt must cost a good release little time. */
+/** Additional sampling time by strength of evidence. Weak evidence should barely delay a good release. */
 const samplingMs = { possible: 1_600, likely: 10_000 }
 /** More failures in a row are an outage, which has its own rule. */
 const longestBurst = 3

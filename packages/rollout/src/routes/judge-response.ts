@@ -18,9 +18,9 @@ export interface Judgement {
     | 'certificate-missing'
     /** No controller has said that it serves the route. */
     | 'untaken'
-    /** The request stays open, which the application may intend. */
+    /** The request timed out, but the application may keep it open on purpose. */
     | 'silent'
-    /** The request stays open, although the route used to answer or its replicas do. */
+    /** The request timed out, although the route used to respond, or its replicas respond directly. */
     | 'hangs'
     /** The route cannot be judged from here. */
     | 'unseen'
@@ -33,9 +33,12 @@ export interface Judgement {
   readonly status?: number | undefined
   /** Says why a replica was queried instead of the ingress. */
   readonly detour?: string | undefined
-  /** What a client on this machine has got instead, if the ingress was out of reach, or has denied or diverted the request. */
+  /**
+   * The result at the ingress, if a replica was queried because the ingress was unreachable, or denied or diverted the
+   * request.
+   */
   readonly atIngress?: Judgement | undefined
-  /** Whether this is such a result at the ingress, which counts although a replica may give the good `replicaStatus`. */
+  /** Whether the failure at the ingress decides the result, even if `replicaStatus` is good. */
   readonly isBlocked?: true
   readonly replicaStatus?: number | undefined
   /** Whether a redirect to another path or host was followed. */
@@ -48,7 +51,7 @@ export interface Judgement {
   /** Whether a request hangs only on its way through the ingress. */
   readonly isHeldByEntry?: true
   readonly isRateLimited?: true
-  /** Whether the way that clients used to take is gone: the route of a check, or HTTPS. */
+  /** Whether clients have lost a way to connect: a check's route was removed, or HTTPS is no longer served. */
   readonly hasLostRoute?: true
   /** The status of the same request over HTTPS, if that works although its route has no TLS. */
   readonly secureStatus?: number
@@ -85,7 +88,7 @@ function mismatchOf({ rpc, expect = {} }: RequestCheck, response: CallReply): st
   return `the field ${path} is not ${JSON.stringify(equals)}`
 }
 
-/** YAML reads an unquoted `0x539` as a number, and JSON-RPC answers with that text. */
+/** Compares a value with the expected one. YAML parses an unquoted `0x539` as a number, whereas JSON-RPC returns a string. */
 function isEqual(value: unknown, expected: string | number | boolean): boolean {
   if (typeof value === 'object') return false
   return String(value) === String(expected) || (/^0x[0-9a-f]+$/i.test(String(value)) && Number(value) === expected)

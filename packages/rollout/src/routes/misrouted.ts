@@ -3,7 +3,7 @@ import type { EntryRoute } from '@windlass/target/entry-route'
 import { ifAnswered, type RouteContext } from './route-context.ts'
 import type { AskedRoute } from './send-request.ts'
 
-/** A stream never ends, and cannot be compared. */
+/** The timeout for reading a body, because a streaming response never ends. */
 const bodyMs = 1_500
 
 /**
@@ -27,7 +27,7 @@ export async function rejectMisrouted(context: RouteContext, asked: AskedRoute):
   return { ...asked, state: 'fails', facts: `${name} answers ${status}, but not from its backend, because ${reason}` }
 }
 
-/** Says that clients get the response of the broader route's backend, and that the route's own backend gives another. */
+/** Returns an explanation if clients get the response of a broader route's backend instead of this route's own. */
 async function whyOfBroaderRoute(
   context: RouteContext,
   route: EntryRoute,

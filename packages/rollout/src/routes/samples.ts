@@ -7,7 +7,7 @@ export interface Sample {
   readonly asked: AskedRoute
 }
 
-/** Fewer or briefer failures in a row may be chance. */
+/** The minimum run of consecutive failures that counts as an outage. Shorter runs may be chance. */
 const leastOutage = { failures: 3, ms: 3_500 }
 
 /** Holds the results of the test requests of one change. */
@@ -17,7 +17,7 @@ export class Samples {
   add(result: AskedRoute, sentAtMs: number): void {
     const samples = this.#byId.get(result.id) ?? []
     const asked = samples.some((one) => works(one.asked)) ? afterSuccess(result) : result
-    // A slow response arrives after those to later requests.
+    // Insert in the order of sending, because a slow response can arrive after those to later requests.
     samples.splice(samples.findLastIndex((one) => one.sentAtMs <= sentAtMs) + 1, 0, { asked, sentAtMs })
     this.#byId.set(asked.id, samples)
   }
@@ -52,7 +52,10 @@ export class Samples {
     return Math.round(downMs / 1_000)
   }
 
-  /** Returns `undefined` if there was neither a route nor a check of the user to test. `changes` become the first notes. */
+  /**
+   * Summarises the samples, with `changes` as the first notes. Returns `undefined` if there was no route or user check
+   * to test.
+   */
   measurement(changes: readonly string[]): Measurement | undefined {
     const latest = [...this.#byId.values()].flatMap((samples) => samples.at(-1)?.asked ?? [])
     if (

@@ -11,7 +11,7 @@ import type { DirectRequest, RoutedRequest, TestRequest, TestSubject } from './t
 /** A test request with its result. */
 export interface AskedRoute extends TestSubject, Judgement {}
 
-/** A route may have checks because its own path is slow. */
+/** The timeout for the default request of a route that has checks. The user may have added them because that path is slow. */
 const besideCheckMs = 1_000
 const orderMs = 10 * 60_000
 const keptErrorLength = 400
@@ -47,7 +47,7 @@ async function judgeReplicas(
   const replicas = resources.flatMap((one) => (one.component === component ? one.replicas.filter(serves) : []))
   const queried = replicas.slice(0, mostQueriedReplicas).map(async ({ ordinal, addresses }): Promise<Judgement> => {
     const port = check?.port ?? Object.keys(addresses)[0]
-    // To publish the port of a compose service would restart it.
+    // Do not publish a compose service's port just for a check, because that would restart the service.
     if (port === undefined || (typeof check?.request.port === 'number' && !(port in addresses)))
       return {
         state: 'unseen',
@@ -56,7 +56,7 @@ async function judgeReplicas(
     const limitMs = check?.isBuiltIn ? callMs : 2 * callMs
     const answer = await callReplica({ ...context, component, ordinal, port, request, callMs: limitMs })
     if (answer.state === 'answered') return judgeResponse(test, answer.reply)
-    // The probes of a detector report that it is silent.
+    // A built-in check does not fail here, because the detector's probes already report that it is unresponsive.
     return answer.isUnseen || check?.isBuiltIn
       ? { state: 'unseen', facts: `${name} cannot be reached from here: ${answer.reason}` }
       : { state: 'check-fails', facts: `${name} fails its check: ${answer.reason}` }
@@ -74,7 +74,8 @@ async function judgeRoute(context: RouteContext, test: RoutedRequest, { resource
     judgeBehindIngress(context, test, { reason: facts, atIngress: { state, facts } })
   if (whyUnseen !== undefined) return bypassed('unseen', whyUnseen)
   const { last, reply } = address ? await followThroughIngress(context, test) : { last: test, reply: undefined }
-  // The address may be that of an earlier controller. But some controllers serve a class that has no object.
+  // The address may be left over from an earlier controller. A missing class alone proves nothing, though, because some
+  // controllers serve a class that has no object.
   const isDropped = !reply || (reply.kind === 'answer' && reply.status === 404 && route.resemblesOwnError(reply))
   if (absentClass && isDropped)
     return { state: 'untaken', facts: `no controller has taken ${host}: the cluster has no class ${absentClass}` }
@@ -95,7 +96,7 @@ async function judgeRoute(context: RouteContext, test: RoutedRequest, { resource
       // The application may keep such a request open.
       const facts = `${name} gives ${reply.detail}`
       const direct = await queryReplicas(context, last)
-      // The way to a cluster may be slow, so this fails no release.
+      // The network path to a cluster may be slow, so this does not fail the release.
       if (!route.isLocal && direct?.length)
         return { state: 'hangs', isHeldByEntry: true, facts: `${facts}, although its replicas answer directly` }
       if (!route.isLocal) return { state: 'silent', facts }
@@ -109,7 +110,10 @@ async function judgeRoute(context: RouteContext, test: RoutedRequest, { resource
   }
 }
 
-/** Judges the end of a request's redirects. If the ingress may have denied or diverted it, a replica shows whether it has. */
+/**
+ * Evaluates the final response after redirects. If the ingress may have denied or diverted the request, queries a
+ * replica too.
+ */
 async function judgeLastAnswer(
   context: RouteContext,
   test: RoutedRequest,
@@ -148,7 +152,7 @@ async function judgeAnswer(context: RouteContext, test: RoutedRequest, answer: R
   if (backend?.kind === 'missing')
     return { state: 'fails', status, facts: `the ingress answers ${name} with ${status}, because ${backend.reason}` }
   if (!mayBeOfEntry) return judgeResponse(test, answer)
-  // The application gets as much time for this error as it had through the ingress.
+  // Give the replica the same timeout as the request through the ingress.
   const reached = await queryReplicas({ ...context, callMs: 2 * callMs }, test)
   // Many applications send these responses too.
   const isAmbiguous = answer.body === '' && [500, 503].includes(status)
@@ -158,7 +162,7 @@ async function judgeAnswer(context: RouteContext, test: RoutedRequest, answer: R
       facts: `${name} gives ${status}, and no replica could be asked whether it serves the route`,
     }
   const direct = reached ?? []
-  // Every server that is written in Go has the 404 of Traefik, so that one counts only if a replica contradicts it.
+  // Traefik's 404 is Go's default 404, so blame the ingress only if a replica responds differently.
   if (direct.some((one) => one.status === status) || (direct.length === 0 && status === 404))
     return judgeResponse(test, answer)
   return { state: 'fails', status, facts: `the ingress answers ${name} with its own error ${status}` }

@@ -3,7 +3,7 @@ import type { AnyOperation } from '../plan/action-operation.ts'
 import type { CheckedPlan, ClearedOperation } from '../plan/clearance.ts'
 import { readSigners, withLatest, writeSigners } from '../store/signer-record.ts'
 
-/** Holds a run to the conditions under which the checker has passed its plan. */
+/** Enforces, while a plan runs, the conditions under which it passed the safety rules. */
 export class ClearedRun {
   readonly #plan: CheckedPlan
   /** Ids of the removals whose replicas were seen to end. */
@@ -43,7 +43,7 @@ export class ClearedRun {
     return `${operation.component} was not started, because ${holder} was not seen to end`
   }
 
-  /** Records a signer before it starts, so that even a killed command leaves word that it may have voted. */
+  /** Records a signer before it starts, so that later commands know it may have voted even if this one is killed. */
   async recordSigners(operation: AnyOperation, records: RecordStore, signal: AbortSignal): Promise<void> {
     const { signers } = this.conditionsOf(operation)
     if (signers.length === 0) return

@@ -84,13 +84,16 @@ export async function awaitQuorum(
   }
 }
 
-/** A watch outlasts a target that cannot be read for a moment. It returns undefined if the watch has ended. */
+/** Reads the current state through a watch, which survives brief read errors. Returns `undefined` if the watch has ended. */
 async function presentState({ target, signal }: TargetContext): Promise<Observation | undefined> {
   for await (const observation of target.watch({ signal })) return observation
   return undefined
 }
 
-/** The nodes are asked too, because a target notices a lost machine only some time after the loss. */
+/**
+ * Returns why a replica cannot be stopped now, if so. Also queries the nodes, because a target is slow to notice a lost
+ * machine.
+ */
 async function needNow(
   operation: AnyOperation,
   context: WaitContext & Pick<Group, 'signedAfterMs'>,

@@ -56,7 +56,7 @@ export async function runOperation(operation: AnyOperation, context: OperationCo
   }
 }
 
-/** This work can take hours, and the same command continues it. So an interruption ends all of it but an exchange. */
+/** Runs an operation on volumes. These can take hours and are resumable, so an interruption aborts all but an exchange. */
 async function runOnVolumes(operation: VolumeOperation, context: OperationContext): Promise<unknown> {
   const { target, plan, clock, stopSignal, abandonSignal } = context
   const report = (reason: string) => context.report({ state: 'waiting', reason })
@@ -123,7 +123,7 @@ async function runApply(operation: OperationOf<'apply'>, context: OperationConte
   return { state: 'done' }
 }
 
-/** Asks the nodes of a custom chain once, before its first change. */
+/** Records the state of a custom chain's nodes before its first change, for later comparison. */
 async function rememberNodes(
   { resource, component }: Pick<AnyOperation, 'resource' | 'component'>,
   { plan, target, clock, stopSignal: signal, earlierNodes }: OperationContext,
@@ -133,7 +133,7 @@ async function rememberNodes(
   earlierNodes.set(resource, await askEarlierNodes({ target, clock, signal, component, spec }, resource))
 }
 
-/** A node with other data must have the same key and the same first block. Its later blocks may be what was wrong with it. */
+/** Records each node's key and first block, which must survive a data exchange. Later blocks may have been the problem. */
 async function rememberIdentities(operation: AnyOperation, context: OperationContext): Promise<void> {
   await rememberNodes(operation, context)
   const nodes = [...(context.earlierNodes?.get(operation.resource) ?? [])].map(([ordinal, node]) => {
@@ -279,8 +279,8 @@ async function reporting<Result>(
 }
 
 /**
- * The replacement of a replica that a gate waits for in vain. Until its last pod is replaced, a StatefulSet recreates a
- * deleted one at the old revision.
+ * Finds a replacement that Kubernetes has undone, and that a gate would wait for forever. Until its last pod is
+ * replaced, a StatefulSet recreates deleted pods at the old revision.
  */
 async function undoneReplacement(
   { resource, scope }: OperationOf<'gate'>,
@@ -297,7 +297,7 @@ async function undoneReplacement(
     .find((other) => other.resource === resource && other.ordinal === replica?.ordinal)
 }
 
-/** `repeats` limits how often the gate has a replica replaced again. */
+/** Waits for a gate. `repeats` limits how often an undone replacement is retried. */
 async function passGate(
   operation: OperationOf<'gate'>,
   context: OperationContext,

@@ -38,7 +38,7 @@ export class ChangeReach {
     )
   }
 
-  /** Whether the plan does more to what runs than to stop it. */
+  /** Whether the plan does anything other than stop replicas. */
   get changesService(): boolean {
     return this.operations.some(({ kind }) => kind !== 'stop-replicas')
   }
@@ -164,7 +164,7 @@ function stopsAllPods(operation: AnyOperation, { resources, workloads }: Rendere
   return spec?.strategy?.type === 'Recreate' || (replicas === 1 && !overlaps)
 }
 
-/** Whether the readiness of a component says more than that its process exists. */
+/** Whether a component's readiness is based on a probe or gate, and not only on its process running. */
 function showsReadiness(rendered: Rendered, name: string): boolean {
   const workload = rendered.workloads.find(({ component }) => component === name)
   if (workload === undefined) return false

@@ -106,7 +106,7 @@ export function resultOfRoute(asked: AskedRoute): CheckResult {
 /** Whether a release has made the ingress itself fail a route. */
 function hasBrokenEntry({ before, last, afterwards }: RouteCourse, reach: ChangeReach): boolean {
   if (!reach.touches(last)) return false
-  // Such a program may still be starting, or migrating its data.
+  // A backend without a probe may still be starting, or migrating its data.
   if (reach.unprobed(last).some((name) => last.backends.includes(name))) return false
   if (last.state === 'certificate-missing') return hasLostCertificate(last, before, reach)
   if (last.state !== 'fails' || afterwards.slice(-leastLastingFailures).some(works)) return false
@@ -126,7 +126,7 @@ function hasReachedApplication(asked: AskedRoute | undefined): boolean {
   return asked?.status !== undefined && asked.state !== 'fails'
 }
 
-/** Whether a result is so much worse than the one from before the change that the change has failed, if it lasts. */
+/** Whether a result is a regression that fails the change if it persists. */
 function isFault(asked: AskedRoute, before: AskedRoute | undefined): boolean {
   const { status = 0, state, check } = asked
   if (before === undefined || !isFailure(asked)) return false
@@ -164,7 +164,7 @@ export function isUndecided({
   return isOutOfReach && (last.route ?? last.checkId) !== undefined && before !== undefined && works(before)
 }
 
-/** Reports a request that had to be judged and could not be. A check that lacks its secret is `skipped`, which is only a note. */
+/** Returns an open check for a required request that was inconclusive. A check `skipped` for a missing secret is only a note. */
 function unverifiedUndecided(course: RouteCourse): readonly Unverified[] {
   const { name, facts, state, checkId, isRateLimited, isUnread } = course.last
   const unobserved = (what: string) => [{ what, command: 'windlass verify', kind: 'unobserved' } as const]
@@ -178,7 +178,7 @@ function unverifiedUndecided(course: RouteCourse): readonly Unverified[] {
   return isUndecided(course) ? unobserved(isUnread ? facts : `${facts}, although it answered before this change`) : []
 }
 
-/** Reports a route that works now, but has let clients down in a way that the plan did not announce. */
+/** Returns an open check for a route that works now, but had errors or an outage that the plan did not announce. */
 function unverifiedOutage(course: RouteCourse, reach: ChangeReach): readonly Unverified[] {
   const { before, last, afterwards, downSeconds, isUnsettled, failsOften } = course
   const hasWorked = before !== undefined && works(before)

@@ -4,9 +4,9 @@ import { comparisonMs, type VoteComparison } from '@windlass/facts/vote-comparis
 import { findForeignVote, type VoteSearch } from '../../gates/own-votes.ts'
 import type { TargetContext } from '../../store/target-context.ts'
 
-/** The node's first vote hides all earlier foreign ones, so the witnesses are asked several times in a block at first. */
+/** Poll several times per block at first, because foreign votes can be detected only until the node's own first vote. */
 const eager = { forMs: 120_000, pollsPerBlock: 3, minPauseMs: 250 }
-/** A sync may take hours, and references limit their callers. */
+/** Poll less often later, because a sync may take hours and references have rate limits. */
 const laterPauseMs = 10_000
 /** For this long, the observed state of the replica may be that of its previous process. */
 const startMs = 30_000
@@ -57,7 +57,7 @@ export async function watchUntilFirstVote(
   }
 }
 
-/** A node that has left its block sync calls itself in sync, even if it is far behind. */
+/** Whether a block is less than a minute old. After block sync, a node reports that it is in sync even if it is far behind. */
 function isRecent(timeSeconds: number | undefined, nowMs: number): boolean {
   return timeSeconds === undefined || nowMs - timeSeconds * 1_000 < 60_000
 }

@@ -20,7 +20,7 @@ export function findHandovers(situation: Situation): readonly Handover[] {
       const pair = { from, to, present: from.resource, wanted: to.resource }
       const because = from.outlivesRelease && !maySign(from.signs) ? undefined : whyFirst(situation, from, to)
       if (because !== undefined) return [{ ...pair, because, mustEnd: true }]
-      // The machine itself gives a port or a name to only one process.
+      // The operating system already prevents two processes from having the same port or name.
       const [address] = from.resource === to.resource ? [] : sharedClaims(to.addresses, from.addresses)
       return address
         ? [{ ...pair, because: `${to.name} gets its ${address.kind} ${address.name}`, mustEnd: false }]

@@ -17,7 +17,7 @@ import {
   wasMoved,
 } from '../situation.ts'
 
-/** A holder as it is recorded, with what earlier entries know about its data. */
+/** Converts a holder into a signer record, including what earlier records know about its data. */
 export function asPastSigner(situation: Pick<Situation, 'data' | 'signers'>, holder: Holder): PastSigner {
   const earlier = situation.signers.findLast(({ data }) => sharedClaims(data, holder.data).length > 0)
   const { filled = [], supersedes = [] } = earlier ?? {}
@@ -25,7 +25,7 @@ export function asPastSigner(situation: Pick<Situation, 'data' | 'signers'>, hol
   return { ...holder, filled: [...filled, ...seen], supersedes, isRetired: false }
 }
 
-/** The places of a holder in which its votes were seen, and that are empty or gone now. */
+/** Returns the data claims that once held a holder's votes, and are now empty or gone. */
 export function vanishedData(situation: Situation, holder: Holder): readonly Claim[] {
   const { filled } = asPastSigner(situation, holder)
   const vacant = sharedClaims(holder.data, filled).filter((claim) => isVacant(situation, claim))
@@ -64,7 +64,7 @@ export function isMereSuccessor(signer: PastSigner, holder: Holder): boolean {
   return !linksOf(holder).some((isLinked) => isLinked(signer)) && !hidesKey(signer) && !hidesKey(holder)
 }
 
-/** Each way in which a past signer can turn out to have had the key of `holder`. */
+/** Returns predicates, one for each kind of evidence that a past signer had the key of `holder`. */
 function linksOf(holder: Holder): readonly ((signer: PastSigner) => boolean)[] {
   const byKey = holder.keys.map((key) => (signer: PastSigner) => signer.keys.includes(key))
   if (holder.slashingHistory) return byKey
@@ -76,14 +76,14 @@ function linksOf(holder: Holder): readonly ((signer: PastSigner) => boolean)[] {
   ]
 }
 
-/** Whether a signer has left its votes behind, while `holder` is new. */
+/** Whether `holder` may be `signer` under a new name: it is new, and no workload uses the signer's data any more. */
 function mayBeRenamed({ wanted, signers }: Situation, signer: PastSigner, holder: Holder): boolean {
   if (holder.slashingHistory || signer.slashingHistory || signers.some(({ id }) => id === holder.id)) return false
   const accounted = [...wanted.flatMap(({ data }) => data), ...signers.flatMap(({ supersedes }) => supersedes)]
   return sharedClaims(signer.data, accounted).length === 0
 }
 
-/** Two signers that are meant to run at the same time are judged by the rule that a key runs in one place. */
+/** Whether both signers are meant to run at the same time. The `shared-key` rule covers that case. */
 function runsBeside(situation: Situation, signer: PastSigner, holder: Holder): boolean {
   const shares = (one: Holder, other: Holder) => maySign(one.signs) && sharedKeys(one, other).length > 0
   const runsAlready = situation.present.some(
@@ -110,7 +110,7 @@ function getsVotes(situation: Situation, signer: PastSigner, holder: Holder): bo
   return (had.isRemote || signer.isRetired) && (gets.isRemote || importsLater)
 }
 
-/** A volume that a signer keeps, but would see at another place. Its program may then find no votes where it looks. */
+/** Finds a volume that a signer keeps, but would mount at a different path, where its program may not find its votes. */
 export function movedMount({ signers }: Situation, holder: Holder) {
   const last = signers.findLast(({ data }) => sharedClaims(data, holder.data).length > 0)
   if (last === undefined || !mayHaveVoted(last) || holder.slashingHistory) return undefined

@@ -62,7 +62,7 @@ export function hasKnownKey({ changeContext }: ChangeFacts, holder: Holder, repl
   return holder.keys.length > 0 || voterFilesOf(changeContext, holder, replica).length > 0
 }
 
-/** An adopted pod, or the container of a compose project, signs until Windlass has taken it over. */
+/** Whether the plan takes over an existing pod or compose container. That is still signing, so its votes are expected. */
 function isTakenOver({ plan, situation }: ChangeFacts, { id, resource }: Holder): boolean {
   if (situation.present.some((holder) => holder.id === id)) return false
   return (
@@ -71,7 +71,7 @@ function isTakenOver({ plan, situation }: ChangeFacts, { id, resource }: Holder)
   )
 }
 
-/** Asks about a replica that no user has stopped. Its state does not prove that the votes of its key are its own. */
+/** Checks the key of a replica that the user has not stopped. Its state alone does not prove that the key's votes are its own. */
 async function askRestart(
   facts: VoterFacts,
   replica: StartingReplica,
@@ -146,7 +146,8 @@ async function askStart(facts: VoterFacts, replica: StartingReplica): Promise<Ke
     const reason = `its only witnesses are stopped, so start ${sentries.join(', ')} too`
     return { name, answer: { state: 'unknown', reason, isPartial: false }, needsAnswer: true, remedy }
   }
-  // The time is only a fallback: after a boot, a stop dates from later than the node's end.
+  // Use the time only if the vote height is unknown: after a boot, the stop's timestamp is later than the node's real
+  // exit.
   const idleSinceMs = isRevived ? observation.atMs : (stopped?.readiness.sinceMs ?? latestEndMs(situation, holder))
   const endedAtMs = query.lastVoteHeight ? undefined : idleSinceMs
   const needsAnswer =

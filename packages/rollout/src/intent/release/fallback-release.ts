@@ -31,11 +31,11 @@ interface FallbackOptions {
 }
 
 /**
- * The release to roll back to if the release of `plan` fails: the last good one, or a later one that was only applied,
- * if all of it runs. If none was ever verified, an applied one is used, however it runs.
+ * Chooses the release to roll back to if `plan` fails. This is the last good release, or a later unverified one that is
+ * fully running. If no release was ever verified, an applied one is used regardless of its state.
  *
- * A rollback removes only what the failed release has created, so the target also contains everything else that is
- * there, as it runs: left by unfinished releases, or by one whose record was lost. `undefined` if nothing is there.
+ * A rollback removes only what the failed release created. The fallback therefore also includes any other existing
+ * resources, such as those of unfinished or unrecorded releases. Returns `undefined` if nothing exists.
  */
 export function fallbackRelease(options: FallbackOptions): Fallback | undefined {
   const { releases, observation, recovered } = options
@@ -84,7 +84,7 @@ function restores({ rendered, status }: Release, { id, replicas }: ObservedResou
   return recorded !== undefined && (serving.size === 0 || serving.has(recorded.digest))
 }
 
-/** If the plan only verifies an applied release, that release is the one that failed, and no target. */
+/** Picks the fallback from the history. If the plan only verifies an applied release, that release cannot be its own fallback. */
 function recordedFallback({ releases, observation, plan }: FallbackOptions): Release | undefined {
   const changes = plan.operations.some(({ kind }) => kind !== 'gate')
   const seen = { observation, failedBefore: plan.failedBefore }
@@ -156,7 +156,7 @@ function hasUnrecorded(
   { observation, ...known }: Known & { readonly observation: Observation },
   intent: Plan['intent'],
 ): boolean {
-  // What exists only while a new version is tried is recorded in the steps of its release.
+  // A canary's temporary resources are recorded only in the operations of its release.
   const versions = known.releases.flatMap(({ rendered, operations, rollback }) => [
     ...rendered.resources,
     ...[...operations, ...(rollback?.operations ?? [])].flatMap(

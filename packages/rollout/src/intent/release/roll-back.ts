@@ -43,28 +43,29 @@ export interface FailureEnd {
 export interface FailedRun extends ReleaseRun {
   readonly journal: Journal
   readonly events: readonly RolloutEvent[]
-  /** Its rollback runs the jobs of these components, although they are assumed to migrate. */
+  /** The components whose jobs the rollback runs, even though they are assumed to be migrations. */
   readonly reruns?: readonly string[]
 }
 
-/** Number of times that a rollback is tried at most. */
+/** The maximum number of rollback attempts. */
 const maxAttempts = 3
 const pauseMs = 2_000
 
 /**
- * Rolls a failed release back to its fallback, with a plan of its own that is recorded, gated, observed and confirmed.
+ * Rolls a failed release back to its fallback. The rollback has its own plan, which is recorded, gated and verified.
  *
- * Only resources that this release has created are removed, except for data; whatever was there before stays or is
- * restored. One that cannot be restored does not keep the others from it, and the rollback is planned and run again if
- * the target reported an error. A network that produces no blocks does not stop a rollback, because the release may
- * have caused that. A chain that has passed a change of its rules stays as it is: the result is a release of its own,
- * described by both.
+ * It removes only resources that the failed release created, and never data. Everything else stays or is restored. A
+ * resource that cannot be restored does not block the others, and the rollback is retried if the target reports an
+ * error. A stalled network does not prevent it, because the release may have caused the stall.
+ *
+ * A chain whose new consensus rules have already taken effect is not reverted. The resulting mix of both releases is
+ * recorded as a new release.
  */
 export async function rollBack(run: FailedRun): Promise<FailureEnd> {
   const { clock, emit, lost, release } = run
   const to = run.fallback?.release.number
   emit({ type: 'rollback-started', from: release.number, to, atMs: clock.nowMs() })
-  // A failed release that has run an older build must not leave its output to the fallback.
+  // If the failed release reran an older build job, run the job again so that the fallback does not serve that output.
   let reruns = assumedMigrations({ destination: release, current: run.current }).flatMap(({ id, component }) =>
     run.plan.rerunJobs?.includes(id) ? component : [],
   )
@@ -77,10 +78,10 @@ export async function rollBack(run: FailedRun): Promise<FailureEnd> {
   }
 }
 
-/** `isErroneous`: the target reported an error, which may pass. `missedJobs`: the old version may need these skipped jobs. */
+/** `isErroneous`: the target reported a possibly transient error. `missedJobs`: skipped jobs that the old version may need. */
 type Attempt = FailureEnd & { readonly isErroneous?: boolean; readonly missedJobs?: readonly string[] }
 
-/** The consents of a release do not cover the way back, because its signers may have voted since. */
+/** The fixed consents of an automatic rollback. It does not inherit the release's, because signers may have voted since. */
 const consents: Consents = new Set(['quorum-loss', 'stalled-network', 'reference-mismatch', 'missed-proposal'])
 
 async function tryRollBack(run: FailedRun): Promise<Attempt> {
@@ -122,7 +123,7 @@ async function draftRollBack(run: FailedRun): Promise<Draft<Plan, { readonly att
         ...run.release,
         rollback: { to: run.fallback?.release.number, operations: plan.operations.map(storedOperation) },
       }
-      // A record that cannot be written, for example because of a quota, must not keep what served from being restored.
+      // A failed write, for example because of a quota, must not prevent restoring service.
       await writeRelease({ records: target.records, signal: lost, release }).catch(() => lost.throwIfAborted())
       const confirms =
         plan.obstacles.length > 0 ? undefined : ({ ...plan, left: existedBefore(run), owned: 'yield' } as const)
@@ -143,7 +144,7 @@ async function draftRollBack(run: FailedRun): Promise<Draft<Plan, { readonly att
   }
 }
 
-/** The `plan` of `run` is that of the rollback. */
+/** Records the outcome of a rollback attempt. Here, `run.plan` is the rollback's plan. */
 async function endRollBack(
   run: FailedRun,
   restorable: RestorableRelease | undefined,

@@ -66,20 +66,20 @@ export interface RollOutOptions {
   readonly until?: 'applied' | 'verified' | undefined
   /** Roll back to the last good release if this one fails; the default. */
   readonly rollbackOnFailure?: boolean
-  /** These come before the builds, and the `preparations` after them. */
+  /** Steps that run before the builds. `preparations` run after them. */
   readonly confirmations?: readonly Preparation[]
   readonly preparations?: readonly Preparation[]
   /** Shows what the release waits for before it begins. */
   readonly say?: ((line: string) => void) | undefined
   /** The watcher has seen the chains of this upgrade halt, so that the release need not wait for that. */
   readonly dueUpgrade?: DueUpgrade
-  /** Ids of the resources that the same change has given other data. Such a release is not rolled back. */
+  /** The ids of resources whose data this change has restored. Such a release is not rolled back. */
   readonly restored?: readonly string[] | undefined
   /** A rollback runs the jobs of these components, although they are assumed to migrate. */
   readonly reruns?: readonly string[]
   /** Whether changed jobs keep their outputs instead of running again. */
   readonly keepsOutputs?: boolean | undefined
-  /** These jobs keep their outputs in any case, because they return to the version that has written them. */
+  /** Jobs that always keep their outputs, because they are returning to the version that wrote them. */
   readonly revertedJobs?: readonly string[] | undefined
   /** Time limit for all operations together. */
   readonly timeoutMs?: number | undefined
@@ -89,8 +89,8 @@ export interface RollOutOptions {
    */
   readonly recreate?: boolean
   /**
-   * Whether the release continues one that was stopped. If it fails, what works is then not removed, as that of a first release
-   * is.
+   * Whether this release resumes a stopped one. If so, a failure leaves the working components running, whereas a
+   * failed first release is removed entirely.
    */
   readonly continues?: ((stopped: Release) => boolean) | undefined
   /** Whether the release starts what was stopped through Docker, unless that may sign. */
@@ -235,7 +235,7 @@ async function planFromState(
   const recovered = found?.release
   const current = expectedRelease(releases)
   const unfinished = unfinishedReleases(releases)
-  // Under `up --watch`, a program that does not answer is a mistake in the last edit.
+  // Under `up --watch`, treat an unresponsive program as a bug in the last edit, not as a migration.
   const ignoresMigrations = context.observe?.cutShort !== undefined
   const asSeen = await readSituation(context, { wanted, releases, observation: seen, ignoresMigrations })
   const resumed = options.resumes

@@ -16,7 +16,7 @@ export interface Migrator {
   readonly hasOwnData: boolean
   /** The workload may also migrate the data of these other components. */
   readonly others: readonly string[]
-  /** Whether a job counts as a migration only because of its `before`. It may as well be a build. */
+  /** Whether a job counts as a migration only because it has `before`. It might just be a build. */
   readonly isAssumed?: boolean
 }
 
@@ -84,7 +84,7 @@ export function hasSameCommand(job: Resource, stored: DescribedRelease, current:
   return commandOf(ownerOf(job, describedBy(stored))) === commandOf(now)
 }
 
-/** Identifies the command of a job. If it names none, its image does, in any version. */
+/** Returns an identifier for a job's command. Without an explicit command, it uses the image name without tag or digest. */
 function commandOf({ run, pod, image, args = [] }: Owner): string {
   return JSON.stringify([run ?? pod?.command ?? image?.replace(/(:[^/:@]+)?(@\w+:\w+)?$/, ''), args])
 }
@@ -148,7 +148,7 @@ function servicesOf({ id }: Resource, { holders }: Described): readonly string[]
   return holders.filter((holder) => holder.resource === id && holder.id.startsWith('compose/')).map(({ name }) => name)
 }
 
-/** Compose services and adopted chains have component names of their own, which the description lacks. */
+/** Finds the component that defines a resource. Compose services and adopted chains have names that the description lacks. */
 function ownerOf(resource: Resource, described: Described): Owner {
   const all = Object.values(described.components)
   const services = servicesOf(resource, described)
@@ -194,7 +194,7 @@ function isSmokeTest(job: Resource, described: Described): boolean {
   return after.some((tested) => described.components[tested]?.kind !== 'database')
 }
 
-/** A stack file says this with `before`, a compose file with `depends_on`, and a chart with a hook that its workloads wait for. */
+/** Whether a service waits for this job: through `before` in a stack file, `depends_on` in compose, or a chart's hook. */
 function runsBeforeService(job: Resource, described: Described): boolean {
   const { kind, before = [] } = ownerOf(job, described)
   if (kind === 'job') return before.length > 0

@@ -58,8 +58,8 @@ export function planResource(options: ResourceStep): ResourcePlan {
 }
 
 /**
- * Whether the user forces other rules on a chain that may be stalled, which every rollback accepts. A node that got them alone
- * would mine blocks that the others refuse.
+ * Whether the user forces new consensus rules on a chain that may be stalled; every rollback accepts a stall. All nodes
+ * must then change together, because a single updated node would mine blocks that the others reject.
  */
 function changesRulesOfStalledChain({ context, resource, workload }: ResourceStep): boolean {
   if (!context.consents.has('stalled-network') || !context.consents.has('consensus-risk')) return false
@@ -77,7 +77,7 @@ function mustEndFirst({ context, resource: { id } }: ResourceStep): boolean {
   )
 }
 
-/** A target forgets with a resource which of its replicas are stopped, so they would start unasked. */
+/** Refuses to recreate a resource with stopped replicas. The target would forget the stops, and start them. */
 function refuseRecreation({ context, resource, after }: ResourceStep): ResourcePlan {
   context.obstacles.push({
     resource: resource.id,
@@ -88,7 +88,7 @@ function refuseRecreation({ context, resource, after }: ResourceStep): ResourceP
   return { operations: [], exits: after }
 }
 
-/** A chain that has halted makes blocks again only once most nodes run the new program: all are replaced at once. */
+/** Plans to replace all nodes at once, because a halted chain resumes only when most of them run the new program. */
 function planHaltUpgrade(options: ChangeStep & { readonly workload: Workload }): ResourcePlan {
   const { context, resource, workload, change } = options
   const observed = context.observed.get(resource.id)
@@ -130,7 +130,7 @@ function planNewAttempt(options: ChangeStep, ordinals: readonly number[]): Resou
   return sequence.end()
 }
 
-/** A resource that had failed before in this revision: it is restored, and nothing waits for it. */
+/** Plans to restore a resource without waiting for it, because this revision was already failing. */
 function putBack(options: ChangeStep): ResourcePlan {
   const sequence = operationSequence(options)
   sequence.apply({ reason: 'is put back as it was' }, 'all')
@@ -146,7 +146,7 @@ function putBackAroundReplicas(options: ChangeStep): ResourcePlan {
   return sequence.end()
 }
 
-/** A resource that is removed, except for its data, and recreated. */
+/** Plans to delete and recreate a resource, keeping its data. */
 function planRecreation(options: ChangeStep): ResourcePlan {
   const sequence = operationSequence(options)
   sequence.remove('is removed, to be recreated')
@@ -155,7 +155,7 @@ function planRecreation(options: ChangeStep): ResourcePlan {
   return sequence.end()
 }
 
-/** A resource whose replicas, if it has any, are updated at once. */
+/** Plans to update all replicas of a resource at once. */
 function planTogether(options: ChangeStep): ResourcePlan {
   const { context, resource, workload, change } = options
   const observed = context.observed.get(resource.id)
@@ -172,7 +172,10 @@ function planTogether(options: ChangeStep): ResourcePlan {
   return sequence.end()
 }
 
-/** Starts a version beside the one that serves, and ends that one afterwards. Even `--wait false` has to wait in between. */
+/**
+ * Plans to start the new version alongside the old one, and then stop the old one. Waits in between, even with
+ * `--wait false`.
+ */
 function planSideBySide(options: ChangeStep): ResourcePlan {
   const sequence = operationSequence({ ...options, context: { ...options.context, gates: 'changed' } })
   const reason = `the other version of ${options.resource.component} serves until this one has proven itself`
@@ -182,12 +185,12 @@ function planSideBySide(options: ChangeStep): ResourcePlan {
   return sequence.end()
 }
 
-/** Applying a resource starts no stopped replica, whatever its revision. */
+/** Adds the stopped replicas that the release resumes, because applying a resource does not start them. */
 function withResumedOf(observed: ObservedResource | undefined, ordinals: readonly number[]): readonly number[] {
   return [...new Set([...ordinals, ...resumedOrdinals(observed)])]
 }
 
-/** A workload whose replicas are updated one by one. */
+/** Plans a rolling update of a workload. */
 function planRolling(
   options: ChangeStep & {
     readonly workload: Workload
@@ -281,7 +284,7 @@ function isSettled(step: ChangeStep, comparison: ReplicaComparison | undefined):
   return comparison ? comparison.starting.length === 0 : context.observed.get(resource.id)?.readiness.state === 'ready'
 }
 
-/** Whether the nodes of a custom chain are asked in another way than before, which restarts none of them. */
+/** Whether the requests or credentials for querying a custom chain have changed. That restarts no node, but needs a gate. */
 function changesFacts({ context, workload }: ChangeStep): boolean {
   const earlier = context.previous?.workloads.find(({ component }) => component === workload?.component)
   const [before, now] = [earlier, workload].map((one) => one?.gates.find((gate) => gate.kind === 'chain')?.custom)
