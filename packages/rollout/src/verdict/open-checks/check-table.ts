@@ -41,7 +41,7 @@ export const checkTable: Readonly<Record<UnverifiedKind, CheckRow>> = {
   'build-output': {
     lifetime: 'state',
     subject: 'component',
-    meaning: 'A service without `prepare` may serve other build output than its release',
+    meaning: 'A service without `prepare` may be serving build output that does not belong to its release',
     next: 'add `prepare`, and run `windlass deploy`',
     find: (now) => unverifiedBuilds(now, now.release.rendered),
     concernsAction: rerunsJob,
@@ -49,7 +49,7 @@ export const checkTable: Readonly<Record<UnverifiedKind, CheckRow>> = {
   'changed-files': {
     lifetime: 'state',
     subject: 'component',
-    meaning: 'A replica may see other files than its release has, such as a changed secret file',
+    meaning: 'A replica may see files that differ from its release, such as a changed secret file',
     next: 'repair what the message names, and run its command',
     find: ({ target }) => target.unverifiedFiles?.({}),
   },
@@ -73,7 +73,7 @@ export const checkTable: Readonly<Record<UnverifiedKind, CheckRow>> = {
   'held-pods': {
     lifetime: 'state',
     subject: 'replica',
-    meaning: 'Pods keep an earlier template, as with `OnDelete`',
+    meaning: 'Pods still run an earlier template, for example because of `OnDelete`',
     next: 'delete those pods',
     find: ({ release, observation }) => heldPodChecks(release.rendered, observation),
   },
@@ -140,7 +140,7 @@ export const checkTable: Readonly<Record<UnverifiedKind, CheckRow>> = {
   'unfinished-change': {
     lifetime: 'state',
     subject: 'release',
-    meaning: 'A change that must be completed was cut off',
+    meaning: 'A change that must be completed was interrupted',
     next: 'repeat its command',
     find: unfinishedChange,
     isProblem: true,
@@ -148,7 +148,7 @@ export const checkTable: Readonly<Record<UnverifiedKind, CheckRow>> = {
   attestation: {
     lifetime: 'event',
     subject: 'component',
-    meaning: 'No attestation of a validator was awaited',
+    meaning: 'The change did not wait for a validator to attest',
     next: '`windlass verify`, later',
     isSettled: hasPassed('validator-duties'),
   },
@@ -188,8 +188,8 @@ export const checkTable: Readonly<Record<UnverifiedKind, CheckRow>> = {
   'external-nodes': {
     lifetime: 'event',
     subject: 'release',
-    meaning: 'Nodes that others deploy have a problem',
-    next: '`windlass verify`, once they are well',
+    meaning: 'Externally deployed nodes have a problem',
+    next: '`windlass verify`, once they are healthy',
     isSettled: isJudgedAgain,
   },
   'first-start': {
@@ -233,14 +233,14 @@ export const checkTable: Readonly<Record<UnverifiedKind, CheckRow>> = {
   'kept-files': {
     lifetime: 'event',
     subject: 'component',
-    meaning: 'A rollback has left files or packages as they are now',
+    meaning: 'A rollback did not restore some files or packages',
     next: 'check them, then `windlass verify`',
     isSettled: areFilesSettled,
   },
   'kept-program': {
     lifetime: 'event',
     subject: 'component',
-    meaning: 'A rollback has left a program that was replaced in place',
+    meaning: 'A rollback did not restore an executable that was overwritten',
     next: 'install the former one, and run `windlass deploy`',
     isSettled: ({ subject }, { run }) =>
       run?.stage === 'release' &&
@@ -326,7 +326,7 @@ export const checkTable: Readonly<Record<UnverifiedKind, CheckRow>> = {
   'unused-change': {
     lifetime: 'event',
     subject: 'component',
-    meaning: 'No pod has run the change of an adopted CronJob, or of a workload without replicas',
+    meaning: 'No pod has yet run the new version of an adopted CronJob, or of a workload without replicas',
     next: 'wait for a pod to run',
     isSettled: hasPodRun,
     isCheckableByHand: true,

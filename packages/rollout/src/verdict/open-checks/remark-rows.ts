@@ -24,8 +24,8 @@ export const remarkRows = {
   'interrupted-migration': {
     lifetime: 'remark',
     subject: 'component',
-    meaning: 'An attempt of a migration job was cut off, as by an eviction',
-    next: 'check the data against its last lines',
+    meaning: 'An attempt of a migration job was interrupted, for example by an eviction',
+    next: 'read its last log lines, and check the data',
   },
   'jailed-key': {
     lifetime: 'remark',
@@ -36,7 +36,7 @@ export const remarkRows = {
   'kept-documents': {
     lifetime: 'remark',
     subject: 'component',
-    meaning: 'A rollback has left documentation files as they are',
+    meaning: 'A rollback did not restore documentation files',
     next: 'none',
   },
   'kept-scripts': {
