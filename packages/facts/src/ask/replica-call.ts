@@ -66,7 +66,7 @@ export async function callReplica(
           : (target.callReference?.(address, request, callSignal) ?? Promise.reject('this target cannot call it')),
     })
     if (result.state === 'expired')
-      return silent(`no ${isConnecting ? 'connection' : 'answer'} within ${ms / 1000} s`, isConnecting)
+      return silent(`no ${isConnecting ? 'connection' : 'response'} within ${ms / 1000} s`, isConnecting)
     return { state: 'answered', reply: result.value }
   } catch (error) {
     signal.throwIfAborted()
