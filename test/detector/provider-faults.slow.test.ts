@@ -31,7 +31,8 @@ interface Message {
 /** Starts go-ethereum with a token, two providers in front of it, and a receiver of alerts. */
 async function setUp(running: AsyncDisposableStack) {
   const { path } = running.use(await temporaryDirectory())
-  const geth = running.use(await startGeth(join(path, 'geth')))
+  // Without this flag, a timer resubmits the transactions that a rewind has removed.
+  const geth = running.use(await startGeth(join(path, 'geth'), ['--txpool.nolocals']))
   const [from] = (await geth.call('eth_accounts')).result as [Hex]
   const send = (transaction: object) => mineTransaction(geth, from, transaction)
   const create = async (data: string) => (await send({ data })).contractAddress

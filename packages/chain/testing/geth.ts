@@ -25,7 +25,7 @@ export interface RunningGeth extends AsyncDisposable {
 }
 
 /** Starts `geth --dev` on the chain of a data directory. It mines a block for each transaction. */
-export async function startGeth(dataDir: string): Promise<RunningGeth> {
+export async function startGeth(dataDir: string, flags: readonly string[] = []): Promise<RunningGeth> {
   const port = await freePort()
   const api = ['--http', '--http.port', String(port), '--http.api', 'eth,debug,txpool', '--ipcdisable']
   const isolation = [
@@ -41,7 +41,7 @@ export async function startGeth(dataDir: string): Promise<RunningGeth> {
     '--verbosity',
     '1',
   ]
-  const child = spawn('geth', ['--dev', '--datadir', dataDir, '--gcmode', 'archive', ...api, ...isolation], {
+  const child = spawn('geth', ['--dev', '--datadir', dataDir, '--gcmode', 'archive', ...api, ...isolation, ...flags], {
     stdio: 'ignore',
   })
   const call: RunningGeth['call'] = async (method, ...params) => {
