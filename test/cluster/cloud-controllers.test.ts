@@ -93,6 +93,31 @@ test('a restart keeps the old pod while an announced machine is on its way', asy
   expect((await restart.ended).exitCode).toBe(0)
 })
 
+test('a restart works at a full quota, and deletes no pod above an exceeded one', async () => {
+  await using place = await CommandPlace.make({ stack: { components: { api, entry } } })
+  const { namespace } = place
+  const used = () => kubectl(namespace, 'get', 'quota', '--output=jsonpath={.items[*].status.used.count/pods}')
+  const limit = (name: string, pods: string) =>
+    create(place, {
+      apiVersion: 'v1',
+      kind: 'ResourceQuota',
+      metadata: { name },
+      spec: { hard: { 'count/pods': pods } },
+    })
+  await place.ends(0, 'deploy')
+  await limit('full', '1')
+  await expect.poll(used).toBe('1')
+  await place.ends(0, 'restart', 'api', '--yes')
+
+  await limit('exceeded', '0')
+  await kubectl(namespace, 'delete', 'quota', 'full')
+  await expect.poll(used).toBe('1')
+  const [{ uid } = {}] = await podsOf(namespace)
+  const { exitCode, stdout, stderr } = await place.run('restart', 'api', '--yes')
+  expect([exitCode, stdout + stderr]).toEqual([1, expect.stringContaining('exceeded quota')])
+  expect(await podsOf(namespace)).toMatchObject([{ uid, ready: true }])
+})
+
 test('a failure names the liveness probe for which a program was stopped', async () => {
   await using place = await CommandPlace.make({ stack: { components: { api } } })
   const livenessProbe = { httpGet: { path: '/assets/none', port: 'http' }, periodSeconds: 1, failureThreshold: 3 }

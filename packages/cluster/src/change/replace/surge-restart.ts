@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { CodedError } from '@windlass/errors/coded-error'
+import { quantityOf } from '@windlass/interfaces/quantities'
 import { isBlockedBy } from '@windlass/target/condition'
 import type { IDeployment } from 'kubernetes-models/apps/v1'
 import { listObjects, patchObject, readObject } from '../../api/live/collection.ts'
@@ -47,7 +48,9 @@ export async function restartWithSurge(
       hasTakenOver = old.length < oldIds.length
       if (hasTakenOver) return true
       const live = await readObject<Live<IDeployment>>({ connection, path, signal })
-      if (live?.status?.conditions?.some(({ reason }) => reason === 'FailedCreate')) break
+      const refusal = live?.status?.conditions?.find(({ reason }) => reason === 'FailedCreate')?.message
+      if (refusal !== undefined && fitsAfterDeletion(refusal)) break
+      if (refusal !== undefined) throw notStarted(`A new pod of ${name}`, refusal, { reason: 'FailedCreate' })
       if ((await Promise.all(added.map((pod) => lacksRoom(pod, request)))).includes(true)) break
     }
   } finally {
@@ -74,8 +77,21 @@ async function lacksRoom(
   const { state, reason, detail, sinceMs } = readiness
   if (isWaiting && !isBlockedBy({ readiness }, 'adding-machine')) return now() - sinceMs > announcementMs
   if (state !== 'failed') return false
-  throw new CodedError('CLUSTER_REPLICA_NOT_STARTED', `${pod.metadata.name} could not be started: ${detail}`, {
+  throw notStarted(pod.metadata.name, detail, { pod: pod.metadata.name, reason })
+}
+
+/** Whether the API server has refused a pod only because a quota is full. An exceeded quota would refuse a replacement too. */
+function fitsAfterDeletion(refusal: string): boolean {
+  const [, used, limited] = /exceeded quota: .* used: (\S+), limited: (\S+)/.exec(refusal) ?? []
+  if (used === undefined || limited === undefined) return false
+  const amountsIn = (list: string) => list.split(',').map((item) => quantityOf(item.slice(item.indexOf('=') + 1)))
+  const limits = amountsIn(limited)
+  return amountsIn(used).every((amount, index) => amount <= (limits[index] ?? 0))
+}
+
+function notStarted(subject: string, why: string, details: Readonly<Record<string, string>>): CodedError {
+  return new CodedError('CLUSTER_REPLICA_NOT_STARTED', `${subject} could not be started: ${why}`, {
     hint: 'The old pods go on serving. Correct the cause, and restart again.',
-    details: { pod: pod.metadata.name, reason },
+    details,
   })
 }
