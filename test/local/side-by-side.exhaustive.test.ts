@@ -17,12 +17,19 @@ http.createServer((request, response) => response.end(JSON.stringify({ height: $
 
 /** Listens at once, but is unready and has no rows for INDEX_MS, or until the file INDEXED exists. For LAG_MS, it is behind. */
 const indexerProgram = `
-const { WINDLASS_HTTP_PORT: port, STATUS = 200, INDEX_MS = 1500, INDEXED, VERSION, SCHEMA, LAG_MS = 0 } = process.env
+const { WINDLASS_HTTP_PORT: port, STATUS = 200, INDEX_MS = 1500, INDEXED, VERSION, SCHEMA, LAG_MS = 0, BUSY = '' } = process.env
 const startedMs = Date.now()
+let refusals = 0
 http.createServer(async (request, response) => {
   const query = (await request.toArray()).join('')
   const isIndexed = INDEXED ? fs.existsSync(INDEXED) : Date.now() - startedMs > INDEX_MS
   if (request.url === '/ready') return response.writeHead(isIndexed ? 200 : 503).end()
+  // Once a successor has been queried, a few queries for the height fail.
+  if (request.url === '/height' && BUSY && VERSION === 'b') fs.writeFileSync(BUSY, '')
+  if (request.url === '/height' && BUSY && VERSION === 'a') {
+    await timers.promises.setTimeout(500)
+    if (fs.existsSync(BUSY) && refusals++ < 2) return response.writeHead(503).end()
+  }
   const isBehind = Date.now() - startedMs < LAG_MS
   if (request.url === '/height') return response.end(JSON.stringify({ height: isBehind ? 10 : ${headHeight} }))
   response.writeHead(Number(STATUS)).end(isIndexed && !isBehind ? [query, VERSION, SCHEMA].join(' ') : 'empty')
@@ -150,7 +157,11 @@ test('a follower that is ready too early gets the routes only at the height of t
   }
   const edit = (env: object, stallSeconds = 60) => {
     const follows = { chain: 'node', port: 'http', get: '/height', height: 'height', maxLagBlocks: 5, stallSeconds }
-    write({ INDEX_MS: '0', ...env }, { replace: 'side-by-side', follows }, { node })
+    write(
+      { INDEX_MS: '0', BUSY: join(place.directory, '.windlass-busy'), ...env },
+      { replace: 'side-by-side', follows },
+      { node },
+    )
   }
   edit({ VERSION: 'a', LAG_MS: '6000' })
   await place.done(['up', '--detach'])

@@ -27,6 +27,8 @@ export interface Follower {
   readonly progress?: FollowerProgress | undefined
   /** Why the last query gave no sample. `isOwnFault` is false if the chain or the target may be to blame. */
   readonly unknown?: { readonly reason: string; readonly isOwnFault: boolean } | undefined
+  /** The height that it reports while no node of its chain responds. */
+  readonly unconfirmedHeight?: number | undefined
   /** Whether it was sampled long enough to tell that it is not catching up. */
   readonly isMeasured?: boolean | undefined
 }
@@ -63,7 +65,11 @@ export async function sampleFollowers(
       const follower = { component, resource, replica, ordinal, digest, spec, progress }
       if (own.state === 'silent') return { ...follower, unknown: { reason: own.reason, isOwnFault: !own.isUnseen } }
       if (chainHeight === undefined)
-        return { ...follower, unknown: { reason: `no node of ${spec.chain} responds`, isOwnFault: false } }
+        return {
+          ...follower,
+          unconfirmedHeight: own.height,
+          unknown: { reason: `no node of ${spec.chain} responds`, isOwnFault: false },
+        }
       const sample = { atMs: clock.nowMs(), height: own.height, chainHeight }
       if (!isAhead(sample, spec)) return { ...follower, progress: addSample(progress, sample, spec) }
       // The nodes may only be syncing, so the follower is not blamed.

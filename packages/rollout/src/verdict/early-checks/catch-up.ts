@@ -9,6 +9,8 @@ import { isDeploy, mayWait, type VerifiedRun } from '../verified-run.ts'
 const steadyGapMs = 10_000
 /** During a rollback, the version that serves may be broken, so a stale one is soon the better choice. */
 const rollbackPatienceMs = 30_000
+/** A version that reports no height for this long is broken, and must not hold up its repair. */
+const silentPredecessorMs = 10_000
 const reportEveryMs = 25_000
 
 /** Whether a workload follows a chain, and starts beside another version that serves. */
@@ -39,11 +41,16 @@ export async function awaitCatchUp(run: VerifiedRun, workload: Resource): Promis
     followers = await sampleFollowers({ ...run, rendered: { ...plan.rendered, workloads }, observation }, followers)
     const next = followers.find((one) => one.digest === digest)
     const old = followers.find((one) => one.digest !== digest)
-    oldHeight = positionOf(old)?.height ?? oldHeight
-    if (old === undefined || oldHeight === undefined) return undefined
+    oldHeight = heightOf(old) ?? oldHeight
+    if (old === undefined) return undefined
+    if (oldHeight === undefined) {
+      if (clock.nowMs() - startedMs >= silentPredecessorMs) return undefined
+      await clock.sleep({ ms: followerPollMs, signal })
+      continue
+    }
 
     const atMs = clock.nowMs()
-    const blocks = oldHeight - (positionOf(next)?.height ?? Number.NEGATIVE_INFINITY)
+    const blocks = oldHeight - (heightOf(next) ?? Number.NEGATIVE_INFINITY)
     if (blocks < smallestGap.blocks) smallestGap = { blocks, atMs }
     const steadyMs = atMs - smallestGap.atMs
     const isClose = blocks <= spec.maxLagBlocks
@@ -54,7 +61,9 @@ export async function awaitCatchUp(run: VerifiedRun, workload: Resource): Promis
     const detail = `${state}, while the old ${old.replica} serves at height ${oldHeight}`
     if (isDeploy(run) && !isClose && steadyMs >= spec.stallSeconds * 1_000) {
       const hint =
-        'If it pauses for that long, raise `follows.stallSeconds`. If it is meant to lag, raise `follows.maxLagBlocks`.'
+        next?.unknown?.isOwnFault === false
+          ? `The new version may not be at fault. Check ${spec.chain}, and deploy again.`
+          : 'If it pauses for that long, raise `follows.stallSeconds`. If it is meant to lag, raise `follows.maxLagBlocks`.'
       const failure = { cause: 'gate-failed', component, detail, hint, atMs } as const
       return {
         state: 'failed',
@@ -70,4 +79,8 @@ export async function awaitCatchUp(run: VerifiedRun, workload: Resource): Promis
     await clock.sleep({ ms: followerPollMs, signal })
   }
   return undefined
+}
+
+function heightOf(follower: Follower | undefined): number | undefined {
+  return positionOf(follower)?.height ?? follower?.unconfirmedHeight
 }
