@@ -109,7 +109,7 @@ export async function listTestRequests(
       const digest = digestOf({ ...check.request, headers: plainHeaders(check.request) }).slice(0, 8)
       const checkId = check.isBuiltIn ? undefined : `${direct.name} #${digest}`
       for (const way of ways.length > 0 ? ways : [direct])
-        checked.push({ ...way, id: `${way.name} #${digest}`, checkId, check, request })
+        checked.push({ ...way, id: `${withoutPort(way.name)} #${digest}`, checkId, check, request })
     }
   const defaults = routed.flatMap((one) => {
     const checks = checked.filter(({ route, request }) => route === one.route && !('whySkipped' in request))
@@ -127,9 +127,9 @@ function defaultRequestOf(
   const { path } = route
   const url = urlOf(route, path)
   const ofNode = workloads.flatMap(({ nodeRoutes = [] }) => nodeRoutes).find((one) => isSameRoute(one, route))
-  if (ofNode === undefined) return { id: url, name: url, request: { method: 'GET', path } }
+  if (ofNode === undefined) return { id: withoutPort(url), name: url, request: { method: 'GET', path } }
   const request = { ...callOf({ rpc: ofNode.method }), path, isRepeatable: false, needsBody: true }
-  return { id: `${url} ${ofNode.method}`, name: url, request, isJsonRpc: true }
+  return { id: `${withoutPort(url)} ${ofNode.method}`, name: url, request, isJsonRpc: true }
 }
 
 /** Whether a route is the one of its host that gets the request of a check, and leads to the checked workload. */
@@ -141,8 +141,15 @@ function leadsTo({ request, routes, services }: ResolvedCheck, route: EntryRoute
   return isClosest && withPort(services, route.servicePort).some(({ name }) => name === route.service)
 }
 
-export function urlOf({ isSecure, host }: EntryRoute, path: string): string {
-  return `${isSecure ? 'https' : 'http'}://${host}${path}`
+/** Returns a URL for messages. Only `localhost` gets the ingress's port, because a public name may be forwarded from another one. */
+export function urlOf({ isSecure, host, address }: EntryRoute, path: string): string {
+  const showsPort = /(^|\.)localhost$/.test(host) && address !== undefined && address.port !== (isSecure ? 443 : 80)
+  return `${isSecure ? 'https' : 'http'}://${host}${showsPort ? `:${address.port}` : ''}${path}`
+}
+
+/** Removes the port from the name of a request. The result identifies the request across releases, also if the ingress moves. */
+export function withoutPort(name: string): string {
+  return name.replace(/^(https?:\/\/[^/:]+):\d+/, '$1')
 }
 
 export function isSameRoute(one: ResolvedCheck['routes'][number], other: EntryRoute): boolean {

@@ -1,4 +1,5 @@
 import type { FailedCheck } from '../records/failed-checks.ts'
+import { withoutPort } from '../routes/test-request.ts'
 import type { CheckResult, FailedResult } from './final-checks/final-check.ts'
 import { whyUnsafeToUndo } from './undo-risks.ts'
 import { isDeploy, type VerifiedRun } from './verified-run.ts'
@@ -23,7 +24,7 @@ export function unclearedChecks(
   results: readonly CheckResult[],
 ): readonly FailedCheck[] {
   return marks.filter(({ name }) => {
-    const own = results.filter((result) => result.name === name)
+    const own = results.filter((result) => isSameCheck(result.name, name))
     return own.length === 0 || own.some(({ state }) => state !== 'passed')
   })
 }
@@ -36,7 +37,11 @@ export function failedChecksAfter(
   const own = failuresAmong(results).map(({ name, failure }) => ({ name, what: failure.detail, isInherited: false }))
   const isIncomplete = results.some((one) => one.state === 'inconclusive' && one.unverified.kind === 'unobserved')
   const remaining = unclearedChecks(earlier, results)
-    .filter(({ name }) => isIncomplete || results.some((result) => result.name === name))
-    .filter(({ name }) => !own.some((check) => check.name === name))
+    .filter(({ name }) => isIncomplete || results.some((result) => isSameCheck(result.name, name)))
+    .filter(({ name }) => !own.some((check) => isSameCheck(check.name, name)))
   return [...own, ...remaining]
+}
+
+function isSameCheck(name: string | undefined, other: string): boolean {
+  return name !== undefined && withoutPort(name) === withoutPort(other)
 }

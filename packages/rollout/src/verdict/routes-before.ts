@@ -4,7 +4,7 @@ import { failedChecksOf } from '../records/failed-checks.ts'
 import { askWithRetries } from '../routes/ask-routes.ts'
 import { directKeyOf, historyOf, type RouteHistory, remember, works } from '../routes/route-history.ts'
 import type { AskedRoute } from '../routes/send-request.ts'
-import { listTestRequests, type TestRequest } from '../routes/test-request.ts'
+import { listTestRequests, type TestRequest, withoutPort } from '../routes/test-request.ts'
 import type { RouteCourse } from './route-rules.ts'
 import { descriptionOf, isDeploy, reachOf, type VerifiedRun } from './verified-run.ts'
 
@@ -31,7 +31,7 @@ export async function askRoutesBefore(run: VerifiedRun, ended: AbortSignal): Pro
     listTestRequests(run, observation, descriptionOf(run)),
     readBaseline(target.records, signal),
   ])
-  const broken = failedChecksOf(run.previous).map(({ name }) => name)
+  const broken = failedChecksOf(run.previous).map(({ name }) => withoutPort(name))
   // A route that the release creates, as after `down`, has no history, unless it is known to be broken.
   const known = historyOf(recorded, [...tests, ...broken.map((id) => ({ id }))])
   const { routesBeforeChange = [] } = recorded
@@ -78,7 +78,7 @@ export function comparisonFor(
 ): Pick<RouteCourse, 'before' | 'wasBroken'> {
   const { id, name, component, backends, route, check } = last
   const before = results.get(id)
-  const wasBroken = broken.includes(name)
+  const wasBroken = broken.includes(withoutPort(name))
   if ((before && works(before)) || !(wasBroken || workedEarlier.includes(id))) return { before, wasBroken: false }
   const status = history.workingRoutes?.[id] ?? history.workingRoutes?.[directKeyOf(last)] ?? 200
   const facts = `${name} answered ${status}`
