@@ -21,11 +21,12 @@ const inventoryOf = (release: string) => join(release, 'inventory.json')
 
 /** Interpreters and bundlers create these again. */
 const cachePath = /(^|\/)(__pycache__|\.next\/cache|node_modules\/\.(cache|vite[^/]*))\//
-/** Hardhat and forge update these whenever they run. */
-const compilerCache = /(^|\/)cache\/(\.hardhat-[\w-]+|compile-cache|solidity-files-cache)\.json$/
+/** Hardhat, forge, Ponder and Next.js generate these whenever they run. */
+const compilerOutput =
+  /(^|\/)(cache\/(\.hardhat-[\w-]+|compile-cache|solidity-files-cache)\.json|(ponder|next)-env\.d\.ts|generated\/schema\.graphql)$/
 
-/** Ponder, Next.js and `forge script` generate these. They are kept like other written files, but need no advice. */
-const generatedFile = /(^|\/)([\w-]+-env\.d\.ts|generated\/schema\.graphql|cache\/.+\.sol\/.+\.json)$/
+/** `forge script` needs these to resume a broadcast. They are kept like other written files, but need no advice. */
+const scriptCache = /(^|\/)cache\/.+\.sol\/.+\.json$/
 
 /** Records every file that the build has left. */
 export async function writeInventory(release: string): Promise<void> {
@@ -40,7 +41,7 @@ export function writtenIn(release: string): (path: string) => boolean {
   const prefixLength = appOf(release).length + 1
   return (path) => {
     const name = path.slice(prefixLength)
-    if (inventory === undefined || cachePath.test(name) || compilerCache.test(name)) return false
+    if (inventory === undefined || cachePath.test(name) || compilerOutput.test(name)) return false
     const stamp = stampAt(path)
     return stamp !== undefined && !matchesStamp(stamp, inventory.stamps[name])
   }
@@ -57,7 +58,7 @@ export async function listWritten({ path, directory }: BuiltRelease): Promise<re
   return files
     .filter(writtenIn(path))
     .map((file) => relative(directory, file))
-    .filter((name) => !generatedFile.test(name))
+    .filter((name) => !scriptCache.test(name))
 }
 
 /** Links and sockets hold no data, and have no stamp. The inode's change time is left out, because pnpm and uv add hard links. */
