@@ -1,8 +1,9 @@
 /**
  * How long a client gets no answer from a single replica, in a good release and in one whose new version exits at once.
  * `routed` has two replicas behind Caddy, and a version that is ready but answers 500. `KINDS` selects among `program`, `compose`,
- * `routed` and `side-by-side`, which is like `routed` with one replica and runs only if it is named.
+ * `routed` and `side-by-side`, which is like `routed` with one replica and runs only if it is named. So does `cluster`.
  */
+
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -10,6 +11,7 @@ import { freePort, freePortRange } from '../packages/interfaces/testing/free-por
 import { localPort } from '../packages/stack/src/replicas.ts'
 import { runProgram } from './measure/run-program.ts'
 import { type Benchmark, programOf } from './measure/version.ts'
+import { clusterFigures } from './outage/cluster.ts'
 
 const pollMs = 20
 const serverOf = (answer: string) => `
@@ -54,6 +56,10 @@ export const measure: Benchmark = async (options) => {
     if (!(process.env['KINDS']?.includes(kind) ?? kind === 'routed')) continue
     const measured = await routedFigures(settings, { ...options, directory: join(options.directory, kind) })
     for (const [name, value] of Object.entries(measured)) figures[`${kind}: ${name}`] = value
+  }
+  if (process.env['KINDS']?.includes('cluster')) {
+    const measured = await clusterFigures({ ...options, directory: join(options.directory, 'cluster') })
+    for (const [name, value] of Object.entries(measured)) figures[`cluster: ${name}`] = value
   }
   return figures
 }

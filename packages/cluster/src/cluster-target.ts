@@ -188,9 +188,9 @@ export function createClusterTarget(options: ClusterTargetOptions): ClusterTarge
     survey: (request) => surveyNamespace(context, request),
     watch: ({ signal }) => mirror.watch(signal),
     probeService: (name, signal) => probeService(scope, name, signal),
-    serviceBackend: (name, port) => ({
+    serviceBackend: (name, port, podName) => ({
       askReplicas: (request, signal, onSent) =>
-        askBackend(sharing, { backend: { name, port }, request, onSent }, signal),
+        askBackend(sharing, { backend: { name, port }, podName, request, onSent }, signal),
       backendState: (signal) => backendState(scope, { name, port }, signal),
     }),
     entryRoutes: (observation, signal) => entryRoutes(sharing, observation, signal),

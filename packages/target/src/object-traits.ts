@@ -92,6 +92,13 @@ export function selectorOfAdoptedService(body: unknown): Labels | undefined {
   return apiVersion === 'v1' && kind === 'Service' && !isMadeByWindlass(body) ? spec?.selector : undefined
 }
 
+/** Whether an adopted Service selects the pods of a workload. */
+export function adoptedServiceSelects(service: unknown, workload: unknown): boolean {
+  const selector = Object.entries(selectorOfAdoptedService(service) ?? {})
+  const labels = podLabelsOf(workload)
+  return selector.length > 0 && selector.every(([name, value]) => labels[name] === value)
+}
+
 /** The labels that a workload gives its pods; empty for any other object. */
 export function podLabelsOf(body: unknown): Labels {
   const { spec } = Object(body)

@@ -16,8 +16,9 @@ interface Container {
 /** The fields of Kubernetes objects that plans and verdicts read. */
 interface ObjectBody {
   readonly kind?: string
-  readonly metadata?: { readonly name?: string; readonly namespace?: string }
+  readonly metadata?: { readonly name?: string; readonly namespace?: string; readonly annotations?: object }
   readonly spec?: {
+    readonly paused?: boolean
     readonly replicas?: number
     readonly strategy?: {
       readonly type?: string

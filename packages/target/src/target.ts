@@ -138,8 +138,8 @@ export interface Target extends Caller, ReleaseQueries {
   /** Checks that the ports of a Service lead to replicas that listen. */
   probeService?(name: string, signal: AbortSignal): Promise<ProbeAnswer>
 
-  /** Returns the ways to the pods behind a port of a Service. */
-  serviceBackend?(name: string, port: number): Pick<EntryRoute, 'askReplicas' | 'backendState'>
+  /** Returns access to the pods behind a port of a Service. Requests go to the named pod, or else to any ready one. */
+  serviceBackend?(name: string, port: number | string, pod?: string): Pick<EntryRoute, 'askReplicas' | 'backendState'>
 
   /** Lists the routes of the observed ingresses, including those of manifests and charts. */
   entryRoutes?(observation: Observation, signal: AbortSignal): Promise<readonly EntryRoute[]>

@@ -27,14 +27,15 @@ export interface CallingScope extends CachedScope {
 
 interface BackendCall {
   readonly backend: Backend
+  readonly podName?: string | undefined
   readonly request: CallRequest
   readonly onSent?: (() => void) | undefined
 }
 
-/** Asks one ready pod behind a Service. Throws if that cannot be reached. */
+/** Sends a request to the named pod behind a Service, or else to any ready one. Throws if the pod cannot be reached. */
 export async function askBackend(
   stackScope: CallingScope,
-  { backend, request, onSent }: BackendCall,
+  { backend, podName, request, onSent }: BackendCall,
   signal: AbortSignal,
 ): Promise<readonly CallReply[]> {
   const scope = scopeOf(backend, stackScope)
@@ -42,7 +43,10 @@ export async function askBackend(
   const servicePort = portOf(service, backend)
   if (servicePort === undefined) return []
   for (const { endpoints, ports } of slices) {
-    const { targetRef: pod, addresses } = endpoints?.find(({ conditions }) => conditions?.ready !== false) ?? {}
+    const endpoint = endpoints?.find(({ conditions, targetRef }) =>
+      podName === undefined ? conditions?.ready !== false : targetRef?.name === podName,
+    )
+    const { targetRef: pod, addresses } = endpoint ?? {}
     const port = ports?.find(({ name }) => (name ?? '') === (servicePort.name ?? ''))?.port
     if (!pod?.name || !pod.uid || !port) continue
     using own = new PodCaller(scope)

@@ -29,7 +29,8 @@ export async function queryBehindIngress(context: RouteContext, test: RoutedRequ
   }
 }
 
-async function queryOnce(
+/** Sends one request to a replica of a backend, within a time limit. */
+export async function queryOnce(
   { clock, signal, callMs = defaultCallMs }: RouteContext,
   backend: Backend,
   request: RouteRequest,

@@ -1,18 +1,31 @@
 import { isDeepStrictEqual } from 'node:util'
-import { callReplica } from '@windlass/facts/replica-call'
+import { callReplica, type ReplicaReply } from '@windlass/facts/replica-call'
 import type { CallReply } from '@windlass/interfaces/caller'
 import { type Stack, stackSchema } from '@windlass/stack/stack'
 import { type EntryRoute, servedName, withoutPrefix } from '@windlass/target/entry-route'
-import type { Observation } from '@windlass/target/observation'
+import type { DescribedRelease } from '@windlass/target/holders-of'
+import { adoptedServiceSelects } from '@windlass/target/object-traits'
+import type { Observation, ObservedReplica } from '@windlass/target/observation'
+import type { Rendered, Resource } from '@windlass/target/resource'
+import { objectBody } from '@windlass/target/resource-body'
+import { queryOnce } from './behind-ingress.ts'
 import { hasSameBackend, mostRedirects, redirected } from './follow-redirects.ts'
 import { type Judgement, judgeResponse } from './judge-response.ts'
 import { defaultCallMs, type RouteContext } from './route-context.ts'
-import { type DirectRequest, isSameRoute, listTestRequests } from './test-request.ts'
+import { type DirectRequest, isSameRoute, listTestRequests, type TestSubject } from './test-request.ts'
+
+interface ServiceAddress {
+  readonly service: string
+  readonly port: string | number
+}
+
+type Releases = Readonly<Record<'old' | 'next', DescribedRelease>>
 
 /** A test request in the form in which a single replica gets it. */
 export interface ReplicaRequest extends DirectRequest {
   readonly backend: string
-  readonly port: string
+  /** The name of the component's port, or the Service port that leads to the pods of a chart or of manifests. */
+  readonly port: string | ServiceAddress
   /** The prefix that the ingress strips. */
   readonly prefix: string
   /** Caddy names no public host to the nodes of other programs, which would refuse it. */
@@ -23,13 +36,13 @@ export interface ReplicaRequest extends DirectRequest {
 export async function unchangedRequests(
   context: RouteContext,
   observation: Observation,
-  descriptions: Readonly<Record<'old' | 'next', unknown>>,
+  releases: Releases,
 ): Promise<readonly ReplicaRequest[]> {
-  const [old, next] = [descriptions.old, descriptions.next].map((one) => stackSchema.safeParse(one).data)
+  const [old, next] = [releases.old, releases.next].map((one) => stackSchema.safeParse(one.description).data)
   if (old === undefined || next === undefined) return []
   const [earlier, tests] = await Promise.all([
-    listTestRequests(context, observation, old),
-    listTestRequests(context, observation, next),
+    listTestRequests(context, observation, releases.old.description),
+    listTestRequests(context, observation, releases.next.description),
   ])
   return tests.flatMap(({ request, ...test }) => {
     const {
@@ -39,14 +52,36 @@ export async function unchangedRequests(
       backends: [backend],
     } = test
     const described = route && describedRoute(next, route)
-    const port = route ? described?.port : check?.port
+    const ownPort = route ? described?.port : check?.port
+    const port = typeof ownPort === 'string' ? ownPort : unchangedServicePort(test, releases)
     const isUnchanged =
       earlier.some((one) => one.id === id) && isDeepStrictEqual(described, route && describedRoute(old, route))
-    if (!isUnchanged || 'whySkipped' in request || check?.isBuiltIn || !backend || typeof port !== 'string') return []
+    if (!isUnchanged || 'whySkipped' in request || check?.isBuiltIn || !backend || !port) return []
     const component = next.components[backend]
     const keepsHost = !route?.isLocal || component?.kind !== 'chain' || component.client === 'windlass'
     return { ...test, request, backend, port, prefix: described?.stripPrefix ? described.path : '/', keepsHost }
   })
+}
+
+/** Returns the Service port of a request to adopted pods, unless the release changes or removes that Service or its route. */
+function unchangedServicePort({ route, check }: TestSubject, { old, next }: Releases): ServiceAddress | undefined {
+  const [checked] = check?.services ?? []
+  const [service, port] = route ? [route.service, route.servicePort] : [checked?.name, checked?.ports[0]?.port]
+  if (service === undefined || port === undefined) return undefined
+  // Labels are ignored, because most charts put their version there.
+  const routingOf = ({ rendered }: DescribedRelease) =>
+    [`v1/Service/${service}`, route?.resource].map((id) => {
+      const { spec, metadata } = objectBody(rendered.resources.find((one) => one.id === id)?.body)
+      return [spec, metadata?.annotations]
+    })
+  return isDeepStrictEqual(routingOf(old), routingOf(next)) ? { service, port } : undefined
+}
+
+/** Whether the replicas of a workload serve a request. A chart may have several workloads. */
+export function isServedBy({ backend, port }: ReplicaRequest, workload: Resource, { resources }: Rendered): boolean {
+  if (backend !== workload.component) return false
+  if (typeof port === 'string') return true
+  return adoptedServiceSelects(resources.find(({ id }) => id === `v1/Service/${port.service}`)?.body, workload.body)
 }
 
 function describedRoute({ components }: Stack, route: EntryRoute) {
@@ -58,19 +93,39 @@ function describedRoute({ components }: Stack, route: EntryRoute) {
 }
 
 /** Sends a request to one replica with the headers of the ingress, and follows the redirects that stay with its backend. */
-export async function askReplica(context: RouteContext, test: ReplicaRequest, ordinal: number): Promise<Judgement> {
-  const { backend: component, port, prefix, keepsHost, name } = test
+export async function askReplica(
+  context: RouteContext,
+  test: ReplicaRequest,
+  replica: ObservedReplica,
+): Promise<Judgement> {
+  const { prefix, keepsHost, name } = test
   let sent: DirectRequest = test
   for (let redirects = 0; ; redirects++) {
     const headers = { 'user-agent': 'windlass', ...ingressHeaders(sent.route, keepsHost), ...sent.request.headers }
     const request = { ...sent.request, path: withoutPrefix(prefix, sent.request.path), headers }
-    const answer = await callReplica({ ...context, component, ordinal, port, request, callMs: 2 * defaultCallMs })
+    const answer = await sendTo(context, { ...test, request }, replica)
     if (answer.state === 'silent')
       return { state: answer.isUnseen ? 'unseen' : 'hangs', facts: `${name} gets no response: ${answer.reason}` }
     const next: DirectRequest | undefined = redirects < mostRedirects ? nextRequest(sent, answer.reply) : undefined
     if (next === undefined) return judgeResponse(test, answer.reply)
     sent = next
   }
+}
+
+async function sendTo(
+  context: RouteContext,
+  { backend: component, port, request }: ReplicaRequest,
+  { ordinal, name }: ObservedReplica,
+): Promise<ReplicaReply> {
+  if (typeof port === 'string')
+    return callReplica({ ...context, component, ordinal, port, request, callMs: 2 * defaultCallMs })
+  const backend = context.target.serviceBackend?.(port.service, port.port, name)
+  if (backend === undefined) return { state: 'silent', reason: 'this target has no Services', isUnseen: true }
+  const result = await queryOnce(context, backend, request)
+  if (result.kind === 'response') return { state: 'answered', reply: result.response }
+  const silent = { state: 'silent', reason: result.detail } as const
+  // A pod joins the endpoints of its Service a moment after it starts, so an absent one is queried again.
+  return result.kind === 'unreachable' ? { ...silent, isUnseen: true } : silent
 }
 
 function nextRequest({ route, ...sent }: DirectRequest, response: CallReply): DirectRequest | undefined {

@@ -3,7 +3,7 @@ import { isStoreImage } from '@windlass/stack/database-images'
 import { storedStack } from '@windlass/stack/stored-stack'
 import { holdersOf } from '@windlass/target/holders-of'
 import { choosesProgram } from '@windlass/target/object-fields'
-import { podLabelsOf, selectorOfAdoptedService } from '@windlass/target/object-traits'
+import { adoptedServiceSelects } from '@windlass/target/object-traits'
 import { processSetSchema } from '@windlass/target/process-set'
 import type { Rendered, Resource } from '@windlass/target/resource'
 import { chainGateOf } from '../plan/chain-gate.ts'
@@ -70,8 +70,5 @@ function isFailingApplication(workload: Resource, { resources }: Rendered, faili
   const set = processSetSchema.safeParse(workload.body).data
   if (set) return ![set.program, ...set.replicas.flatMap(({ compose }) => compose?.image ?? [])].some(isStoreImage)
   const service = resources.find(({ id }) => id === `v1/Service/${failing.service}`)
-  const selector = Object.entries(selectorOfAdoptedService(service?.body) ?? {})
-  const labels = podLabelsOf(workload.body)
-  const isSelected = selector.length > 0 && selector.every(([name, value]) => labels[name] === value)
-  return isSelected && !podImagesOf(workload).some(isStoreImage)
+  return adoptedServiceSelects(service?.body, workload.body) && !podImagesOf(workload).some(isStoreImage)
 }

@@ -4,6 +4,7 @@ import { serves } from '../../plan/replica-state.ts'
 import type { Judgement } from '../../routes/judge-response.ts'
 import { askReplica, type ReplicaRequest } from '../../routes/replica-requests.ts'
 import { works } from '../../routes/route-history.ts'
+import { serviceOf } from '../../routes/test-request.ts'
 import { isEvicted, isOnItsWay, movesOffLostMachine, successorMs } from '../evictions.ts'
 import type { FailedResult } from '../final-checks/final-check.ts'
 import { unavailableRemedy } from '../route-rules.ts'
@@ -12,6 +13,12 @@ import { descriptionOf, mayWait, observeMsOf, reachOf, type VerifiedRun } from '
 
 /** A new replica may be warming up. It gets as long as a route does after the observation period, on top of that period. */
 const patienceMs = { probed: 30_000, unprobed: 60_000 }
+
+interface Comparison {
+  readonly tests: readonly ReplicaRequest[]
+  /** Whether the new version may need another workload that is still being updated. Its time starts afterwards. */
+  readonly awaitsOthers: () => boolean
+}
 
 interface Regression {
   readonly test: ReplicaRequest
@@ -25,7 +32,7 @@ interface Regression {
 export async function compareReplicas(
   run: VerifiedRun,
   workload: Resource,
-  tests: readonly ReplicaRequest[],
+  { tests, awaitsOthers }: Comparison,
 ): Promise<FailedResult | undefined> {
   const { target, clock, signal, emit, previous } = run
   const { id, component, digest } = workload
@@ -59,6 +66,7 @@ export async function compareReplicas(
 
     const { test, result } = worst
     const detail = `on the new replica ${next.name}, ${result.facts}, while the old ${old.name} passes`
+    if (awaitsOthers()) endMs = clock.nowMs() + limitMs
     if (clock.nowMs() >= endMs) {
       // The default request may have met a maintenance page.
       if (result.status === 503 && !test.check) return undefined
@@ -72,6 +80,7 @@ export async function compareReplicas(
       return {
         state: 'failed',
         name: test.name,
+        service: serviceOf(test),
         failure,
         remedy: result.status === 503 ? unavailableRemedy : 'undo-if-safe',
       }
@@ -88,9 +97,9 @@ async function regressionOf(
   test: ReplicaRequest,
   { old, next }: Readonly<Record<'old' | 'next', ObservedReplica>>,
 ): Promise<readonly Regression[]> {
-  const result = await askReplica(run, test, next.ordinal)
+  const result = await askReplica(run, test, next)
   if (result.state === 'unseen' || works({ ...test, ...result })) return []
   // A stray error of the old replica must not let a broken version through.
-  const oldPasses = async () => works({ ...test, ...(await askReplica(run, test, old.ordinal)) })
+  const oldPasses = async () => works({ ...test, ...(await askReplica(run, test, old)) })
   return (await oldPasses()) || (await oldPasses()) ? [{ test, result }] : []
 }

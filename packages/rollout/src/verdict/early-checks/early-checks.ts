@@ -1,8 +1,9 @@
 import { describeError } from '@windlass/errors/describe-error'
 import type { Resource } from '@windlass/target/resource'
+import { objectBody } from '@windlass/target/resource-body'
 import type { AnyOperation } from '../../plan/action-operation.ts'
 import { serves } from '../../plan/replica-state.ts'
-import { type ReplicaRequest, unchangedRequests } from '../../routes/replica-requests.ts'
+import { isServedBy, type ReplicaRequest, unchangedRequests } from '../../routes/replica-requests.ts'
 import { hasTestRequests } from '../../routes/test-request.ts'
 import type { RolloutEvent } from '../../run/rollout-event.ts'
 import type { FailedResult } from '../final-checks/final-check.ts'
@@ -11,6 +12,8 @@ import { awaitCatchUp, mustCatchUp } from './catch-up.ts'
 import { compareReplicas } from './compare-replicas.ts'
 import { DataContinuity } from './data-continuity.ts'
 import { OldVersionChecks } from './old-version.ts'
+
+const runsPods = /^(apps\/v1|batch\/v1\/Job)\//
 
 /**
  * Checks a deploy while its old replicas still exist: the data of each database, the old version after each migration, and the first new replica of
@@ -27,6 +30,8 @@ export class EarlyChecks implements AsyncDisposable {
   readonly #unfinished: Set<AnyOperation>
   /** The comparison of each workload that has had one, by its id. */
   readonly #comparisons = new Map<string, Promise<void>>()
+  /** The ids of the workloads whose update waits for a comparison. */
+  readonly #held = new Set<string>()
   #requests: Promise<readonly ReplicaRequest[]> | undefined
 
   constructor(run: VerifiedRun) {
@@ -111,8 +116,10 @@ export class EarlyChecks implements AsyncDisposable {
     if (stage === 'verification' || this.#comparisons.has(id) || kind === 'apply' || kind === 'remove') return
     const observed = before.resources.find((one) => one.id === id)
     const rollout = plan.rendered.workloads.find(({ resource }) => resource === id)
+    // If a manifest sets `paused`, the field belongs to the user.
+    const mayPause = objectBody(workload.body).spec?.paused === undefined
     // A canary has compared the versions already, and a pause would keep the controller from replacing broken pods.
-    const isCompared = kind === 'gate' && rollout && !rollout.trial && observed?.replicas.every(serves)
+    const isCompared = kind === 'gate' && mayPause && !rollout?.trial && observed?.replicas.every(serves)
     if (!isCompared && !observed?.isOnProbation) return
     const guard = async () => {
       const hasRequests = kind === 'gate' && (await this.#requestsFor(workload)).length > 0
@@ -150,27 +157,49 @@ export class EarlyChecks implements AsyncDisposable {
     const requests = await this.#requestsFor(workload)
     const isComparable = requests.length > 0 && !this.oldVersion?.hasFailed && !this.#awaitsCallee(workload)
     const run = { ...this.#run, signal }
+    const awaitsOthers = () => this.#isAdopted(workload) && this.#isAnyUpdateRolling()
+    this.#held.add(workload.id)
     const failed =
       (mustCatchUp(run, workload) && (await awaitCatchUp(run, workload))) ||
-      (isComparable && (await compareReplicas(run, workload, requests)))
+      (isComparable && (await compareReplicas(run, workload, { tests: requests, awaitsOthers })))
+    this.#held.delete(workload.id)
     if (failed) this.#fail(failed)
     else await this.#run.target.probation?.end(workload, signal)
   }
 
   /** Whether a workload calls a component that the plan has yet to change, and whose new version it may need. */
-  #awaitsCallee({ component }: Resource): boolean {
+  #awaitsCallee(workload: Resource): boolean {
+    const { component } = workload
+    // A part of the same chart that has not started by now waits for this one, as a post-upgrade hook does.
+    const isLaterPart = (one: AnyOperation) =>
+      one.kind === 'apply' && one.component === component && runsPods.test(one.resource)
+    if (this.#isAdopted(workload) && [...this.#unfinished].some(isLaterPart)) return true
     const reach = reachOf(this.#run)
     const callees = reach.dependenciesOf({ component, backends: [component] }).filter((name) => name !== component)
     return [...this.#unfinished].some((one) => callees.includes(one.component) && reach.changes(one.component))
   }
 
-  async #requestsFor({ component }: Resource): Promise<readonly ReplicaRequest[]> {
-    if (this.oldVersion === undefined) return []
+  /** Whether a workload comes from a chart or manifests, which do not say what it calls. */
+  #isAdopted({ id }: Resource): boolean {
+    return !this.#run.plan.rendered.workloads.some(({ resource }) => resource === id)
+  }
+
+  /** Whether a gate is waiting for pods that no comparison holds back. */
+  #isAnyUpdateRolling(): boolean {
+    const unfinished = [...this.#unfinished]
+    return unfinished
+      .filter((one) => isReadinessGate(one) && runsPods.test(one.resource) && !this.#held.has(one.resource))
+      .some(({ after }) => !unfinished.some(({ id }) => after.includes(id)))
+  }
+
+  async #requestsFor(workload: Resource): Promise<readonly ReplicaRequest[]> {
     const run = this.#run
-    const descriptions = { old: run.previous?.description, next: descriptionOf(run) }
+    if (this.oldVersion === undefined || run.previous === undefined) return []
+    const { rendered } = run.plan
+    const releases = { old: run.previous, next: { rendered, description: descriptionOf(run) } }
     // Routes that cannot be read must not hold up a release. The final checks report them.
-    this.#requests ??= unchangedRequests(run, run.before, descriptions).catch(() => [])
-    return (await this.#requests).filter(({ backend }) => backend === component)
+    this.#requests ??= unchangedRequests(run, run.before, releases).catch(() => [])
+    return (await this.#requests).filter((request) => isServedBy(request, workload, rendered))
   }
 
   #fail(failed: FailedResult): void {
