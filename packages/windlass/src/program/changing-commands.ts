@@ -28,7 +28,11 @@ export function addChangingCommands(program: Command, run: Run): void {
     .option('--at-halt', 'prepare `upgrade` for the watcher to perform; other components change now', false)
     .option('--pull [service...]', 'fetch moved image tags; those of databases and signers only when named')
     .option('--build-only', 'only build and push the images that the registry lacks', false)
-    .option('--yes', 'take over containers of compose, and replace outputs of jobs, without asking', false)
+    .option(
+      '--yes',
+      'do not ask before taking over compose containers, replacing job outputs, repeating a migration or using an outdated checkout',
+      false,
+    )
     .option('--keep-outputs', keepOutputsHelp, false)
     .option('--wait <boolean>', 'false: return after applying, without verification', trueOrFalse, true)
     .option('--no-rollback', 'do not roll back a failed release')
@@ -37,7 +41,11 @@ export function addChangingCommands(program: Command, run: Run): void {
 
   verifying(deploying(program.command('up')))
     .description('deploy on this machine and show the status until Ctrl-C stops it')
-    .option('--yes', 'take over containers of compose, and replace outputs of jobs, without asking', false)
+    .option(
+      '--yes',
+      'do not ask before taking over compose containers, replacing job outputs, repeating a migration or using an outdated checkout',
+      false,
+    )
     .option('--keep-outputs', keepOutputsHelp, false)
     .option('-d, --detach', 'return after the deploy and leave it running', false)
     .option('--boot', 'like --detach, and let systemd continue the release after a reboot', false)

@@ -25,7 +25,7 @@ All commands: windlass help all
 /** These commands have many options, of which only the listed ones are usual. */
 const usualOptions: Readonly<Record<string, readonly string[]>> = {
   plan: ['--file', '--env', '--component', '--image'],
-  deploy: ['--file', '--env', '--component', '--image', '--dry-run', '--timeout'],
+  deploy: ['--file', '--env', '--component', '--image', '--dry-run', '--timeout', '--strict'],
   up: ['--file', '--detach', '--watch', '--boot', '--free-ports', '--yes'],
   rollback: ['--file', '--env', '--dry-run', '--restore', '--keep-secrets', '--yes'],
   restore: ['--file', '--env', '--at', '--undo', '--dry-run', '--yes'],
