@@ -20,7 +20,8 @@ rmSync(target, { recursive: true, force: true })
 await bundlePrograms({ programs: { ...programs, ...libraries }, data, target: join(target, 'app'), portable: true })
 for (const [name, source] of Object.entries(libraries))
   writeFileSync(join(target, `app/src/programs/${name}.d.mts`), declarationsOf(source))
-for (const path of ['LICENSE', 'README.md', 'docs']) cpSync(join(root, path), join(target, path), { recursive: true })
+for (const path of ['LICENSE', 'README.md', 'CHANGELOG.md', 'docs'])
+  cpSync(join(root, path), join(target, path), { recursive: true })
 
 const { name, description, license, type } = command
 const manifest = {
