@@ -90,7 +90,7 @@ export function uncheckedVotes(running: readonly Resource[], wanted: readonly Re
   return wanted.flatMap((next) => {
     const path = guardedPath(next)
     if (path === undefined || running.some((before) => before.id === next.id && guardedPath(before) === path)) return []
-    return `In a cluster, Windlass does not check that ${objectName(next.id)} writes its votes to ${path}. Read that file with \`windlass exec\` once it votes, because a wrong \`lastVote\` guards nothing.`
+    return `In a cluster, a deploy does not check that ${objectName(next.id)} writes its votes to ${path}. Read that file with \`windlass exec\` once it votes, because a wrong \`lastVote\` guards nothing.`
   })
 }
 

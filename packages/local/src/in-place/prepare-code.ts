@@ -29,20 +29,20 @@ import { readSetStatus } from '../state/set-status.ts'
 import type { StartRules } from '../state/start-rules.ts'
 import { presentWrites } from './present-writes.ts'
 
-/** The facts from the stack file and the command that decide which code is deployed. */
+/** The settings from the stack file and the command line that select the code to deploy. */
 export interface CodeOptions {
   /** The components that are services. By default, every file in the directory of a service counts as code. */
   readonly services: readonly string[]
   /** The components that may sign. */
   readonly signers?: readonly string[] | undefined
   readonly startRules?: StartRules | undefined
-  /** The programs of the clients of Ethereum, by component. */
+  /** The executables of the Ethereum clients, by component. */
   readonly clients?: Readonly<Record<string, readonly string[]>> | undefined
   /** The components that are custom chains. */
   readonly customChains?: readonly string[] | undefined
   /** Absolute paths that are never code: the stack file and secret files. */
   readonly excluded: readonly string[]
-  /** Absolute paths of the secret files and local repositories of backups, which no release directory gets either. */
+  /** Absolute paths of backup secrets and local backup repositories. They are excluded from release directories too. */
   readonly backupPaths?: readonly string[] | undefined
   /** The `rerunOn` of jobs, by component. */
   readonly rerunOn?: Readonly<Record<string, string[] | undefined>> | undefined
@@ -56,11 +56,11 @@ export interface CodeOptions {
   readonly projectFiles?: readonly string[] | undefined
   /** Whether compose containers may lose what they have written to stored copies of mounted files. */
   readonly dropsWrites?: boolean | undefined
-  /** Whether the release is only planned. */
+  /** Whether this is a dry run. */
   readonly isPlanned?: boolean | undefined
 }
 
-/** The code that a resource gets. */
+/** The code to deploy for one resource. */
 export interface PreparedCode {
   readonly content: string | undefined
   /** The files of `content`; omitted if they are only stored in the format of an earlier version (up to format 3). */
@@ -83,7 +83,7 @@ export function runningInPlace(home: Home, id: string): DesiredSet | undefined {
   return set?.applied.some(({ launch }) => runsFromRelease(launch)) ? undefined : set
 }
 
-/** Reads the code of a program. Unchanged code keeps its `content`, so that nothing restarts. Changes nothing. */
+/** Reads a program's code, without side effects. If the code is unchanged, it keeps its `content` digest and nothing restarts. */
 export async function prepareCode(
   home: Home,
   resource: Resource,
@@ -123,7 +123,7 @@ export async function prepareCode(
 
 /**
  * Returns the digest of the code that plans and the history show. If the code includes a `.env` file, the digest is
- * keyed, so that nobody can use it to guess the values in the file.
+ * keyed, so that it cannot be used to guess the values in the file.
  */
 function shownContent(manifest: Manifest, revisions: RevisionRecord): string | undefined {
   const content = contentOf(manifest)

@@ -19,21 +19,21 @@ import type { Rendered } from '@windlass/target/resource'
 import { processBody } from '@windlass/target/resource-body'
 import type { TargetContext } from '../store/target-context.ts'
 
-/** What a test request is about. It holds no secret. */
+/** Describes a test request, without any of its secrets. */
 export interface TestSubject {
   /** Identifies the request across releases: its URL, with a digest if it is a check. */
   readonly id: string
-  /** Identifies a user's check, whichever way it takes. */
+  /** Identifies a user's check, whether it is sent through a route or directly to a replica. */
   readonly checkId?: string | undefined
   /** Its name in messages: a URL, or `/items of api` if it goes directly to replicas. */
   readonly name: string
-  /** The component of the entry, or the checked one if there is no route. */
+  /** The ingress component, or the checked component if there is no route. */
   readonly component: string
   readonly backends: readonly string[]
   readonly route?: EntryRoute | undefined
   readonly check?: ResolvedCheck | undefined
   readonly checkSetting?: CheckSetting | undefined
-  /** Whether it is the default request of a route that has checks. It then counts only while it works, and once its response gets worse. */
+  /** Whether it is the default request of a route that also has checks. Its errors then count only if it used to work. */
   readonly isBesideCheck?: boolean
   /** Whether it is the default request of a route to a node. */
   readonly isJsonRpc?: boolean
@@ -55,7 +55,7 @@ export function checksIn(description: unknown): readonly CheckedWorkload[] {
   return summary?.checkedWorkloads ?? checkedWorkloads(storedStack(description).components)
 }
 
-/** Whether a release has an entry or a check. One without is spared further observations. */
+/** Whether a release has an ingress or a check. If it has neither, callers can skip observing the target. */
 export function hasTestRequests(rendered: Rendered, description: unknown): boolean {
   return hasIngress(rendered) || checksIn(description).length > 0
 }
@@ -132,7 +132,7 @@ function defaultRequestOf(
   return { id: `${withoutPort(url)} ${ofNode.method}`, name: url, request, isJsonRpc: true }
 }
 
-/** Whether a route is the one of its host that gets the request of a check, and leads to the checked workload. */
+/** Whether the ingress would send a check's request through this route, and the route leads to the checked workload. */
 function leadsTo({ request, routes, services }: ResolvedCheck, route: EntryRoute, all: readonly EntryRoute[]): boolean {
   if (services === undefined) return routes.some((one) => isSameRoute(one, route))
   const [path = '/'] = (request.get ?? request.post ?? '/').split('?')

@@ -21,7 +21,7 @@ export interface RoutesBefore {
   readonly workedEarlier: readonly string[]
 }
 
-/** A change that may be a repair waits no longer than this for the first responses. */
+/** The time limit for the first responses in a change that may be an urgent repair, such as a rollback. */
 const hurriedMs = 1_000
 
 /** Sends every test request once, and records which ones work. Late responses join the results until `ended` aborts. */
@@ -32,7 +32,7 @@ export async function askRoutesBefore(run: VerifiedRun, ended: AbortSignal): Pro
     readBaseline(target.records, signal),
   ])
   const broken = failedChecksOf(run.previous).map(({ name }) => withoutPort(name))
-  // A route that the release creates, as after `down`, has no history, unless it is known to be broken.
+  // Forget the results of routes that do not exist now, as after `down`, unless they are known to be broken.
   const known = historyOf(recorded, [...tests, ...broken.map((id) => ({ id }))])
   const { routesBeforeChange = [] } = recorded
   const workedEarlier = continuesChange(run) ? routesBeforeChange : []
@@ -47,7 +47,7 @@ export async function askRoutesBefore(run: VerifiedRun, ended: AbortSignal): Pro
   )
   await (isDeploy(run) ? asking : withDeadline({ clock, ms: hurriedMs, signal, task: () => asking }))
   const asked = [...results.values()]
-  // A restore stops the clients of its data before it exchanges that.
+  // A restore stops the clients of a database first. Their routes worked before that, and must work again afterwards.
   const stopped = routesBeforeChange.filter((id) => stage === 'action' && results.get(id)?.state === 'unserved')
   const working = new Set([...workedEarlier, ...stopped, ...asked.filter(works).map(({ id }) => id)])
   // A rollback and the watcher must know what worked, even if this command is killed.
@@ -61,7 +61,7 @@ function continuesChange({ stage, endsChange, unfinished = [] }: VerifiedRun): b
   return stage === 'rollback' || endsChange === true || unfinished.some(({ status }) => status !== 'applied')
 }
 
-/** Lists the requests that the ingress has served. It must stay within reach, and may deny only those that the user restricts. */
+/** Lists the requests that must still pass through the ingress after the change, and those that the change may restrict on purpose. */
 function routesNeedingIngress(run: VerifiedRun, results: readonly AskedRoute[]): RouteHistory {
   const reach = reachOf(run)
   const served = results.filter((asked) => asked.route && (asked.isBlocked || (works(asked) && !asked.atIngress)))
@@ -71,7 +71,7 @@ function routesNeedingIngress(run: VerifiedRun, results: readonly AskedRoute[]):
   }
 }
 
-/** Returns the result with which a later one is compared. After a failed release, that is the one of the last working release. */
+/** Returns the baseline for a result. After a failed release, the baseline comes from the last release that worked. */
 export function comparisonFor(
   last: AskedRoute,
   { results, history, broken, workedEarlier }: RoutesBefore,
@@ -85,7 +85,7 @@ export function comparisonFor(
   return { before: { id, name, component, backends, route, check, state: 'answers', status, facts }, wasBroken }
 }
 
-/** Updates what later commands know of the routes. The verdict of this change does not depend on that. */
+/** Stores the routes' results for later commands. Errors are ignored, because this change's verdict does not need the record. */
 export async function recordRoutes(
   { target, signal }: VerifiedRun,
   changesOf: (known: Baseline) => Partial<Baseline>,

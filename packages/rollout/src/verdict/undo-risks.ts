@@ -43,8 +43,8 @@ export function whyUnsafeToUndo(run: VerifiedRun, failing?: Backend): string | u
 }
 
 /**
- * Whether a backend's pass on migrated data allows a rollback: it is the one that fails now, or it waits for the job itself. The page of
- * a front end says nothing about the API behind it, and all workloads of a chart wait for its hooks.
+ * Whether a backend that passed on the migrated data proves that a rollback is safe. It must be the failing backend, or depend directly on
+ * the job: a front end's page says nothing about its API. In a chart, all workloads depend on the hooks, so only the failing one counts.
  */
 function isProof(
   { component, service }: Backend,
@@ -59,7 +59,7 @@ function isProof(
   return waits || component === failing?.component
 }
 
-/** A job that is forced to run, as after a restore, finds other data. So may one that follows an unfinished release. */
+/** Whether a migration ran unchanged on the same data. The data may differ after a restore or an unfinished release. */
 function isMerelyRepeated(job: Resource, { plan, previous, unfinished = [] }: VerifiedRun): boolean {
   return unfinished.length === 0 && !plan.rerunJobs?.includes(job.id) && isRepeatedMigration(job, previous?.rendered)
 }

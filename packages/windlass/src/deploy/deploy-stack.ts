@@ -75,13 +75,13 @@ export interface DeployOptions {
   readonly only?: readonly string[]
   /** The jobs that return to the version whose outputs are in use. */
   readonly revertedJobs?: readonly string[]
-  /** The deploy is a part of the change that has this hold. */
+  /** The lock of the enclosing change, if this deploy is a part of one. */
   readonly hold?: Hold
   /** When the whole deploy began, with its builds and earlier releases. */
   readonly startedAtMs?: number
-  /** This command repeats the whole deploy. */
+  /** The command that repeats the whole deploy. */
   readonly repeatedBy?: Command | undefined
-  /** This is called once, when the release first waits for what it has started. */
+  /** Called once, when the release begins to wait for its new replicas. */
   readonly meanwhile?: ((say: RolloutReporter['say']) => void) | undefined
 }
 

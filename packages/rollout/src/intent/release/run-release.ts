@@ -30,10 +30,10 @@ import { type FailedRun, type FailureEnd, rollBack } from './roll-back.ts'
 import { jobsToRerun } from './rollback-jobs.ts'
 
 /**
- * Says how the plan of a recorded release runs, and how it ends. A failure is rolled back.
+ * Defines how to run the plan of a recorded release, and how to record its result or roll back its failure.
  *
- * Resources that are no longer wanted are removed last, once the result is confirmed and recorded: nothing can undo the
- * release any more, so no rollback depends on recreating them. If that is cut off, the next release removes the rest.
+ * Obsolete resources are removed last, after the result is recorded. The release is final by then, so a rollback never has to
+ * recreate them. If the removal is interrupted, the next release completes it.
  * `timeoutMs` limits the plan and its confirmation, not a rollback.
  */
 export async function begunRelease(
@@ -46,7 +46,7 @@ export async function begunRelease(
   const removals = plan.operations.filter(
     ({ phase, resource }) => phase === removalPhase && !isRemovedFirst(strategyOf(plan.intent), observed.get(resource)),
   )
-  // Under `up --watch`, a program that does not answer is a mistake in the last edit.
+  // Under `up --watch`, an unresponsive program is blamed on the last edit.
   const good = run.observe?.cutShort ? undefined : (lastDeployed(run.releases) ?? fallback?.release)
   const migrations = new Migrations(release, good, before)
   await recordMissedHalts({ target, signal: lost }, plan, before)
@@ -85,7 +85,7 @@ export async function begunRelease(
       } as const
       const ending = await completed(run, { ...remarksOn(ran.left), ...seen }, last)
       if (plan.ends === 'applied') return ending
-      // The next command learns the same from the nodes, so a failure here does not fail the release.
+      // The next command reads the signers from the nodes again, so an error here does not fail the release.
       await rememberSigners({ ...run, signal: lost }, ending.result.release, plan.clearance).catch(() => undefined)
       await recordBaseline({ ...run, signal: lost }, release, isFirst ? 'first' : 'changed').catch(() => undefined)
       return ending
@@ -102,7 +102,7 @@ async function completed(
   const { target, clock, lost, plan } = run
   const status = plan.ends === 'applied' ? 'applied' : 'deployed'
   const { results = [], checks } = seen
-  // The releases of one deploy answer for each other.
+  // If one deploy makes several releases, a check that failed in an earlier one also fails the later ones.
   const isContinuation = plan.intent.kind === 'deploy' && plan.intent.completes !== undefined
   const earlier = failedChecksOf(lastDeployed(run.releases)).map((check) =>
     isContinuation ? check : { ...check, isInherited: true },
@@ -143,12 +143,12 @@ async function completed(
   }
 }
 
-/** Marks a failed release that is too risky to undo. The workflows of 0.4.0 roll back every one that is not `migrating`. */
+/** Returns `left` for a failed release that is too risky to undo. Workflows from 0.4.0 roll back unless it is `migrating`. */
 function leftForWorkflows(run: ReleaseRun): Verdict['left'] {
   return whyUnsafeToUndo({ ...run, stage: 'release' }) === undefined ? undefined : 'migrating'
 }
 
-/** Removes what is no longer wanted. What remains is only a remark, because the next release tries again. */
+/** Removes obsolete resources. A failed removal causes only a remark, because the next release tries again. */
 export async function removeLast(options: RunPlanOptions): Promise<Remarks> {
   const { plan } = options
   if (plan.operations.length === 0) return {}
