@@ -66,6 +66,29 @@ test('each of thousands of late matches is sent once, alone or counted, but none
   expect([messages.length, matchesIn(messages)]).toEqual([10, 2_500])
 })
 
+test.each([
+  ['an own address just before the first start', ['cold'], -60, 1],
+  ['an own address that is read two days late', ['cold'], 60, 1],
+  ['an own address long before the first start', ['cold'], -86_400, 0],
+  ['a stranger that is read two days late', undefined, 60, 0],
+])('a theft from %s', async (_, own, secondsAfterStart, count) => {
+  const sinceMs = clock.nowMs() - 2 * 86_400_000
+  const timestamp = Math.floor(sinceMs / 1_000) + secondsAfterStart
+  const anomalies = [{ hash: '0x1', timestamp, severity: 'critical', detector: 'drained-wallet', own }]
+  const call = async () => ({ status: 200, body: JSON.stringify({ anomalies }) })
+  const messages: NewEvent[] = []
+  const resources = [{ component: 'detector', replicas: [{ ordinal: 0, readiness: { state: 'ready' } }] }]
+  const watch = {
+    state: watchStateSchema.parse({ sinceMs }),
+    latest: { observation: { resources } },
+    setFound() {},
+    announce: (message: NewEvent) => messages.push(message),
+  }
+  const watching = { watch, clock, target: { call }, config: { receivers: [] }, save() {} }
+  await detectorAlerts(watching as unknown as Watching, source).run(new AbortController().signal)
+  expect(messages).toHaveLength(count)
+})
+
 test('an alert is sent at the next poll, and those beyond the budget in the next interval', async () => {
   const listed: ListedAlert[] = []
   const paths: string[] = []

@@ -22,8 +22,10 @@ const pageSize = 100
 /** Of each severity, at least this many of the latest alerts about strangers are read. */
 const strangersAlerts = 50
 const rememberedAlerts = 2_000
-/** Alerts about older blocks come from training or from catching up. */
+/** Alerts about strangers in older blocks come from training or from catching up. */
 const oldestMs = 24 * 3_600_000
+/** Alerts about the user's addresses are sent however late, if their block is at most this much older than the watcher's first start. */
+const beforeStartMs = 3_600_000
 
 /**
  * Sends the new alerts of a detector that some receiver wants. It polls the newest alert, and reads the list when that has
@@ -71,9 +73,11 @@ export function detectorAlerts(watching: Watching, source: AlertSource): Watcher
       const isValid = (mark: string) => !withdrawn.some((hash) => mark.startsWith(hash))
       state.alerts = state.alerts.filter(isValid)
       followed.recover(listed, clock.nowMs())
-      const fromMs = Math.max(state.sinceMs, clock.nowMs() - oldestMs)
+      // A monitor's match that is not live comes from a file.
+      const fromMs = ({ own, monitors }: ListedAlert) =>
+        own && !monitors ? state.sinceMs - beforeStartMs : Math.max(state.sinceMs, clock.nowMs() - oldestMs)
       const isNews = (alert: ListedAlert) =>
-        !alert.isTest && alert.replay !== 'repeated' && (alert.isLive || alert.timestamp * 1_000 >= fromMs)
+        !alert.isTest && alert.replay !== 'repeated' && (alert.isLive || alert.timestamp * 1_000 >= fromMs(alert))
       const wanted = read.filter((alert) => alert.recovery === undefined && isNews(alert) && isChosen(rules, alert))
       const sent = new Set([...state.alerts, ...(state.listedAlerts[component] ?? []).filter(isValid)])
       const unsent = wanted.filter((alert) => ![alert.hash, keyOf(alert), markOf(alert)].some((key) => sent.has(key)))
