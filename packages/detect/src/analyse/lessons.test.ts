@@ -246,3 +246,18 @@ describe('the payments of a confirmed thief', () => {
     ])
   })
 })
+
+test('an own address that approves a tracked thief raises an alert, but not for a revocation or another spender', () => {
+  const [wallet, thief] = [addressOf(1), addressOf(2)]
+  const transaction = scoredJson(subjectOf({ from: 3, to: 2, coins: 5, afterHours: 0 }, 99), 99)
+  const labels = [{ hash: transaction.hash, label: 'attack', labelledAtMs: 0, transaction } as Label]
+  const approve = (spender: string, amount: number) => ({
+    from: wallet,
+    to: token,
+    input: callOf('095ea7b3', spender, amount),
+  })
+  const sent = [approve(thief, 0), approve(shop, 1e6), approve(thief, 1e6)]
+  expect(alertsOf(sent, { labels: () => labels, ownAddresses: [{ name: 'hot', address: wallet }] })).toMatchObject([
+    { index: 2, detector: 'known-attacker', severity: 'critical', own: ['hot'] },
+  ])
+})

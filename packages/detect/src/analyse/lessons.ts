@@ -7,7 +7,7 @@ import type { Assets } from './history/assets.ts'
 import { isTokenCall } from './history/calls.ts'
 import { type ChainEvent, isDust, mayTrade } from './history/chain-event.ts'
 import { largestOf, onlyGains, type Party, partyIn } from './history/ledger.ts'
-import type { Movement } from './history/movement.ts'
+import type { Approval, Movement } from './history/movement.ts'
 import { Allowances, allowanceFactor, labelledPayments } from './losses/allowances.ts'
 import { payerRoleOf } from './losses/payments.ts'
 
@@ -163,6 +163,11 @@ export class Lessons {
           `${shortAddress(from)} sent ${amountText(movement)} to ${shortAddress(to)}; ${shortAddress(attacker)} took part in a confirmed attack.`,
       }
     }
+    // A worthless token can log an approval in the name of any address.
+    const approval = event.approvals
+      .filter(({ owner, spender, amount, control }) => amount > 0 && !control && isOwn(owner) && isAttacker(spender))
+      .find((one) => isSameAddress(one.owner, sender) || assets.usdOf(one))
+    if (approval !== undefined) return approvalOfAttacker(approval)
     // A theft by a plain transfer of tokens does not make all transfers suspicious.
     const call = mayTrade(event) ? this.#calls.get(Number(selector)) : undefined
     if (call === undefined || target === undefined || history.relationOf(sender, target) !== undefined) return undefined
@@ -182,6 +187,18 @@ export class Lessons {
       roles: { attacker: sender, contract: target },
       explain: () => `${shortAddress(sender)} called ${shortAddress(target)} in the same way as a confirmed attack.`,
     }
+  }
+}
+
+function approvalOfAttacker({ owner, spender, token }: Approval): Recognised {
+  return {
+    detector: 'known-attacker',
+    actor: owner,
+    suspicion: 6,
+    harm: 2,
+    roles: { attacker: spender, victim: owner, token },
+    explain: () =>
+      `${shortAddress(owner)} approved ${shortAddress(spender)}, which took part in a confirmed attack, to spend its tokens.`,
   }
 }
 
