@@ -11,7 +11,10 @@ import {
 import { paymentScore, unusualScore } from '../../models/payment-score.ts'
 import { subjectOf } from '../../read/features/feature-subject.ts'
 import { transactionJsonSchema } from '../../read/transactions/transaction-json.ts'
+import { State } from '../../store/state.ts'
+import { parseAddress } from '../history/address.ts'
 import { describePayments, type PaymentSettings } from './describe-payments.ts'
+import { Habits } from './habits.ts'
 
 const month = walletMonth(900)
 const thief = addressFrom('thief')
@@ -62,4 +65,20 @@ test('a transfer between own addresses is usual, and raises no limit', () => {
     false,
     true,
   ])
+})
+
+test('a sweep that a label covers does not count towards the pace of other payments', () => {
+  const habits = new Habits(new State({ isFinal: true }), 4_096)
+  const common = {
+    from: parseAddress(hotWallet),
+    unpriced: undefined,
+    isKept: true,
+    isInternal: false,
+    isToAttacker: false,
+  }
+  const send = (name: string, size: number, day: number, allowance = 0) =>
+    habits.add({ ...common, to: parseAddress(addressFrom(name)), size, atSeconds: day * 86_400, allowance })
+  for (let day = 1; day <= 30; day++) send(`customer ${day}`, 1_000, day)
+  send('custodian', 2e6, 31, 6e6)
+  expect(send('next customer', 500, 31).habit?.pace).toBe(0.5)
 })

@@ -106,6 +106,8 @@ export class Habits {
     if (isKnown && isNewRecipient) payers[payer + payerField.ceiling] ||= dailyGrowth * largest
     const counted = isKnown && isNewRecipient ? Math.min(size, payers[payer + payerField.ceiling] as number) : size
     this.#learn(payer, counted, isNewRecipient)
+    // A payment that a label covers must not make the day's other payments look like a flood.
+    if (recipientTotal > allowance) increase(payers, payer + dayField.total, counted)
     if (!wasPaidBefore) increase(payers, payer + payerField.recipients, 1)
     return { habit: isKnown ? habit : undefined, wasPaidBefore }
   }
@@ -115,7 +117,6 @@ export class Habits {
     const payments = increase(numbers, payer + payerField.payments, 1)
     const deviation = Math.log(size) - (numbers[payer + payerField.meanLog] as number)
     increase(numbers, payer + payerField.meanLog, deviation / Math.min(payments, usualPayments))
-    increase(numbers, payer + dayField.total, size)
     raise(numbers, payer + payerField.largest, size)
     // At the start of a history, the payer's regular recipients look new too.
     if (isNewRecipient && payments > minPayments) raise(numbers, payer + payerField.largestToNew, size)
