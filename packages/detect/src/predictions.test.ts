@@ -115,6 +115,8 @@ test('a short request is judged by the model, and large numbers keep their digit
     missingFields: expect.arrayContaining(['from', 'to']),
     note: expect.stringContaining('no habits, rules or monitors'),
   })
+  const withNulls = short('100.0, "from": null, "to": null, "blockNumber": null, "timestamp": null')
+  expect(await post('predict', withNulls)).toMatchObject({ missingFields: expect.arrayContaining(['from', 'to']) })
   // Rounded, the largest amount would be 2^256, which is refused.
   expect(await post('predict/batch', `{"transactions": [${short('1e+27')}, ${short(2n ** 256n - 1n)}]}`)).toMatchObject(
     {

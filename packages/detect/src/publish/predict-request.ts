@@ -35,8 +35,14 @@ export function parsePredictRequest(json: unknown, place?: string): PredictReque
   const fields = typeof json === 'object' && json !== null ? (json as Fields) : {}
   const { hash } = fields
   const isUnsigned = hash === undefined && 'from' in fields
-  const isShort =
-    typeof hash === 'string' && ['from', 'to', 'blockNumber', 'timestamp'].some((name) => fields[name] === undefined)
+  // `null` is a valid recipient and block number. For the other two, Python's clients send it instead of omitting the field.
+  const lacksField = [
+    fields['to'],
+    fields['blockNumber'],
+    fields['from'] ?? undefined,
+    fields['timestamp'] ?? undefined,
+  ].includes(undefined)
+  const isShort = typeof hash === 'string' && lacksField
   const allowed = isUnsigned ? unsignedFields : shortFields
   const unknown = isUnsigned || isShort ? Object.keys(fields).filter((name) => !allowed.has(name)) : []
   let completed = json
@@ -75,7 +81,8 @@ function completeShort({ from_address: sender, to_address: recipient = unknownPa
     ...fields,
     hash: hashSchema.safeParse(hash).success ? hash : noHash,
     from: from ?? unknownParties.from,
-    to,
+    // Without a sender, `null` means an unknown recipient, and not the creation of a contract.
+    to: from ? to : (to ?? unknownParties.to),
     blockNumber,
     timestamp: timestamp ?? Math.floor(Date.now() / 1000),
   }
