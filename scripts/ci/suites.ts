@@ -119,7 +119,7 @@ export const suites: readonly Suite[] = [
   },
   {
     name: 'test-requests',
-    minutes: 7,
+    minutes: 9,
     sources: ['packages/rollout/src/{routes,verdict}', 'packages/local/src/state'],
     project: 'exhaustive',
     tests: ['test/local/{good-releases,side-by-side,test-requests}.exhaustive'],
@@ -186,7 +186,7 @@ export const suites: readonly Suite[] = [
   },
   {
     name: 'dumps',
-    minutes: 6,
+    minutes: 7,
     sources: ['packages/local/src/backups'],
     project: 'exhaustive',
     tests: ['test/local/backups/dumps-*'],

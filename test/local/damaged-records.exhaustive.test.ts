@@ -87,20 +87,8 @@ function killEverything(home: Home) {
   for (const one of [presentSupervisor(home), ...replicas]) if (one?.process) process.kill(one.process.pid, 'SIGKILL')
 }
 
-const exemptions: Readonly<Record<string, RegExp>> = {
-  // A build without its records counts as pruned, and unlisted data outlasts `down --volumes`.
-  deleted: /^(programs\/releases\/|volumes\/processes)/,
-  // A configuration has no version.
-  newer: /^config\//,
-}
-
 const rows = [...Map.groupBy(records, ({ group }) => group)].flatMap(([group, members]) =>
-  Object.entries(damages).map(([damage, apply]) => ({
-    group,
-    members: members.filter(({ pattern }) => !exemptions[damage]?.test(pattern)),
-    damage,
-    apply,
-  })),
+  Object.entries(damages).map(([damage, apply]) => ({ group, members, damage, apply })),
 )
 
 test.for(rows)('with $group $damage, the stack can still be run', async ({ members, apply }) => {
@@ -116,7 +104,8 @@ test.for(rows)('with $group $damage, the stack can still be run', async ({ membe
       if (!existsSync(path))
         madeUp.defer(() => rmSync(path.replace(/\/other\/.*/, '/other'), { force: true, recursive: true }))
       const text = apply(existsSync(path) ? readFileSync(path, 'utf8') : '{"version":1}')
-      mkdirSync(dirname(path), { recursive: true })
+      const created = mkdirSync(dirname(path), { recursive: true })
+      if (created) madeUp.defer(() => rmSync(created, { force: true, recursive: true }))
       if (text === undefined) rmSync(path, { force: true })
       else writeFileSync(path, text)
       // A later version may add fields to the record of the unit.
@@ -137,7 +126,8 @@ test.for(rows)('with $group $damage, the stack can still be run', async ({ membe
   describe('three')
   await place.done(['deploy'])
   expect([await api(), await payer(), place.read('runs')]).toEqual([`three ${address}`, 'down', '.'])
-  await place.done(['down', '--yes'])
+  await place.done(['down', '--volumes', '--yes'])
+  expect(globSync(join(place.home, 'data/*-0'))).toEqual([])
 })
 
 test.for(Object.entries(damages).slice(0, 3))(
@@ -155,9 +145,10 @@ test.for(Object.entries(damages).slice(0, 3))(
   },
 )
 
-test('`stop` ends a replica whose desired state is damaged, and a deploy keeps a copy of what it replaces', async () => {
+test('`stop` ends a replica whose desired state is damaged and has no spare, and a deploy keeps a copy of what it replaces', async () => {
   await using place = await Place.make()
   const { api } = await startStack(place)
+  rmSync(join(place.home, 'secrets/spares'), { recursive: true })
   for (const file of ['desired/processes%2Fapi.json', 'records/verdicts.json', 'records/release-000003.json'])
     place.write(`home/${file}`, '{"version":99}')
   await place.done(['stop', 'api'])
@@ -183,4 +174,68 @@ test('`stop` and `up` work although the only release and its configuration are d
   expect((await place.done(['history'])).stdout).toMatch(/^2 +superseded +\S/m)
   await place.done(['start', 'api'])
   expect((await fetch(`http://127.0.0.1:${place.ports.rpc}`)).ok).toBe(true)
+})
+
+test.for(Object.entries(damages))(
+  'with its desired state and config %s, a program boots as it was',
+  async ([, apply]) => {
+    await using place = await Place.make()
+    const program = server.replace('process.env.TEXT', 'fs.readFileSync(process.env.WINDLASS_CONFIG_FILE)')
+    const api = {
+      kind: 'service',
+      run: [process.execPath, '-e', program],
+      ports: { http: place.ports.rpc },
+      config: { fee: 3 },
+    }
+    place.write('windlass.yaml', JSON.stringify({ name: 'shop', components: { api } }))
+    await place.done(['deploy'])
+    const config = () =>
+      fetch(`http://127.0.0.1:${place.ports.rpc}`).then(
+        (response) => response.json(),
+        () => 'down',
+      )
+    killEverything(homeAt(place.home))
+    await expect.poll(config).toBe('down')
+    for (const path of globSync(join(place.home, '{config,desired}/*'))) {
+      const text = apply(readFileSync(path, 'utf8'))
+      if (text === undefined) rmSync(path)
+      else writeFileSync(path, text)
+    }
+    startSupervisor(homeAt(place.home), { PATH: process.env['PATH'] ?? '' })
+    await expect.poll(config).toEqual({ fee: 3 })
+  },
+)
+
+test('damaged stored code is named, stops a rollback before it begins, and is repaired by a deploy', async () => {
+  await using place = await Place.make()
+  const api = {
+    kind: 'service',
+    directory: 'api',
+    run: [process.execPath, 'main.cjs'],
+    ports: { http: place.ports.rpc },
+  }
+  place.write('windlass.yaml', JSON.stringify({ name: 'shop', components: { api } }))
+  const deploy = (version: string) => {
+    place.write(
+      'api/main.cjs',
+      `const http = require('http'); process.env.TEXT = '${version} ' + process.pid; ${server}`,
+    )
+    return place.done(['deploy'])
+  }
+  const get = async () => (await fetch(`http://127.0.0.1:${place.ports.rpc}`)).text()
+  await deploy('one')
+  await deploy('two')
+  const running = await get()
+  for (const path of globSync(join(place.home, 'programs/files/*'))) {
+    rmSync(path)
+    writeFileSync(path, '')
+  }
+  expect((await place.done(['status'])).stdout).toContain('stored code of api is damaged')
+  expect(await place.run(['rollback'])).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('main.cjs') })
+  await deploy('two')
+  expect(await get()).toBe(running)
+  expect((await place.done(['status'])).stdout).not.toContain('damaged')
+  await deploy('three')
+  await place.done(['rollback'])
+  expect(await get()).toMatch(/^two /)
 })

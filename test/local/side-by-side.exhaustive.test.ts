@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { existsSync, writeFileSync } from 'node:fs'
+import { existsSync, rmSync, writeFileSync } from 'node:fs'
 import { request } from 'node:http'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -142,8 +142,7 @@ test('without the setting, a replica that has never been ready gets no clients',
   expect(await during('deploy')).toMatchObject({ exitCode: 0, responses: [rowsOf('a'), '502 ', rowsOf('b')] })
 })
 
-test('a follower that is ready too early gets the routes only at the height of the old version', async () => {
-  await using place = await Place.make()
+function followerAt(place: Place) {
   const { write, during, query } = indexerAt(place)
   const node = {
     kind: 'chain',
@@ -163,6 +162,12 @@ test('a follower that is ready too early gets the routes only at the height of t
       { node },
     )
   }
+  return { edit, during, query }
+}
+
+test('a follower that is ready too early gets the routes only at the height of the old version', async () => {
+  await using place = await Place.make()
+  const { edit, during, query } = followerAt(place)
   edit({ VERSION: 'a', LAG_MS: '6000' })
   await place.done(['up', '--detach'])
   await expect.poll(query, { timeout: 30_000 }).toEqual(rowsOf('a'))
@@ -174,4 +179,46 @@ test('a follower that is ready too early gets the routes only at the height of t
   const stuck = await during('deploy', '--json')
   expect(stuck).toMatchObject({ exitCode: 3, responses: [rowsOf('a')] })
   expect(stuck.stdout).toContain('while the old indexer-0 serves at height')
+})
+
+const desiredState = 'desired/processes%2Findexer.json'
+
+test.for(
+  [
+    [desiredState],
+    ['records/release-000002.json'],
+    [desiredState, 'records/release-000001.json', 'records/release-000002.json'],
+  ].map((files) => ({ files })),
+)('with damage to $files, a stuck follower does not replace the good one', async ({ files }) => {
+  await using place = await Place.make()
+  const { edit, during } = followerAt(place)
+  for (const VERSION of ['a', 'b']) {
+    edit({ VERSION, INDEX_MS: '1500' })
+    await place.done(['deploy'])
+  }
+  const pid = () => JSON.parse(place.read('home/status/processes%2Findexer.json')).replicas[0].process.pid
+  const before = pid()
+  for (const file of files) place.write(`home/${file}`, '')
+  edit({ VERSION: 'stuck', LAG_MS: 'Infinity' }, 5)
+  expect(await during('deploy')).toMatchObject({ exitCode: 3, responses: [rowsOf('b')] })
+  place.write(`home/${desiredState}`, '')
+  edit({ VERSION: 'b', INDEX_MS: '1500' })
+  await place.done(['deploy'])
+  expect(pid()).toBe(before)
+})
+
+test('with damage to the desired state and its spare, only the running version is deployed', async () => {
+  await using place = await Place.make()
+  const { write, during } = indexerAt(place)
+  write({ VERSION: 'a' })
+  await place.done(['deploy'])
+  place.write(`home/${desiredState}`, '')
+  rmSync(join(place.home, 'secrets/spares'), { recursive: true })
+  write({ VERSION: 'b' })
+  const stderr = expect.stringContaining('LOCAL_NOT_SIDE_BY_SIDE')
+  expect(await during('deploy')).toMatchObject({ exitCode: 1, stderr, responses: [rowsOf('a')] })
+  write({ VERSION: 'a' })
+  await place.done(['deploy'])
+  write({ VERSION: 'b' })
+  expect(await during('deploy')).toMatchObject({ exitCode: 0, responses: [rowsOf('a'), rowsOf('b')] })
 })

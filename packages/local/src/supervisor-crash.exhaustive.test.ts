@@ -1,4 +1,4 @@
-import { readFileSync, rmSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { SuiteContext } from '@windlass/target/conformance-context'
@@ -7,15 +7,16 @@ import { expect, test } from 'vitest'
 import { type FixtureWanted, fixtureResource } from '../testing/fixture-resource.ts'
 import { makeLocalPlace, processesOf, untilTrue } from '../testing/local-place.ts'
 import { fileOfName, supervisorLogOf } from './files/home.ts'
+import { desiredFile } from './state/desired-set.ts'
 
 const pidOf = (instance: string | undefined): number => Number(instance?.split(' ')[0])
 
-test('a lost file of the wanted state stops nothing, and the next apply restarts nothing', async () => {
+test('the loss of a desired state and its spare stops nothing, and the next apply restarts nothing', async () => {
   await using place = await makeLocalPlace()
   const { suite } = place
   const resource = await suite.keep()
   const before = await suite.instances(resource, [0])
-  rmSync(join(place.home.desired, fileOfName(resource.id)))
+  desiredFile.remove(join(place.home.desired, fileOfName(resource.id)))
   // The supervisor has read the wanted state again once another resource runs.
   await suite.run(await suite.resource())
   const { resources } = await place.target.observe({ signal: suite.signal() })

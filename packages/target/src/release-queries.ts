@@ -35,6 +35,8 @@ export interface ReleaseQueries {
   missingPrograms?(resource: Resource, clients?: readonly string[]): readonly MissingProgram[]
   /** Finds the images of a stored resource that this machine no longer has. */
   missingImages?(resource: Resource): readonly MissingImage[]
+  /** Lists the files of a stored resource that this machine can no longer restore. */
+  damagedCode?(resource: Resource): Promise<readonly string[]>
   /** Says why no backup can be taken on this machine. Returns `undefined` if its tools are in place. */
   whyNoBackups?(): string | undefined
   /** Says why the program of an upgrade could not start. Returns `undefined` if no reason is found. */

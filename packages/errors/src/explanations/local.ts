@@ -64,7 +64,8 @@ export const localErrors = {
   ],
   LOCAL_NOT_SIDE_BY_SIDE: [
     'With `replace: side-by-side`, each version gets another port and another data directory. The program has files in its',
-    'data directory, or Caddy was started by an earlier version and cannot follow it. The hint names the remedy.',
+    'data directory, Caddy was started by an earlier version and cannot follow it, or the record of the running version',
+    'is lost. The hint names the remedy.',
   ],
   LOCAL_NOT_LISTENING: [
     'No process listens on the port: it has not started yet, or has exited. Anything that depends on it keeps waiting.',

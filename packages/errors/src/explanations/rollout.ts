@@ -13,6 +13,10 @@ export const rolloutErrors = {
     '[its own files](reference/data.md#what-a-node-keeps). A validator that runs without a vote in its data directory',
     'has its home elsewhere, and is refused too. Nothing was changed.',
   ],
+  ROLLOUT_CODE_DAMAGED: [
+    'A rollback needs the stored copy of a file that you have changed since, and that copy is damaged or missing.',
+    'Nothing was changed. Roll back to another release, or check out the commit of that one and deploy it.',
+  ],
   ROLLOUT_DATA_MISSING: [
     'A replica with `backup` has lost its data directory or volume, and would not start.',
     '[Restore it](operate/restore.md), or create the place that the message names to start it empty.',

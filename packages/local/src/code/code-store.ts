@@ -7,13 +7,14 @@ import { CodedError } from '@windlass/errors/coded-error'
 import { systemCode } from '@windlass/errors/describe-error'
 import { z } from 'zod'
 import { listDocuments, listFiles, readFileIfPresent } from '../files/atomic-file.ts'
-import { hashFile } from '../files/file-facts.ts'
+import { fileAt, hashFile, hashSource } from '../files/file-facts.ts'
 import { fileOfName, type Home } from '../files/home.ts'
 import { defineFile } from '../files/record-file.ts'
 import { readReferringDocuments } from '../files/referring-documents.ts'
 import { pruneEarlierCopies } from './earlier-copies.ts'
 import { isSource } from './file-kinds.ts'
 import {
+  type CodeFile,
   type CodeVersion,
   type Manifest,
   manifestPath,
@@ -28,6 +29,29 @@ const latestRecordOf = (home: Home) => latestFile.pathIn(home)
 
 export function storedFile(home: Home, hash: string): string {
   return join(filesOf(home), hash)
+}
+
+/** Whether the store has an intact file with this hash. */
+export async function isStored(home: Home, hash: string): Promise<boolean> {
+  const path = storedFile(home, hash)
+  const stats = fileAt(path)
+  return stats !== undefined && hash === (await hashSource(path, stats))
+}
+
+/** Whether a stored file has another size than its original had. This finds most damage without reading the file. */
+export function hasWrongSize(home: Home, { hash, stamp }: CodeFile): boolean {
+  const stats = fileAt(storedFile(home, hash))
+  const sizeBytes = Number.parseInt(stamp, 10)
+  return stats !== undefined && !Number.isNaN(sizeBytes) && stats.size !== sizeBytes
+}
+
+/** Stores the damaged and missing files of a version again, as far as the user's directory still has them. */
+export async function repairCode(home: Home, { files, rule }: Manifest): Promise<void> {
+  mkdirSync(filesOf(home), { recursive: true, mode: 0o700 })
+  for (const [name, { hash }] of Object.entries(files)) {
+    const path = resolve(rule.directory, name)
+    if (!(await isStored(home, hash)) && fileAt(path)) await storeFile(home, path, hash)
+  }
 }
 
 /** Files that are stored at the same time, so that the disk can sync them together. */

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import { readFileSync, type Stats } from 'node:fs'
 import { dirname, relative } from 'node:path'
 import { systemCode } from '@windlass/errors/describe-error'
-import { fileAt, hashFile, isExecutable } from '../files/file-facts.ts'
+import { fileAt, hashFile, isExecutable, smallFileBytes } from '../files/file-facts.ts'
 import type { Home } from '../files/home.ts'
 import { isScript } from './file-kinds.ts'
 import { packagesDigest } from './installed-packages.ts'
@@ -65,9 +65,6 @@ export async function readCode(options: {
 export function stampOf({ size, mtimeMs, ctimeMs, ino }: Stats): string {
   return `${size} ${mtimeMs} ${ctimeMs} ${ino}`
 }
-
-/** Smaller files are read at once, which is faster than a stream. */
-const smallFileBytes = 2 ** 20
 
 /** `undefined` for a file that has gone meanwhile, or that the user may not read. */
 async function readFile(path: string, stats: Stats): Promise<CodeFile | undefined> {

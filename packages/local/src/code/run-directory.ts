@@ -2,10 +2,10 @@ import { chmodSync, constants, existsSync, lstatSync, mkdirSync, renameSync, sta
 import { copyFile } from 'node:fs/promises'
 import { basename, dirname, join, relative, resolve } from 'node:path'
 import { deleteOwn, deleteOwnEntry } from '@windlass/data/own-files'
-import { listFiles, readFileIfPresent, writeFileAtomic } from '../files/atomic-file.ts'
+import { listFiles } from '../files/atomic-file.ts'
 import { entriesOf, fileAt, hashFile, isInside, realDirectory, upFrom } from '../files/file-facts.ts'
 import type { Home } from '../files/home.ts'
-import { parseUnsynced } from '../files/json-document.ts'
+import { defineFile } from '../files/record-file.ts'
 import { programChanged, storedFile } from './code-store.ts'
 import { isMigrationIn, isSkippedDirectory, isSkippedName, isSource } from './file-kinds.ts'
 import { markFile } from './find-written.ts'
@@ -16,6 +16,14 @@ import { identityOf, type RunState, runStateSchema, syncDirectory } from './run-
 import type { WrittenFiles } from './written-files.ts'
 
 /* Where a replica runs while its own directory holds other code than its release. */
+
+const stateFile = defineFile({
+  name: 'programs/run/*.json',
+  schema: runStateSchema,
+  onDamage: 'ignore',
+  isVolatile: true,
+  loss: 'What that replica has written in its run directory is moved to `programs/kept` when it ends.',
+})
 
 const runsOf = (home: Home) => join(realDirectory(home.root), basename(home.programs), 'run')
 const stateFileOf = (root: string) => `${root}.json`
@@ -126,7 +134,8 @@ export async function createRunDirectory(options: {
       const isCode = isSource(path, isExecutable)
       // What may be data is shared while it is the same, and data always.
       if ((!isCode && !changed.has(name)) || (written.isData(path) && !declared.has(path))) continue
-      if (await restoreFile(storedFile(home, hash), join(root, path), { hash, isExecutable })) note(path, 'code')
+      const restoreFrom = (source: string) => restoreFile(source, join(root, path), { hash, isExecutable })
+      if ((await restoreFrom(storedFile(home, hash))) || (await restoreFrom(path))) note(path, 'code')
       else if (isCode) throw programChanged(path)
     }
     for (const [name, target] of Object.entries(manifest.links)) {
@@ -157,13 +166,14 @@ export async function restoreFile(
 }
 
 export function saveRunState(state: RunState, options: { readonly durable: boolean }): void {
-  writeFileAtomic(stateFileOf(state.root), JSON.stringify(state), options)
+  stateFile.write(stateFileOf(state.root), state, options)
 }
 
-/** `undefined` if the replica has no run directory, or a crash of the host has damaged its record. */
+/** `undefined` if the replica has no run directory, or its record is damaged. */
 export function readRunState(home: Home, replica: string): RunState | undefined {
   const root = join(runsOf(home), replica)
-  const state = parseUnsynced(readFileIfPresent(stateFileOf(root)) ?? '', runStateSchema, stateFileOf(root))
+  // The caller changes the state, so it must not be shared with other readers.
+  const state = structuredClone(stateFile.read(stateFileOf(root)))
   // The state of a moved or copied home describes other files.
   return state?.root === root ? state : undefined
 }

@@ -3,14 +3,13 @@ import { basename, dirname, join, relative } from 'node:path'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { ComposeContainer, Mount } from '@windlass/interfaces/container-settings'
 import { z } from 'zod'
-import { programChanged, storedFile } from '../code/code-store.ts'
+import { isStored, programChanged, storedFile } from '../code/code-store.ts'
 import { isDataByName, isSkippedDirectory, isSkippedName, isSource } from '../code/file-kinds.ts'
 import { mayBeKey } from '../code/key-files.ts'
 import { type CodeFile, type CodeVersion, type Manifest, manifestPath, readManifestAt } from '../code/manifest.ts'
-import { writeFileAtomic } from '../files/atomic-file.ts'
 import { entriesOf, fileAt, hashFile, ifReadable, isExecutable, isInside } from '../files/file-facts.ts'
 import type { Home } from '../files/home.ts'
-import { readDocument } from '../files/json-document.ts'
+import { defineFile } from '../files/record-file.ts'
 
 /*
  * Of the files that a container mounts, those that are configuration belong to its release. A rollback mounts stored copies
@@ -138,6 +137,24 @@ export async function readMounted(
 
 const overlaysSchema = z.array(z.strictObject({ source: z.string(), target: z.string(), original: z.string() }))
 
+const overlaysFile = defineFile({
+  name: 'data/*/mounted/*/overlays.json',
+  schema: overlaysSchema,
+  onDamage: 'refuse',
+  spare: 'if-damaged-or-missing',
+  loss: 'It is unknown which earlier files that container must see, so it does not start.',
+  remedy: 'Delete the record, and deploy or roll back.',
+})
+
+const latestOverlaysFile = defineFile({
+  name: 'data/*/mounted/latest.json',
+  schema: overlaysSchema,
+  onDamage: 'refuse',
+  spare: 'if-damaged-or-missing',
+  loss: 'A deploy could lose what that container has written to its mounted files since a rollback.',
+  remedy: 'Compare the files in the directories beside it with your own, and delete the record.',
+})
+
 /** A stored file that a container sees instead of the user's `original`. */
 export type Overlay = z.infer<typeof overlaysSchema>[number]
 
@@ -145,7 +162,7 @@ const directoryOf = (dataDirectory: string, content: string) => join(dataDirecto
 
 export function overlaysOf(dataDirectory: string, content: string | undefined): readonly Overlay[] {
   if (content === undefined) return []
-  return readDocument(join(directoryOf(dataDirectory, content), 'overlays.json'), overlaysSchema) ?? []
+  return overlaysFile.read(join(directoryOf(dataDirectory, content), 'overlays.json')) ?? []
 }
 
 /**
@@ -174,15 +191,27 @@ export async function prepareOverlays(
       if (isPresent && file?.hash === (await hashFile(original).catch(() => file?.hash))) continue
       if (file && mayBeKey(relative(directory, original), storedFile(home, file.hash))) continue
       const source = join(copies, `${file?.hash ?? 'empty'}-${basename(original)}`)
-      if (file && !existsSync(storedFile(home, file.hash))) throw programChanged(original)
+      if (file && !(await isStored(home, file.hash))) throw programChanged(original)
       if (!existsSync(source)) file ? copyFileSync(storedFile(home, file.hash), source) : writeFileSync(source, '')
       // The program may run as any user. No other user can enter this directory.
       ifReadable(() => chmodSync(source, file?.isExecutable ? 0o777 : 0o666))
       overlays.push({ source, original, target: join(mount.target, relative(mount.source, original)) })
     }
   }
-  for (const path of [join(copies, 'overlays.json'), latestOf(dataDirectory)])
-    writeFileAtomic(path, JSON.stringify(overlays), { durable: true })
+  overlaysFile.write(join(copies, 'overlays.json'), overlays)
+  latestOverlaysFile.write(latestOf(dataDirectory), overlays)
+}
+
+/** Lists the mounted files of a version that differ from the user's, and whose stored copies are damaged. */
+export async function unrestorableMounts(home: Home, version: CodeVersion): Promise<readonly string[]> {
+  const stored = readManifestAt(manifestPath(home, version))
+  if (stored === undefined) return []
+  const names: string[] = []
+  for (const [name, { hash }] of Object.entries(stored.files)) {
+    const isChanged = hash !== (await hashFile(join(stored.rule.directory, name)).catch(() => hash))
+    if (isChanged && !(await isStored(home, hash)) && !mayBeKey(name, storedFile(home, hash))) names.push(name)
+  }
+  return names
 }
 
 /** The overlays of the version that was applied last. */
@@ -193,7 +222,7 @@ export async function refuseLostWrites(home: Home, replicas: readonly string[]):
   const hashOf = (path: string) => hashFile(path).catch(() => undefined)
   const written: string[] = []
   for (const replica of replicas)
-    for (const { source, original } of readDocument(latestOf(join(home.data, replica)), overlaysSchema) ?? []) {
+    for (const { source, original } of latestOverlaysFile.read(latestOf(join(home.data, replica))) ?? []) {
       const hash = fileAt(source)?.size ? await hashOf(source) : undefined
       // The name of a stored copy begins with the hash of its original content.
       if (hash !== undefined && !basename(source).startsWith(hash) && hash !== (await hashOf(original)))

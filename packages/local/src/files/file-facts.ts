@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { createReadStream, type Dirent, readdirSync, realpathSync, type Stats, statSync } from 'node:fs'
+import { createReadStream, type Dirent, readdirSync, readFileSync, realpathSync, type Stats, statSync } from 'node:fs'
 import { basename, dirname, join, sep } from 'node:path'
 
 /** Returns what `read` returns; `undefined` if the file is missing, forbidden, or behind a loop of links. */
@@ -53,6 +53,13 @@ export async function hashFile(path: string, bytes = Number.POSITIVE_INFINITY): 
   const hash = createHash('sha256')
   for await (const part of createReadStream(path, { end: bytes - 1 })) hash.update(part)
   return hash.digest('hex')
+}
+
+/** Smaller files are read at once, which is faster than a stream. */
+export const smallFileBytes = 2 ** 20
+
+export async function hashSource(path: string, { size }: Stats): Promise<string> {
+  return size > smallFileBytes ? hashFile(path) : createHash('sha256').update(readFileSync(path)).digest('hex')
 }
 
 /** Whether two paths lead to the same directory, for example through a symbolic link. */

@@ -25,6 +25,7 @@ const directories = [
  * | path | written by | content |
  * |---|---|---|
  * | `desired/<id>.json` | commands | wanted state: one file per process set, named by the percent-encoded resource id |
+ * | `desired/applied-<set>.json` | commands | the resource from which that state was made |
  * | `status/<id>.json` | supervisor | observed state of that process set |
  * | `status/<replica>.unready` | supervisor | Caddy must pass over the replica |
  * | `status/<replica>.<digest>.ready` | supervisor | Caddy may use the ports of that version |

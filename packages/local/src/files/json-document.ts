@@ -1,5 +1,4 @@
 import { CodedError } from '@windlass/errors/coded-error'
-import { jsonIn } from '@windlass/interfaces/json-text'
 import { z } from 'zod'
 import { readFileIfPresent } from './atomic-file.ts'
 
@@ -48,16 +47,4 @@ export function parserWithMemory<Document>(
     known.set(place, { text, document })
     return document
   }
-}
-
-/**
- * Parses the text of a file that is not synced to disk; `undefined` if it is not JSON. A crash of the host may have left
- * such a file empty or full of zeros, and then nothing that it described still runs.
- */
-export function parseUnsynced<Document>(
-  text: string,
-  schema: z.ZodType<Document>,
-  place: string,
-): Document | undefined {
-  return jsonIn(text) === undefined ? undefined : parseDocument(text, schema, place)
 }

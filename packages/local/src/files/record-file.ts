@@ -1,14 +1,15 @@
-import { copyFileSync, existsSync, globSync, mkdirSync } from 'node:fs'
+import { copyFileSync, existsSync, globSync, mkdirSync, statSync, utimesSync } from 'node:fs'
 import { dirname, join, relative, resolve } from 'node:path'
 import { deleteOwn } from '@windlass/data/own-files'
 import { CodedError } from '@windlass/errors/coded-error'
+import { jsonIn } from '@windlass/interfaces/json-text'
 import {
   copyNameOf,
   describeDamage,
   type InspectedRecord,
   type RecordDefinition,
 } from '@windlass/target/record-definition'
-import { readFileIfPresent, writeFileAtomic } from './atomic-file.ts'
+import { readFileIfPresent, syncDirectory, writeFileAtomic } from './atomic-file.ts'
 import { type Home, homeAt } from './home.ts'
 import { parserWithMemory } from './json-document.ts'
 
@@ -16,6 +17,10 @@ import { parserWithMemory } from './json-document.ts'
 interface FileDefinition<Value> extends RecordDefinition<Value> {
   /** A record that cannot be rebuilt has a second copy. That stands in for a damaged one, or also for one that is missing. */
   readonly spare?: 'if-damaged' | 'if-damaged-or-missing'
+  /** Whether a spare is recent enough to stand in. By default, it is. */
+  isSpareCurrent?(spare: Value, home: Home): boolean
+  /** Recognises damage that the schema cannot, by the name of the file. The name of a spare ends with it. */
+  matchesName?(value: Value, path: string): boolean
   /** The file describes running processes, so it need not survive a crash of the host. */
   readonly isVolatile?: boolean
 }
@@ -34,13 +39,13 @@ export function copyDamagedFile(home: Home, path: string): void {
 
 /** Only the data directory of a container holds records. In that of a program, a file of the same name is the program's. */
 function isProgramData({ root }: Home, path: string): boolean {
-  return path.startsWith('data/') && !existsSync(join(root, dirname(path), 'container.json'))
+  return path.startsWith('data/') && !existsSync(join(root, ...path.split('/').slice(0, 2), 'container.json'))
 }
 
 /** Reads and writes one kind of JSON file in a home. */
 class RecordFile<Value> {
   readonly definition: FileDefinition<Value>
-  readonly #parseOnce = parserWithMemory((text, path) => this.#parse(text, path))
+  readonly #parseOnce = parserWithMemory((text, path) => this.parse(text, path))
 
   constructor(definition: FileDefinition<Value>) {
     this.definition = definition
@@ -72,8 +77,21 @@ class RecordFile<Value> {
     const { spare } = this.definition
     if (spare === undefined) return undefined
     const { value, damage } = this.inspect(path)
-    const standsIn = value === undefined && (damage !== undefined || spare === 'if-damaged-or-missing')
-    return standsIn ? this.inspect(this.sparePathOf(path)).value : undefined
+    if (value !== undefined) return undefined
+    // A record that was deleted with its directory has nothing left to describe.
+    if (damage === undefined && (spare === 'if-damaged' || !existsSync(dirname(path)))) return undefined
+    const copy = this.inspect(this.sparePathOf(path)).value
+    return copy !== undefined && (this.definition.isSpareCurrent?.(copy, this.#homeOf(path)) ?? true) ? copy : undefined
+  }
+
+  /** Writes a file again from its spare, if that stands in for it. */
+  restore(path: string): void {
+    const spare = this.readSpare(path)
+    if (spare === undefined) return
+    // The time of some records is that of an event, such as the end of a job.
+    const { mtime } = statSync(this.sparePathOf(path))
+    this.write(path, spare)
+    utimesSync(path, mtime, mtime)
   }
 
   /** Throws `LOCAL_STATE_UNREADABLE` if the definition refuses damage, and there is no spare. */
@@ -94,12 +112,21 @@ class RecordFile<Value> {
     if (text === readFileIfPresent(path)) return
     if (!this.definition.isVolatile && this.inspect(path).damage) copyDamagedFile(this.#homeOf(path), path)
     writeFileAtomic(path, text, { durable })
-    this.updateSpare(path)
+    try {
+      this.updateSpare(path)
+    } catch {
+      // A full disk must neither fail a write that has succeeded, nor leave an outdated spare.
+      deleteOwn(this.sparePathOf(path))
+    }
   }
 
   /** Deletes a file, and first its spare, which would otherwise stand in for it. */
   remove(path: string): void {
-    deleteOwn(this.sparePathOf(path))
+    const spare = this.sparePathOf(path)
+    if (existsSync(spare)) {
+      deleteOwn(spare)
+      syncDirectory(dirname(spare))
+    }
     deleteOwn(path)
   }
 
@@ -120,14 +147,13 @@ class RecordFile<Value> {
     return homeAt(resolve(path, ...this.definition.name.split('/').map(() => '..')))
   }
 
-  #parse(text: string, path: string): InspectedRecord<Value> {
-    try {
-      return { value: this.definition.schema.parse(JSON.parse(text)) }
-    } catch {
-      // The error of the parser would quote the file, which may hold secrets.
-      const { message, hint } = describeDamage(this.definition, path)
-      return { damage: new CodedError('LOCAL_STATE_UNREADABLE', message, { hint }) }
-    }
+  /** Parses a text that was read from `path`. */
+  parse(text: string, path: string): InspectedRecord<Value> {
+    const { data: value } = this.definition.schema.safeParse(jsonIn(text))
+    if (value !== undefined && (this.definition.matchesName?.(value, path) ?? true)) return { value }
+    // The error of the parser would quote the file, which may hold secrets.
+    const { message, hint } = describeDamage(this.definition, path)
+    return { damage: new CodedError('LOCAL_STATE_UNREADABLE', message, { hint }) }
   }
 }
 

@@ -175,5 +175,7 @@ async function isUnchangedSinceStart(home: Home, desired: DesiredSet, { rule, fi
 /** When the oldest process of a set started, in milliseconds since the epoch. */
 function startOf(home: Home, { id }: DesiredSet): number {
   const starts = readSetStatus(home, id)?.replicas.flatMap(({ startedAtMs }) => startedAtMs ?? []) ?? []
-  return starts.length > 0 ? Math.min(...starts) : statSync(join(home.desired, fileOfName(id))).mtimeMs
+  return starts.length > 0
+    ? Math.min(...starts)
+    : (statSync(join(home.desired, fileOfName(id)), { throwIfNoEntry: false })?.mtimeMs ?? 0)
 }

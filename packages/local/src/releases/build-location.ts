@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, renameSync, statSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { basename, dirname, isAbsolute, join } from 'node:path'
-import { deleteOwn, deleteOwnEntry } from '@windlass/data/own-files'
+import { deleteOwn } from '@windlass/data/own-files'
 import { ifReadable, isSameDirectory, realDirectory } from '../files/file-facts.ts'
 import type { Home } from '../files/home.ts'
 import {
@@ -47,7 +47,7 @@ function claimBuild(release: string): void {
   if (location === undefined || isSameDirectory(location.owner, release)) return
   const { directory, owner, ownerInode } = location
   // A later claim would keep the links to the shared paths of the original.
-  deleteOwnEntry(locationRecordOf(release))
+  locationFile.remove(locationRecordOf(release))
   if (!existsSync(directory)) return
   if (!existsSync(owner) && statSync(release).ino === ownerInode) recordLocation(release, directory)
   else copyApp(directory, createLocation(release, dirname(directory)))

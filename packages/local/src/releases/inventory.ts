@@ -12,7 +12,7 @@ const inventoryFile = defineFile({
   name: 'programs/releases/*/*/inventory.json',
   schema: inventorySchema,
   onDamage: 'refuse',
-  spare: 'if-damaged',
+  spare: 'if-damaged-or-missing',
   loss: 'What the program has written in that build cannot be distinguished from the rest.',
   remedy: 'Move its data out of the build, and delete the record.',
 })
@@ -33,6 +33,10 @@ export async function writeInventory(release: string): Promise<void> {
   const app = appOf(release)
   const stamps = (await filesBelow(app)).map((path) => [path.slice(app.length + 1), stampAt(path)])
   inventoryFile.write(inventoryOf(release), { version: 1, stamps: Object.fromEntries(stamps) })
+}
+
+export function forgetInventory(release: string): void {
+  inventoryFile.remove(inventoryOf(release))
 }
 
 /** Returns a test for the files that a program has created or changed in a release. No program has run in an incomplete one. */

@@ -13,15 +13,18 @@ import { processesOf } from '../processes/stray-processes.ts'
 import { hasDamagedSet, readDesiredSets } from '../state/desired-set.ts'
 import {
   appOf,
+  buildFile,
   externalDirectoryOf,
   listReleasePaths,
+  locationFile,
+  locationRecordOf,
   readBuiltRelease,
   releasePath,
   releaseRecordOf,
   releasesOf,
 } from '../state/release-directories.ts'
 import { attemptsRecordOf, buildLogOf } from './build-attempts.ts'
-import { writtenIn } from './inventory.ts'
+import { forgetInventory, writtenIn } from './inventory.ts'
 
 /** Each component keeps this many of its newest directories, besides those that are in use. */
 const keptReleases = 5
@@ -59,11 +62,18 @@ export async function deleteReleases(home: Home): Promise<void> {
 
 /** Deletes a release directory, and moves what its program wrote to `programs/kept`. If it is killed, the next call continues. */
 export async function deleteRelease(home: Home, path: string): Promise<void> {
-  if (!existsSync(path)) return
+  buildFile.remove(releaseRecordOf(path))
+  if (existsSync(path)) await deleteBuiltFiles(home, path)
+  // The spares of these records would stand in for those of the next build at this path.
+  forgetInventory(path)
+  locationFile.remove(locationRecordOf(path))
+  await deleteTree(path, { within: dirname(path) })
+}
+
+async function deleteBuiltFiles(home: Home, path: string): Promise<void> {
   // An interrupted build may have left a daemon.
   for (const leftover of processesOf(scratchOf(path)).flatMap((pid) => identifyProcess(pid) ?? []))
     signalProcess(leftover, 'SIGKILL')
-  deleteOwnEntry(releaseRecordOf(path))
   syncDirectory(path)
   const external = externalDirectoryOf(path)
   await deleteTree(appOf(path), { within: external ?? path, isSpared: writtenIn(path) })
@@ -78,7 +88,6 @@ export async function deleteRelease(home: Home, path: string): Promise<void> {
     }
   }
   if (external) await deleteTree(external, { within: dirname(external) })
-  await deleteTree(path, { within: dirname(path) })
 }
 
 /** Deletes a file or a directory without following any link. Does nothing if a link in its path leads out of `within`. */

@@ -1,11 +1,10 @@
-import { hash } from 'node:crypto'
-import { lstatSync, readFileSync, readlinkSync, type Stats } from 'node:fs'
+import { lstatSync, readlinkSync, type Stats } from 'node:fs'
 import { dirname, relative, resolve } from 'node:path'
 import { systemCode } from '@windlass/errors/describe-error'
 import { isSigningKey } from '../code/find-keys.ts'
 import { type CodeChange, codeChanges } from '../code/manifest.ts'
 import { stampOf } from '../code/read-code.ts'
-import { fileAt, hashFile, ifReadable, isExecutable, isInside, realDirectory, upFrom } from '../files/file-facts.ts'
+import { fileAt, hashSource, ifReadable, isExecutable, isInside, realDirectory, upFrom } from '../files/file-facts.ts'
 import type { Home } from '../files/home.ts'
 import type { SourceFile, SourceRule, Sources } from '../state/release-directories.ts'
 import { forbiddenPaths, listSources, sourcesRefused } from './list-sources.ts'
@@ -67,13 +66,6 @@ async function describeFile(path: string, stats: Stats): Promise<SourceFile> {
       'Make it readable, or list it in .gitignore.',
     )
   }
-}
-
-/** Smaller files are read at once, which is faster than a stream. */
-const smallFileBytes = 2 ** 20
-
-export async function hashSource(path: string, { size }: Stats): Promise<string> {
-  return size > smallFileBytes ? hashFile(path) : hash('sha256', readFileSync(path))
 }
 
 /** Lists the files and links in which two versions of the sources differ. */

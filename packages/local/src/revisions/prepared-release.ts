@@ -4,12 +4,14 @@ import type { Observation } from '@windlass/target/observation'
 import type { ProcessSet } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'
 import { withBackupSecrets } from '../backups/backup-secrets.ts'
-import { recordLatest, storeCode } from '../code/code-store.ts'
+import { recordLatest, repairCode, storeCode } from '../code/code-store.ts'
+import { unrestorableFiles } from '../code/damaged-code.ts'
 import { chosenBy } from '../code/list-code.ts'
 import { type CodeVersion, type Manifest, manifestPath, readManifestAt } from '../code/manifest.ts'
 import { imageFiles, type WatchedCode } from '../code/watched-code.ts'
 import { WrittenFiles } from '../code/written-files.ts'
-import { type PreparedProjects, prepareProjects } from '../compose/prepare-project.ts'
+import { unrestorableMounts } from '../compose/mounted-files.ts'
+import { mountedVersion, type PreparedProjects, prepareProjects } from '../compose/prepare-project.ts'
 import { mountedChanges } from '../compose/want-project.ts'
 import type { Home } from '../files/home.ts'
 import { pulledImageOf } from '../images/pulled-images.ts'
@@ -245,11 +247,21 @@ export async function storeRelease(home: Home, { code, projects, startRules }: P
   for (const { version, manifest } of [...code.values(), ...projects.mounted]) {
     const stored = readManifestAt(manifestPath(home, version))
     if (manifest && JSON.stringify(manifest) !== JSON.stringify(stored)) await storeCode(home, version, { manifest })
+    if (manifest) await repairCode(home, manifest)
   }
   recordLatest(
     home,
     [...code.values()].map(({ version }) => version),
   )
+}
+
+/** Lists the files of a stored resource that neither the store nor the user's directory has intact. */
+export async function findDamagedCode(home: Home, resource: Resource): Promise<readonly string[]> {
+  const set = processSetOf(resource)
+  const names = hasCode(set) && !set.prepare ? [...(await unrestorableFiles(home, versionOf(resource)))] : []
+  for (const { name, compose } of set.replicas)
+    if (compose) names.push(...(await unrestorableMounts(home, mountedVersion(name, compose.content))))
+  return [...new Set(names)]
 }
 
 /** Records that a resource is the latest version of its program. */

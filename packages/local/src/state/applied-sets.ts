@@ -1,19 +1,42 @@
 import { configFileVariable } from '@windlass/interfaces/process-environment'
 import { processSetSchema } from '@windlass/target/process-set'
 import type { AppliedResource } from '@windlass/target/resource'
-import { dataDirectoryVariable, type Home } from '../files/home.ts'
+import { z } from 'zod'
+import { dataDirectoryVariable, type Home, setNameOf } from '../files/home.ts'
+import { defineFile } from '../files/record-file.ts'
 import { configFile } from './config-file.ts'
 import { type DesiredReplica, type DesiredSet, type Launch, readDesiredSets } from './desired-set.ts'
 
-/** The process sets of a home as resources that can be applied again, derived from how their processes are started. */
+const appliedFile = defineFile({
+  name: 'desired/applied-*.json',
+  schema: z.object({ version: z.literal(1), digest: z.string(), body: z.record(z.string(), z.unknown()) }),
+  onDamage: 'ignore',
+  loss: 'If the running release is damaged too, a rollback may restart that component.',
+})
+
+/** Keeps the body of a resource apart from the history, so that a damaged release loses none of its settings. */
+export function recordAppliedSet(home: Home, { id, digest, body }: AppliedResource): void {
+  const record = appliedFile.definition.schema.parse({ version: 1, digest, body })
+  appliedFile.write(appliedFile.pathIn(home, setNameOf(id)), record)
+}
+
+export function forgetAppliedSet(home: Home, id: string): void {
+  appliedFile.remove(appliedFile.pathIn(home, setNameOf(id)))
+}
+
+/** Returns the process sets of a home as resources that can be applied again. */
 export function appliedSets(home: Home): readonly AppliedResource[] {
   return readDesiredSets(home).flatMap((set) => {
+    const { id, component, digest } = set
     const [first] = set.applied
-    return first === undefined ? [] : [appliedSet(set, first)]
+    if (first === undefined) return []
+    const recorded = appliedFile.read(appliedFile.pathIn(home, setNameOf(id)))
+    return recorded?.digest === digest ? { id, component, digest, body: recorded.body } : derivedSet(set, first)
   })
 }
 
-function appliedSet(
+/** Derives a resource from how its processes are started. Windlass 0.4.0 and earlier have recorded no bodies. */
+function derivedSet(
   { id, component, digest, applied, backup }: DesiredSet,
   { launch, care }: DesiredReplica,
 ): AppliedResource {

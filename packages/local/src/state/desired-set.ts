@@ -1,10 +1,11 @@
 import { join } from 'node:path'
 import { composeContainerSchema } from '@windlass/interfaces/container-settings'
+import { jsonIn } from '@windlass/interfaces/json-text'
 import { digestOf } from '@windlass/target/canonical-json'
 import { type processProbeSchema, processSetSchema } from '@windlass/target/process-set'
 import { phases } from '@windlass/target/resource'
 import { z } from 'zod'
-import { listDocuments } from '../files/atomic-file.ts'
+import { listDocuments, readFileIfPresent } from '../files/atomic-file.ts'
 import { fileOfName, type Home, setPrefix } from '../files/home.ts'
 import { defineFile } from '../files/record-file.ts'
 import { containerSchema } from '../processes/containers.ts'
@@ -98,14 +99,25 @@ const desiredSetSchema = z.strictObject({
   replicas: z.array(desiredReplicaSchema),
 })
 
-const desiredFile = defineFile({
+export const desiredFile = defineFile({
   name: 'desired/processes%2F*.json',
   schema: desiredSetSchema,
   onDamage: 'ignore',
+  spare: 'if-damaged-or-missing',
+  // An outdated spare could start a signer that has been removed since.
+  isSpareCurrent: ({ id, generation }, home) => generation === supervisedGeneration(home, id),
   loss: 'The running replicas of that component continue, but none starts after a reboot.',
   remedy:
     'Run `windlass deploy` with the files of the running version. That writes it again, and restarts the component in place.',
 })
+
+const generationSchema = z.object({ generation: z.int() })
+
+/** Returns the generation of a set that the supervisor has read last. */
+function supervisedGeneration(home: Home, id: string): number | undefined {
+  const status = readFileIfPresent(join(home.status, fileOfName(id))) ?? ''
+  return generationSchema.safeParse(jsonIn(status)).data?.generation
+}
 
 export type Launch = z.infer<typeof launchSchema>
 export type Probing = z.infer<typeof probingSchema>
@@ -142,7 +154,9 @@ export function readDesiredSet(home: Home, id: string): DesiredSet | undefined {
 }
 
 export function readDesiredSets(home: Home): DesiredSet[] {
-  return listDocuments(home.desired, setPrefix).flatMap((id) => readDesiredSet(home, id) ?? [])
+  // A set whose file was deleted still has its status.
+  const ids = new Set([home.desired, home.status].flatMap((directory) => listDocuments(directory, setPrefix)))
+  return [...ids].toSorted().flatMap((id) => readDesiredSet(home, id) ?? [])
 }
 
 /** Whether the desired state is partly unknown, so that nothing may be deleted as unused. */

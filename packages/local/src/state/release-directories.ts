@@ -55,11 +55,11 @@ const sourcesSchema = z.object({
 
 const recordSchema = z.object({ version: z.literal(1), builtAtMs: z.number(), sources: sourcesSchema })
 
-const buildFile = defineFile({
+export const buildFile = defineFile({
   name: 'programs/releases/*/*/release.json',
   schema: recordSchema,
   onDamage: 'refuse',
-  spare: 'if-damaged',
+  spare: 'if-damaged-or-missing',
   loss: 'That build cannot run.',
   remedy: 'Delete the record and run `windlass deploy`, which builds the program again.',
 })
@@ -76,7 +76,7 @@ export const locationFile = defineFile({
   name: 'programs/releases/*/*/location.json',
   schema: locationSchema,
   onDamage: 'refuse',
-  spare: 'if-damaged',
+  spare: 'if-damaged-or-missing',
   loss: 'The files of that build cannot be found.',
   remedy: 'Delete the record and run `windlass deploy`, which builds the program again.',
 })

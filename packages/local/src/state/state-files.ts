@@ -8,7 +8,7 @@ import { revisionOf } from './desired-set.ts'
 
 /** File names that only Windlass gives, by directory. Names of configuration files and secrets end with a hash. */
 const names: Partial<Readonly<Record<keyof Home, RegExp>>> = {
-  desired: /^processes%2F.+\.json$/,
+  desired: /^(?:processes%2F|applied-).+\.json$/,
   status: /^processes%2F.+\.json(?:\.probation)?$|^engine-outage$|-\d+\.(?:unready|mixed|starting|moved|\w+\.ready)$/,
   volumes: /^processes%2F.+\.json$/,
   records:

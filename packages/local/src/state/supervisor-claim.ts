@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { type Claim, readClaim, takeClaim } from '../files/fenced-claim.ts'
 import type { Home } from '../files/home.ts'
-import { parseUnsynced } from '../files/json-document.ts'
+import { defineFile } from '../files/record-file.ts'
 import {
   identifyProcess,
   isRunning,
@@ -18,7 +18,16 @@ export const checkSignal = 'SIGUSR2'
 /** Asks a supervisor to stop all programs in order, and to leave what is wanted on record. */
 export const haltSignal = 'SIGINT'
 
-const claimSchema = processIdentitySchema.extend({ version: z.int().default(0) })
+/** Unknown fields are allowed, so that a running supervisor of a later version is recognised. */
+const claimSchema = z.object({ ...processIdentitySchema.shape, version: z.int().default(0) })
+
+const claimFile = defineFile({
+  name: 'supervisor/*',
+  schema: claimSchema,
+  onDamage: 'ignore',
+  isVolatile: true,
+  loss: 'The supervisor ends, and the next change starts one that adopts the processes.',
+})
 
 export interface Supervisor {
   /** Number of its claim, unique among all supervisors of a home. */
@@ -35,7 +44,7 @@ export function presentSupervisor(home: Home): Supervisor | undefined {
 }
 
 function aliveIn(home: Home, text: string): z.infer<typeof claimSchema> | undefined {
-  const identity = parseUnsynced(text, claimSchema, home.supervisor)
+  const identity = claimFile.parse(text, home.supervisor).value
   return identity && isRunning(identity) ? identity : undefined
 }
 

@@ -10,7 +10,7 @@ const volumesFile = defineFile({
   name: 'volumes/processes%2F*.json',
   schema: volumesSchema,
   onDamage: 'ignore',
-  spare: 'if-damaged',
+  spare: 'if-damaged-or-missing',
   loss: '`down --volumes` may leave the data of that component behind.',
 })
 
@@ -40,4 +40,8 @@ export function reclaimVolumes(home: Home): void {
     volumesFile.write(volumesPath(home, id), claimedVolumes(home, id))
 }
 
-export const volumesPath = (home: Home, id: string) => join(home.volumes, fileOfName(id))
+export function forgetVolumes(home: Home, id: string): void {
+  volumesFile.remove(volumesPath(home, id))
+}
+
+const volumesPath = (home: Home, id: string) => join(home.volumes, fileOfName(id))

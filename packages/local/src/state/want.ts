@@ -7,6 +7,7 @@ import type { Resource } from '@windlass/target/resource'
 import type { KeptStop } from '@windlass/target/target'
 import { writeFileAtomic } from '../files/atomic-file.ts'
 import { ensureHome, fileOfName, type Home, setNameOf } from '../files/home.ts'
+import { forgetAppliedSet, recordAppliedSet } from './applied-sets.ts'
 import { backedUpAtMs, recordBackedUp } from './backup-times.ts'
 import { bootCheckFile } from './boot-check-record.ts'
 import { redirectToSpare } from './caddy/port-marks.ts'
@@ -16,6 +17,7 @@ import { recordContainer, recordSharedVolume, sharedDirectoryOf } from './contai
 import {
   type DesiredReplica,
   type DesiredSet,
+  desiredFile,
   hasDamagedSet,
   readDesiredSet,
   readDesiredSets,
@@ -73,6 +75,7 @@ export function wantApplied(options: Application): number {
   // A slot that is left must not hold back a later version.
   for (const { name } of set.sideBySide?.spare ? options.applied : [])
     if (!replicas.some((one) => one.name === name)) forgetStop(home, name)
+  recordAppliedSet(home, resource)
   writeDesiredSet(home, {
     id,
     component,
@@ -204,7 +207,8 @@ export function forgetSet(home: Home, id: string): void {
     forgetStop(home, basename(directory))
     setMarks(home, [basename(directory)], [])
   }
-  deleteOwn(join(home.desired, fileOfName(id)))
+  forgetAppliedSet(home, id)
+  desiredFile.remove(join(home.desired, fileOfName(id)))
   deleteOwn(statusPath(home, id))
   redirectToSpare(home, id, [])
   if (hasDamagedSet(home)) return

@@ -1,6 +1,8 @@
 import { mkdirSync } from 'node:fs'
+import { configFileVariable } from '@windlass/interfaces/process-environment'
 import { composeProgram } from '../launch/compose-command.ts'
 import { containerProgram } from '../launch/container-command.ts'
+import { configFile } from '../state/config-file.ts'
 import type { DesiredReplica } from '../state/desired-set.ts'
 import { clearOutputs } from '../state/job-outputs.ts'
 import type { Program, ProgramPlace } from './program-place.ts'
@@ -20,6 +22,9 @@ export async function prepareProgram(
   const { container, content, dataDirectory } = launch
   mkdirSync(dataDirectory, { recursive: true, mode: 0o700 })
   clearOutputs(launch)
+  // The program reads this file itself, so the spare cannot stand in for it.
+  const configPath = launch.environment[configFileVariable]
+  if (configPath !== undefined) configFile.restore(configPath)
   if (container === undefined) return place.open({ component: set.component, content, digest }, launch)
   const start = { home, launch, container, inherited: set.inherited }
   return container.compose

@@ -23,6 +23,7 @@ import { localBuilds } from '../revisions/local-builds.ts'
 import { findMissingPrograms } from '../revisions/missing-programs.ts'
 import {
   adviceOn,
+  findDamagedCode,
   type PreparedRelease,
   prepareRelease,
   recordApplied,
@@ -78,7 +79,7 @@ import { replaceReplica } from './replace-replica.ts'
 import { replicasToApply, secretsToApply } from './replicas-to-apply.ts'
 import { replicasToLoad } from './replicas-to-load.ts'
 import { isScheduled, runScheduledJob } from './run-scheduled-job.ts'
-import { refuseUnsafeSlotChange } from './side-by-side-rules.ts'
+import { refuseUnknownPredecessor, refuseUnsafeSlotChange } from './side-by-side-rules.ts'
 import { startReplicas, stopReplicas } from './stop-replicas.ts'
 import { createSupervision } from './supervision.ts'
 
@@ -199,6 +200,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
     repeatedSetups: () => findRepeatedSetups(home),
     missingPrograms: (resource, clients) =>
       findMissingPrograms(resource, { home, path: inherited['PATH'], code: prepared?.codeOptions, clients }),
+    damagedCode: (resource) => findDamagedCode(home, resource),
     databaseIdentity: (replica) => readDatabaseIdentity(home, replica),
     findKeys,
     findVoters: (claim) => findVoters(home, claim),
@@ -214,6 +216,8 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
     async prepare(rendered, { missing, code = { services: [], excluded: [] } }) {
       prepared = await prepareRelease({ ...revisionContext, resources: rendered.resources, code, values, missing })
       for (const resource of prepared.resources) refuseUnsafeSlotChange(home, resource)
+      const isDeploy = missing === 'refuse' || code.changing !== undefined
+      for (const resource of isDeploy ? prepared.resources : []) refuseUnknownPredecessor(home, resource)
       workloads = rendered.workloads
       takenOver = undefined
       // An upgrade may have moved Windlass's own programs, which the next boot would miss.

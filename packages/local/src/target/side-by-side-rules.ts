@@ -2,10 +2,12 @@ import { basename } from 'node:path'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { Resource } from '@windlass/target/resource'
 import { dataDirectoryOf, type Home } from '../files/home.ts'
+import { isRunning } from '../processes/process-identity.ts'
 import { followsSpare, upstreamPortsOf } from '../state/caddy/upstream-gate.ts'
 import { routesOf } from '../state/caddy/written-config.ts'
 import { readDesiredSet, readDesiredSets } from '../state/desired-set.ts'
 import { processSetOf } from '../state/render-desired.ts'
+import { readSetStatus } from '../state/set-status.ts'
 import { swapOrdinal } from '../state/side-by-side.ts'
 import { inspectData } from './inspect-data.ts'
 
@@ -37,6 +39,18 @@ export function refuseUnsafeSlotChange(home: Home, resource: Resource): void {
     throw refused(
       `an earlier version of Windlass has started ${outdated.component}, so it cannot follow ${component} to another port`,
       `Run \`windlass restart ${outdated.component}\`, and deploy again.`,
+    )
+}
+
+/** Throws `LOCAL_NOT_SIDE_BY_SIDE` if a running version cannot be kept beside the new one, because its desired state is lost. */
+export function refuseUnknownPredecessor(home: Home, resource: Resource): void {
+  const { id, component, digest } = resource
+  if (processSetOf(resource).sideBySide?.spare === undefined || readDesiredSet(home, id) !== undefined) return
+  const running = readSetStatus(home, id)?.replicas.filter(({ process }) => process && isRunning(process)) ?? []
+  if (running.some((replica) => replica.digest !== digest))
+    throw refused(
+      `the record of ${component} in ${home.desired} and its spare are lost, so it cannot keep serving beside a new version`,
+      `Deploy the files of the running version first. To replace it in place, run \`windlass stop ${component}\`, deploy, and start it.`,
     )
 }
 

@@ -1,7 +1,8 @@
-import { existsSync, statSync, utimesSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { deleteOwn } from '@windlass/data/own-files'
 import { recentlyReplaced } from '@windlass/target/record-definition'
+import { damagedCodeNotes } from '../../code/damaged-code.ts'
 import { listFiles, readFileIfPresent } from '../../files/atomic-file.ts'
 import { ifReadable } from '../../files/file-facts.ts'
 import type { Home } from '../../files/home.ts'
@@ -32,7 +33,12 @@ export function damagedFileNotes(home: Home): readonly string[] {
       ? `The damaged record ${decodeURIComponent(name)} was replaced. To end this note, delete its copy ${path}.`
       : []
   })
-  return [...damaged, ...(ifReadable(() => damagedSecretNotes(home)) ?? []), ...replaced]
+  return [
+    ...damaged,
+    ...(ifReadable(() => damagedSecretNotes(home)) ?? []),
+    ...(ifReadable(() => damagedCodeNotes(home)) ?? []),
+    ...replaced,
+  ]
 }
 
 /** Restores what other records still hold, and brings the spare copies up to date. A full disk does not make it fail. */
@@ -44,14 +50,8 @@ export function repairHome(context: SecretContext): void {
   for (const { file, path } of filesOf(home).filter((one) => one.file.definition.spare))
     try {
       if (readFileIfPresent(path) === readFileIfPresent(file.sparePathOf(path))) continue
-      const spare = file.readSpare(path)
-      if (spare === undefined) file.updateSpare(path)
-      else {
-        // The time of some records is that of an event, such as the end of a job.
-        const { mtime } = statSync(file.sparePathOf(path))
-        file.write(path, spare)
-        utimesSync(path, mtime, mtime)
-      }
+      file.restore(path)
+      file.updateSpare(path)
     } catch {
       isRestored = false
     }

@@ -11,7 +11,7 @@ import { forgetFailedRun } from '../../state/failed-runs.ts'
 import { forgetFinished } from '../../state/finished-jobs.ts'
 import { forgetSetupLosses } from '../../state/lost-setups.ts'
 import { endPause } from '../../state/pauses.ts'
-import { claimedVolumes, volumesPath } from '../../state/volumes.ts'
+import { claimedVolumes, forgetVolumes } from '../../state/volumes.ts'
 import { forgetHeldData } from '../../supervisor/guards/held-data.ts'
 import { forgetVote } from '../../supervisor/guards/last-votes.ts'
 
@@ -31,7 +31,7 @@ export function deleteVolumes(home: Home, id: string): void {
   }
   const replicas = new Set(directories.map((directory) => basename(directory)))
   deleteOwn(home.logs, (path) => replicas.has(/^(.+)\.log(\.\d+)*(\.copy|\.times)?$/.exec(basename(path))?.[1] ?? ''))
-  deleteOwn(volumesPath(home, id))
+  forgetVolumes(home, id)
 }
 
 /** Returns false for a shared volume that a container of another set still uses: that set deletes it. */

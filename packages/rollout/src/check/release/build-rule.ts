@@ -18,3 +18,24 @@ export const buildsExist: ReleaseRule = {
     )
   },
 }
+
+/** Refuses a rollback that would start a program whose stored code is damaged. */
+export const storedCodeIsIntact: ReleaseRule = {
+  exempts: ['deploy', 'halt'],
+  async riskOf({ changeContext: { target }, plan }) {
+    const started = plan.operations.flatMap((one) => (one.kind === 'apply' && !one.hasRun ? one.resource : []))
+    for (const resource of plan.rendered.resources.filter(({ id }) => started.includes(id))) {
+      const files = (await target.damagedCode?.(resource)) ?? []
+      if (files.length === 0) continue
+      return new CodedError(
+        'ROLLOUT_CODE_DAMAGED',
+        `Nothing was changed: the stored code of ${resource.component} in this release is damaged: ${files.join(', ')}.`,
+        {
+          hint: 'Roll back to another release, or check out the commit that `windlass history` names and deploy it.',
+          details: { component: resource.component, files },
+        },
+      )
+    }
+    return undefined
+  },
+}

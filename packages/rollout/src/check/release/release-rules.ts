@@ -4,7 +4,7 @@ import { type Rule, withFacts } from '../apply-rules.ts'
 import { switchOutlasts } from '../keys/client-switch.ts'
 import { addressRule } from './address-rule.ts'
 import { backedUpDataExists, backupsCanRun } from './backup-rule.ts'
-import { buildsExist } from './build-rule.ts'
+import { buildsExist, storedCodeIsIntact } from './build-rule.ts'
 import { cacheModeRule, cachePasswordRule } from './cache-rules.ts'
 import { entryClassRule, gatewayRule, kindRule, permissionRule } from './cluster-rules.ts'
 import { consensusRule } from './consensus-rule.ts'
@@ -59,6 +59,7 @@ const stackRules: readonly StackRule[] = [
 
 const targetRules: readonly ReleaseRule[] = [
   buildsExist,
+  storedCodeIsIntact,
   imagesExist,
   targetHasServed,
   kindRule,

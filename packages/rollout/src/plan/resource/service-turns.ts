@@ -40,6 +40,11 @@ export function startsBeside({ context, resource }: ResourceStep): boolean {
   const observed = context.observed.get(resource.id)
   if (!hasSpareReplica(resource.body) || observed?.stopped || !observed?.replicas.some(serves)) return false
   const isSettled = observed.replicas.length === 1 && observed.replicas[0]?.digest === resource.digest
-  const portsOf = (body: unknown) => processSetSchema.safeParse(body).data?.replicas.map(({ ports }) => ports)
-  return !isSettled && isDeepStrictEqual(portsOf(appliedVersion(context, resource.id)?.body), portsOf(resource.body))
+  const wanted = processSetSchema.parse(resource.body)
+  const slots = [...wanted.replicas, wanted.sideBySide?.spare]
+  // A body that was derived from the running processes describes only the slot that is in use.
+  const [applied, ...others] =
+    processSetSchema.safeParse(appliedVersion(context, resource.id)?.body).data?.replicas ?? []
+  if (isSettled || applied === undefined || others.length > 0) return false
+  return isDeepStrictEqual(applied.ports, slots[applied.ordinal]?.ports)
 }
