@@ -95,6 +95,7 @@ export const checkScenarios: Partial<Record<UnverifiedKind, CheckScenario>> = {
   'external-nodes': reported(checkOf('external-nodes'), 'verify', 'release'),
   'first-start': reported(checkOf('first-start'), 'verify', 'release'),
   follower: reported(checkOf('follower', { subject: 'app' }), 'verify', 'release'),
+  'other-database': reported(checkOf('other-database', { subject: 'app', command: 'windlass verify --checked app' })),
   'undone-migration': reported(checkOf('undone-migration', { subject: 'app', command: 'windlass restart app' })),
   unknown: reported(checkOf('unknown'), 'verify', 'release'),
   'unread-settings': reported(

@@ -32,9 +32,14 @@ test('a database that starts on other data is rolled back before its migration, 
     exitCode: 3,
     stdout: expect.stringMatching(/another database.*may have written.*--accept-new-data/s),
   }
-  expect(await place.run(['deploy'])).toMatchObject(failure)
+  const rolledBack = await place.run(['deploy'])
+  expect(rolledBack).toMatchObject(failure)
+  expect(rolledBack.stdout).not.toContain('--restore')
   await expect.poll(tables).toBe('1')
   expect([existsSync(migrated), existsSync(join(place.home, 'data/db-0/pgdata'))]).toEqual([false, true])
+
+  describe({ TZ: 'UTC' }, { broken: { kind: 'job', run: ['false'] } })
+  expect(await place.run(['deploy'])).toMatchObject({ exitCode: 3, stdout: expect.not.stringContaining('--restore') })
 
   describe(moved)
   await place.done(['deploy', '--wait=false'])
@@ -74,4 +79,30 @@ test.for([
   for (const path of globSync(`${place.home}/data/db-0/*`)) rmSync(path, { recursive: true })
   place.write('home/data/db-0/note', 'A directory that is not empty does not count as lost.')
   expect((await place.done(start)).stdout).toContain('another database than when it was stopped')
+})
+
+test.for([
+  { steps: ['start db', 'restore db --yes', 'restore db --yes', 'restore db --undo'] },
+  { steps: ['restore db --yes', 'start db'] },
+])('$steps.0 and $steps.1 leave no warning about an emptied database', async ({ steps }, context) => {
+  requirePrograms(context, 'initdb', 'psql')
+  await using place = await Place.make()
+  const program = postgresProgram(place.directory, place.ports.api)
+  const run = ['sh', '-c', 'until pg_isready; do sleep 0.2; done; psql -c "create table orders ()"']
+  writeWatchedStack(place, {
+    db: { ...program, backup: backupIn(place, { preset: 'postgres' }) },
+    migrate: { kind: 'job', run, env: program.env, needs: ['db'] },
+  })
+  await place.done(['deploy'])
+  await place.done(['backup'])
+  await place.done(['stop', 'db'])
+  for (const path of globSync(`${place.home}/data/db-0/*`)) rmSync(path, { recursive: true })
+  const warning = /lost its data|another database/
+  for (const step of steps) {
+    await place.done(step.split(' '))
+    const isEmpty = steps.indexOf(step) === 0 && step === 'start db'
+    const { stdout } = await place.done(['status'])
+    expect(warning.test(stdout), stdout).toBe(isEmpty)
+  }
+  await place.done(['verify', '--strict'])
 })

@@ -103,6 +103,7 @@ export const unverifiedKinds = [
   'lost-setup',
   'missing-setting',
   'no-backups',
+  'other-database',
   'outage',
   'outside-change',
   'probe',

@@ -4,10 +4,9 @@ import { variableOfKey } from '@windlass/interfaces/process-environment'
 import { outputNamesOf, usedOutputs } from '@windlass/stack/job-outputs'
 import { type Stack, stackSchema } from '@windlass/stack/stack'
 import type { DescribedRelease } from '@windlass/target/holders-of'
-import { ignoreDamage } from '@windlass/target/record-definition'
 import type { LostSetup } from '@windlass/target/release-queries'
 import { isJobWorkload, type Rendered, type Resource } from '@windlass/target/resource'
-import { readRestore } from '../store/restore-record.ts'
+import { isRestoredFromBefore, readBreaks } from '../store/data-breaks.ts'
 import type { TargetContext } from '../store/target-context.ts'
 import { readHistory } from './history.ts'
 
@@ -77,7 +76,7 @@ export async function outdatedOutputs(
       (id) => rendered.resources.find((one) => one.id === id)?.component,
     )
     if (job === undefined || store === undefined || usesOneOf(stack, job, setup.outputs)) continue
-    if (await isRestored(context, store, setup)) continue
+    if (await isRestored({ ...context, rendered }, store, setup)) continue
     // A deploy passes on the last outputs of the job, unless a rollback has put an earlier version of the job back.
     const last = await target.readOutputs?.({ component: job, resource: setup.job, signal })
     found.push({
@@ -134,18 +133,15 @@ async function findLosses(
     const job = resources.find(({ id }) => id === lost.job && isJobWorkload(rendered, id))
     const store = resources.find(({ id }) => id === lost.store)?.component
     if (job === undefined || store === undefined) continue
-    if (!(await isRestored(context, store, lost))) losses.push({ ...lost, job, store })
+    if (!(await isRestored({ ...context, rendered }, store, lost))) losses.push({ ...lost, job, store })
   }
   return losses
 }
 
 async function isRestored(
-  { target, signal }: Context,
+  context: Context & Pick<DescribedRelease, 'rendered'>,
   store: string,
   { atMs }: Pick<LostSetup, 'atMs'>,
 ): Promise<boolean> {
-  const restore = await readRestore({ records: target.records, purpose: 'restore', component: store, signal }).catch(
-    ignoreDamage,
-  )
-  return restore?.state === 'restored' && restore.startedAtMs > atMs
+  return isRestoredFromBefore(atMs, await readBreaks({ ...context, component: store, report: () => undefined }))
 }

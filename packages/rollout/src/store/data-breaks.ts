@@ -88,6 +88,17 @@ function doubtfulOrigin(
   return dataMs < atMs ? doubtfulOrigin({ claim, atMs: dataMs }, breaks) : undefined
 }
 
+/** Whether restores have brought back data from before a loss. A resync counts too, since its data comes from elsewhere. */
+export function isRestoredFromBefore(lossMs: number, breaks: readonly DataBreak[]): boolean {
+  const later = breaks.filter(({ atMs }) => atMs > lossMs)
+  const predatesLoss = (claim: string, atMs: number): boolean => {
+    const last = breakBefore({ claim, atMs }, later)
+    if (last === undefined || last.kind === 'empty') return atMs < lossMs
+    return last.dataMs === undefined || (last.dataMs < last.atMs && predatesLoss(claim, last.dataMs))
+  }
+  return later.some(({ claim }) => predatesLoss(claim, Number.POSITIVE_INFINITY))
+}
+
 /** Warns if a backup may lack what an earlier one of `found` holds, and names that one. Pure. */
 export function breakWarning(
   chosen: FoundBackup,

@@ -1,15 +1,18 @@
 import { listed } from '@windlass/facts/node-finding'
+import { currentNameOf } from '@windlass/stack/former-name'
 import { isBlockedBy } from '@windlass/target/condition'
 import { objectName } from '@windlass/target/object-traits'
 import type { Observation } from '@windlass/target/observation'
 import { containerCountOf } from '@windlass/target/pod-traits'
 import type { Evidence } from '../../findings/collect-evidence.ts'
+import { changedData } from '../../plan/data/changed-data.ts'
 import { changedMigrators, effectiveDeclaration, type Migrator } from '../../plan/data/may-migrate.ts'
 import { readHistory, readRelease } from '../../records/history.ts'
 import type { Release } from '../../records/release.ts'
 import { backupsFor, newerDataNote, type SuitedBackup } from '../../records/release-backups.ts'
 import type { LastingEffect } from '../../records/verdict-schema.ts'
 import type { RolloutEvent } from '../../run/rollout-event.ts'
+import { otherDatabase } from '../../verdict/early-checks/data-continuity.ts'
 import type { ReleaseRun } from './release-context.ts'
 
 /** A migrator, with the number of the release that has run it. */
@@ -18,6 +21,7 @@ type MigratorRun = Migrator & { readonly release: number }
 interface FailedRelease {
   readonly events: readonly RolloutEvent[]
   readonly evidence: Evidence
+  readonly isRolledBack: boolean
 }
 
 /**
@@ -41,7 +45,20 @@ export async function lastingEffects(
   const migrations = new Map(
     migrators.filter((one) => !isRestored(one)).map((one) => [one.resource.component, migrationOf(one)]),
   )
-  return [...migrations.values(), ...(run.followsRestore ? [] : backups.map(newerData))]
+  const outdated = failed ? backups.filter((backup) => mayHaveChanged(backup, run, failed)) : backups
+  return [...migrations.values(), ...(run.followsRestore ? [] : outdated.map(newerData))]
+}
+
+/** Whether a failed release may have changed the data of a backup. If not, restoring that would only lose later writes. */
+function mayHaveChanged(backup: SuitedBackup, run: ReleaseRun, failed: FailedRelease): boolean {
+  const { release, fallback, plan, unfinished } = run
+  if (fallback === undefined || fallback.isMixed || unfinished.length > 0) return true
+  const component = currentNameOf(release.description, backup.component)
+  const { failure } = failed.evidence
+  // A database that has started on other files has not touched its own.
+  if (failure.condition === otherDatabase && failure.component === component && failed.isRolledBack)
+    return startedMigrators(run, failed).some(({ others }) => others.includes(component))
+  return changedData(release, fallback.release, plan.operations).has(component)
 }
 
 function startedMigrators(
@@ -49,7 +66,9 @@ function startedMigrators(
   { events, evidence }: FailedRelease,
 ): readonly MigratorRun[] {
   const started = events.flatMap((event) => (event.type === 'operation-started' ? event.operation : []))
-  return migratorsRunBy(release, fallback?.release, started).filter((one) => !neverStarted(one, evidence.observation))
+  return migratorsRunBy({ ...release, failure: evidence.failure }, fallback?.release, started).filter(
+    (one) => !neverStarted(one, evidence.observation),
+  )
 }
 
 const beforeStart = ['image-denied', 'image-name', 'image-not-found', 'program-missing'] as const
@@ -100,7 +119,14 @@ function migratorsRunBy(
   )
   return changedMigrators(release, good)
     .filter(({ kind, resource }) => (kind === 'job' || kind === 'declared') && run.includes(resource.id))
+    .filter((migrator) => !awaitedOtherDatabase(migrator, release))
     .map((migrator) => ({ ...migrator, release: release.number }))
+}
+
+/** Whether the step of a migrator has only waited for the check of its database, which then failed. */
+function awaitedOtherDatabase({ resource: { needs } }: Migrator, { failure, rendered }: Release): boolean {
+  if (failure?.condition !== otherDatabase) return false
+  return rendered.resources.some(({ id, component }) => component === failure.component && needs.includes(id))
 }
 
 function migrationOf({ resource: { id, component, isGuest }, others, release }: MigratorRun): LastingEffect {

@@ -206,12 +206,11 @@ async function recover(
 
   const failed = { ...release, failure, runbook: diagnosis.runbook, evidence: record }
   const end = await endFailure({ ...run, release: failed }, migrations)
+  const attempt = { events: run.events, evidence, isRolledBack: end.status === 'rolled-back' }
   const stays =
     end.aftermath.kind === 'nothing-changed' || end.aftermath.kind === 'migrating' || !run.fallback
       ? []
-      : (await lastingEffects(run, run.fallback.release.number, { events: run.events, evidence })).map((one) =>
-          withAttempts(one, evidence),
-        )
+      : (await lastingEffects(run, run.fallback.release.number, attempt)).map((one) => withAttempts(one, evidence))
   const aftermath = { ...end.aftermath, keepsData: stays.length > 0 }
   const unverified = (aftermath.kind === 'rolled-back' && aftermath.unverified) || []
   const summary = failureParagraph({

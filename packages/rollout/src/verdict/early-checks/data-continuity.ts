@@ -34,6 +34,9 @@ const record = defineRecord({
 const patienceMs = 30_000
 const retryMs = 1_000
 
+/** The condition of a failure in which a database has started on other data. */
+export const otherDatabase = 'OtherDatabase'
+
 interface Observed {
   readonly name: string
   readonly ordinal: number
@@ -46,6 +49,7 @@ export class DataContinuity {
   readonly #run: VerifiedRun
   readonly #databases: ReadonlyMap<string, Resource>
   readonly #remembered = new Map<string, Promise<void>>()
+  #recordNames: Promise<readonly string[]> | undefined
 
   constructor(run: VerifiedRun) {
     this.#run = run
@@ -59,11 +63,12 @@ export class DataContinuity {
   /** Records the identity of a database before the first operation that changes it. */
   async before(operation: AnyOperation): Promise<void> {
     const { kind, resource } = operation
+    // After `down`, no running release says which of the removed resources were databases.
+    if (kind === 'remove' && operation.volumes === 'delete') return this.#forget(resource)
     const database = this.#databases.get(resource)
     if (database === undefined) return
     // These give a database other data on purpose.
     if (kind === 'exchange-volumes' || kind === 'reset-directory') return this.#write(database, undefined)
-    if (kind === 'remove' && operation.volumes === 'delete') return this.#write(database, undefined)
     // A record that cannot be written must not keep a database from stopping.
     if (kind === 'stop-replicas' || (kind === 'remove' && this.#run.stage === 'removal'))
       return this.#remember(database, { wasStopped: true }).catch(() => undefined)
@@ -94,14 +99,24 @@ export class DataContinuity {
     const isReplacedInPlace = wasStopped && earlier.some(({ directory }) => directory === changed?.identity?.directory)
     if (failed && !isAccepted && !isReplacedInPlace) return failed
     if (failed && !isAccepted) {
-      const what = `${database.component} has another database than when it was stopped, which may be empty`
-      this.unverified.push({ what, command: `windlass logs ${database.component}`, kind: 'unobserved' })
+      const subject = database.component
+      const what = `${subject} has another database than when it was stopped, which may be empty. Restore it, or check its data yourself`
+      const command = `windlass verify --checked ${subject}`
+      this.unverified.push({ what, command, kind: 'other-database', subject, resource })
     }
     if (isUnknown() && !isAccepted) {
       const what = `the data of ${database.component} could not be identified after its replacement, so it may be empty`
       this.unverified.push({ what, command: 'windlass verify', kind: 'unobserved' })
     } else if (isLast) await this.#write(database, undefined)
     return undefined
+  }
+
+  /** Deletes the record of a resource, if it has one. One listing serves all resources of the plan. */
+  async #forget(id: string): Promise<void> {
+    const { target, signal } = this.#run
+    if (target.databaseIdentity === undefined) return
+    this.#recordNames ??= target.records.list({ prefix: record.nameOf(), signal })
+    if ((await this.#recordNames).includes(record.nameOf(keyOf({ id })))) await this.#write({ id }, undefined)
   }
 
   async #staysStopped({ id }: Resource): Promise<boolean> {
@@ -144,7 +159,14 @@ export class DataContinuity {
     return {
       state: 'failed',
       name: `the data of ${component}`,
-      failure: { cause: 'gate-failed', component, detail, ordinals: [], atMs: this.#run.clock.nowMs() },
+      failure: {
+        cause: 'gate-failed',
+        condition: otherDatabase,
+        component,
+        detail,
+        ordinals: [],
+        atMs: this.#run.clock.nowMs(),
+      },
       remedy: identity.majorVersion === earlier?.majorVersion ? 'undo' : { whyKept },
     }
   }
@@ -166,13 +188,13 @@ export class DataContinuity {
     return record.read({ records: target.records, signal }, keyOf(database))
   }
 
-  #write(database: Resource, value: IdentityRecord | undefined): Promise<void> {
+  #write(database: Pick<Resource, 'id'>, value: IdentityRecord | undefined): Promise<void> {
     const { target, signal } = this.#run
     return record.write({ records: target.records, signal }, value, keyOf(database))
   }
 }
 
-const keyOf = ({ id }: Resource) => digestOf(id).slice(0, 12)
+const keyOf = ({ id }: Pick<Resource, 'id'>) => digestOf(id).slice(0, 12)
 
 /** Lists the workloads of a plan that have data, before it or after it, and that may be a PostgreSQL. */
 function possibleDatabases(run: VerifiedRun): readonly Resource[] {

@@ -28,6 +28,7 @@ import {
   isMeasuredAgain,
   isMigrationSettled,
   isReady,
+  isRestored,
   isStarted,
   passesProbes,
   reachesPods,
@@ -35,7 +36,7 @@ import {
 
 /**
  * Every kind of check that can leave a change not verified. `openChecks` applies these rules. After you edit a row, run
- * `npx vitest run check-table --update` to update the manual.
+ * `npx vitest run engine/open-checks --update` to update the manual.
  */
 export const checkTable: Readonly<Record<UnverifiedKind, CheckRow>> = {
   'build-output': {
@@ -261,6 +262,14 @@ export const checkTable: Readonly<Record<UnverifiedKind, CheckRow>> = {
     meaning: 'A component has `backup`, but this machine cannot take one',
     next: 'install what `windlass preflight` names',
     isSettled: canBackUp,
+  },
+  'other-database': {
+    lifetime: 'event',
+    subject: 'component',
+    meaning: 'PostgreSQL has started on another database than it had when it was stopped',
+    next: '`windlass restore`, or check its data',
+    isSettled: isRestored,
+    isCheckableByHand: true,
   },
   probe: {
     lifetime: 'event',

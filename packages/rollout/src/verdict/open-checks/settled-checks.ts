@@ -58,6 +58,11 @@ export function isMigrationSettled({ subject, resource }: Unverified, { run }: C
   )
 }
 
+/** Whether the workload has just got the data of a backup. */
+export function isRestored({ resource }: Unverified, { run }: CheckContext): boolean {
+  return (run?.operations ?? []).some((one) => one.kind === 'exchange-volumes' && one.resource === resource)
+}
+
 export function hasPodRun(check: Unverified, now: CheckContext): boolean {
   const workload = now.observation.resources.find(({ id }) => id === check.resource)
   return workload === undefined || hasRunSince(workload, openedAtMs(check, now))
