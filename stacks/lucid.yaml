@@ -456,9 +456,8 @@ environments:
           replicas: 1
           secrets: null
           args: null
+          files: [] # no file in this directory is its code
           run: # answers every request on the component's ports with its replica's name and version
-            - nice # only starts node; if node came first, every file in this directory would count as its code
-            - -n0
             - node
             - --eval
             - |

@@ -6,7 +6,7 @@ import { laptopSection } from './runner/system-guide.ts'
 
 /** Leaves the reader only Windlass, Node.js, curl and the utilities that the launcher and the templates call. */
 async function restrictPath(reader: Reader): Promise<void> {
-  await reader.run(`mkdir ../bin && ln -s '${process.execPath}' $(type -P sh uname readlink nice curl) ../bin`)
+  await reader.run(`mkdir ../bin && ln -s '${process.execPath}' $(type -P sh uname readlink curl) ../bin`)
   await reader.run(`export PATH='${inject('installedBin')}:${reader.directory}/../bin'`)
 }
 

@@ -40,14 +40,9 @@ interface ChainFactsOptions extends NodeContext {
 
 /** Asks every node for its status and health, then all for their hashes at the same heights. */
 export async function collectChainFacts(options: ChainFactsOptions): Promise<ChainFacts> {
-  const { replicas, spec } = options
+  const { spec } = options
   const source = sourceOf(spec)
-  const asked = await Promise.all(
-    replicas.map(async ({ ordinal, name }): Promise<NodeFacts> => {
-      const report = await source.status({ ...options, ordinal, name })
-      return report.state === 'silent' ? { ...report, ordinal, name } : { ...report, ordinal, name, hashes: {} }
-    }),
-  )
+  const asked = await askStatuses(options)
   const heights = [...new Set(asked.flatMap((node) => (node.state === 'answers' ? comparedHeights(node.status) : [])))]
   const tips = asked.flatMap((node) =>
     node.state === 'answers' ? `${node.status.height} ${node.status.headHash}` : [],
@@ -82,12 +77,22 @@ export async function collectChainFacts(options: ChainFactsOptions): Promise<Cha
   return { atMs: options.clock.nowMs(), nodes: compared, ...references, commonHeight, voters }
 }
 
-export function answeringNodes(facts: ChainFacts): AnsweringNode[] {
+/** Asks every node for its status and health, without comparing their hashes. */
+export function askStatuses(options: ChainFactsOptions): Promise<readonly NodeFacts[]> {
+  return Promise.all(
+    options.replicas.map(async ({ ordinal, name }): Promise<NodeFacts> => {
+      const report = await sourceOf(options.spec).status({ ...options, ordinal, name })
+      return report.state === 'silent' ? { ...report, ordinal, name } : { ...report, ordinal, name, hashes: {} }
+    }),
+  )
+}
+
+export function answeringNodes(facts: Pick<ChainFacts, 'nodes'>): AnsweringNode[] {
   return facts.nodes.filter((node) => node.state === 'answers')
 }
 
 /** Returns the status of the node with the highest head. */
-export function newestStatus(facts: ChainFacts): AnyNodeStatus | undefined {
+export function newestStatus(facts: Pick<ChainFacts, 'nodes'>): AnyNodeStatus | undefined {
   return answeringNodes(facts).toSorted((a, b) => b.status.height - a.status.height)[0]?.status
 }
 

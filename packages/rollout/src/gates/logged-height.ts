@@ -2,21 +2,23 @@ import type { AskedNode } from '@windlass/facts/node-report'
 import { quotedLine } from '@windlass/interfaces/log-text'
 import type { TargetContext } from '../store/target-context.ts'
 
-/**
- * Whether the Cosmos SDK has logged that it stops at this height. A node that is restarted there ends before its RPC opens,
- * so only its log tells where it is.
- */
-export async function hasLoggedHalt(node: AskedNode & TargetContext, height: number): Promise<boolean> {
-  const halt = new RegExp(`(UPGRADE .* NEEDED at height:?|halt per configuration height) ${height}\\b`)
-  for await (const line of lastLines(node)) if (halt.test(line)) return true
-  return false
+interface LoggedProgress {
+  /** Whether the Cosmos SDK has logged that it stops at the halt height. */
+  readonly hasHalted: boolean
+  /** The highest block that CometBFT has lately logged as its own. */
+  readonly height: number | undefined
 }
 
-/** The highest block that CometBFT has lately logged as its own; undefined if its log names none. */
-export async function loggedHeight(node: AskedNode & TargetContext): Promise<number | undefined> {
+/** Reads from its log how far a node has come. A node that is restarted at a halt ends before its RPC opens. */
+export async function readLoggedProgress(node: AskedNode & TargetContext, haltHeight: number): Promise<LoggedProgress> {
+  const halt = new RegExp(`(UPGRADE .* NEEDED at height:?|halt per configuration height) ${haltHeight}\\b`)
   const own = /(?:committed state.* height|ABCI Replay Blocks.* storeHeight)=(\d+)/i
-  const heights = (await Array.fromAsync(lastLines(node))).flatMap((line) => own.exec(quotedLine(line))?.[1] ?? [])
-  return heights.length > 0 ? Math.max(...heights.map(Number)) : undefined
+  const lines = await Array.fromAsync(lastLines(node))
+  const heights = lines.flatMap((line) => own.exec(quotedLine(line))?.[1] ?? []).map(Number)
+  return {
+    hasHalted: lines.some((line) => halt.test(line)),
+    height: heights.length > 0 ? Math.max(...heights) : undefined,
+  }
 }
 
 /** The ends of the present and the previous run, as far as they can be read. */

@@ -1,5 +1,4 @@
 import { CodedError } from '@windlass/errors/coded-error'
-import type { Unverified } from '@windlass/facts/gate-state'
 import { currentNameOf } from '@windlass/stack/former-name'
 import { nodeFilesOf } from '@windlass/stack/node-files'
 import { parseStack } from '@windlass/stack/stack'
@@ -27,7 +26,7 @@ import { noConsents } from '../store/consent.ts'
 import { readHeldClients } from '../store/held-clients.ts'
 import { restoreIdOf } from '../store/open-change.ts'
 import { hasRestores, type Restore } from '../store/restore-record.ts'
-import { readStoredChecks, storeChecks } from '../verdict/open-checks/stored-checks.ts'
+import { addRunningChecks } from '../verdict/open-checks/stored-checks.ts'
 import { type ActionFacts, type ActionResult, actionIntent } from './action-intent.ts'
 import { appliedRendered } from './applied-rendered.ts'
 import { inSequence } from './plan-restore.ts'
@@ -95,7 +94,7 @@ export async function rollBackWithData(
     // After an automatic rollback the programs are back already, but no gate has seen them with this data.
     const { verdict } = programs.state === 'unchanged' || clients ? await verifyRelease(held) : programs
     const checks = await unverifiedChecks()
-    await keepMigrationsOpen(held, checks)
+    await addRunningChecks(held, checks)
     await hold.close()
     const testRequests = sumOfMeasurements(data.verdict.testRequests, verdict.testRequests)
     return {
@@ -103,15 +102,6 @@ export async function rollBackWithData(
       programs: { ...programs, verdict: withUnverifiedChecks({ ...verdict, testRequests }, checks) },
     }
   })
-}
-
-/** Stores the checks of missing migrations with the running release, so that `status` and `verify` report them too. */
-async function keepMigrationsOpen(context: ChangeContext, checks: readonly Unverified[]): Promise<void> {
-  const undone = checks.filter(({ kind }) => kind === 'undone-migration')
-  if (undone.length === 0) return
-  const { releases } = await readUsableReleases({ records: context.target.records, signal: context.signal })
-  const running = expectedRelease(releases)
-  if (running) await storeChecks(context, running, [...(await readStoredChecks(context, running)), ...undone])
 }
 
 /** Starts the clients that have waited for their earlier versions, if there are any, or leaves them to the user. */

@@ -1,4 +1,5 @@
 import { CodedError } from '@windlass/errors/coded-error'
+import { answeringNodes, askStatuses, newestStatus } from '@windlass/facts/chain-facts'
 import { chainSpanMs, sampleIntervalMs } from '@windlass/facts/chain-times'
 import { isCometBft } from '@windlass/facts/cosmos-upgrade'
 import { sourceOf } from '@windlass/facts/node-source'
@@ -83,14 +84,10 @@ async function copyInTurn(nodes: Nodes, name: string, copy: () => Promise<void>)
 
 /** Compares a node with the highest one. The lag of a silent node is infinite. */
 async function standingOf(nodes: Nodes, name: string) {
-  const queries = nodes.replicas.map(async (replica) => {
-    const report = await sourceOf(nodes.spec).status({ ...nodes, name: replica.name, ordinal: replica.ordinal })
-    return report.state === 'silent' ? [] : { ...report.status, name: replica.name }
-  })
-  const statuses = (await Promise.all(queries)).flat()
-  const own = statuses.find((status) => status.name === name)
+  const facts = { nodes: await askStatuses(nodes) }
+  const own = answeringNodes(facts).find((node) => node.name === name)?.status
   if (own === undefined) return { height: 0, lagBlocks: Number.POSITIVE_INFINITY, peers: 0 }
-  const bestHeight = Math.max(...statuses.map(({ height }) => height))
+  const bestHeight = (newestStatus(facts) ?? own).height
   return { height: own.height, lagBlocks: bestHeight - own.height, peers: own.peers.length }
 }
 

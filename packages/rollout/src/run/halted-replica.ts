@@ -4,7 +4,7 @@ import type { AskedNode } from '@windlass/facts/node-report'
 import { sourceOf } from '@windlass/facts/node-source'
 import { firstLine } from '@windlass/interfaces/log-text'
 import type { ObservedReplica, ObservedResource } from '@windlass/target/observation'
-import { hasLoggedHalt, loggedHeight } from '../gates/logged-height.ts'
+import { readLoggedProgress } from '../gates/logged-height.ts'
 import type { RunnablePlan } from '../plan/action-operation.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
 import type { OperationOf } from '../plan/plan.ts'
@@ -78,6 +78,7 @@ async function hasEndedAt(
   node: AskedNode & TargetContext,
   { readiness }: ObservedReplica,
 ): Promise<boolean> {
-  if (!isCometBft(node.spec) || (await hasLoggedHalt(node, height))) return true
-  return readiness.state === 'failed' && ((await loggedHeight(node)) ?? height) >= height - 1
+  if (!isCometBft(node.spec)) return true
+  const logged = await readLoggedProgress(node, height)
+  return logged.hasHalted || (readiness.state === 'failed' && (logged.height ?? height) >= height - 1)
 }

@@ -1,5 +1,4 @@
 import type { FileRecord } from '../files/file-record.ts'
-import { isExplorerTransaction } from '../transactions/explorer-export.ts'
 import { logSchema } from '../transactions/hex.ts'
 import { blockHashOf } from '../transactions/json-content.ts'
 import { ignoredField, meaningOf } from '../transactions/known-fields.ts'
@@ -52,7 +51,7 @@ function isTransfer(cells: Cells, context: ExportContext): boolean {
   if (asset !== undefined) return !isWhole || context.mayBeToken(String(asset))
   if (cells.has('ofTransaction')) return false
   if (isTraceTable(cells) || cells.has('token', 'logIndex', 'wholeAmount')) return true
-  if (cells.has('gas') || isExplorerTransaction(cells.fields)) return hasToken && cells.has('asset')
+  if (cells.has('gas') || cells.layout.isOfExplorer) return hasToken && cells.has('asset')
   return hasToken || cells.has('asset', 'amount') || /quantity/i.test(cells.names.value ?? '')
 }
 
@@ -109,7 +108,7 @@ export function parseRow(cells: Cells, entity: Entity, options: RowOptions): Row
 function parseTransaction(cells: Cells, options: RowOptions): Row | undefined {
   const { fields } = cells
   const { context, origin } = options
-  const isOfExplorer = isExplorerTransaction(fields)
+  const { isOfExplorer } = cells.layout
   const symbol = cells.has('input') ? undefined : cells.peek('asset')
   const namesCoin = symbol !== undefined && context.assetNamed(String(symbol)) !== undefined
   const amountName = cells.names.value ?? cells.names.baseAmount ?? cells.names.wholeAmount ?? ''

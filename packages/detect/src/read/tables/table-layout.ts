@@ -1,3 +1,4 @@
+import { isExplorerHeader } from '../transactions/explorer-export.ts'
 import { comparable, meaningOf } from '../transactions/known-fields.ts'
 import { type ColumnMapping, type Exporter, exporterOf, mappedMeaning } from './column-mapping.ts'
 import { amountColumns, type Column, type ColumnNames, type Fields, findColumns } from './columns.ts'
@@ -6,6 +7,8 @@ import { amountColumns, type Column, type ColumnNames, type Fields, findColumns 
 export class TableLayout {
   readonly header: readonly string[]
   readonly exporter: Exporter | undefined
+  /** Whether the table lists transactions as a block explorer exports them. */
+  readonly isOfExplorer: boolean
   /** The name in the file of each known column. */
   readonly names: ColumnNames
   /** The columns that neither the user nor the exporter gives a meaning. */
@@ -29,6 +32,7 @@ export class TableLayout {
       this.#knownAs.set(name, meaning ?? name)
     }
     this.unmapped = unmapped
+    this.isOfExplorer = isExplorerHeader([...this.#knownAs.values()])
     this.names = findColumns(this.#knownAs)
   }
 

@@ -1,4 +1,4 @@
-import { explorerMeaningOf, isExplorerTransaction } from '../transactions/explorer-export.ts'
+import { explorerMeaningOf } from '../transactions/explorer-export.ts'
 import { comparable, meaningOf } from '../transactions/known-fields.ts'
 import type { Cells } from './cells.ts'
 import type { Entity } from './parse-row.ts'
@@ -44,12 +44,11 @@ export class TableReport {
 
 /** Marks the columns that the parser of transactions reads, which gets the whole record instead of single cells. */
 function markTransactionFields({ layout, fields }: Cells): void {
-  const isOfExplorer = isExplorerTransaction(fields)
   for (const name of layout.header) {
     const known = layout.knownAs(name)
     if (known === undefined) continue
     const meaning = meaningOf(known)
-    const ofExplorer = isOfExplorer ? explorerMeaningOf(known) : undefined
+    const ofExplorer = layout.isOfExplorer ? explorerMeaningOf(known) : undefined
     if (ofExplorer !== undefined) layout.readAs.set(name, ofExplorer)
     else if (meaning.kind === 'field' && (known === meaning.field || !(meaning.field in fields)))
       layout.readAs.set(name, meaning.field === 'value' ? 'amount in base units' : meaning.field)

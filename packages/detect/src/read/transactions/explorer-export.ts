@@ -52,8 +52,7 @@ export function readExplorerExport(source: Fields): ExplorerExport | undefined {
   return { fields: isPayment ? { ...fields, input: '0x' } : fields, problems }
 }
 
-export function isExplorerTransaction(source: Fields): boolean {
-  const names = Object.keys(source)
+export function isExplorerHeader(names: readonly string[]): boolean {
   return names.some((name) => feeName.test(name)) && names.some((name) => valueName.test(name))
 }
 

@@ -40,7 +40,7 @@ export function preparableHeight(stack: Stack, upgrades: Upgrades): number {
   return height
 }
 
-/** Refuses a watcher that does not answer, or whose earlier version would ignore the upgrade. */
+/** Refuses a watcher that does not answer, or that is older than 0.4.0 and would ignore the upgrade. */
 export async function requireCapableWatcher(
   { target, clock, signal }: TargetContext,
   component: string,

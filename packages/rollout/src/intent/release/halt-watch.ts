@@ -5,7 +5,7 @@ import { sourceOf } from '@windlass/facts/node-source'
 import type { ChainGateSpec } from '@windlass/interfaces/gate-spec'
 import type { Observation } from '@windlass/target/observation'
 import type { Workload } from '@windlass/target/resource'
-import { hasLoggedHalt, loggedHeight } from '../../gates/logged-height.ts'
+import { readLoggedProgress } from '../../gates/logged-height.ts'
 import { chainGateOf } from '../../plan/chain-gate.ts'
 import type { TargetContext } from '../../store/target-context.ts'
 
@@ -103,7 +103,8 @@ export class HaltWatch {
 
 /** Whether the log of a silent node shows that it has stopped at this height. Polls easily miss the last block of a node that exits. */
 async function hasExitedAt(height: number, node: AskedNodes[number]): Promise<boolean> {
-  return (await hasLoggedHalt(node, height)) || (node.hasFailed && (await loggedHeight(node)) === height)
+  const logged = await readLoggedProgress(node, height)
+  return logged.hasHalted || (node.hasFailed && logged.height === height)
 }
 
 function askHeads({ target, clock, signal }: TargetContext, workloads: readonly Workload[], seen: Observation) {

@@ -1,12 +1,13 @@
 import type { Unverified } from '@windlass/facts/gate-state'
 import { canonicalJson } from '@windlass/target/canonical-json'
+import { expectedRelease, readUsableReleases } from '../../records/history.ts'
 import type { Release } from '../../records/release.ts'
 import { withUnverifiedChecks } from '../../records/verdict-schema.ts'
 import { migratedVerdict, readVerdicts, writeVerdict } from '../../records/verdicts.ts'
 import type { TargetContext } from '../../store/target-context.ts'
 import { checkTable } from './check-table.ts'
 
-/* The verdict of the running release stores the open checks, so `history` and earlier versions show them too. */
+/* The verdict of the running release stores the open checks, so `history` and Windlass 0.4.0 and earlier show them too. */
 
 type Context = Pick<TargetContext, 'target' | 'signal'>
 
@@ -40,4 +41,12 @@ export async function storeChecks(
   if (canonicalJson(checks) === canonicalJson(verdict.unverified)) return
   const outcome = release.status === 'deployed' && verdict.outcome !== 'failed' ? 'verified' : verdict.outcome
   await writeVerdict(stored, release, withUnverifiedChecks({ ...verdict, outcome, unverified: [] }, checks))
+}
+
+/** Opens further checks on the running release, so that `status` and `verify` report them too. The caller holds the lock. */
+export async function addRunningChecks(context: Context, checks: readonly Unverified[]): Promise<void> {
+  if (checks.every(isRemark)) return
+  const { releases } = await readUsableReleases({ records: context.target.records, signal: context.signal })
+  const running = expectedRelease(releases)
+  if (running) await storeChecks(context, running, [...(await readStoredChecks(context, running)), ...checks])
 }
