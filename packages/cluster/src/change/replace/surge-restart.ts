@@ -3,11 +3,13 @@ import { CodedError } from '@windlass/errors/coded-error'
 import { quantityOf } from '@windlass/interfaces/quantities'
 import { isBlockedBy } from '@windlass/target/condition'
 import type { IDeployment } from 'kubernetes-models/apps/v1'
-import { listObjects, patchObject, readObject } from '../../api/live/collection.ts'
+import type { IResourceQuota } from 'kubernetes-models/v1'
+import { listObjects, patchObject, readIfAllowed, readObject } from '../../api/live/collection.ts'
 import { conditionOf, isTerminating, type Live, type LiveEvent } from '../../api/live/live-object.ts'
 import { type LivePod, type NamedRequest, podsCollectionOf } from '../../pods/stateful-set.ts'
 import { podReadiness } from '../../readiness/pod.ts'
 
+type Amounts = Readonly<Record<string, string | number>>
 type SurgeRequest = NamedRequest & { readonly restartBudget: number; readonly now: () => number }
 
 /** This is the annotation of `kubectl rollout restart`, which no deploy takes for a change. */
@@ -15,6 +17,8 @@ const restartedAt = 'kubectl.kubernetes.io/restartedAt'
 const pollMs = 1_000
 /** The cluster autoscaler looks for waiting pods every ten seconds. */
 const announcementMs = 30_000
+/** The terminating pods of an earlier change count against a quota for about this long. */
+const terminationMs = 45_000
 const revertMs = 10_000
 
 /**
@@ -49,7 +53,7 @@ export async function restartWithSurge(
       if (hasTakenOver) return true
       const live = await readObject<Live<IDeployment>>({ connection, path, signal })
       const refusal = live?.status?.conditions?.find(({ reason }) => reason === 'FailedCreate')?.message
-      if (refusal !== undefined && fitsAfterDeletion(refusal)) break
+      if (refusal !== undefined && (await fitsAfterDeletion(refusal, request))) break
       if (refusal !== undefined) throw notStarted(`A new pod of ${name}`, refusal, { reason: 'FailedCreate' })
       if ((await Promise.all(added.map((pod) => lacksRoom(pod, request)))).includes(true)) break
     }
@@ -81,12 +85,24 @@ async function lacksRoom(
 }
 
 /** Whether the API server has refused a pod only because a quota is full. An exceeded quota would refuse a replacement too. */
-function fitsAfterDeletion(refusal: string): boolean {
-  const [, used, limited] = /exceeded quota: .* used: (\S+), limited: (\S+)/.exec(refusal) ?? []
-  if (used === undefined || limited === undefined) return false
-  const amountsIn = (list: string) => list.split(',').map((item) => quantityOf(item.slice(item.indexOf('=') + 1)))
-  const limits = amountsIn(limited)
-  return amountsIn(used).every((amount, index) => amount <= (limits[index] ?? 0))
+async function fitsAfterDeletion(
+  refusal: string,
+  { connection, namespace, now, signal }: SurgeRequest,
+): Promise<boolean> {
+  const [, quota, used = '', limited = ''] = /exceeded quota: (\S+), .* used: (\S+), limited: (\S+)/.exec(refusal) ?? []
+  if (quota === undefined) return false
+  const amountsIn = (list: string): Amounts => Object.fromEntries(list.split(',').map((item) => item.split('=')))
+  const isWithinLimits = (usage: Amounts) =>
+    Object.entries(amountsIn(limited)).every(([name, limit]) => quantityOf(usage[name] ?? 0) <= quantityOf(limit))
+  if (isWithinLimits(amountsIn(used))) return true
+  const path = `/api/v1/namespaces/${namespace}/resourcequotas/${quota}`
+  for (const endMs = now() + terminationMs; now() < endMs; ) {
+    await delay(pollMs, undefined, { signal })
+    const live = await readIfAllowed<Live<IResourceQuota>>({ connection, path, signal })
+    if (typeof live === 'string') return live === 'missing'
+    if (isWithinLimits(live.status?.used ?? {})) return true
+  }
+  return false
 }
 
 function notStarted(subject: string, why: string, details: Readonly<Record<string, string>>): CodedError {
