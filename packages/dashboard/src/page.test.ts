@@ -1,10 +1,15 @@
 import { existsSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { loadStack } from '@windlass/stack/load-stack'
+import { invalidStack } from '@windlass/stack/problem'
 import axe from 'axe-core'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { browserPath, type OpenPage, openBrowser } from '../testing/open-browser.ts'
 import { nothing, simulatedSource, typical, veryMuch } from '../testing/simulated-source.ts'
 import type { DashboardSource } from './answers.ts'
 import type { Component, Overview, Rollout } from './dashboard-state.ts'
+import { describedComponents } from './read/overview-components.ts'
 import { startDashboard } from './start-dashboard.ts'
 
 const hasBrowser = existsSync(browserPath)
@@ -39,6 +44,36 @@ async function barriers(rules: 'all' | 'colours'): Promise<readonly string[]> {
     .filter(({ impact }) => impact === 'serious' || impact === 'critical')
     .map(({ id, nodes }) => `${id}: ${nodes[0]?.html} ${nodes[0]?.failureSummary}`)
 }
+
+test('the components of Lucid are grouped by phase, in the order of a deploy', async () => {
+  const path = join(import.meta.dirname, '../../../stacks/lucid.yaml')
+  const loaded = await loadStack({ path, readFile: (file) => readFile(file, 'utf8'), environment: 'production' })
+  if (!loaded.ok) throw invalidStack(loaded.problems)
+  // The order must not come from the file.
+  const reversed = Object.entries(loaded.stack.components).toReversed()
+  const components = describedComponents({ ...loaded.stack, components: Object.fromEntries(reversed) })
+  const overview: Overview = {
+    target: 'local',
+    allowsChanges: false,
+    release: 1,
+    state: 'healthy',
+    reasons: [],
+    notes: [],
+    checks: [],
+    components,
+  }
+  await withPage(simulatedSource(typical, { overview }), async () => {
+    const groups = browser.page.locator('table.components tbody')
+    await groups.first().waitFor()
+    const headings = await groups.locator('th[scope=rowgroup]').allTextContents()
+    expect(headings).toEqual(['infrastructure', 'core', 'application', 'support', 'edge'])
+    for (const [index, heading] of headings.entries()) {
+      const rows = await groups.nth(index).locator('tr.component th').allTextContents()
+      const expected = reversed.filter(([, { phase }]) => phase === heading).map(([name]) => name)
+      expect(rows.map((text) => text.split(' ')[0])).toEqual(expected)
+    }
+  })
+})
 
 describe('every view', () => {
   test.each([
