@@ -1,7 +1,6 @@
 import { cpSync, globSync, rmSync } from 'node:fs'
 import { join, relative } from 'node:path'
-import { nodeFileTrace } from '@vercel/nft'
-import { type OutputOptions, type Plugin, rolldown } from 'rolldown'
+import { type InputOptions, type OutputOptions, type Plugin, rolldown } from 'rolldown'
 import { readPageFiles } from '../../packages/dashboard/src/page-files.ts'
 import { version } from '../../packages/interfaces/src/version.ts'
 import { sourceCommit } from './source-commit.ts'
@@ -34,6 +33,8 @@ export async function bundlePrograms(options: {
   for (const [to, path] of Object.entries(data)) copy(path, to)
 
   const written = output.map(({ fileName }) => join(target, 'src/programs', fileName))
+  // `npm start` uses this module too, and traces nothing.
+  const { nodeFileTrace } = await import('@vercel/nft')
   const { fileList } = await nodeFileTrace(written, { base: root })
   const installed = [...fileList].filter((path) => path.startsWith('node_modules/'))
   const compiled = portable ? unbundled.flatMap((name) => prebuiltOf(`node_modules/${name}`)) : []
@@ -58,20 +59,9 @@ export async function writeBundle(programs: Readonly<Record<string, string>>, ta
   const { windlass, ...others } = programs
   const page = finishedPage()
   const write = async (input: Record<string, string>, options: OutputOptions = {}) => {
-    await using bundle = await rolldown({
-      cwd: root,
-      input,
-      platform: 'node',
-      external: unbundled.map((name) => new RegExp(`^${name}(/|$)`)),
-      preserveEntrySignatures: 'allow-extension',
-      logLevel: 'silent',
-      plugins: [page.plugin, writtenVersion],
-    })
+    await using bundle = await rolldown(inputOptions(input, page.plugin, unbundled))
     const { output } = await bundle.write({
-      // From this directory, programs find their data at the same relative path as in the sources of their package.
-      dir: join(target, 'src/programs'),
-      entryFileNames: '[name].mjs',
-      chunkFileNames: '[name]-[hash].mjs',
+      ...outputFiles(target),
       comments: { legal: true, annotation: false, jsdoc: false },
       // One other character makes Node.js decode the whole file and keep it with two bytes per character.
       minify: { compress: false, mangle: false, codegen: { removeWhitespace: false, asciiOnly: true } },
@@ -81,6 +71,49 @@ export async function writeBundle(programs: Readonly<Record<string, string>>, ta
   }
   const ofCommand = windlass ? await write({ windlass }, { codeSplitting: { groups: [startChunks()] } }) : []
   return { output: [...ofCommand, ...(await write(others))], modules: page.modules() }
+}
+
+/**
+ * Bundles programs into `target/src/programs` as quickly as possible, and leaves further packages out. Returns the ids of all
+ * modules that it has read.
+ */
+export async function writeSinglePass(
+  programs: Readonly<Record<string, string>>,
+  target: string,
+  leftOut: readonly string[],
+): Promise<readonly string[]> {
+  const page = finishedPage()
+  await using bundle = await rolldown(inputOptions(programs, page.plugin, [...unbundled, ...leftOut]))
+  await bundle.write({ ...outputFiles(target), comments: false, minify: false })
+  return [...(await bundle.watchFiles), ...page.modules()]
+}
+
+function inputOptions(input: Record<string, string>, page: Plugin, external: readonly string[]): InputOptions {
+  return {
+    cwd: root,
+    input,
+    platform: 'node',
+    // The default file of this package has all its algorithms, and cannot be reduced to the one in use.
+    resolve: { alias: { 'hash-wasm$': 'hash-wasm/dist/index.esm.js' } },
+    external: external.map((name) => new RegExp(`^${name}(/|$)`)),
+    preserveEntrySignatures: 'allow-extension',
+    logLevel: 'silent',
+    plugins: [page, writtenVersion, withoutUnusedFastify],
+  }
+}
+
+/** From this directory, programs find their data at the same relative path as in the sources of their package. */
+function outputFiles(target: string): OutputOptions {
+  return { dir: join(target, 'src/programs'), entryFileNames: '[name].mjs', chunkFileNames: '[name]-[hash].mjs' }
+}
+
+/** Leaves out what Fastify loads only for JSON Schema and for `inject`. No program uses these, but each would parse them. */
+const withoutUnusedFastify: Plugin = {
+  name: 'without-unused-fastify',
+  load: {
+    filter: { id: /node_modules\/(@fastify\/(ajv|fast-json-stringify)-compiler|light-my-request)\/index\.js$/ },
+    handler: () => `throw new Error('This part of Fastify is not in the bundle.')`,
+  },
 }
 
 const writtenVersion: Plugin = {

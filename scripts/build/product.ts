@@ -1,5 +1,5 @@
-import { globSync } from 'node:fs'
-import { join } from 'node:path'
+import { globSync, lstatSync, mkdirSync, symlinkSync, unlinkSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import command from '../../packages/windlass/package.json' with { type: 'json' }
 
 const root = join(import.meta.dirname, '../..')
@@ -37,4 +37,15 @@ export function programImports(directory: string): Readonly<Record<string, strin
   return Object.fromEntries(
     Object.keys(command.imports).map((key) => [key, `${directory}/src/programs/${key.slice(1)}.mjs`]),
   )
+}
+
+/** Completes a bundle that stays in this checkout with a manifest, and with links to its data. */
+export function linkCheckout(directory: string): void {
+  writeFileSync(join(directory, 'package.json'), JSON.stringify({ type: 'module', imports: programImports('.') }))
+  for (const [to, path] of Object.entries(data)) {
+    const link = join(directory, to)
+    mkdirSync(dirname(link), { recursive: true })
+    if (lstatSync(link, { throwIfNoEntry: false })) unlinkSync(link)
+    symlinkSync(join(root, path), link)
+  }
 }

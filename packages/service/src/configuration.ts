@@ -25,15 +25,16 @@ export async function readConfiguration<Schema extends z.ZodObject>(
 ): Promise<z.output<Schema>> {
   const { schema, environment, readFile } = options
   const path = environment[configFileVariable]
-  const jsonSchema: JsonSchema = z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' })
   const file = path === undefined ? { values: {} } : await readConfigurationFile(path, readFile)
-  const variables = readVariables(jsonSchema, environment)
+  const variables = readVariables(schema, environment)
 
   const named = { ...file.values, ...variables }
   const input = withFiles(named, environment) as typeof named
-  const result = schema.safeParse(input)
+  // Compiling the schema would take longer than its only use.
+  const result = schema.safeParse(input, { jitless: true })
   if (result.success && file.problem === undefined) return result.data
 
+  const jsonSchema = jsonSchemaOf(schema)
   const sourceOf = (key: string, missing: boolean): string => {
     if (missing) return `set it as ${variableOfKey(key)} or in ${path ?? `the file named by ${configFileVariable}`}`
     return key in variables || path === undefined ? `from ${variableOfKey(key)}` : `from ${path}`
@@ -96,12 +97,16 @@ async function readConfigurationFile(
   }
 }
 
-function readVariables(jsonSchema: JsonSchema, environment: Environment): Readonly<Record<string, unknown>> {
+function jsonSchemaOf(schema: z.ZodType): JsonSchema {
+  return z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' })
+}
+
+function readVariables(schema: z.ZodObject, environment: Environment): Readonly<Record<string, unknown>> {
   const values: Record<string, unknown> = {}
-  for (const [key, property] of Object.entries(jsonSchema.properties ?? {})) {
+  for (const [key, property] of Object.entries(schema.shape)) {
     const text = environment[variableOfKey(key)]
     if (text === undefined) continue
-    const isText = typeof property === 'object' && property.type === 'string'
+    const isText = jsonSchemaOf(property).type === 'string'
     const json = isText ? undefined : jsonIn(text)
     // Text that is not JSON is left for the schema to reject, because the schema knows what is allowed instead.
     values[key] = json === undefined ? text : json

@@ -107,6 +107,7 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
     requestTimeout: requestTimeoutMs,
     bodyLimit: bodyLimitBytes,
     trustProxy: options.trustedProxies === undefined ? false : isTrusted,
+    schemaController: { compilersFactory: { buildValidator: refuseJsonSchema, buildSerializer: refuseJsonSchema } },
   })
   answerErrors(app)
   // Browsers send plain text to other origins without asking first, so any page could make calls whose responses it may
@@ -194,6 +195,11 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
     [Symbol.asyncDispose]: () => server.close(),
   }
   return server
+}
+
+/** Replaces Fastify's compilers of JSON Schema, which are slow to load, and which no route uses. */
+function refuseJsonSchema(): never {
+  throw new TypeError('A route must validate with zod instead of the option `schema`.')
 }
 
 /** Records which request a connection serves. Returns an error if it was opened beyond the limit. */

@@ -1,8 +1,8 @@
-import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
+import { mkdir, mkdtemp, rm } from 'node:fs/promises'
+import { join } from 'node:path'
 import type { TestProject } from 'vitest/node'
 import { writeBundle } from '../../../scripts/build/bundle-programs.ts'
-import { data, programImports, programs } from '../../../scripts/build/product.ts'
+import { linkCheckout, programs } from '../../../scripts/build/product.ts'
 
 const root = join(import.meta.dirname, '../../..')
 /** The bundle finds the packages that it does not contain in the node_modules above it. */
@@ -16,11 +16,7 @@ export async function setup(project: TestProject): Promise<() => Promise<void>> 
   await mkdir(cache, { recursive: true })
   const directory = await mkdtemp(join(cache, 'windlass-'))
   await writeBundle(programs, directory)
-  await writeFile(join(directory, 'package.json'), JSON.stringify({ type: 'module', imports: programImports('.') }))
-  for (const [to, path] of Object.entries(data)) {
-    await mkdir(dirname(join(directory, to)), { recursive: true })
-    await symlink(join(root, path), join(directory, to))
-  }
+  linkCheckout(directory)
   project.provide('commandEntry', join(directory, 'src/programs/windlass.mjs'))
   return () => rm(directory, { recursive: true, force: true })
 }

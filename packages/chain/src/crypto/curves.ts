@@ -3,7 +3,6 @@
  * goes to the implementation of the EVM library, so that it fails as it does there.
  */
 import { type EVMBLSInterface, type EVMBN254Interface, NobleBLS, RustBN254 } from '@ethereumjs/evm'
-import { initRustBN } from 'rustbn-wasm'
 import type { EvmImplementation } from '../schemas/node-config.ts'
 import { loadCurve } from './mcl-curve.ts'
 
@@ -19,6 +18,7 @@ function loadedOnce<Curve>(load: () => Promise<Curve>): () => Promise<Curve> {
 
 /** The library returns nothing for invalid points, for which the EVM expects an error. */
 const libraryBn254 = loadedOnce(async (): Promise<EVMBN254Interface> => {
+  const { initRustBN } = await import('rustbn-wasm')
   const curve = new RustBN254(await initRustBN())
   const checked = (output: Uint8Array): Uint8Array => {
     if (output.length === 0) throw new RangeError('a point is not on the curve')

@@ -1,4 +1,3 @@
-import { instantiateSecp256k1 } from '@bitauth/libauth'
 import { calculateSigRecovery, setLengthLeft } from '@ethereumjs/util'
 import type secp256k1 from 'secp256k1'
 
@@ -12,7 +11,12 @@ const compiled: typeof secp256k1 | undefined = await import(compiledModule).then
  * The package has compiled code for some platforms. On others, such as Linux on ARM, it uses JavaScript, which takes 25
  * times as long; WebAssembly takes less than 3 times as long.
  */
-const webAssembly = compiled === undefined ? await instantiateSecp256k1() : undefined
+const webAssembly = compiled === undefined ? await loadWebAssembly() : undefined
+
+async function loadWebAssembly() {
+  const { instantiateSecp256k1 } = await import('@bitauth/libauth/build/lib/crypto/secp256k1.js')
+  return instantiateSecp256k1()
+}
 
 /** Recovers the public key (64 bytes, without the prefix) of a signature over `messageHash`. Throws if it is invalid. */
 export function recoverPublicKey(
