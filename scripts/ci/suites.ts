@@ -118,6 +118,14 @@ export const suites: readonly Suite[] = [
     needs: ['services'],
   },
   {
+    name: 'cache-election',
+    minutes: 5,
+    sources: ['packages/render/src/scripts/*redis*', 'packages/render/src/kubernetes/components/cache'],
+    project: 'exhaustive',
+    tests: ['packages/render/src/kubernetes/components/cache/*.exhaustive'],
+    needs: ['services'],
+  },
+  {
     name: 'test-requests',
     minutes: 9,
     sources: ['packages/rollout/src/{routes,verdict}', 'packages/local/src/state'],

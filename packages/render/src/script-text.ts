@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 /** The files in `scripts`. Each begins with the arguments and variables that it takes. */
 type ScriptName =
   | 'copies'
+  | 'elect-redis-master'
   | 'ensure-topics'
   | 'export-history'
   | 'follow-redis-hosts'

@@ -229,7 +229,7 @@ automountServiceAccountToken: false
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: anomaly-detection-redis-config-eb96cbf2
+  name: anomaly-detection-redis-config-63922c7b
   namespace: blockchain-anomaly-detection
   labels:
     app.kubernetes.io/name: redis
@@ -260,6 +260,7 @@ data:
       exit 1
     }
     reply=$(query "$1" ping) || fail "port $1 does not answer PING within 3 s"
+    case $reply in 'ERR unknown command'*) fail 'the election of a master has not ended; the log says what it waits for' ;; esac
     [ "$reply" = PONG ] || fail "port $1 answers PING with: $reply"
     [ $# -gt 1 ] || exit 0
     query "$2" ping | grep -qE '^(PONG|NOAUTH)' || fail 'the proxy reaches no master'
@@ -276,13 +277,10 @@ data:
 
     find_master() {
       self=$POD_NAME.$WINDLASS_POD_DOMAIN
-      for host in "$WINDLASS_SENTINEL_HOST" $WINDLASS_POD_HOSTS; do
-        [ "$host" != "$self" ] || continue
-        master=$(timeout 3 redis-cli -h "$host" -p "$WINDLASS_SENTINEL_PORT" \
-          sentinel get-master-addr-by-name "$WINDLASS_MASTER_NAME" 2>/dev/null | head -n 1)
-        [ -z "$master" ] || return 0
-      done
-      master=${WINDLASS_POD_HOSTS%% *}
+      trap 'exit 143' TERM
+      sh /etc/redis/elect-master "$1" >"/run/redis/master-for-$1" &
+      wait $!
+      master=$(cat "/run/redis/master-for-$1")
     }
 
     start_redis() {
@@ -294,10 +292,13 @@ data:
         sh /etc/redis/follow-password &
       fi
       if [ -n "${WINDLASS_MASTER_NAME:-}" ]; then
-        rm -f /run/redis/may-stop
-        find_master
+        rm -f /run/redis/may-stop /run/redis/stopping
+        find_master redis
         printf 'replica-announce-ip %s\n' "$self" >>"$conf"
-        [ "$master" = "$self" ] || printf 'replicaof %s %s\n' "$master" "$WINDLASS_REDIS_PORT" >>"$conf"
+        if [ "$master" != "$self" ]; then
+          printf 'replicaof %s %s\nreplica-priority 0\n' "$master" "$WINDLASS_REDIS_PORT" >>"$conf"
+          sh /etc/redis/elect-master replica &
+        fi
       fi
       exec redis-server "$conf"
     }
@@ -305,8 +306,7 @@ data:
     start_sentinel() {
       conf=/run/redis/sentinel.conf
       sh /etc/redis/follow-hosts &
-      find_master
-      until getent hosts "$master" >/dev/null; do sleep 1; done
+      find_master sentinel
       cat >"$conf" <<CONF
     port $WINDLASS_SENTINEL_PORT
     dir /run/redis
@@ -347,6 +347,201 @@ data:
       done
       echo 'The password has changed. Redis also accepts the old one until this pod is replaced.'
     done
+  elect-master: |
+    set -u
+    export LC_ALL=C
+    self=$POD_NAME.$WINDLASS_POD_DOMAIN
+    password_file=/run/secrets/windlass/password
+    ballot_pid=
+    last_message=
+
+    log() {
+      [ "$1" = "$last_message" ] || echo "$1" >&2
+      last_message=$1
+    }
+
+    redis_at() (
+      [ ! -f "$password_file" ] || REDISCLI_AUTH=$(cat "$password_file")
+      export REDISCLI_AUTH
+      timeout 3 redis-cli -p "$WINDLASS_REDIS_PORT" -h "$@" 2>/dev/null
+    )
+
+    sentinel_at() { timeout 3 redis-cli -p "$WINDLASS_SENTINEL_PORT" -h "$@" 2>/dev/null; }
+    is_master() { [ "$(redis_at "$1" role | head -n 1)" = master ]; }
+    has_waited_since() { [ $(($(date +%s) - $1)) -ge "$WINDLASS_ELECTION_SECONDS" ]; }
+
+    reported_master() {
+      for host in "$WINDLASS_SENTINEL_HOST" $WINDLASS_POD_HOSTS; do
+        [ "$host" != "$self" ] || continue
+        sentinel_at "$host" sentinel get-master-addr-by-name "$WINDLASS_MASTER_NAME" | head -n 1 | grep . && return
+      done
+      return 1
+    }
+
+    running_master() {
+      for host in $WINDLASS_POD_HOSTS; do
+        is_master "$host" && echo "$host" && return
+      done
+      return 1
+    }
+
+    has_keys() {
+      [ -s "$1" ] || return 1
+      [ "$(stat -c %s "$1")" -gt 1024 ] || ! redis-check-rdb "$1" 2>/dev/null | grep -A 9 'RDB looks OK' | grep -q ' 0 keys read'
+    }
+
+    volume_rank() {
+      grep -qx 'appendonly yes' /etc/redis/redis.conf || { echo 1 && return; }
+      for file in /data/appendonly.aof /data/appendonlydir/appendonly.aof.[0-9]*; do
+        if has_keys "$file"; then
+          echo "2-$(TZ=UTC0 stat -c %y "$file" | tr -cd 0-9)"
+        elif [ -f "$file" ]; then
+          echo 1
+        else
+          echo 0
+        fi
+      done | sort | tail -n 1
+    }
+
+    rank_at() {
+      reply=$(redis_at "$1" info replication) || return
+      case $reply in
+        NOPERM*) redis_at "$1" get "election:$1" | grep '^[0-2]' ;;
+        *master_link_status:up*) echo 4 ;;
+        *slave_priority:[1-9]*) printf '3-%020d\n' "$(echo "$reply" | sed -n 's/^slave_repl_offset:\([0-9]*\).*/\1/p')" ;;
+        *) return 1 ;;
+      esac
+    }
+
+    list_candidates() {
+      for host in $WINDLASS_POD_HOSTS; do
+        rank=$(rank_at "$host") && echo "$rank $host"
+      done | sort -k 1,1r -k 2,2
+    }
+
+    open_ballot() {
+      if [ -z "$ballot_pid" ]; then
+        login=nopass
+        [ ! -f "$password_file" ] || login="#$(printf %s "$(cat "$password_file")" | sha256sum | cut -c 1-64)"
+        cat >/run/redis/ballot.conf <<CONF
+    port $WINDLASS_REDIS_PORT
+    protected-mode no
+    dir /run/redis
+    save ""
+    rename-command ping ""
+    user default on $login ~election:* -@all +get +set
+    CONF
+        redis-server /run/redis/ballot.conf >/dev/null &
+        ballot_pid=$!
+        trap 'kill "$ballot_pid"; wait "$ballot_pid"' EXIT
+      fi
+      redis_at 127.0.0.1 set "election:$self" "$own_rank" >/dev/null
+    }
+
+    wins_majority() {
+      votes=0
+      for host in $voters; do
+        redis_at "$host" set election:vote "$self" nx ex 30 >/dev/null
+        [ "$(redis_at "$host" get election:vote)" != "$self" ] || votes=$((votes + 1))
+      done
+      [ "$votes" -ge "$WINDLASS_QUORUM" ]
+    }
+
+    announce() {
+      epoch=$(date +%s)
+      for host in $WINDLASS_POD_HOSTS; do
+        sender=$(echo "$voters" | grep -vxF "$host" | head -n 1)
+        hello=$sender,$WINDLASS_SENTINEL_PORT,$(printf %s "$sender" | sha1sum | cut -c 1-40),$epoch
+        hello=$hello,$WINDLASS_MASTER_NAME,$1,$WINDLASS_REDIS_PORT,$epoch
+        until sentinel_at "$host" publish __sentinel__:hello "$hello" || has_waited_since "$epoch"; do sleep 1; done >/dev/null &
+      done
+    }
+
+    wins_election() {
+      candidates=$(list_candidates)
+      voters=$(echo "$candidates" | cut -d ' ' -f 2)
+      best_rank=${candidates%% *}
+      best=$(echo "$voters" | head -n 1)
+      missing=$(echo "$WINDLASS_POD_HOSTS" | tr ' ' '\n' | grep -vxF "$voters" | cut -d . -f 1 | xargs)
+      case $best_rank in
+        3-* | 4)
+          log 'No master answers with the password of this pod. Waiting for the Sentinels to promote a running replica.'
+          [ "$best_rank" != 4 ] || started_at=$(date +%s)
+          has_waited_since "$started_at" || return 1
+          ;;
+      esac
+      open_ballot
+      if [ "$(echo "$voters" | wc -w)" -lt "$WINDLASS_QUORUM" ]; then
+        log "An election needs $WINDLASS_QUORUM pods. Waiting for $missing."
+        majority_at=
+        return 1
+      fi
+      majority_at=${majority_at:-$(date +%s)}
+      if [ -n "$missing" ] && [ "$best_rank" = 0 ]; then
+        log "All reachable pods have new volumes. Waiting for $missing, which may have data."
+        return 1
+      fi
+      if [ -n "$missing" ] && ! has_waited_since "$majority_at"; then
+        log "Waiting up to $WINDLASS_ELECTION_SECONDS s for $missing, which may have newer data."
+        return 1
+      fi
+      case $best_rank in
+        3-*)
+          log "The Sentinels have promoted no replica. Promoting $best."
+          [ "$(redis_at "$best" replicaof no one)" != OK ] || announce "$best"
+          started_at=$(date +%s)
+          return 1
+          ;;
+      esac
+      [ "$best" = "$self" ] && wins_majority
+    }
+
+    master_for_redis() {
+      own_rank=$(volume_rank)
+      started_at=$(date +%s)
+      while :; do
+        if master=$(reported_master || running_master); then
+          if [ "$master" = "$self" ] && [ "${own_rank%-*}" = 2 ]; then break; fi
+          if is_master "$master"; then break; fi
+        fi
+        if wins_election; then
+          log 'This pod becomes the master: no reachable pod has newer data.'
+          master=$self
+          announce "$master"
+          break
+        fi
+        sleep 1
+      done
+      echo "$master"
+    }
+
+    master_for_sentinel() {
+      until master=$(reported_master || printenv WINDLASS_FIRST_MASTER || running_master) && getent hosts "$master" >/dev/null; do
+        log 'Waiting for a master. The log of Redis shows the election.'
+        sleep 1
+      done
+      echo "$master"
+    }
+
+    await_first_sync() {
+      failures=0
+      until role=$(redis_at 127.0.0.1 role) && echo "$role" | grep -qxE 'connected|master'; do
+        master=$(echo "$role" | sed -n 2p)
+        if [ -z "$master" ] || is_master "$master"; then failures=0; else failures=$((failures + 1)); fi
+        if [ "$failures" -ge 30 ]; then
+          log 'The master was lost before this replica had its data. Restarting to find another.'
+          redis_at 127.0.0.1 shutdown nosave
+        fi
+        sleep 0.5
+      done
+      until [ -f /run/redis/stopping ] || [ "$(redis_at 127.0.0.1 config set replica-priority 100)" = OK ]; do sleep 1; done
+    }
+
+    case $1 in
+      redis) master_for_redis ;;
+      sentinel) master_for_sentinel ;;
+      replica) await_first_sync ;;
+    esac
   follow-hosts: |
     set -u
     cd /run/redis || exit
@@ -420,6 +615,7 @@ data:
       await test -f /run/redis/may-stop
     else
       trap 'touch /run/redis/may-stop' EXIT
+      touch /run/redis/stopping
       redis config set replica-priority 0
       sleep "$2"
       if [ "$(redis role | head -n 1)" = master ]; then hand_over; fi
@@ -630,6 +826,7 @@ spec:
       annotations:
         kubectl.kubernetes.io/default-container: redis
         windlass.dev/follows-password: "true"
+        windlass.dev/elects-master: "true"
     spec:
       serviceAccountName: anomaly-detection-redis
       automountServiceAccountToken: false
@@ -694,6 +891,8 @@ spec:
           value: anomaly-detection-redis-0.redis-service-headless.blockchain-anomaly-detection.svc anomaly-detection-redis-1.redis-service-headless.blockchain-anomaly-detection.svc anomaly-detection-redis-2.redis-service-headless.blockchain-anomaly-detection.svc
         - name: WINDLASS_POD_DOMAIN
           value: redis-service-headless.blockchain-anomaly-detection.svc
+        - name: WINDLASS_ELECTION_SECONDS
+          value: "60"
         - name: PASSWORD_FILE
           value: /run/secrets/windlass/password
         ports:
@@ -788,6 +987,8 @@ spec:
           value: anomaly-detection-redis-0.redis-service-headless.blockchain-anomaly-detection.svc anomaly-detection-redis-1.redis-service-headless.blockchain-anomaly-detection.svc anomaly-detection-redis-2.redis-service-headless.blockchain-anomaly-detection.svc
         - name: WINDLASS_POD_DOMAIN
           value: redis-service-headless.blockchain-anomaly-detection.svc
+        - name: WINDLASS_ELECTION_SECONDS
+          value: "60"
         - name: PASSWORD_FILE
           value: /run/secrets/windlass/password
         ports:
@@ -932,7 +1133,7 @@ spec:
           sizeLimit: 256Mi
       - name: config
         configMap:
-          name: anomaly-detection-redis-config-eb96cbf2
+          name: anomaly-detection-redis-config-63922c7b
       - name: secrets
         projected:
           defaultMode: 288

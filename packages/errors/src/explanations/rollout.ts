@@ -136,6 +136,10 @@ export const rolloutErrors = {
     'changed. Finish it with `windlass restore COMPONENT`, or go back with `--undo`. If it is a part of an',
     '[unfinished](concepts/changes.md#an-unfinished-change) `rollback --restore`, run that again.',
   ],
+  ROLLOUT_RESTORE_PARTIAL: [
+    'One replica of a replicated cache cannot be restored alone, because it would copy the newer data of the others.',
+    'Nothing was changed. Restore the whole cache. If the backup has fewer replicas, scale the cache down to them first.',
+  ],
   ROLLOUT_SOURCE_LACKS: [
     'The node has [directories that the source lacks](operate/resync.md#directories-that-the-source-lacks). The',
     'download waits for your choice.',

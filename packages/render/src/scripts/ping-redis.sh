@@ -15,6 +15,7 @@ fail() {
   exit 1
 }
 reply=$(query "$1" ping) || fail "port $1 does not answer PING within 3 s"
+case $reply in 'ERR unknown command'*) fail 'the election of a master has not ended; the log says what it waits for' ;; esac
 [ "$reply" = PONG ] || fail "port $1 answers PING with: $reply"
 [ $# -gt 1 ] || exit 0
 query "$2" ping | grep -qE '^(PONG|NOAUTH)' || fail 'the proxy reaches no master'

@@ -9,6 +9,8 @@
 #   WINDLASS_QUORUM                                 how many of them must agree
 #   WINDLASS_POD_HOSTS                              the addresses of all pods
 #   WINDLASS_POD_DOMAIN                             what follows the name of a pod in its address
+#   WINDLASS_ELECTION_SECONDS                       how long an election waits for missing pods
+#   WINDLASS_FIRST_MASTER                           only with a custom `pod.command`, which may hold no election
 set -eu
 umask 077
 password_file=/run/secrets/windlass/password
@@ -19,17 +21,13 @@ quoted() {
   sed 's/["\\]/\\&/g' "$1"
 }
 
-# The master is the one that the Sentinels report, or the first replica while there are none.
+# Waits for a master. The first process of a container ignores SIGTERM unless it has a trap, and only `wait` lets that run at once.
 find_master() {
   self=$POD_NAME.$WINDLASS_POD_DOMAIN
-  # The Service may still lead to a machine that has failed.
-  for host in "$WINDLASS_SENTINEL_HOST" $WINDLASS_POD_HOSTS; do
-    [ "$host" != "$self" ] || continue
-    master=$(timeout 3 redis-cli -h "$host" -p "$WINDLASS_SENTINEL_PORT" \
-      sentinel get-master-addr-by-name "$WINDLASS_MASTER_NAME" 2>/dev/null | head -n 1)
-    [ -z "$master" ] || return 0
-  done
-  master=${WINDLASS_POD_HOSTS%% *}
+  trap 'exit 143' TERM
+  sh /etc/redis/elect-master "$1" >"/run/redis/master-for-$1" &
+  wait $!
+  master=$(cat "/run/redis/master-for-$1")
 }
 
 start_redis() {
@@ -42,10 +40,13 @@ start_redis() {
     sh /etc/redis/follow-password &
   fi
   if [ -n "${WINDLASS_MASTER_NAME:-}" ]; then
-    rm -f /run/redis/may-stop
-    find_master
+    rm -f /run/redis/may-stop /run/redis/stopping
+    find_master redis
     printf 'replica-announce-ip %s\n' "$self" >>"$conf"
-    [ "$master" = "$self" ] || printf 'replicaof %s %s\n' "$master" "$WINDLASS_REDIS_PORT" >>"$conf"
+    if [ "$master" != "$self" ]; then
+      printf 'replicaof %s %s\nreplica-priority 0\n' "$master" "$WINDLASS_REDIS_PORT" >>"$conf"
+      sh /etc/redis/elect-master replica &
+    fi
   fi
   exec redis-server "$conf"
 }
@@ -53,9 +54,7 @@ start_redis() {
 start_sentinel() {
   conf=/run/redis/sentinel.conf
   sh /etc/redis/follow-hosts &
-  find_master
-  # A Sentinel does not start before the name of its master is known.
-  until getent hosts "$master" >/dev/null; do sleep 1; done
+  find_master sentinel
   # With a fixed ID, the Sentinel of a replaced pod is not taken for another voter.
   # An election without a majority is repeated after twice the failover timeout.
   cat >"$conf" <<CONF

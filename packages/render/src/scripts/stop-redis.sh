@@ -65,6 +65,7 @@ if [ "$1" = sentinel ]; then
   await test -f /run/redis/may-stop
 else
   trap 'touch /run/redis/may-stop' EXIT
+  touch /run/redis/stopping
   redis config set replica-priority 0
   sleep "$2"
   if [ "$(redis role | head -n 1)" = master ]; then hand_over; fi

@@ -1,4 +1,5 @@
 import { CodedError } from '@windlass/errors/coded-error'
+import { storedStack } from '@windlass/stack/stored-stack'
 import type { Rendered } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
 import type { BackedUpComponent } from '@windlass/target/volumes'
@@ -24,7 +25,7 @@ import {
 
 /** The part of a request that decides which restore one component gets. */
 export interface RestoreChoice extends BackupChoice {
-  readonly release: { readonly rendered: Rendered; readonly isApplied: boolean }
+  readonly release: { readonly rendered: Rendered; readonly description?: unknown; readonly isApplied: boolean }
   readonly mode: 'restore' | 'beside' | 'undo'
   readonly isDryRun: boolean
   readonly rollbackId?: string | undefined
@@ -91,6 +92,7 @@ export async function restoreToMake(step: RestoreChoice): Promise<readonly Compo
     return [{ backedUp: whole(step), restore }]
   }
   if (unstarted && step.atMs === undefined) return complete(unstarted)
+  if (mode === 'restore') refusePartOfCache(step)
   const volumes = volumesOf(target)
   const wanted = placesToSearch(backedUp, step)
   // A backup from a known time is the same in every place.
@@ -126,4 +128,18 @@ export async function restoreToMake(step: RestoreChoice): Promise<readonly Compo
     toolImage: step.toolImage,
   }
   return [{ backedUp: whole(step), restore }]
+}
+
+/** Refuses to restore one replica of a replicated cache, because its master would overwrite the restored data. */
+function refusePartOfCache(step: RestoreChoice): void {
+  const { component, replicas } = step.backedUp
+  if (replicas.length === whole(step).replicas.length) return
+  if (storedStack(step.release.description).components[component]?.kind !== 'cache') return
+  throw new CodedError(
+    'ROLLOUT_RESTORE_PARTIAL',
+    `The other replicas of ${component} would overwrite the restored one.`,
+    {
+      hint: `Restore all with \`windlass restore ${component}\`. To rebuild one replica from the others, delete its claim and its pod.`,
+    },
+  )
 }

@@ -60,6 +60,18 @@ test('an undo keeps what was written after the restore, also if it is killed at 
   }
 })
 
+test('a replicated cache is restored only as a whole', async () => {
+  const { regions } = await backedUp()
+  const restoreOf = (name: string, kind: string, mode: 'restore' | 'beside' = 'restore') => {
+    const release = { rendered: regionRelease(true), description: { components: { n: { kind } } }, isApplied: true }
+    return regions.run((command) => command.restore('eu', { release, name, mode, isDryRun: true }))
+  }
+  expect(await restoreOf('n-1', 'cache')).toMatchObject({ code: 'ROLLOUT_RESTORE_PARTIAL' })
+  expect(await restoreOf('n', 'cache')).not.toBeInstanceOf(Error)
+  expect(await restoreOf('n-1', 'cache', 'beside')).not.toBeInstanceOf(Error)
+  expect(await restoreOf('n-1', 'database')).not.toBeInstanceOf(Error)
+})
+
 /** Deletes the claim whose name has this part, with its volume. */
 function deleteClaim(storage: SimulatedRegions['worlds']['eu']['storage'], part: string) {
   for (const [name, volume] of storage.claims)

@@ -105,7 +105,7 @@ export async function deployStack(options: DeployOptions): Promise<DeployResult>
   })
   const file = intent.kind === 'deploy' ? (flags.file ?? stackFileHere(context)) : undefined
   const running = expectedRelease(releases)
-  const outdated = running && flags.updateImages ? outdatedCaches(running) : []
+  const outdated = running && flags.updateImages ? outdatedCaches(running).map(({ name }) => name) : []
   const updated = outdated.filter((name) => flags.component?.includes(name) ?? true)
   const rendered = await renderStack(stack, running && { ...running, updated }, latestRelease(releases))
   sayWarnings(await checkControllerPods({ stack, rendered, running }, target.place, signal), context)

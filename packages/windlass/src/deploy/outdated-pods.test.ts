@@ -1,7 +1,7 @@
 import { renderStack } from '@windlass/render/render-stack'
 import { loadStack } from '@windlass/stack/load-stack'
 import { invalidStack } from '@windlass/stack/problem'
-import { followsPasswordAnnotation } from '@windlass/target/pod-traits'
+import { electsMasterAnnotation, followsPasswordAnnotation } from '@windlass/target/pod-traits'
 import { expect, test } from 'vitest'
 import { outdatedCaches } from './outdated-pods.ts'
 
@@ -19,8 +19,10 @@ test('only earlier caches with replicas or a password that can rotate are outdat
   if (!loaded.ok) throw invalidStack(loaded.problems)
   const rendered = await renderStack(loaded.stack)
   expect(outdatedCaches({ description: loaded.stack, rendered })).toEqual([])
-  const earlier = JSON.parse(
-    JSON.stringify(rendered, (key, value) => (key === followsPasswordAnnotation ? undefined : value)),
-  )
-  expect(outdatedCaches({ description: loaded.stack, rendered: earlier })).toEqual(['protected', 'replicated'])
+  const outdatedWithout = (...annotations: string[]) => {
+    const earlier = JSON.stringify(rendered, (key, value) => (annotations.includes(key) ? undefined : value))
+    return outdatedCaches({ description: loaded.stack, rendered: JSON.parse(earlier) }).map(({ name }) => name)
+  }
+  expect(outdatedWithout(electsMasterAnnotation)).toEqual(['replicated'])
+  expect(outdatedWithout(electsMasterAnnotation, followsPasswordAnnotation)).toEqual(['protected', 'replicated'])
 })

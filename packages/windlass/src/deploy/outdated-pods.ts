@@ -4,7 +4,7 @@ import { systemClock } from '@windlass/facts/clock'
 import type { SecretSource } from '@windlass/stack/secret'
 import type { Stack } from '@windlass/stack/stack'
 import type { DescribedRelease } from '@windlass/target/holders-of'
-import { followsPassword } from '@windlass/target/pod-traits'
+import { electsMaster, followsPassword } from '@windlass/target/pod-traits'
 import type { CommandContext } from '../command.ts'
 import type { Running } from '../load/running-release.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
@@ -16,14 +16,22 @@ const queryTimeoutMs = 15_000
 
 type Components = Stack['components']
 
-/** Lists the caches whose pods come from Windlass 0.3 or earlier, and that would gain from new ones. */
-export function outdatedCaches({ description, rendered }: DescribedRelease): readonly string[] {
+/** Lists the caches whose pods come from an earlier Windlass and would gain from new ones, with the drawback of those pods. */
+export function outdatedCaches({
+  description,
+  rendered,
+}: DescribedRelease): readonly { readonly name: string; readonly drawback: string }[] {
   const components = componentsOf(description)
   return rendered.resources.flatMap((resource) => {
-    const cache = components[resource.component]
+    const name = resource.component
+    const cache = components[name]
     if (cache?.kind !== 'cache' || !resource.id.startsWith('apps/v1/StatefulSet/')) return []
-    const gains = cache.replicas > 1 || mayRotate(cache.password)
-    return gains && followsPassword(resource) === undefined ? resource.component : []
+    const isReplicated = cache.replicas > 1
+    if ((isReplicated || mayRotate(cache.password)) && followsPassword(resource) === undefined)
+      return { name, drawback: 'neither hand over before a stop nor follow a new password' }
+    if (isReplicated && electsMaster(resource) === undefined)
+      return { name, drawback: 'can lose data if they all restart, or if the master loses its volume' }
+    return []
   })
 }
 
@@ -36,8 +44,8 @@ export async function outdatedPodNotes(
   if (target.place === undefined || release === undefined) return []
   const signal = AbortSignal.any([drain, AbortSignal.timeout(queryTimeoutMs)])
   const ofCaches = outdatedCaches(release).map(
-    (name) =>
-      `${name} has the pods of an earlier Windlass, which neither hand over before a stop nor follow a new password. \`${windlass('deploy --update-images')}\` replaces them.`,
+    ({ name, drawback }) =>
+      `${name} has the pods of an earlier Windlass, which ${drawback}. \`${windlass('deploy --update-images')}\` replaces them.`,
   )
   if (!mayRotate(release.description)) return ofCaches
   const ofSecrets = await target.place.changedSecrets(signal).then(

@@ -1,5 +1,5 @@
 import { omitEmpty } from '@windlass/interfaces/omit-empty'
-import { followsPasswordAnnotation } from '@windlass/target/pod-traits'
+import { electsMasterAnnotation, followsPasswordAnnotation } from '@windlass/target/pod-traits'
 import type { IContainer, IPodTemplateSpec } from 'kubernetes-models/v1'
 import type { ComponentContext, ComponentObjects } from '../../../object/context.ts'
 import { resourceId } from '../../../object/object.ts'
@@ -47,10 +47,15 @@ export function cacheObjects(context: ComponentContext<'cache'>): ComponentObjec
   const storage = componentStorage(context, cache.storage, '/data')
   // Redis and Sentinel write their state into their own configuration files.
   const writable = { ...cache.pod.writable, run: runDirectory }
+  const runsScripts = String(cache.pod.command === undefined)
   const pod = {
     ...cache.pod,
     writable,
-    annotations: { ...cache.pod.annotations, [followsPasswordAnnotation]: String(cache.pod.command === undefined) },
+    annotations: {
+      ...cache.pod.annotations,
+      [followsPasswordAnnotation]: runsScripts,
+      ...omitEmpty<Record<string, string>>({ [electsMasterAnnotation]: isReplicated ? runsScripts : undefined }),
+    },
   }
   const ports = portsOf(cache)
   const only = (portName: string) => ports.filter((port) => port.name === portName)

@@ -1,3 +1,4 @@
+import { omitEmpty } from '@windlass/interfaces/omit-empty'
 import type { ComponentOf } from '@windlass/stack/component'
 import { quorumOf } from '@windlass/stack/replicas'
 import { type ComponentContext, contextOf } from '../../../object/context.ts'
@@ -12,6 +13,9 @@ export const passwordSecret = 'password'
 
 /** Directory of the files below. */
 export const cacheDirectory = '/etc/redis'
+
+/** Longest time that the election of a master waits for missing pods. */
+const electionSeconds = 60
 
 /** Command that checks whether a Redis or a Sentinel answers; `ping-redis.sh` explains the ports. */
 export function pingCommand(...ports: readonly number[]): string[] {
@@ -31,6 +35,7 @@ export function cacheFiles(context: ComponentContext<'cache'>): Readonly<Record<
   if (master === undefined) return files
   return {
     ...files,
+    'elect-master': scriptText('elect-redis-master'),
     'follow-hosts': scriptText('follow-redis-hosts'),
     'stop-redis': scriptText('stop-redis'),
     'start-proxy': scriptText('start-redis-proxy'),
@@ -45,16 +50,18 @@ export function scriptVariables(context: ComponentContext<'cache'>): Readonly<Re
   const server = { WINDLASS_REDIS_PORT: String(cache.ports.redis) }
   if (master === undefined) return server
   const domain = `${headlessServiceOf(stack, name)}.${namespace}.svc`
+  const hosts = podNames(context).map((pod) => `${pod}.${domain}`)
   return {
     ...server,
     WINDLASS_MASTER_NAME: master,
     WINDLASS_SENTINEL_HOST: serviceOf(stack, name, 'sentinel').name,
     WINDLASS_SENTINEL_PORT: String(cache.ports.sentinel),
     WINDLASS_QUORUM: String(quorumOf(cache.replicas)),
-    WINDLASS_POD_HOSTS: podNames(context)
-      .map((pod) => `${pod}.${domain}`)
-      .join(' '),
+    WINDLASS_POD_HOSTS: hosts.join(' '),
     WINDLASS_POD_DOMAIN: domain,
+    // The election and the first sync must end before the startup probe does.
+    WINDLASS_ELECTION_SECONDS: String(Math.min(electionSeconds, Math.ceil(cache.pod.startupSeconds / 3))),
+    ...omitEmpty<Record<string, string>>({ WINDLASS_FIRST_MASTER: cache.pod.command && hosts[0] }),
   }
 }
 
