@@ -122,3 +122,12 @@ export function refusesDuplicateRoute(message: string): boolean {
 export function coversHost(pattern: string, host: string): boolean {
   return ['', host, host.replace(/^[^.]+/, '*')].includes(pattern)
 }
+
+type RouteAddress = Pick<EntryRoute, 'host' | 'path'>
+
+/** Whether a route has the address of an old one, or includes that address and sends its requests to the same backend. */
+export function replacesRoute(route: RouteAddress, old: RouteAddress, keepsBackend: boolean): boolean {
+  if (!coversPath(route.path, old.path)) return false
+  const isSameAddress = route.host === old.host && coversPath(old.path, route.path)
+  return isSameAddress || (keepsBackend && coversHost(route.host, old.host))
+}

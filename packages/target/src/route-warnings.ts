@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import { coversHost, coversPath } from './entry-route.ts'
+import { replacesRoute } from './entry-route.ts'
 import { isMadeByWindlass, isRouteObject, objectName } from './object-traits.ts'
 import type { Resource } from './resource.ts'
 
@@ -100,9 +100,7 @@ function routesOf(ingress: Resource): readonly Route[] {
 
 /** Whether a route has the address of an old one, or includes that address and leads to the same Service. */
 function replaces(route: Route, old: Route): boolean {
-  if (!coversPath(route.path, old.path)) return false
-  if (route.host === old.host && coversPath(old.path, route.path)) return true
-  return coversHost(route.host, old.host) && !route.isExact && route.service?.name === old.service?.name
+  return replacesRoute(route, old, !route.isExact && route.service?.name === old.service?.name)
 }
 
 /** Returns the name of the Service's port that a route uses. It is empty for an unnamed port, and `undefined` for a missing one. */

@@ -1,4 +1,4 @@
-import { coversHost, coversPath, type EntryRoute } from '@windlass/target/entry-route'
+import { type EntryRoute, replacesRoute } from '@windlass/target/entry-route'
 import { works } from './route-history.ts'
 import type { AskedRoute } from './send-request.ts'
 import { urlOf } from './test-request.ts'
@@ -8,7 +8,7 @@ export function removedRouteNotes(before: readonly AskedRoute[], after: readonly
   const removed = before
     .filter(works)
     .flatMap(({ route }) => route ?? [])
-    .filter((old) => !after.some(({ route }) => route && replaces(route, old)))
+    .filter((old) => !after.some(({ route }) => route && replacesRoute(route, old, keepsBackend(route, old))))
     .map((route) => urlOf(route, route.path))
   return removed.length > 0 ? [`no longer routed: ${[...new Set(removed)].join(', ')}`] : []
 }
@@ -32,10 +32,7 @@ export function unservedRouteNotes(before: readonly AskedRoute[], after: readonl
   return unserved.length > 0 ? [`no longer served by any replica: ${unserved.map(({ name }) => name).join(', ')}`] : []
 }
 
-/** Whether a route has the address of an old one, or includes that address and leads to the same backend. */
-function replaces(route: EntryRoute, old: EntryRoute): boolean {
-  if (!coversHost(route.host, old.host) || !coversPath(route.path, old.path)) return false
-  if (route.host === old.host && coversPath(old.path, route.path)) return true
+function keepsBackend(route: EntryRoute, old: EntryRoute): boolean {
   return route.isAdopted && old.isAdopted && route.service && old.service
     ? route.service === old.service
     : route.backends.some((name) => old.backends.includes(name))
