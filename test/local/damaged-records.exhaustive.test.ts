@@ -232,6 +232,8 @@ test('damaged stored code is named, stops a rollback before it begins, and is re
   }
   expect((await place.done(['status'])).stdout).toContain('stored code of api is damaged')
   expect(await place.run(['rollback'])).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('main.cjs') })
+  place.write('api/main.cjs', 'throw new Error()')
+  expect((await place.done(['plan'])).stdout).toContain('api cannot be rolled back')
   await deploy('two')
   expect(await get()).toBe(running)
   expect((await place.done(['status'])).stdout).not.toContain('damaged')

@@ -16,7 +16,7 @@ import { mountedChanges } from '../compose/want-project.ts'
 import type { Home } from '../files/home.ts'
 import { pulledImageOf } from '../images/pulled-images.ts'
 import { type CodeAdvice, deployAdvice, returnAdvice, unfollowedRemarks } from '../in-place/code-advice.ts'
-import { type CodeOptions, prepareCode, runningInPlace } from '../in-place/prepare-code.ts'
+import { appliedVersion, type CodeOptions, prepareCode, runningInPlace } from '../in-place/prepare-code.ts'
 import { refuseLeftData, releaseAdvice } from '../in-place/release-advice.ts'
 import { buildImage, pullImage } from '../processes/container-images.ts'
 import { refuseUnreachableHost } from '../processes/container-network.ts'
@@ -290,6 +290,7 @@ export async function adviceOn(
     const { changes, warnings } = known ?? (await returnAdvice(home, versionOf(resource), running))
     if (changes.length > 0) fileChanges[id] = changes
     advice.push(...warnings)
+    if (known && !prepare && changes.length > 0) advice.push(...(await noRollbackWarnings(home, id)))
   }
   for (const resource of wanted) {
     const changes = mountedChanges(home, resource, prepared?.projects)
@@ -299,4 +300,15 @@ export async function adviceOn(
     fileChanges: Object.keys(fileChanges).length > 0 ? fileChanges : undefined,
     advice: advice.length > 0 ? advice : undefined,
   }
+}
+
+/** Warns if the running version of a program cannot be started again, because its stored code is damaged. */
+async function noRollbackWarnings(home: Home, id: string): Promise<readonly string[]> {
+  const running = runningInPlace(home, id)
+  const version = running && appliedVersion(running)
+  const files = version ? await unrestorableFiles(home, version) : []
+  if (version === undefined || files.length === 0) return []
+  return [
+    `${version.component} cannot be rolled back if this release fails, because the stored copy of ${files.join(', ')} is damaged. To repair it, deploy the files of the running version first.`,
+  ]
 }
