@@ -123,9 +123,10 @@ function openedAtMs({ sinceMs }: Unverified, { release }: CheckContext): number 
   return sinceMs ?? release.createdAtMs
 }
 
-/** Whether a release has affected the routes of the subject. Only a change sends enough requests to show a rate of errors. */
+/** Whether a release or a restore has affected the routes of the subject. Only a change sends enough requests to show a rate of errors. */
 export function isMeasuredAgain({ subject }: Unverified, { run, release }: CheckContext): boolean {
-  if (subject === undefined || run?.stage !== 'release') return false
+  if (subject === undefined || run === undefined) return false
+  if (run.stage !== 'release' && !run.operations.some(({ kind }) => kind === 'exchange-volumes')) return false
   const reach = new ChangeReach(
     { operations: run.operations, rendered: release.rendered, warnings: [] },
     release.description,
