@@ -4,8 +4,8 @@ import { defineRecord } from '@windlass/target/stored-record'
 import { z } from 'zod'
 
 /**
- * The state of nodes and disks when the last release passed. It is a separate record, which earlier versions of
- * Windlass never read.
+ * The state of nodes and disks when the last release passed. It is a separate record, which versions up to
+ * format 4 never read.
  */
 export const baselineSchema = z.object({
   version: z.literal(5).default(5),

@@ -56,7 +56,7 @@ export const backupFirst: Preparation = async (facts) => {
     const note = await lastBackupNote(volumes, backedUp, { rendered, component, report: say, signal })
     say(`${component} gets a new image, and is not backed up first. ${note}`)
   }
-  for (const [wanted, { why, isLikely }] of changes) {
+  for (const [wanted, { why, isLikely, isRepeat }] of changes) {
     const component = runningName(wanted)
     const backedUp = all.find((found) => found.component === component)
     // The backup could stop that replica, and would hold data that is half migrated.
@@ -98,7 +98,9 @@ export const backupFirst: Preparation = async (facts) => {
     })
     // A failed release may have migrated this data. Its backup must not replace the one from before that.
     if (plan.intent.kind === 'rollback' && plan.intent.to === current.number) continue
-    await recordBackup({ volumes, records, backedUp, request }, owner, { isRetry })
+    // A job that is forced to run, as after a restore, finds other data.
+    const precedesRepeat = (isRepeat && !isRetry && !plan.rerunJobs?.length) || undefined
+    await recordBackup({ volumes, records, backedUp, request }, { ...owner, precedesRepeat }, { isRetry })
   }
 }
 

@@ -22,3 +22,10 @@ test('a rollback gets the last backup before the first migration after its relea
     [expect.stringContaining('--at 1970-01-01T00:00:00.030Z')],
   ])
 })
+
+test('a failed release that only repeated its migration casts no doubt on a later backup', async () => {
+  const backupAt = (atMs: number) => ({ component: 'db', release: 3, sinceMs: atMs, atMs })
+  const backups = [{ ...backupAt(30), precedesRepeat: true }, backupAt(35)]
+  const records = { read: async () => ({ version: 1, backups }) } as unknown as RecordStore
+  expect(await backupsFor(3, records, new AbortController().signal)).toMatchObject([{ atMs: 35, firstAtMs: 35 }])
+})

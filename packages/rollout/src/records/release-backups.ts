@@ -19,6 +19,8 @@ const backupSchema = z.object({
   atMs: z.number(),
   /** Whether the backup is exempt from the retention setting `keep`. */
   isHeld: z.boolean().optional(),
+  /** Whether the release after it only repeated a migration, and so left the data as it was. */
+  precedesRepeat: z.boolean().optional(),
 })
 const recordSchema = z.object({ version: z.literal(1), backups: z.array(backupSchema) })
 
@@ -34,7 +36,7 @@ async function readBackups(records: RecordStore, signal: AbortSignal) {
   return (await record.read({ records, signal }))?.backups ?? []
 }
 
-/** `firstAtMs` is the time of the first backup under the same release. If it is earlier, a release has failed in between. */
+/** `firstAtMs` is the time of the first backup before a new migration under the same release. If it is earlier, that migration failed. */
 export type SuitedBackup = RecordedBackup & { readonly firstAtMs: number }
 
 /** Finds the backup that still suits this release, for each component whose data a later release may have changed. */
@@ -46,14 +48,16 @@ export async function backupsFor(
   const later = (await readBackups(records, signal)).filter((backup) => backup.release >= release)
   const bestLast = later.toSorted((one, other) => other.release - one.release || one.atMs - other.atMs)
   return [...new Map(bestLast.map((backup) => [backup.component, backup])).values()].map((best) => {
-    const first = bestLast.find((one) => one.component === best.component && one.release === best.release) ?? best
+    const first =
+      bestLast.find((one) => one.component === best.component && one.release === best.release && !one.precedesRepeat) ??
+      best
     return { ...best, firstAtMs: first.atMs }
   })
 }
 
 type RecordedBackup = z.infer<typeof backupSchema>
 
-type BackupOwner = Pick<RecordedBackup, 'component' | 'release'>
+type BackupOwner = Pick<RecordedBackup, 'component' | 'release' | 'precedesRepeat'>
 
 interface BackupPlace {
   readonly volumes: Volumes
@@ -124,7 +128,7 @@ export function retryWarnings(backups: readonly SuitedBackup[]): readonly string
     .filter(({ atMs, firstAtMs }) => firstAtMs < atMs)
     .map(
       ({ component, firstAtMs }) =>
-        `This backup of ${component} was taken after an earlier attempt had failed, and holds what that did to the data. For the data from before the first attempt, give \`restore\` that component and \`--at ${new Date(firstAtMs).toISOString()}\`.`,
+        `This backup of ${component} was taken after an earlier attempt had failed, and holds what that did to the data. For the data from before the first attempt, give \`restore\` that component and \`--at ${new Date(firstAtMs).toISOString()}\`. That loses everything written since then.`,
     )
 }
 

@@ -4,6 +4,7 @@ import { processBody } from '@windlass/target/resource-body'
 import { chainGateOf } from '../chain-gate.ts'
 import type { Operation } from '../plan.ts'
 import { changedMigrators, type Migrator, migratorsOf } from './may-migrate.ts'
+import { isRepeatedMigration } from './repeated-migration.ts'
 
 /** A plan may change the data of a component so that the running programs cannot read it. */
 export interface DataChange {
@@ -12,6 +13,8 @@ export interface DataChange {
   readonly isLikely: boolean
   /** Whether a user should hear that the component has no backups. Many volumes of compose hold only caches. */
   readonly deservesBackup: boolean
+  /** Whether the only cause is a migration that has already run with the same build and settings. */
+  readonly isRepeat?: boolean
 }
 
 const otherProgram = 'another image, command or variable may change its data'
@@ -30,8 +33,12 @@ export function changedData(
     if (starts.length === 0 || !(changed.has(id) || hasNewCode || migrator.kind === 'job')) continue
     const { component } = migrator.resource
     const own = migrator.hasOwnData ? ownChange(migrator, starts, { wanted, running }) : undefined
-    if (own && !changes.has(component)) changes.set(component, own)
-    for (const other of migrator.others) changes.set(other, likely(`${component} may migrate its data`))
+    if (own) changes.set(component, { ...(changes.get(component) ?? own), isRepeat: false })
+    const repeats = migrator.kind === 'job' && isRepeatedMigration(migrator.resource, running.rendered)
+    for (const other of migrator.others) {
+      const isRepeat = repeats && changes.get(other)?.isRepeat !== false
+      changes.set(other, { ...likely(`${component} may migrate its data`), isRepeat })
+    }
   }
   return changes
 }
