@@ -45,7 +45,7 @@ export function isUncheckedRollback({ command }: Step): boolean {
   return command?.name === 'rollback' && command.consents.length === 0
 }
 
-/** Puts the likely reason of a finding and its steps into words. */
+/** Formats the likely reason for a finding and its next steps. */
 export function adviceOn(finding: Finding, words: CommandWords, steps = nextSteps(finding)): Advice {
   return {
     likely: finding.likely ?? causes[finding.cause].likely,
@@ -63,7 +63,7 @@ export function runbookOf(cause: Cause): string | undefined {
   return runbook === null ? undefined : `docs/runbooks/${runbook}.md`
 }
 
-/** The command that prints the runbook with this path, which does not exist in the user's project. One machine has no pods. */
+/** Returns the command that prints a runbook, since the file is not in the user's project. Names say "replica" to suit both targets. */
 export function runbookCommand(path: string): string {
   return `windlass explain ${path.replace(/^.*\/|\.md$/g, '').replace(/^pod-|^container-(?=restarting)/, 'replica-')}`
 }

@@ -13,8 +13,8 @@ import type { TargetContext } from '../store/target-context.ts'
 import { observeChains } from './observe-chains.ts'
 
 /**
- * Updates the baseline of each node with its current state. A node that has lost its peers or its voting power keeps them
- * here, so that no release hides the loss. Only a release with `signs: false` accepts lost power.
+ * Updates each node's baseline from its current state. Lost peers and voting power stay in the baseline, so that a later release cannot
+ * hide the loss. Only a release with `signs: false` accepts lost power.
  */
 export function nodeBaselines(
   known: Baseline['nodes'],
@@ -24,7 +24,7 @@ export function nodeBaselines(
   const all = chains.flatMap(keyedNodes)
   const hadKey = hadKeyIn(known)
   const stopped = stoppedNames(observation)
-  // A key that a node must not have never becomes its usual state.
+  // Keep a key out of the baseline if it belongs to another node, running or stopped.
   const sharing = new Set(
     all
       .filter((node) => whySharingKey(node, all, hadKey) ?? whyUsingStoppedKey(node, stopped, known))
@@ -57,12 +57,12 @@ export function diskBaselines({ atMs, volumes }: Survey): Baseline['disks'] {
   )
 }
 
-/** A release does not wait longer for the usage of its disks. */
+/** How long a release waits for disk usage measurements. */
 const surveyMs = 2_000
 
 /**
- * Records the nodes and disks of a release that runs. `first` is a release that follows no running one, and forgets the nodes
- * of earlier ones, unless they are stopped. `unchanged` keeps the measurements of the disks.
+ * Records the baseline of a running release's nodes and disks. With `first` (nothing was running before), earlier nodes are dropped
+ * unless they are stopped. With `unchanged`, the existing disk measurements are kept.
  */
 export async function recordBaseline(
   context: TargetContext,

@@ -3,7 +3,7 @@ import { isRisk } from '../plan/unverified.ts'
 import type { Evidence } from './collect-evidence.ts'
 import { type Aftermath, aftermathSentence, hintSentence, servingSentence } from './paragraph.ts'
 
-/** Says in few sentences how a failure was handled. Only a complete rollback has other words than in the paragraph. */
+/** Summarises how a failure was handled. The wording matches the failure paragraph, except after a complete rollback. */
 export function aftermathLines(aftermath: Aftermath, evidence: Evidence, rendered: Rendered): readonly string[] {
   const input = { ...evidence, rendered }
   const lines = [hintSentence(aftermath, input)]

@@ -3,7 +3,7 @@ import { type Command, commandOf } from '../store/command.ts'
 
 /** How `health`, `diagnose` and the watcher treat the findings of one cause. */
 interface CausePolicy {
-  /** The state of the release with such a finding. A detector gives another only if its case is better or worse than usual. */
+  /** The default health of a release with this finding. Unusually mild or severe cases override it. */
   readonly severity: FindingOf<string>['state']
   /**
    * When the watcher sends a message. `if-lasting`: after `afterSeconds`. `late`: after minutes, because it usually passes.
@@ -16,7 +16,7 @@ interface CausePolicy {
   readonly whileHealthy?: 'note' | 'notify'
   /** What an incident is about. By default, a replica is down. `separate` says nothing about whether a replica serves. */
   readonly topic?: 'running-replica' | 'outside-change' | 'separate'
-  /** Set if it mostly follows from another problem. The higher the rank, the less it explains. */
+  /** Set for causes that are usually a symptom of another problem. A higher rank is less likely to be the root cause. */
   readonly effectRank?: number
   readonly traits?: readonly Trait[]
 }
@@ -24,7 +24,7 @@ interface CausePolicy {
 export type Trait =
   /** The message is critical although the release still serves. */
   | 'critical'
-  /** An old head block then says nothing about the network. */
+  /** The cause explains an old head block, so that block is not evidence of a network problem. */
   | 'explains-lag'
   /** A stopped dependency causes it. */
   | 'follows-dependency'
@@ -79,7 +79,7 @@ function filled(text: Text, { component = '', workload = '', replica = '', subje
   return typeof text === 'string' ? text : text({ component, workload, replica, subject })
 }
 
-// These arguments of a command stand for the names in a finding.
+// Placeholders for command arguments, filled in from a finding.
 export const component = (finding: Subject): string => finding.component ?? ''
 export const workload = (finding: Subject): string => finding.workload || component(finding)
 export const replica = (finding: Subject): string => finding.replica || workload(finding)

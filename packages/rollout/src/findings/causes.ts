@@ -259,7 +259,8 @@ export const causes = {
   'scaled-to-zero': row(
     { severity: 'unhealthy', notify: 'if-lasting', runbook: 'component-missing', effectRank: 6 },
     'It was scaled to zero, and nothing starts it again, not even an autoscaler.',
-    // `kubectl` skips all checks. So it is not advised for a rollout, which has no subject and may sign, or in an unfinished restore.
+    // `kubectl` bypasses all safety checks. Do not suggest it during an unfinished restore, or for a workload with a rollout (its
+    // finding has no subject), which may be a signer.
     (it) => (it.subject && !it.continuedBy ? startOneReplica : run('Deploy again to start it.', 'deploy'))(it),
     run('Check again.', 'status'),
   ),

@@ -17,7 +17,7 @@ interface Asked extends NodeContext {
   readonly observation: Observation
 }
 
-/** Asks the clients of Ethereum and the applications of CometBFT which version they are. A node that does not say is left out. */
+/** Queries the versions of Ethereum clients and CometBFT applications. Omits nodes that report no version. */
 export async function askVersions(asked: Asked): Promise<readonly NodeVersions[]> {
   const answers = asked.rendered.workloads.flatMap((workload) => {
     const spec = chainGateOf(workload)

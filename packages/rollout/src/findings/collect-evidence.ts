@@ -138,7 +138,7 @@ function concerned(failure: Failure, rendered: Rendered): string[] {
   return [...new Set([component, ...neighbours.filter((neighbour) => neighbour !== undefined)])]
 }
 
-/** Keeps the end of each file: there a log explains what happened. */
+/** Truncates each file from the start, because the last lines of a log explain the failure. */
 function shortened(files: Readonly<Record<string, string>>): Record<string, string> {
   return Object.fromEntries(
     Object.entries(files).map(([name, text]) => [

@@ -1,7 +1,7 @@
 import type { StreamStatus } from '@windlass/interfaces/stream-status'
 import { type Finding, findingFor } from './finding.ts'
 
-/** The lag that is worth reporting, far below that of the alert. */
+/** The minimum lag to report. It is far below the alert threshold. */
 const reportedMessages = 1_000
 
 /** Lag in messages, for each partition that a replica reads: `blockchain-transactions/3` → 1200. */

@@ -69,13 +69,13 @@ const refusals: Readonly<Record<string, readonly [cause: Cause, what: string]>> 
   CLUSTER_UNREACHABLE: ['target-away', 'The API server did not answer a request for'],
 }
 
-/** An object that could not be applied at all. */
+/** Explains a failure in which the cluster rejected an object. */
 function refusal({ code = '', component, detail }: Failure): Explanation | undefined {
   const known = Object.hasOwn(refusals, code) ? refusals[code] : undefined
   return known && { cause: known[0], facts: `${known[1]} ${component ?? 'the release'}: ${detail}` }
 }
 
-/** The gate saw all nodes stand still at one head: no node is at fault. */
+/** Explains a failure in which all nodes stalled at the same head, so that no single node is at fault. */
 function stall({ failure, chains }: DiagnosisInput): Explanation | undefined {
   const chain = chains.find(({ resource }) => resource === failure.resource)
   if (chain === undefined || failure.excuse !== 'stalled-network') return undefined
@@ -103,7 +103,7 @@ function explanationIn(input: DiagnosisInput): Explanation | undefined {
   const observed = observation?.resources.find(({ id }) => id === failure.resource)
   const chain = chains.find(({ resource }) => resource === failure.resource)
   const replicas = failedFirst(input, observed?.replicas ?? [])
-  // Two blocks may compete for a moment, and a replica may just be starting: the failed operation explains more.
+  // Ignore transient findings, such as competing blocks or a starting replica. The failed operation is a better explanation.
   const isPassing = ({ cause, replica }: Finding) =>
     hasTrait({ cause }, 'inconclusive') ||
     (cause === 'not-ready' && replicas.some(({ name, readiness }) => name === replica && readiness.state !== 'failed'))
@@ -115,7 +115,7 @@ function explanationIn(input: DiagnosisInput): Explanation | undefined {
     findings.find(({ cause }) => cause === 'stuck-rollout') ??
     conditionIn({ failure, rendered }, replicas, observed) ??
     findings.toSorted(bySpecificity)[0]
-  // One look shows neither that a node has stood still nor that it had peers.
+  // A single observation cannot show that a node has stalled or lost its peers, so use the gate's result.
   const replica = found?.replica ?? replicas[0]?.name
   if (failure.condition === standstillCondition && found?.cause === 'behind' && chain?.spec.custom)
     return { cause: 'stands-still', replica, facts: `${failure.detail}. ${standstillAdvice(chain, chains)}` }
@@ -129,7 +129,7 @@ function explanationIn(input: DiagnosisInput): Explanation | undefined {
   return { ...found, facts: [found.facts, ...changes].join('') }
 }
 
-/** The condition that the gate saw: a moment later the cluster may already have started another attempt. */
+/** Explains a failure from the condition that the gate saw, because the cluster may since have started another attempt. */
 function conditionIn(
   { failure, rendered }: Pick<DiagnosisInput, 'failure' | 'rendered'>,
   replicas: readonly ObservedReplica[],
@@ -151,7 +151,7 @@ function conditionIn(
   }
 }
 
-/** First the replicas that were being replaced or judged, then those of the revision that failed. */
+/** Sorts the replicas that were being replaced or checked first, followed by those on the failed revision. */
 function failedFirst({ failure, rendered }: DiagnosisInput, replicas: readonly ObservedReplica[]): ObservedReplica[] {
   const wanted = rendered.resources.find(({ id }) => id === failure.resource)?.digest
   const rank = ({ ordinal, digest }: ObservedReplica) =>

@@ -1,7 +1,7 @@
 import { causes } from './causes.ts'
 import { type Finding, sentence, worstState } from './finding.ts'
 
-/** Sorts the findings that explain most to the front. */
+/** Orders findings so that root causes come before symptoms. */
 export function bySpecificity(a: Pick<Finding, 'cause'>, b: Pick<Finding, 'cause'>): number {
   return (causes[a.cause].effectRank ?? 0) - (causes[b.cause].effectRank ?? 0)
 }
@@ -12,10 +12,7 @@ export function isEffectOf(findings: readonly Finding[], effect: Finding): boole
   return findings.some(({ cause, replica }) => replica === effect.replica && bySpecificity({ cause }, effect) < 0)
 }
 
-/**
- * The findings that need an explanation: without consequences of other findings, and with equal ones of several
- * replicas as one. Findings that stop a component come first.
- */
+/** Returns the root-cause findings, merging identical ones across replicas. Findings that stop a component come first. */
 export function essentialFindings(findings: readonly Finding[]): readonly Finding[] {
   const essential = findings.filter(
     (one) => one.cause !== 'unfinished' && !findings.some((other) => other !== one && explains(other, one)),

@@ -37,7 +37,10 @@ export function findProblems(snapshot: ReleaseSnapshot): readonly Finding[] {
   return findings.map((finding) => withWorkload(finding, owners.get(finding.replica ?? '')))
 }
 
-/** A plain deploy continues only a plain deploy, and it repairs nothing while programs and data have moved apart. */
+/**
+ * Attaches the command that resumes an unfinished change. A plain deploy cannot resume any other command, and cannot repair anything
+ * while programs and data are out of step.
+ */
 function withContinuation(finding: Finding, { openChange }: ReleaseSnapshot): Finding {
   if (openChange?.command === undefined || commandText(openChange.command) === 'deploy') return finding
   // A restore stops the workload whose volumes it replaces.
@@ -85,7 +88,7 @@ function findingsIn(snapshot: ReleaseSnapshot): readonly Finding[] {
   ]
 }
 
-/** No rollback ends a stop, so no release is suspected. */
+/** Reports replicas stopped through Docker or replaced by compose. A rollback would not help, so there are no suspects. */
 function stopFindings({ observation, replacedByCompose: replaced = [] }: ReleaseSnapshot): readonly Finding[] {
   if (replaced.length > 0)
     return [findingFor('replaced-by-compose', { facts: replacementText(replaced), suspects: [] })]
@@ -102,7 +105,7 @@ function stopFindings({ observation, replacedByCompose: replaced = [] }: Release
 function chainFindings(chain: ObservedChain): readonly Finding[] {
   const findings = [...stallFindings(chain), ...nodeFindings(chain), ...ownNodeFindings(chain)].map(withSeverity)
   if (!chain.spec.external) return findings
-  // No replica shows that such a chain has lost all of its nodes.
+  // An external chain has no replicas whose state would reveal that all its nodes are down.
   const isDown = chain.facts.nodes.every((node) => node.state === 'silent' && !node.isUnseen)
   return findings.map((one) => ({
     ...one,
@@ -116,8 +119,8 @@ function chainFindings(chain: ObservedChain): readonly Finding[] {
 }
 
 /**
- * Parts of a snapshot that could not be observed, without which the release can be judged all the same. A measurement that
- * fails says nothing about the release: a metrics server that is down must not get a good one rolled back.
+ * Lists the unobserved parts of a snapshot that are not needed to assess health. A failed measurement, such as a metrics server outage,
+ * must not cause a good release to be rolled back.
  */
 export function unseenParts({ survey, observation }: ReleaseSnapshot, who = 'you'): readonly string[] {
   const hidden = observation?.hidden?.map((start) => `${who} may not list ${start.replace(/\/$/, '')}`) ?? []

@@ -21,7 +21,7 @@ export function findingFor(cause: Cause, seen: Omit<Detected<Finding>, 'cause'>)
   return { cause, ...seen, state: seen.state ?? causes[cause].severity }
 }
 
-/** Gives a finding of `facts` the severity of its cause. */
+/** Adds the default severity to a finding from the `facts` package. */
 export function withSeverity(detected: Detected<Finding>): Finding {
   return findingFor(detected.cause, detected)
 }

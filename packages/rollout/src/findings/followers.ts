@@ -97,7 +97,7 @@ async function bestHeight(context: NodeContext, chain: NamedChain | undefined): 
   return heights.length > 0 ? Math.max(...heights) : undefined
 }
 
-/** Samples the followers, and those that lag for up to `measureMs`, until they are seen to catch up. */
+/** Samples all followers, then keeps sampling the lagging ones until they are seen to catch up or `measureMs` has passed. */
 export async function measureFollowers(query: FollowerQuery, measureMs: number): Promise<readonly Follower[]> {
   const { clock, signal } = query
   const endMs = clock.nowMs() + measureMs

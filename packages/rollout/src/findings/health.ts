@@ -87,7 +87,7 @@ export async function healthOf(options: Omit<SnapshotOptions, 'depth'>): Promise
     ...stops.flatMap(({ by, name }) => (by === 'key-guard' ? name : [])),
     ...(snapshot.baseline?.stoppedForKey ?? []),
   ]
-  // The note of a stop advises `start`, so the risk of that must stand beside it.
+  // The note for a stopped replica suggests `start`, so add a warning if starting it is risky.
   for (const name of stoppedNames(snapshot.observation))
     if (suspects.includes(name)) notes.push(`${name} ${sharedKeyRisk}.`)
   return { ...health, notes }
@@ -105,7 +105,10 @@ export function stateWithoutExternal({ reasons }: ReleaseHealth): ReleaseHealth[
   return worstState(reasons.filter(({ isExternal }) => !isExternal))
 }
 
-/** @param history The releases back to the one before the running one, which show what that has changed. */
+/**
+ * Computes the health of a release from a snapshot. `history` must reach back to the previous release, to show what the running one
+ * changed.
+ */
 export function judgeHealth(snapshot: ReleaseSnapshot, history: readonly Release[] = []): ReleaseHealth {
   const { atMs, releases, chains = [], endpoints, survey } = snapshot
   const expected = releases && expectedRelease(releases)

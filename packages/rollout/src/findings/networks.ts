@@ -37,7 +37,7 @@ export function networksIn(snapshot: Surroundings): readonly NetworkStatus[] {
   })
 }
 
-/** The addresses have no peer ID, so that they stay valid if a node loses its data. */
+/** Returns the peer addresses of local nodes. They omit the peer ID, so that they stay valid if a node loses its data. */
 function reachOfProcesses({ facts }: ObservedChain): Reach {
   const all = answeringNodes(facts).flatMap(({ status }) => status.addresses ?? [])
   const addresses = all.map((address) => address.replace(/\/p2p\/.*/, ''))
@@ -51,7 +51,7 @@ function reachOfPods({ component }: ObservedChain, { releases = [], observation 
   )
   if (service === undefined) return { addresses: [], limit: 'other stacks need `loadBalancers.p2p`' }
   const { detail = '' } = observation?.resources.find(({ id }) => id === service.id)?.readiness ?? {}
-  // The readiness of a load balancer begins with its addresses.
+  // A load balancer's readiness detail starts with its addresses.
   const host = /^at ([^\s,]+),/.exec(detail)?.[1]
   if (host === undefined) return { addresses: [], limit: `the Service ${objectName(service.id)} has no address yet` }
   const protocol = host.includes(':') ? 'ip6' : /^[\d.]+$/.test(host) ? 'ip4' : 'dns4'

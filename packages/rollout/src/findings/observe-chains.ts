@@ -37,7 +37,7 @@ export function stoppedVoters(
     const { stopped = [] } = observation.resources.find(({ id }) => id === resource) ?? {}
     return stopped.flatMap(({ name: replica, readiness }) => {
       const { id, network } = recorded[replica] ?? {}
-      // The record of a `key-guard` outlasts a start that has failed.
+      // Ignore `key-guard` records, which remain after a failed start.
       const stop = stops.find(({ name, by }) => name === replica && by !== 'key-guard')
       const stoppedAtMs = Math.min(readiness.sinceMs, stop?.endedByMs ?? readiness.sinceMs)
       return id === undefined ? [] : { component, resource, spec, replica, id, network, stoppedAtMs }

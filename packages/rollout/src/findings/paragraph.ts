@@ -102,7 +102,7 @@ export function partsOfFinding(diagnosis: Pick<Diagnosis, 'finding' | 'parts'>):
 const restartPolicy =
   /; (exited [^;]+; at most \d+ restarts are allowed|it is tried again in \d+ s|restarts in \d+ ms)/g
 
-/** The lines keep their indentation among each other, so that a caret still points at its place. */
+/** Removes the common indentation. Relative indentation is preserved, so that error carets stay aligned. */
 function withoutCommonIndent(lines: readonly string[]): readonly string[] {
   const indent = Math.min(...lines.map((line) => line.length - line.trimStart().length))
   return lines.map((line) => line.slice(indent))
@@ -141,14 +141,14 @@ export function servingSentence(
   return `${listed(serving)} ${serving.length === 1 ? 'keeps' : 'keep'} serving.`
 }
 
-/** Without a block for this long, and for five block times more, a report does not say that nodes serve. */
+/** A report stops describing nodes as serving after this time plus five block times without a block. */
 const blocklessMs = 5_000
 
 function whyNoBlocks(chain: ObservedChain): string | undefined {
   const lack = chain.facts.voters && lackOfPower(chain, [])?.split('; ', 1)[0]
   const ageMs = headAgeMs(chain.facts) ?? 0
   const isBlockless = ageMs >= blocklessMs + 5_000 * chain.spec.blockTimeSeconds
-  // The count takes a silent node for the strongest validator, so only missing blocks can confirm it.
+  // The count assumes that an unresponsive node is the strongest validator, so trust it only if blocks have also stopped.
   const isCertain = chain.facts.nodes.every(({ state }) => state === 'answers')
   if (lack !== undefined && (isCertain || isBlockless)) return `no block is made: ${lack}`
   if (!isBlockless) return undefined

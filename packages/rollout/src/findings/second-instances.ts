@@ -62,7 +62,7 @@ export function replacementText(replaced: ReturnType<typeof replacedByCompose>):
   return `compose has replaced the containers of ${[...new Set(replaced.map(({ component }) => component))].toSorted().join(', ')}`
 }
 
-/** No release is verified while Docker's commands keep a part of it stopped, or run one of its nodes. */
+/** Returns open checks for replicas that were stopped, replaced or duplicated through Docker's own commands. */
 export function unverifiedOutsideChanges(
   target: Pick<Target, 'secondInstances'>,
   release: DescribedRelease | undefined,

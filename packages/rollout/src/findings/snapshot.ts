@@ -104,9 +104,9 @@ const syncShare = 0.5
 export interface SnapshotOptions extends TargetContext {
   /** Whether detectors and the keys of validators are asked at any depth. */
   readonly asksDetectors?: boolean
-  /** A display that is redrawn all the time sends no requests through the ingress. */
+  /** Skips test requests through the ingress, for displays that refresh continuously. */
   readonly sparesRoutes?: boolean
-  /** The watcher does not ask itself about its receivers. */
+  /** Skips querying the watcher about its receivers, for snapshots that the watcher itself takes. */
   readonly sparesWatcher?: boolean
   /** Adds the open checks, which a higher layer judges from the rest of the snapshot: pass `openChecksIn`. */
   readonly readChecks?: (snapshot: ReleaseSnapshot, options: SnapshotOptions) => Promise<ReleaseSnapshot['unverified']>
@@ -294,7 +294,7 @@ function runningCanaries(releases: readonly Release[], { resources }: Observatio
   return workloads.filter(({ trial }) => resources.some(({ id }) => id === trial?.resource)).map((one) => one.component)
 }
 
-/** A measurement that takes too long is missing from the survey, like one that fails. */
+/** Measures resource and volume usage. A timeout is treated like a failed measurement. */
 async function measure({ target, clock, signal }: TargetContext, ms: number): Promise<Survey> {
   const parts: readonly SurveyPart[] = ['use', 'volumes']
   const result = await withDeadline({ clock, ms, signal, task: (limited) => target.survey({ parts, signal: limited }) })

@@ -162,7 +162,7 @@ function workloadRows(rendered: Rendered | undefined, observation: Observation):
     const { resource, component, name, rollout, desired, observed } = workload
     const { replicas = [] } = observed ?? {}
     const kind = workloadsAmong([{ id: resource, component }])[0]?.kind
-    // The rows of its replicas show a workload with a rollout.
+    // A workload with a rollout is already represented by the rows of its replicas.
     if (kind === undefined || (rollout && (replicas.length > 0 || desired === 0))) return []
     const readiness = observed && withoutCondition(observed.readiness)
     const pods = replicas.map((replica) => replica.name)
@@ -172,7 +172,7 @@ function workloadRows(rendered: Rendered | undefined, observation: Observation):
   })
 }
 
-/** Only the answers of an external node are known, not its process. */
+/** Builds status rows for external nodes from their responses, since their processes cannot be observed. */
 function externalRows({ chains = [], atMs }: ReleaseSnapshot): ReplicaStatus[] {
   return chains.flatMap(({ component, spec, facts }) =>
     (spec.external ? facts.nodes : []).map((node): ReplicaStatus => {

@@ -13,13 +13,13 @@ export const baselineSchema = z.object({
   firstAtMs: z.number().optional(),
   /** The keys are the names of the replicas. */
   nodes: z.record(z.string(), nodeBaselineSchema).default({}),
-  /** In these three lists, 0.3.0 kept stops. They are only imported into the record `stops`. */
+  /** Version 0.3.0 stored stops in these three lists. They are read only to import them into the `stops` record. */
   stoppedForKey: z.array(z.string()).optional(),
   secondSigners: z.array(z.string()).optional(),
   undeclaredSigners: z.array(z.string()).optional(),
   /** The replicas that started without a conclusive check for a second signer, each with the reason. */
   uncheckedKeys: z.array(z.object({ replica: z.string(), what: z.string() })).optional(),
-  /** The URLs of the routes that have answered, so that their silence is a hang. */
+  /** The URLs of routes that have responded before. If one stops responding, that counts as a hang. */
   answeredRoutes: z.array(z.string()).optional(),
   /** The last good status of each test request, by its id. */
   workingRoutes: z.record(z.string(), z.int()).optional(),

@@ -39,7 +39,7 @@ export const chain: Gate<ChainGateSpec> = async function* (context) {
       spec: gate,
       replicas: ordinals.map((ordinal) => ({ ordinal, name: names.get(ordinal) ?? `${component}-${ordinal}` })),
     })
-    // A dispute that includes a node which the plan has not touched is not its fault.
+    // The plan is not to blame for a disagreement that also affects a node it has not touched.
     const touched = scope.kind === 'network' ? [] : scopedOrdinals(context)
     if (answeringNodes(collected).some(({ ordinal, dispute }) => dispute && !touched.includes(ordinal)))
       context.disputed?.add(operation.resource)
@@ -69,7 +69,7 @@ export const chain: Gate<ChainGateSpec> = async function* (context) {
     const harm =
       scope.kind === 'network' ? undefined : await harmOfRelease({ ...context, recorded }, facts, subjects, report)
     yield harm === undefined ? report : { ...harm, facts: chainGateFacts(facts, gate, []) }
-    // All limits begin once the network has resumed.
+    // Restart the timeouts, so that they count from when the network resumes.
     if (report.isUntimed) progress = undefined
     await clock.sleep({ ms: sampleIntervalMs(gate), signal })
   }

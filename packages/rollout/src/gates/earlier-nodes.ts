@@ -39,7 +39,7 @@ export async function askEarlierNodes(chain: Chain & TargetContext, resource: st
   return new Map((await Promise.all(asked)).flat())
 }
 
-/** Says that a release has given a validator another key, which has no voting power. */
+/** Returns a failure reason if the release replaced a validator's key with one that has no voting power. */
 export function whyOtherKey(
   node: AnsweringNode,
   earlier: EarlierNodes,
@@ -48,7 +48,7 @@ export function whyOtherKey(
   const { id, power } = node.status.custom ?? {}
   const before = earlier.get(node.ordinal)
   if (before === undefined || spec.custom?.signs === false) return undefined
-  // With the same key, it was the chain that changed its power.
+  // If the key is unchanged, any change in voting power comes from the chain, not the release.
   if (id !== undefined && id === before.id) return undefined
   // A jailed validator has no power, but needs its key to get it back.
   const hadPower = before.power || (id !== undefined && recorded?.id === before.id && recorded?.power)
@@ -57,7 +57,7 @@ export function whyOtherKey(
   return `${node.name} had voting power before this release and has none now${key}. If that is intended, set \`signs: false\``
 }
 
-/** Says that a node holds other blocks than it did before the release. Blocks that it lacks prove nothing. */
+/** Returns a failure reason if a node's blocks differ from those it had before the release. Missing blocks are ignored. */
 export async function whyOtherHistory(
   node: AnsweringNode,
   earlier: EarlierNodes,
@@ -68,7 +68,7 @@ export async function whyOtherHistory(
   const heights = Object.keys(before)
     .map(Number)
     .filter((height) => height <= status.height)
-  // A reference node knows better: the release may have taken the node off a wrong branch.
+  // Defer to the reference node, because the release may have moved this node off a wrong branch.
   if (heights.length === 0 || node.reference) return undefined
   const now = await sourceOf(chain.spec).hashesAt({ ...chain, ordinal }, heights)
   if (now.state === 'silent') return undefined

@@ -4,12 +4,13 @@ import { isJobWorkload } from '@windlass/target/resource'
 import type { RunnablePlan } from '../plan/action-operation.ts'
 import { serves } from '../plan/replica-state.ts'
 
-/** A program outside compose fails after as many exits. */
+/** The number of identical exits that fail a service. It matches the limit for programs outside compose. */
 const fatalExits = 4
 
 /**
- * Whether a compose service has no reason to use up its restarts in this plan. It gets more of them than a program, because it may exit
- * until another service has started. A number of retries or a start period of the user wins, and a rollback has no better version.
+ * Whether a compose service may fail before it has used up its restart budget. That budget is larger than a program's, because the
+ * service may keep exiting until another one starts, so this requires a plan that starts no other service. False if the user set
+ * retries or a start period, and for a rollback, which has no better version to return to.
  */
 export function mayFailEarly({ rendered, operations, intent }: RunnablePlan, id: string): boolean {
   if (!id.startsWith('processes/') || intent === undefined || intent.kind === 'rollback') return false
@@ -39,7 +40,7 @@ export class EarlyExits {
     const current = replicas.filter(({ digest }) => digest === this.#digest)
     this.#wasReady ||= current.some(serves)
     for (const { name, lastEnd, restarts } of current) {
-      // Before the first restart, the last end is that of an earlier version.
+      // Until the first restart, `lastEnd` refers to an earlier version.
       if (lastEnd === undefined || restarts === 0) continue
       const text = `${name} ${lastEnd.detail}`
       this.#exits.set(text, (this.#exits.get(text) ?? new Set<number>()).add(lastEnd.atMs))

@@ -15,7 +15,7 @@ import { harmCondition, whyOtherHistory, whyOtherKey } from './earlier-nodes.ts'
 import type { GateContext } from './gate.ts'
 import { askKeys, whyKeyOfStopped } from './reported-keys.ts'
 
-/** Finds what the release has done to the keys or the history of the nodes `subjects`. */
+/** Checks whether the release has changed the keys or block history of the nodes in `subjects`. */
 export async function harmOfRelease(
   context: GateContext<ChainGateSpec> & { readonly recorded: Baseline['nodes'] | undefined },
   facts: ChainFacts,
@@ -40,7 +40,7 @@ export async function harmOfRelease(
       context.keySharers?.push(node, ...twinsOf(node, everywhere))
       return { state: 'fail', reason: shared, condition: sharedKeyCondition }
     }
-    // Without a name for its key, a node that still syncs looks like one that has lost its power.
+    // Without a key ID, a syncing node is indistinguishable from one that has lost its voting power.
     const isKeyKnown = node.status.custom?.id !== undefined || state === 'pass'
     const harm =
       (isKeyKnown ? whyOtherKey(node, earlier, { spec, recorded: context.recorded?.[node.name] }) : undefined) ??

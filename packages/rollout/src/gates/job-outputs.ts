@@ -12,7 +12,7 @@ export const jobOutputs: Gate<Extract<GateSpec, { kind: 'job-outputs' }>> = asyn
     operation: { ...operation, gate: { kind: 'replicas-ready' } },
   })) {
     if (report.state === 'pass') break
-    // The gate of its readiness reports a failure, with the cause.
+    // If the job fails, its readiness gate reports the cause.
     yield { state: 'waiting', reason: `${component} has not completed yet` }
   }
   signal.throwIfAborted()

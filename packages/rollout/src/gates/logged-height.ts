@@ -9,7 +9,7 @@ interface LoggedProgress {
   readonly height: number | undefined
 }
 
-/** Reads from its log how far a node has come. A node that is restarted at a halt ends before its RPC opens. */
+/** Reads a node's progress from its log, because a node restarted at a halt height exits before it opens its RPC port. */
 export async function readLoggedProgress(node: AskedNode & TargetContext, haltHeight: number): Promise<LoggedProgress> {
   const halt = new RegExp(`(UPGRADE .* NEEDED at height:?|halt per configuration height) ${haltHeight}\\b`)
   const own = /(?:committed state.* height|ABCI Replay Blocks.* storeHeight)=(\d+)/i
@@ -21,7 +21,7 @@ export async function readLoggedProgress(node: AskedNode & TargetContext, haltHe
   }
 }
 
-/** The ends of the present and the previous run, as far as they can be read. */
+/** Yields the last log lines of the current and previous runs, where readable. */
 async function* lastLines({
   target,
   component,

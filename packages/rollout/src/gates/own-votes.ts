@@ -66,7 +66,10 @@ export async function findForeignVote(context: TargetContext, search: VoteSearch
   )
 }
 
-/** Stands in for a vote file that cannot be read: a node votes only while it runs, and only for the block after its head. */
+/**
+ * Estimates a node's own votes when its vote file is unreadable. A node votes only while running, and only for the block after its
+ * head.
+ */
 async function estimateOwnVotes(context: TargetContext, search: VoteSearch): Promise<OwnVotes> {
   const { observation, spec, endedAtMs } = search
   if (endedAtMs !== undefined) return { untilMs: endedAtMs }

@@ -27,7 +27,7 @@ export const replicasReady: Gate<Spec> = async function* (context) {
   const followsStart = operation.after.includes(`start:${resource.id}`)
   // The stop after a doppelganger outlasts `down`, so such a replica may never be seen running.
   const staysStopped = (one: ObservedReplica) => unstopped.has(one.name) || (hasDoppelganger(one) && !followsStart)
-  // An interrupted release may have taken a store away, so those that this plan leaves alone count too.
+  // Include data stores that this plan does not change, because an interrupted release may have taken one down.
   const stores = storesBeside(rendered, resource.id)
   const earlyExits = context.failsEarly ? new EarlyExits(resource.digest) : undefined
   const mayHavePredecessor = operation.scope.kind === 'replicas' && hasSpareReplica(resource.body)
@@ -47,7 +47,7 @@ export const replicasReady: Gate<Spec> = async function* (context) {
   }
 }
 
-/** A crash loop counts once a run has failed that began after the `stores` were back. */
+/** Returns a reason to tolerate crashes while one of the `stores` was down. They count once a run that started after its recovery fails. */
 function excuseOfCrashes(
   observed: ObservedResource | undefined,
   stores: readonly string[],

@@ -3,7 +3,7 @@ import type { AskedNode, Silence } from '@windlass/facts/node-report'
 import { sourceOf } from '@windlass/facts/node-source'
 import type { Target } from '@windlass/target/target'
 
-/** Blocks of this last time before a backup may have been replaced since. */
+/** Blocks created this shortly before a backup may since have been reorganised. */
 const unsettledMs = 60_000
 const askAgainMs = 500
 

@@ -41,7 +41,7 @@ export function writeBreaks({ target, component, signal }: BreakRequest, breaks:
   return record.write({ records: target.records, signal }, { version: 1, breaks: breaks.slice(-keptBreaks) }, component)
 }
 
-/** Returns the breaks of an exchange that has ended at `atMs`. A resync continues no data of its own replica. */
+/** Returns the data breaks caused by a volume swap that ended at `atMs`. Resynced data does not descend from the replica's own backups. */
 export function breaksOfExchange(restore: Restore, kind: 'restore' | 'undo', atMs: number): readonly DataBreak[] {
   return restore.volumes.map(({ claim, atMs: backupMs }) => {
     const restoredMs = restore.node === undefined ? backupMs : undefined
@@ -49,7 +49,7 @@ export function breaksOfExchange(restore: Restore, kind: 'restore' | 'undo', atM
   })
 }
 
-/** Finds the last restore of an earlier version (up to format 7), which recorded no breaks. */
+/** Finds the last restore made by an older Windlass (up to format 7), which did not record breaks. */
 async function unrecordedRestore({ target: { records }, component, signal }: BreakRequest) {
   const restore = await readRestore({ records, purpose: 'restore', component, signal }).catch(ignoreDamage)
   if (restore?.state !== 'restored') return []
@@ -99,7 +99,7 @@ export function isRestoredFromBefore(lossMs: number, breaks: readonly DataBreak[
   return later.some(({ claim }) => predatesLoss(claim, Number.POSITIVE_INFINITY))
 }
 
-/** Warns if a backup may lack what an earlier one of `found` holds, and names that one. Pure. */
+/** Warns if the chosen backup may lack data that an earlier backup in `found` contains, and names that backup. Pure. */
 export function breakWarning(
   chosen: FoundBackup,
   {
@@ -124,7 +124,7 @@ export function breakWarning(
   ].join(' ')
 }
 
-/** A snapshot knows only the size of its volume, but its copy has the same time and knows that of the files. */
+/** Formats a backup's size. A snapshot records only its volume's size, so prefer the file size of the copy with the same timestamp. */
 function sizeOf({ claim, atMs, size }: FoundBackup, found: readonly FoundBackup[]): string {
   const bytes = found.find((one) => one.claim === claim && one.atMs === atMs && one.sizeBytes !== undefined)?.sizeBytes
   if (bytes === undefined) return size ? `a volume of ${size}` : 'size unknown'

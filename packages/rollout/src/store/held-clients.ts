@@ -55,7 +55,7 @@ export async function holdClient(stored: StoredRecords, client: HeldClient): Pro
   await write(stored, withClient(await readHeldClients(stored), client))
 }
 
-/** Forgets replicas that have been started, or whose stop is now the user's. */
+/** Removes replicas from the held clients once they have been started, or the user has stopped them explicitly. */
 export async function releaseClient(
   stored: StoredRecords,
   { resource, replicas }: Omit<HeldClient, 'stores'>,

@@ -16,12 +16,12 @@ export function lackingIn(source: readonly string[], node: readonly string[]): s
   return node.filter((path) => !source.includes(path) && ['', ...source].includes(parentOf(path)))
 }
 
-/** Returns the directories that a node takes along because its source lacks them. */
+/** Returns the directories that a resync carries over because its source lacks them. */
 export function keptDirectories({ fetched, choices }: Comparison): readonly string[] {
   return choices?.keep.filter((path) => fetched?.lacking?.includes(path) ?? !fetched?.directories.includes(path)) ?? []
 }
 
-/** Returns the question that a resync waits for: `ROLLOUT_SOURCE_LACKS`. */
+/** Returns a `ROLLOUT_SOURCE_LACKS` error if the user has yet to keep or drop a directory that the source lacks. */
 export function openChoice({ node, fetched, choices }: Comparison): CodedError | undefined {
   const open = fetched?.lacking?.filter((path) => !choices?.keep.includes(path) && !choices?.drop.includes(path)) ?? []
   if (open.length === 0) return undefined

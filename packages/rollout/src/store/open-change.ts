@@ -3,7 +3,7 @@ import { defineRecord, type StoredRecords } from '@windlass/target/stored-record
 import { z } from 'zod'
 import { commandSchema, commandText } from './command.ts'
 
-/** A change is on record from before its first effect until its verdict, however many plans it runs. */
+/** The record of a change in progress. It exists from before the first side effect until the verdict, across all of the change's plans. */
 const openChangeSchema = z.object({
   version: z.literal(1),
   /** The change in words: `rollback 2 --restore`. */
@@ -37,7 +37,7 @@ export function writeOpenChange(stored: StoredRecords, value: OpenChange | undef
   return record.write(stored, value)
 }
 
-/** The restores that belong to a change have this ID. */
+/** Returns the ID shared by all restores of a change. */
 export function restoreIdOf({ startedAtMs }: Pick<OpenChange, 'startedAtMs'>): string {
   return startedAtMs.toString(36)
 }

@@ -43,11 +43,11 @@ export const restoreSchema = z.object({
   /** Whether there are replicas to stop and start again. */
   isDeployed: z.boolean(),
   volumes: z.array(volumeSchema),
-  /** The finished restore before it, which can still be undone if this one is given up while it fills. */
+  /** The previous finished restore, which can still be undone if this one is abandoned in the `filling` state. */
   previous: z.unknown().optional(),
   /** A resync is a restore of this one node. Earlier versions (up to format 4) read it as a restore from an archive. */
   node: z.string().optional(),
-  /** A resync gets its data from here. A URL lacks the parts that may be secret. */
+  /** The data source of a resync. URLs are stripped of parts that may be secret. */
   source: dataSourceSchema.optional(),
   /** A resync does not take these files from its source. */
   files: nodeFilesSchema.optional(),
@@ -55,7 +55,7 @@ export const restoreSchema = z.object({
   missedHeight: z.int().optional(),
   /** This digest tells whether a later command names the same source. */
   sourceKey: z.string().optional(),
-  /** This is known once the source of a resync has arrived. */
+  /** Set once a resync has fetched its source. */
   fetched: z
     .object({
       sha256: z.string().optional(),
@@ -63,7 +63,7 @@ export const restoreSchema = z.object({
       directories: z.array(z.string()),
       /** The node has these directories, and the source lacks them. It is omitted if the node could not be read. */
       lacking: z.array(z.string()).optional(),
-      /** These files at the top of the node's data stay behind, and the source has none of that name. */
+      /** Top-level files that stay with the node's old data and have no counterpart in the source. */
       leftFiles: z.array(z.string()).optional(),
     })
     .optional(),
@@ -137,7 +137,7 @@ export function openRestore(component: string, restore: Restore): CodedError {
   })
 }
 
-/** The unfinished restores, each as the error with which a deploy is refused. */
+/** Returns one error for each unfinished restore, for use in refusing a deploy. */
 export async function openRestores(
   target: Target,
   signal: AbortSignal,
@@ -206,5 +206,5 @@ export function replicasOf({ backedUp, restore }: ComponentRestore): readonly Ba
 
 export const keptFilesSchema = nodeFilesSchema.extend({ needsVote: z.boolean() })
 
-/** Nodes keep these files when they get other data. With `needsVote`, one that has no last vote stays stopped. */
+/** The files that a node keeps when its data is replaced. With `needsVote`, a node without a last vote stays stopped. */
 export type KeptFiles = z.infer<typeof keptFilesSchema>

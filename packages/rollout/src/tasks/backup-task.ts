@@ -31,7 +31,7 @@ export function scheduledBackups(watching: Watching): WatcherTask {
       for (const { component, schedule } of config.backups) {
         const lastMs = await backedUpAtMs?.(component, signal)
         if (schedule === undefined || lastMs === undefined || !hasStarted(component)) continue
-        // A person has taken one since.
+        // Clear the failure if a manual backup has succeeded since.
         if ((failed.get(component)?.atMs ?? 0) < lastMs) failed.delete(component)
         const failedMs = failed.get(component)?.atMs
         const dueMs =

@@ -38,7 +38,7 @@ export function watchOpenChecks({
       if (latest?.releases === undefined || latest.observation === undefined) return
       const open = await openChecksIn({ ...latest, unverified: reported }, { target, clock, signal })
       const troubling = withoutRepeats(open.filter(troubleOf))
-      // Commands store and close the events.
+      // Keep only state checks. Commands store and close the checks whose lifetime is `event`.
       reported = troubling.filter(({ kind }) => checkTable[kind].lifetime === 'state')
       watch.setFound(
         name,

@@ -24,8 +24,8 @@ import { actionContext } from './repair-tasks.ts'
 import type { Watching } from './watcher-task.ts'
 
 /**
- * Makes the release of an upgrade whose chain has halted, and reports its end. The prepared upgrade is removed last, so a
- * watcher that is killed at any point continues. A failed release is left to a person.
+ * Deploys a prepared upgrade once its chain has halted, and reports the result. The upgrade's record is removed last, so that a killed
+ * watcher can resume. A failed release is left to the operator.
  */
 export async function performUpgrade(
   watching: Watching,
@@ -79,7 +79,7 @@ async function deployUpgrade(
   return (await change(actionContext(watching, handover.signal), intent)).release
 }
 
-/** The release may wait for its network without a limit. A person who needs the lock interrupts it by cancelling the upgrade. */
+/** Watches for cancellation of the upgrade. The release may wait indefinitely for its network, so this lets an operator free the lock. */
 function untilCancelled(watching: Watching, prepared: PreparedUpgrade, stop: AbortSignal) {
   const ended = new AbortController()
   const signal = AbortSignal.any([stop, ended.signal])
@@ -92,7 +92,7 @@ function untilCancelled(watching: Watching, prepared: PreparedUpgrade, stop: Abo
   return { signal, [Symbol.dispose]: () => ended.abort() }
 }
 
-/** No person is there to correct a backup, and a validator that stays behind is punished. So the upgrade goes on without it. */
+/** Wraps a backup so that its failure does not stop the upgrade. No operator is there to fix it, and a lagging validator is penalised. */
 function backupIfPossible({ watch }: Watching, backUp: Preparation, signal: AbortSignal): Preparation {
   return async (facts) => {
     try {

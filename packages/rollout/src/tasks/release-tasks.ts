@@ -8,7 +8,7 @@ import { foreignUpgrades, preparedUpgrades, upgradeWarnings } from './upgrade-ta
 import type { WatcherTask, Watching } from './watcher-task.ts'
 import { withdrawWrongNodes } from './withdraw-task.ts'
 
-/** Returns the tasks that observe the release and keep it running. `onLook` is called after each look at it. */
+/** Returns the tasks that observe the release and keep it running. `onLook` is called after each poll. */
 export function releaseTasks(watching: Watching, onLook: () => void): readonly WatcherTask[] {
   const { config, target, clock, watch, save } = watching
   return [

@@ -15,7 +15,7 @@ const minuteMs = 60_000
 const dayMs = 24 * 60 * minuteMs
 /** Time for a repair to take effect, before it is tried again. */
 const restMs = 10 * minuteMs
-/** The plan if another command has changed the release since the last look. */
+/** An empty plan, used if another command has changed the release since the last poll. */
 const noChange = { rendered: { resources: [], workloads: [] }, operations: [], warnings: [] }
 
 /** Builds the context for running a plan in the name of the watcher. */
@@ -87,7 +87,7 @@ async function attempt(
     return repair.plan(rendered, await target.observe({ wanted: rendered.resources, compare: 'present', signal }))
   }
   const agrees = async () => {
-    // Counted before it begins, in case the watcher dies of it.
+    // Count the repair before it starts, in case it crashes the watcher.
     watch.state.repairsAtMs.push(clock.nowMs())
     await watching.save()
     return true
@@ -108,7 +108,7 @@ async function attempt(
   return 'not'
 }
 
-/** Ends a canary or blue-green release whose command is gone, once the time that it had promised is over. */
+/** Aborts a canary or blue-green release whose command has died, once the current step's deadline has passed. */
 export function abandonedCanaries(watching: Watching): WatcherTask {
   const { target, watch, clock } = watching
   /** Maps each canary to when it was first seen without its command, and whether its obstacle has been reported. */
@@ -119,7 +119,7 @@ export function abandonedCanaries(watching: Watching): WatcherTask {
     async run(signal) {
       const { releases = [], observation, holder } = watch.latest ?? {}
       const found = observation && holder === 'free' ? openCanaries(releases, observation) : []
-      // A release that was left as it failed, with --no-rollback, is meant to stay so.
+      // Leave a failed release alone if the user kept it with --no-rollback.
       const canaries = found.filter(({ percent = 0, release }) => percent > 0 && release.status !== 'failed')
       const fresh = () => ({ sinceMs: clock.nowMs(), isReported: false })
       seen = new Map(canaries.map(returnText).map((key) => [key, seen.get(key) ?? fresh()]))
@@ -143,7 +143,7 @@ export function abandonedCanaries(watching: Watching): WatcherTask {
   }
 }
 
-/** Returns why the requests stay where they are, unless they were sent back or another command has taken over. */
+/** Routes traffic back to the old version. Returns the reason if it cannot, and `undefined` on success or if another command took over. */
 async function sendBack(watching: Watching, canary: OpenCanary, signal: AbortSignal): Promise<string | undefined> {
   if (!canary.canReturn) return 'the old version is gone or not ready.'
   const { watch, words } = watching

@@ -40,7 +40,7 @@ export function upgradeWarnings(watching: Watching): WatcherTask {
   }
 }
 
-/** Tells of the upgrades that other tools perform: of their height once it is planned, and of the first votes after it. */
+/** Reports upgrades performed by other tools: first the planned height, then the first votes after it. */
 export function foreignUpgrades({ watch, target, clock }: Watching): WatcherTask {
   return {
     name: 'upgrades by other tools',
@@ -76,7 +76,7 @@ export function foreignUpgrades({ watch, target, clock }: Watching): WatcherTask
   }
 }
 
-/** Performs the prepared upgrade at its halt, and continues one that it was cut off from. */
+/** Performs the prepared upgrade when the chain halts, or resumes an interrupted one. */
 export function preparedUpgrades(watching: Watching): WatcherTask {
   const { watch, words } = watching
   let followed: { readonly key: string; readonly halt: HaltWatch } | undefined
@@ -113,7 +113,7 @@ export function preparedUpgrades(watching: Watching): WatcherTask {
   }
 }
 
-/** Returns false if the upgrade is changed or cancelled meanwhile, or cannot take place. `upgradeWarnings` says why. */
+/** Waits for the halt. Returns false if the upgrade is changed, cancelled or impossible; `upgradeWarnings` reports the reason. */
 async function untilHalt(
   { watch, target, clock }: Watching,
   { prepared, halt }: { readonly prepared: PreparedUpgrade; readonly halt: HaltWatch },

@@ -16,11 +16,11 @@ export interface Watching extends WatchedPlace {
   readonly words: CommandWords
   readonly clock: Clock
   readonly logger: { info(line: string): void; warn(fields: object, line: string): void }
-  /** Stores the state of `watch`, which also happens after every look. Never rejects. */
+  /** Persists the state of `watch`, which also happens after every poll. Never rejects. */
   readonly save: () => Promise<void>
 }
 
-/** Work that the watcher repeats. Tasks run beside each other, but none beside itself. */
+/** A periodic task of the watcher. Different tasks run concurrently, but runs of the same task never overlap. */
 export interface WatcherTask {
   readonly name: string
   /** Time from the start of one run to the start of the next, unless it takes longer. */
@@ -38,7 +38,7 @@ export async function repeat(
   let lastProblem: string | undefined
   while (!stop.aborted) {
     const startedMs = performance.now()
-    // A signal remembers all that were derived from it, so each run has its own.
+    // An AbortSignal retains every signal derived from it, so use a new one for each run.
     const run = new AbortController()
     const abort = () => run.abort(stop.reason)
     stop.addEventListener('abort', abort)
@@ -65,9 +65,9 @@ export interface WatchedPlace {
    * scheduled here. Omitted by targets that keep no backups.
    */
   readonly backedUpAtMs?: ((component: string, signal: AbortSignal) => Promise<number | undefined>) | undefined
-  /** Keeps the requests of clients from a node of a chain, or lets it have them again. */
+  /** Takes a chain node out of rotation, or puts it back. */
   readonly withdraw: (chain: string, node: ObservedReplica, isWithdrawn: boolean, signal: AbortSignal) => Promise<void>
-  /** A workload whose volumes have this size. Omitted by targets whose volumes have none. */
+  /** Returns the workload with its volumes resized. Omitted by targets whose volumes have no size. */
   readonly withVolumeSize?: ((resource: Resource, bytes: number) => Resource) | undefined
 }
 

@@ -7,7 +7,7 @@ import type { WatcherTask, Watching } from './watcher-task.ts'
 
 const stopMs = 3_000
 
-/** Keeps the requests of clients from the nodes of a chain that are silent, forked or behind. */
+/** Takes unresponsive, forked or lagging nodes out of rotation. */
 export function withdrawWrongNodes(watching: Watching, component: string): WatcherTask {
   const { target, clock, watch, withdraw } = watching
   const workload = () =>

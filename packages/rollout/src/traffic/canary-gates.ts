@@ -76,7 +76,7 @@ async function* canaryReady(
   }
 }
 
-/** Returns a function that says how a replica of the new version has crashed since its first call. */
+/** Returns a function that describes any crash of a new-version replica since the function was first called. */
 function crashWatch({ target, signal }: TargetContext, id: string): () => Promise<string | undefined> {
   const known = new Map<string, number>()
   const wasReady = new Set<string>()
@@ -95,7 +95,7 @@ function crashWatch({ target, signal }: TargetContext, id: string): () => Promis
   }
 }
 
-/** A pod stays ready until several probes have failed, so a step passes only while the new version passes its probe. */
+/** Probes the new version before letting a step pass, because a pod stays ready until several probes have failed. */
 async function withProbes({ target, signal }: TargetContext, id: string, report: GateReport): Promise<GateReport> {
   if (report.state !== 'pass' || target.probeReplica === undefined) return report
   const replicas = (await target.observe({ signal })).resources.find((one) => one.id === id)?.replicas ?? []
@@ -110,7 +110,7 @@ function unprobed(error: unknown): GateReport {
   return { state: 'waiting', reason: `the new version cannot be probed: ${describeError(error).message}` }
 }
 
-/** Passes once the counters of a version stand still, or after a while: a tester may keep choosing it by its header. */
+/** Passes once a version's request counters stop rising, or after a timeout, since a tester may keep selecting it by header. */
 async function* versionUnused(
   { target, clock, signal }: TargetContext,
   { version, trial: canary }: Extract<CanaryGate, { kind: 'unused' }>,

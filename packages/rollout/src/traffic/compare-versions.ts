@@ -2,15 +2,15 @@ import type { RequestCounts } from './request-counts.ts'
 
 export type Failures = Pick<RequestCounts, 'requests' | 'failed'>
 
-/** Chance explains a certain difference this rarely. A release looks hundreds of times, at several kinds of failures. */
+/** The significance level for a `certain` difference. It is low because a release tests several kinds of failure hundreds of times. */
 const certainChance = 0.000_01
 const singleLookChance = 0.001
-/** A difference that chance explains this rarely is worth counting more requests. */
+/** The significance level at which a step collects more requests. */
 const suspiciousChance = 0.2
-/** With fewer failures nothing is certain. */
+/** The minimum number of failures for a significant result. */
 const fewestFailures = 5
 
-/** The chance that the new version has this many of the failures or more, if both are equally good (Fisher's exact test). */
+/** Returns the one-sided p-value of Fisher's exact test: the probability of at least this many new failures if both versions are equal. */
 export function chanceOf(next: Failures, old: Failures): number {
   const failures = next.failed + old.failed
   if (next.failed * old.requests <= old.failed * next.requests) return 1
@@ -27,13 +27,13 @@ export function chanceOf(next: Failures, old: Failures): number {
   return tail / (tail + rest)
 }
 
-/** Whether certainly more of the new calls fail; if no old ones are known, more than one in a hundred. */
+/** Whether the new failure rate is significantly higher than the old one, or above 1 % if there are no old calls to compare with. */
 export function failsMore(next: Failures, old: Failures): boolean {
   if (old.requests === 0) return next.failed >= fewestFailures && next.failed / next.requests > 0.01
   return gradeOf(next, old) === 'certain'
 }
 
-/** Whether clearly more calls fail after a change. Its counts are compared only once, so chance has fewer opportunities. */
+/** Whether the failure rate rose significantly after a change. This is a single comparison, so it uses a less strict significance level. */
 export function hasRisen(next: Failures, old: Failures): boolean {
   return next.failed >= fewestFailures && chanceOf(next, old) < singleLookChance
 }
@@ -45,7 +45,7 @@ function gradeOf(next: Failures, old: Failures): Worsening['grade'] | undefined 
   return chance < suspiciousChance || isNew ? 'suspicious' : undefined
 }
 
-/** Something that happens to more of the requests to the new version. */
+/** A kind of failure or slow response that is more frequent in the new version. */
 export interface Worsening {
   readonly grade: 'certain' | 'suspicious'
   /** `were answered with 404` */
@@ -67,7 +67,7 @@ function worsening(next: RequestCounts, old: RequestCounts, [nextFailed, oldFail
 /** Traefik's status for a request whose client left before the answer. */
 const abandoned = '499'
 
-/** Each status is also compared by itself: the usual 404s would hide a few abandoned requests. */
+/** Compares failure rates, both overall and per status, so that routine 404s cannot hide a few abandoned requests. */
 export function moreFailures(next: RequestCounts, old: RequestCounts): readonly Worsening[] {
   const byStatus = Object.entries(next.statuses).flatMap(([status, count]) => {
     const what = status === abandoned ? 'were abandoned by their client' : `had status ${status}`
@@ -78,12 +78,12 @@ export function moreFailures(next: RequestCounts, old: RequestCounts): readonly 
   return inTotal ? [...byStatus, { ...inTotal, what: 'failed', isServerError: true }] : byStatus
 }
 
-/** A tail of fewer slow answers is that of a process that has just started. */
+/** The minimum share of slow responses that counts. A smaller share is normal while a process warms up. */
 const leastTailShare = 0.01
 
 /**
- * Compares the answers above each bound of the histogram with the old ones above the bound before it: an answer that takes
- * 105 ms instead of 95 ms is not slow.
+ * Compares tail latency: new responses above each histogram bound against old responses above the next lower bound. The offset keeps a
+ * small shift, such as from 95 ms to 105 ms, from counting as slow.
  */
 export function slowerTail(next: RequestCounts, old: RequestCounts): readonly Worsening[] {
   const bounds = Object.keys(next.slowerThan).toSorted((one, other) => Number(one) - Number(other))

@@ -11,7 +11,7 @@ const stepSchema = z.object({
   percent: z.int(),
   /** Says what was counted, what it waits for, and what happens without an answer. */
   reason: z.string(),
-  /** When all requests go back at the latest, unless the step has passed. */
+  /** The deadline at which all traffic returns to the old version, unless the step has passed. */
   backAtMs: z.number().optional(),
 })
 
@@ -37,7 +37,7 @@ const decisionRecord = defineRecord({
 export type TrafficStep = z.infer<typeof stepSchema>
 export type TrafficDecision = z.infer<typeof decisionSchema>
 
-/** `null` says that there is nothing left to decide. */
+/** Stores the current traffic step, or `null` if no decision is pending. */
 export function writeStep(stored: StoredRecords, value: TrafficStep | null): Promise<void> {
   return stepRecord.write(stored, value)
 }
@@ -56,7 +56,7 @@ export function writeDecision(stored: StoredRecords, value: TrafficDecision): Pr
   return decisionRecord.write(stored, value)
 }
 
-/** The decision about this step, if there is one. An abort holds for later steps too: its own may have just passed. */
+/** Reads the decision for this step, if any. An abort also applies to later steps, because the step it targeted may have just passed. */
 export async function readDecision(
   stored: StoredRecords,
   { release, gate }: Pick<TrafficDecision, 'release' | 'gate'>,

@@ -4,17 +4,17 @@ import { failuresText, grouped, moreFailures, slowerTail, type Worsening } from 
 import type { TrafficDecision } from './decision.ts'
 import type { RequestCounts, VersionCounts } from './request-counts.ts'
 
-/** While the new version looks worse and that is not certain, a step counts up to this many times its requests. */
+/** While a regression is suspected but not significant, a step collects up to this multiple of its configured requests. */
 const mostRequestsTimes = 12
-/** Fewer requests to the old version are no measure. */
+/** The minimum number of requests to the old version for a comparison. */
 const leastOldRequests = 30
-/** New answers may take this many times as long as the old ones, and this much longer. */
+/** Mean latency counts as worse only if it exceeds the old version's by both this factor and this margin. */
 const slowerTimes = 2
 const slowerSeconds = 0.05
 
 /**
- * Judges a step by what has been counted since it began. Fails as soon as the new version certainly fails more often or the
- * chain shows harm, and when the time is over while it is slower, without enough requests, or without the answer of a person.
+ * Evaluates a step from the requests counted since it began. Fails immediately on significantly more errors or on harm to the chain.
+ * Fails at the deadline if the new version is slower, has too few requests, or still needs the operator's confirmation.
  */
 export function judgeTraffic(options: {
   readonly percent: number
@@ -25,7 +25,7 @@ export function judgeTraffic(options: {
   readonly decision: TrafficDecision | undefined
   /** Describes the harm that was seen on the chain. */
   readonly harm: string | undefined
-  /** These reads failed this time, so only a person can let the step pass. */
+  /** The reads that failed in this poll. While there are any, the step passes only with `promote`. */
   readonly problems: readonly string[]
   readonly startedMs: number
   readonly nowMs: number
@@ -53,7 +53,7 @@ export function judgeTraffic(options: {
   })
   if (decision?.answer === 'abort') return report('fail', `stopped by ${decision.by}`)
   if (harm !== undefined) return report('fail', harm)
-  // Errors of the server need no explanation if there are no others.
+  // If all failures are server errors, the totals need no breakdown.
   const isPlain = failure?.isServerError && failure.next.failed === next.failed
   if (failure) return report('fail', ...(isPlain ? [] : [inWords(failure)]))
   if (lacksMeasure && percent === 100 && enough && 2 * next.failed > next.requests) return report('fail', unmeasured)

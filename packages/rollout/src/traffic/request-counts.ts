@@ -8,7 +8,7 @@ export const requestCountsSchema = z.object({
   requests: z.number(),
   /** Answered with a status of 400 or above, or not at all. */
   failed: z.number(),
-  /** Time that the answers took together. */
+  /** The sum of all response times. */
   seconds: z.number(),
   /** The failed ones by status. */
   statuses: z.record(z.string(), z.number()),
@@ -67,7 +67,7 @@ export function countsIn(page: string, services: readonly string[]): RequestCoun
       counts.failed += value
       counts.statuses[status] = (counts.statuses[status] ?? 0) + value
     }
-    // The time of a stream is how long it was open.
+    // Skip streams, whose duration is the connection's lifetime and not a latency.
     else if (['websocket', 'sse'].includes(label('protocol'))) continue
     else if (name.endsWith('sum')) counts.seconds += value
     else within[label('le')] = (within[label('le')] ?? 0) + value

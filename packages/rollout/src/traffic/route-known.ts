@@ -37,7 +37,7 @@ async function whyUnreached(
   const before = await readCounts(target, { counters }, signal)
   const statuses = await target.probePods({ ...probe, pods: { ...counters.pods, port: probe.port }, signal })
   const after = await readCounts(target, { counters }, signal)
-  // The program may answer the unknown path in any way. Only the counters tell its answer from that of the old version.
+  // The program may return any status for the unknown path, so only the counters show which version responded.
   const missed = statuses.filter((status, pod) => {
     const { requests } = countedSince('next', before.slice(pod, pod + 1), after.slice(pod, pod + 1))
     return requests === 0 || status === 502 || status === 504

@@ -11,9 +11,9 @@ interface Call {
   readonly params: readonly unknown[]
 }
 
-/** Blocks below the head that are compared, so that a competing block is no difference. */
+/** How far below the head to compare, so that competing blocks do not count as a difference. */
 const depth = 2
-/** Number of heights that are spread over the whole chain, and as many over its end, where every node has the state. */
+/** The number of heights sampled across the whole chain, and again among recent blocks, whose state every node has. */
 const heights = 12
 const recentBlocks = 60
 const transactions = 4

@@ -6,8 +6,8 @@ import type { TargetContext } from '../store/target-context.ts'
 import { grouped } from './compare-versions.ts'
 import { countedSince, noRequests, type RequestCounts, readCounts, requestCountsSchema } from './request-counts.ts'
 
-// The old version gets no requests once the new one gets all. Its last ones before that are the measure, and are
-// recorded for a command that takes over.
+// At 100 %, the old version gets no requests, so its last counts serve as the baseline. They are stored so that another command can
+// resume the release.
 
 interface Stored {
   readonly target: Target
@@ -31,12 +31,12 @@ export async function readUsual({ target, component, signal }: Stored): Promise<
 }
 
 const lookMs = 2_000
-/** More requests make a better measure, and a busy service has them in this time. */
+/** The minimum sampling time, in which a busy service gets enough requests for a good baseline. */
 const leastMs = 40_000
-/** A service without a request in this time has no clients now. */
+/** A service that gets no request for this long counts as idle. */
 const idleMs = 60_000
 
-/** Counts the requests to the old version before a switch that leaves it none. */
+/** Counts the requests to the old version before all traffic switches to the new one. */
 export async function* usualRequestsCounted(
   { target, clock, signal }: TargetContext,
   canary: Omit<Canary, 'steps'>,

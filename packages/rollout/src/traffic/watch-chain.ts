@@ -9,9 +9,9 @@ import { failsMore, failuresText } from './compare-versions.ts'
 /** These checks can stop a canary. Each throws if the chain or the detector does not answer. */
 type Watch = TargetContext & Pick<Canary, 'component' | 'reverts' | 'detector'> & { readonly rendered: Rendered }
 
-/** Blocks before a canary that show how often calls usually revert. */
+/** The number of blocks before a canary that are used to measure the baseline revert rate. */
 const usualBlocks = 100
-/** Blocks in one request: the receipts of a full one have a megabyte. */
+/** Blocks per request. The receipts of a full block take about a megabyte. */
 const batch = 10
 
 const baselineSchema = z.object({
@@ -33,7 +33,7 @@ const none = { requests: 0, failed: 0 }
 
 const receiptsSchema = z.array(z.array(z.object({ to: z.string().nullish(), status: z.string().optional() })))
 const critical = new RegExp(`^${detectorMetrics.anomaliesDetected.name}\\{.*severity="critical".*\\} (\\S+)$`, 'm')
-/** A monitor folds frequent matches, which must stop a release all the same. */
+/** Critical matches that a monitor holds for a summary must also stop the release. */
 const folded = new RegExp(
   `^${detectorMetrics.withheldMatches.name}\\{.*detector="monitor".*severity="critical".*\\} (\\S+)$`,
   'm',
@@ -50,8 +50,8 @@ export async function takeBaseline(watch: Watch): Promise<Baseline> {
 }
 
 /**
- * Returns the look of one step at the chain, which says what must stop the release, if anything. The first look judges all
- * calls since the baseline, later ones only those of this step: the good calls of earlier steps would hide them.
+ * Returns a function that checks the chain during one step and returns any reason to stop the release. Its first check covers all calls
+ * since the baseline. Later checks cover only this step, so that earlier successes do not mask new reverts.
  */
 export function harmWatch(watch: Watch): () => Promise<string | undefined> {
   const { target, component, reverts, detector, signal } = watch

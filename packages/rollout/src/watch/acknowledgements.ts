@@ -4,11 +4,11 @@ import type { WatchState } from './watch-state.ts'
 
 type Incident = IncidentChange['incident']
 
-/** A reminder is open for this long after its task has last seen the reason. */
+/** How long a reminder stays open after its task last saw the cause. */
 const remindedMs = 2 * 60_000
 const repeatMs = 24 * 3_600_000
 
-/** Holds back the messages about alarms that a person has acknowledged, until their time is over or they get worse. */
+/** Suppresses messages about acknowledged alarms until the acknowledgement expires or the alarm gets worse. */
 export class Acknowledgements {
   readonly #state: WatchState
   /** Holds when the reason of each reminder was last seen, by its title. */
@@ -49,7 +49,7 @@ export class Acknowledgements {
     return nowMs > (acknowledged.find(({ id }) => id === last.id)?.untilMs ?? last.atMs + repeatMs)
   }
 
-  /** Returns the changes of one look that people must hear of, and the incidents whose acknowledgement has ended. */
+  /** Returns the incident changes from one poll that need a notification, plus incidents whose acknowledgement has expired. */
   unacknowledged(
     changes: readonly IncidentChange[],
     look: Pick<IncidentLook, 'atMs' | 'troubles'>,
@@ -92,7 +92,10 @@ export class Acknowledgements {
   }
 }
 
-/** An incident that comes back is the same alarm if it has no other signs than these. The key of a member has its severity. */
+/**
+ * Returns the symptoms that identify an incident. A recurrence with no new symptoms is the same alarm. Member keys include the
+ * severity.
+ */
 function signsOf({ members, faults }: Incident): string[] {
   return [...members.map(({ key }) => key), ...faults.map(({ replica, kind }) => `${replica} ${kind}`)]
 }

@@ -14,7 +14,7 @@ const coarseMs = 15 * minuteMs
 const mostValues = 400
 const mostPoints = 360
 
-/** Adds what a look has measured, in place, and drops what is older than a week. */
+/** Adds a snapshot's measurements to `rows` in place, and drops rows older than a week. */
 export function addFigures(rows: FigureRows, snapshot: ReleaseSnapshot): void {
   const { atMs } = snapshot
   const last = rows.at(-1)

@@ -5,12 +5,12 @@ import type { WatchState } from './watch-state.ts'
 
 /** The nodes have this long to return from an upgrade that another tool performs. */
 const returnMs = 10 * 60_000
-/** Nodes may end between two looks, shortly before the estimated time. */
+/** A margin for nodes that exit between two polls, shortly before the estimated upgrade time. */
 const earlyMs = 30_000
 
 /**
- * Follows the upgrades that other tools perform, in place. Returns the components that are at such an upgrade and still have
- * time to return, whose troubles are no alarm.
+ * Tracks upgrades performed by other tools, updating `followed` in place. Returns the components that are upgrading and still within
+ * their grace period, whose problems raise no alarm.
  */
 export function followForeignUpgrades(
   followed: WatchState['foreignUpgrades'],

@@ -15,11 +15,11 @@ const incidentSchema = z.object({
       component: z.string().optional(),
       workload: z.string().optional(),
       occurrence: z.number().optional(),
-      /** Counts the latest looks that could have seen it, and did not. */
+      /** The number of recent polls that could have detected the problem but did not. */
       absentLooks: z.int().optional(),
     }),
   ),
-  /** The faults of replicas that its messages cover. An incident of an earlier version (up to format 4) gets them at the next look. */
+  /** The replica faults already reported. For incidents stored in format 4 or earlier, the next poll fills this in. */
   faults: z.array(z.object({ replica: z.string(), kind: z.string(), seenAtMs: z.number() })).default([]),
   sinceMs: z.number(),
   reportedAtMs: z.number(),
@@ -55,20 +55,20 @@ export interface IncidentChange {
 export interface IncidentLook {
   readonly atMs: number
   readonly troubles: readonly Trouble[]
-  /** The keys of the troubles that may last, although another fault hides them. */
+  /** The keys of problems that may still exist but are masked by another fault. */
   readonly hidden?: ReadonlySet<string> | undefined
   /** Whether nothing can be said about a component now: a command changes it, or the target does not answer. */
   readonly isSuppressed: (component: string | undefined) => boolean
   readonly uses: Readonly<Record<string, readonly string[]>>
   readonly afterMs: number
-  /** Time between two looks. */
+  /** The polling interval. */
   readonly everyMs: number
   readonly newId: () => string
 }
 
 const minuteMs = 60_000
 const slowAfterMs = 5 * minuteMs
-/** For this long after its message, a fault is taken for the cause of new troubles that it can explain. */
+/** How long after a fault is reported new related problems are attributed to it. */
 const spreadMs = 10 * minuteMs
 /** A node that recovers passes through other faults, such as a lack of peers. They count only if they last this long. */
 const recoveryMs = minuteMs
@@ -82,7 +82,7 @@ const longestQuietMs = 30 * minuteMs
 const forgetting = 0.25
 const mostMembers = 200
 
-/** Advances the incidents by one look, in place, and returns what is to be reported. */
+/** Updates the incidents in place with the results of one poll, and returns the changes to report. */
 export function followIncidents(incidents: Incidents, look: IncidentLook): readonly IncidentChange[] {
   const { atMs, troubles } = look
   const relapses = incidents.open.flatMap((incident) => takeRelapses(incident, look))
@@ -169,7 +169,7 @@ function worsens({ isCritical, isShared }: Incident, trouble: Trouble): boolean 
 function isFurtherFault({ isShared, faults, members }: Incident, { fault, component }: Trouble): boolean {
   // A node is behind whenever it recovers.
   if (isShared || fault === undefined || fault.kind === 'behind') return false
-  // A node with other blocks is news if the incident has blamed no node so far, as in a disagreement with the reference.
+  // Report a diverged node if the incident has not blamed any node yet, as in a disagreement with the reference.
   if (faults.length === 0 && (fault.kind === 'diverged' || fault.kind === 'forked'))
     return members.some((member) => member.component === component)
   const known = faults.filter(({ replica }) => replica === fault.replica)
@@ -180,12 +180,12 @@ function faultKey({ component, fault }: Trouble): string {
   return [component, fault?.replica, fault?.kind].join(' ')
 }
 
-/** Remembers the faults that need no further message. One that has stayed away for an hour is news again. */
+/** Records the faults that need no further message. A fault that returns after an hour's absence is reported again. */
 function noteFaults(incident: Incident, { atMs, troubles }: IncidentLook, isReported: boolean): void {
   const seen = troubles
     .filter((trouble) => has(incident, trouble) && (isReported || !isFurtherFault(incident, trouble)))
     .flatMap(({ fault }) => (fault ? { ...fault, seenAtMs: atMs } : []))
-  // The last fault of a replica is kept, so that its next one is recognised as another.
+  // Keep each replica's last fault, so that a different one can be recognised as new.
   const kept = incident.faults.filter(
     ({ replica, seenAtMs }) => atMs - seenAtMs < rememberedMs || !seen.some((one) => one.replica === replica),
   )
@@ -193,7 +193,7 @@ function noteFaults(incident: Incident, { atMs, troubles }: IncidentLook, isRepo
   incident.faults = [...latest.values()].slice(-mostMembers)
 }
 
-/** A single message can be overlooked, so a critical problem is repeated daily. */
+/** Whether the daily reminder for a critical problem is due. A single message could be overlooked. */
 function isDueAgain(incident: Incident, { atMs, troubles }: IncidentLook): boolean {
   const { reportedAtMs, repeatedAtMs = 0 } = incident
   if (atMs - Math.max(reportedAtMs, repeatedAtMs) < repeatMs) return false
@@ -213,7 +213,7 @@ function isLasting(looks: number, { isSlow, isCertain }: Trouble, { afterMs, eve
   return isCertain || (looks - 1) * everyMs >= (isSlow ? Math.max(afterMs, slowAfterMs) : afterMs)
 }
 
-/** The troubles in the order in which they are likely to cause each other. */
+/** Sorts problems so that likely causes come before their effects. */
 function byCause(troubles: readonly Trouble[], { uses }: IncidentLook): readonly Trouble[] {
   const components = [...new Set(troubles.flatMap(({ component }) => component ?? []))]
   const depths = new Map(
@@ -250,7 +250,10 @@ function explains(incident: Incident, trouble: Trouble, { atMs, uses, afterMs }:
   )
 }
 
-/** Nothing says how the workloads of one adopted component depend on each other, so their faults are kept apart. */
+/**
+ * Whether a problem belongs to a different workload of the same adopted component. Dependencies between such workloads are unknown, so
+ * they get separate incidents.
+ */
 function isOfOtherWorkload({ isShared, members }: Incident, { component, workload }: Trouble): boolean {
   if (isShared || workload === undefined) return false
   return members.some((one) => one.component === component && one.workload !== undefined && one.workload !== workload)
@@ -298,7 +301,7 @@ function join(incident: Incident, troubles: readonly Trouble[], { pending }: Inc
   }
 }
 
-/** Whether the effects of a full disk or a lost machine have stayed long after it. They then become the incident. */
+/** Whether the effects of a full disk or lost machine persist long after the cause has gone. They then become the incident's subject. */
 function outlastsCause(incident: Incident, look: IncidentLook): boolean {
   if (!incident.isShared) return false
   const seen = byCause(
@@ -311,7 +314,7 @@ function outlastsCause(incident: Incident, look: IncidentLook): boolean {
   return true
 }
 
-/** Notes whether an incident is quiet. Each time that it comes back, it must stay away four times as long. */
+/** Whether an incident has been quiet long enough to close. Records when it went quiet; each recurrence quadruples the required time. */
 function isOver(
   incident: Incident,
   { atMs, troubles, hidden, isSuppressed, afterMs }: IncidentLook,

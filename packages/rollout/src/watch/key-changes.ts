@@ -4,8 +4,8 @@ import type { CommandWords } from '../findings/advice.ts'
 import { chainCauses } from '../findings/chain-causes.ts'
 
 /**
- * Returns one message for the keys whose state has changed, and updates `known`. A final state never ends, so it is no incident,
- * and is reported once. Jail ends, and has an incident instead.
+ * Reports changes of key state, and updates `known`. A permanent state is reported once instead of opening an incident that could never
+ * close. Jail is temporary, so it gets an incident.
  */
 export function keyChanges(
   known: Record<string, string>,
@@ -16,7 +16,7 @@ export function keyChanges(
   const changed = keys.filter((key) => {
     const before = known[nameOf(key)]
     if (before === stateOf(key)) return false
-    // Evidence that has left the recent blocks is no all-clear.
+    // Do not report a recovery just because the duplicate vote is no longer in the recent blocks.
     if (before === 'voted-twice' && stateOf(key) === 'active') return false
     return (
       hasSignedTwice(key) ||
@@ -32,7 +32,7 @@ export function keyChanges(
     if (hasSignedTwice(key)) return { type: 'problem', severity: 'critical', title, text }
     if (key.votesElsewhere)
       return { type: 'watcher', severity: 'warning', title, text: `Stop that signer before you start ${key.replica}.` }
-    // The thief of a key can exit it.
+    // An exit deserves a warning, because it may have been requested with a stolen key.
     const isLoss = key.state === 'exiting' || key.state === 'inactive'
     return { type: 'watcher', severity: isLoss ? 'warning' : 'info', title, text: '' }
   })

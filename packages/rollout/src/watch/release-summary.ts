@@ -21,8 +21,8 @@ const ofWatcher = /^action-(record|journal)-/
 const copied = /^(action-record-|baseline$|stops$|open-change$|traffic-step$)/
 
 /**
- * The records as commands use them. Once a release with a watcher has been read or written, changes also go to the summary.
- * The actions of the watcher appear among the others.
+ * Wraps the record store for commands. Once a release with a watcher has been read or written, writes are mirrored to the summary.
+ * Reads include the watcher's actions.
  */
 export function summarizedRecords(
   records: RecordStore,
@@ -84,7 +84,7 @@ interface Creatable {
   create(signal: AbortSignal): Promise<void>
 }
 
-/** The records as a watcher uses them: it reads the summary, and writes only its own actions. */
+/** Returns the watcher's record store, which reads from the summary and writes only the watcher's own actions. */
 export function watcherRecords({ summary, repairs }: SharedStores): RecordStore {
   return {
     async list(request) {

@@ -25,11 +25,11 @@ export interface Repair {
   plan(rendered: Rendered, observation: Observation): RunnablePlan
 }
 
-/** Remembers since when each node stands still. */
+/** Tracks how long each node has made no progress. */
 export class StuckNodes {
   #standing = new Map<string, { readonly progress: string; readonly sinceMs: number; readonly bestHeight: number }>()
 
-  /** Restarts for the nodes that have not advanced for `stuckMs`, while the best one has left them behind. */
+  /** Returns restarts for nodes that have made no progress for `stuckMs` while the best node has moved ahead. */
   follow({ atMs, chains = [], releases = [], observation }: ReleaseSnapshot, stuckMs: number): readonly Repair[] {
     const before = this.#standing
     this.#standing = new Map()
@@ -41,7 +41,7 @@ export class StuckNodes {
         const { name, ordinal } = node
         const replica = replicas.find((one) => one.name === name)
         const status = node.state === 'answers' ? node.status : undefined
-        // A node is also silent while it starts, or prunes. In its first sync, its height stands for hours.
+        // A node is also unresponsive while starting or pruning, and its height can stay unchanged for hours during the initial sync.
         const hasStarted =
           replica?.readiness.state === 'ready' || (hasCondition(replica, 'probe-fails') && spec.source !== 'ethereum')
         const isAtWork = node.state === 'silent' ? node.isUnseen || !hasStarted : status?.beacon?.stage
@@ -64,7 +64,7 @@ export class StuckNodes {
 
 const growth = 1.5
 
-/** Growth by half, up to the limit, for the components with a volume that fills. */
+/** Returns repairs that grow nearly full volumes by 50 %, up to the configured limit. */
 export function volumeRepairs(
   snapshot: ReleaseSnapshot,
   limits: WatcherConfig['repairs']['grow'],
@@ -102,7 +102,7 @@ export function volumeRepairs(
 /** Restoring these would grant rights, run a job again, or put an empty volume in the place of a lost one. */
 const neverRestored = /\/(Secret|ServiceAccount|(Cluster)?Role(Binding)?|Job|PersistentVolume(Claim)?)\//
 
-/** The release as it was deployed, for the components whose objects were changed or deleted. */
+/** Returns repairs that restore changed or deleted objects to their deployed state. */
 export function driftRepairs(snapshot: ReleaseSnapshot, components: readonly string[]): readonly Repair[] {
   const changed = findProblems(snapshot).filter(({ cause }) => cause === 'drifted' || cause === 'missing')
   return components
@@ -114,7 +114,7 @@ export function driftRepairs(snapshot: ReleaseSnapshot, components: readonly str
     }))
 }
 
-/** Plans as a deploy would, but only for what differs. Fields that another tool manages are an obstacle. */
+/** Plans a deploy of only the drifted resources. Fields managed by another tool block the repair. */
 export function planRevert(component: string, whole: Rendered, seen: Observation): RunnablePlan {
   const { resources: observed, differences = [] } = seen
   const differs = ({ id }: Resource) =>

@@ -3,12 +3,12 @@ import { syncingNodes } from '@windlass/facts/running-chains'
 import { continueFollowers, type Follower } from '../findings/followers.ts'
 import type { ReleaseSnapshot } from '../findings/snapshot.ts'
 
-/** Remembers when each syncing node and follower last added a block. One look is too short to tell a pause from a standstill. */
+/** Tracks when each syncing node and follower last added a block, because one poll cannot distinguish a pause from a stall. */
 export class SyncProgress {
   #nodes = new Map<string, { readonly height: number; readonly roseAtMs: number | undefined }>()
   #followers: readonly Follower[] = []
 
-  /** Returns the snapshot, in which a sync advances if it has added a block within the time that a gate allows. */
+  /** Returns the snapshot with each sync marked as advancing if it added a block within the time that a gate allows. */
   follow(snapshot: ReleaseSnapshot): ReleaseSnapshot {
     const { atMs } = snapshot
     const before = this.#nodes

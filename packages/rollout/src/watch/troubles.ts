@@ -16,7 +16,7 @@ import type { Action } from '../records/action-history.ts'
 import { expectedRelease } from '../records/history.ts'
 import { watcherIn } from '../records/release.ts'
 
-/** A problem as the watcher follows it from one look to the next. */
+/** A problem that the watcher tracks across polls. */
 export interface Trouble {
   /** The key stays the same while the problem lasts, even if its reported cause changes. */
   readonly key: string
@@ -25,7 +25,7 @@ export interface Trouble {
   readonly workload?: string | undefined
   /** Names the fault of a replica, which tells problems with the same key apart. */
   readonly fault?: { readonly replica: string; readonly kind: Cause | 'down' } | undefined
-  /** Rises if the problem has ended and begun again, even if no look saw it end. */
+  /** Increases when the problem recurs, even if no poll saw it end. */
   readonly occurrence?: number | undefined
   readonly isCritical: boolean
   /** Whether the problem usually resolves itself, as when a replica starts. It is then reported only after minutes. */
@@ -76,7 +76,7 @@ export function troublesIn(snapshot: ReleaseSnapshot, words: CommandWords): read
       occurrence: finding.occurrence,
       isCritical,
       isSlow: state === 'unknown' || notify === 'late' || (!isCritical && mayBeStarting(finding, snapshot)),
-      // A restart costs blocks, which is urgent only once half of the allowance is gone.
+      // Every restart misses some blocks, so misses are urgent only once half of the allowance is used.
       isUrgent: notify === 'at-once' && isCritical,
       isCertain: notify === 'at-once' && isCritical,
       isShared: component === undefined && state !== 'healthy',
@@ -95,7 +95,7 @@ export function troublesIn(snapshot: ReleaseSnapshot, words: CommandWords): read
 function groupOf({ cause, component }: Finding): string | undefined {
   // One command of Docker stops many components, which makes one incident.
   if (cause === 'stopped-outside') return 'Docker'
-  // A disagreement causes no fault of a node, so such a fault must not keep its incident open.
+  // A disagreement with the reference cannot cause node faults, so those must not keep its incident open.
   return cause === 'reference-differs' ? `the reference of ${component}` : component
 }
 
@@ -126,7 +126,10 @@ export function hiddenTroubles(snapshot: ReleaseSnapshot, troubles: readonly Tro
   ])
 }
 
-/** To deploy again would continue with a version that may be the reason why the command was killed. */
+/**
+ * Returns advice for an abandoned canary. It avoids suggesting a deploy, because the command may have been killed to stop a bad
+ * version.
+ */
 function canaryAdvice({ releases = [], observation }: ReleaseSnapshot, words: CommandWords): Advice | undefined {
   const { percent, workload } = (observation && openCanaries(releases, observation)[0]) ?? {}
   if (!percent) return undefined
@@ -140,7 +143,7 @@ function keyOf(component: string | undefined, topic: string, subject: string | u
   return [component, topic, subject, isCritical].join(' ')
 }
 
-/** A node that has died. It may be running again before any look has missed it. */
+/** Builds the problem for a crashed node, which may have restarted before any poll saw it down. */
 export function deadNode(component: string, { name, lastEnd }: ObservedReplica, words: CommandWords): Trouble {
   return {
     key: keyOf(component, 'serving', name, false),
@@ -156,7 +159,7 @@ export function deadNode(component: string, { name, lastEnd }: ObservedReplica, 
 
 const engineRecoveryMs = 2 * 60_000
 
-/** A recent outage of Docker. It counts as the cause of other troubles until those have had the time to be reported. */
+/** Reports a recent Docker outage. It remains the cause of other problems until they have had time to be reported. */
 export function engineOutage(
   { atMs, observation }: ReleaseSnapshot,
   afterMs: number,
@@ -181,7 +184,7 @@ function withComponent({ component, workload }: Finding, facts: string): string 
   return name === undefined || facts.includes(name) ? facts : `${name}: ${facts}`
 }
 
-/** An autoscaler or a drained machine adds replicas that need their time. A node of a chain is always missed at once. */
+/** Whether a replica may just be starting, as after autoscaling or a drain. Chain nodes get no such grace period. */
 function mayBeStarting({ cause, component, replica: name }: Finding, snapshot: ReleaseSnapshot): boolean {
   const { observation, chains = [] } = snapshot
   if (chains.some((chain) => chain.component === component)) return false
@@ -248,7 +251,7 @@ function differing(one: Rendered, other: Rendered): readonly string[] {
 
 const namedComponents = 8
 
-/** `Still serving: node (2 of 3), api. Not serving: db.` */
+/** Summarises availability, for example `Still serving: node (2 of 3), api. Not serving: db.` */
 export function servingText(snapshot: ReleaseSnapshot): string {
   const { releases = [], observation } = snapshot
   // A supervisor on a full disk cannot note that a process has ended.

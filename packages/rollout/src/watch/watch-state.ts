@@ -7,7 +7,7 @@ const acknowledgementSchema = z.object({
   /** The id of an incident, or of the last message of a reminder. */
   id: z.string(),
   untilMs: z.number(),
-  /** An incident is recognised by these when it comes back. */
+  /** The symptoms that identify the incident if it recurs. */
   signs: z.array(z.string()).optional(),
   /** Whether the incident has come back, and no message has reported that. */
   isUntold: z.boolean().optional(),
@@ -25,7 +25,7 @@ const followedAlertSchema = z.object({
   conditions: z.record(z.string(), z.object({ blockHash: z.string(), atMs: z.number() }).nullable()),
   /** Whether the alert reports nothing but these conditions. */
   isOnlyConditions: z.boolean(),
-  /** Whether the message stands for no other transaction. */
+  /** Whether the message covers only this transaction. */
   isAlone: z.boolean(),
 })
 
@@ -38,7 +38,7 @@ export const watchStateSchema = z.object({
   sinceMs: z.number(),
   /** When the watcher was last known to run; omitted after a command has stopped it. */
   aliveAtMs: z.number().optional(),
-  /** Whether it ended in order at that time. */
+  /** Whether the watcher shut down cleanly at that time. */
   wasShutDown: z.boolean().optional(),
   /**
    * The state of nodes and disks that the watcher has seen, and the creation time of the release that ran at its last

@@ -40,12 +40,12 @@ export interface WatchOptions {
   readonly words: CommandWords
   /** The components that each one needs or calls. */
   readonly uses: Readonly<Record<string, readonly string[]>>
-  /** A problem must last this long. */
+  /** How long a problem must last before it is reported. */
   readonly afterMs: number
   readonly nowMs: () => number
-  /** Only a stack on one machine has this time. */
+  /** The machine's boot time. Set only for a stack on one machine. */
   readonly machineBootedAtMs?: number | undefined
-  /** Gets the events that people should hear of. */
+  /** Called with each event that needs a notification. */
   readonly send: (message: WatchEvent) => void
 }
 
@@ -59,11 +59,11 @@ const missedMs = minuteMs
 /** Time for everything to start after a reboot. */
 const bootMs = 3 * minuteMs
 
-/** Turns the snapshots of a release into events, messages and figures. It has no effect but on its state, and `send`. */
+/** Turns release snapshots into events, messages and metrics. Its only side effects are updating its own state and calling `send`. */
 export class Watch {
   readonly state: WatchState
   readonly figures: FigureRows
-  /** Time between two looks. */
+  /** The polling interval. */
   readonly everyMs: number
   readonly #options: WatchOptions
   readonly #found = new Map<string, { readonly troubles: readonly Trouble[]; readonly notes: readonly string[] }>()
@@ -102,7 +102,7 @@ export class Watch {
     const { events } = this.state
     // Decoded matches can be large, and the detector keeps them.
     events.push(event.matches === undefined ? event : { ...event, matches: undefined })
-    // A program that keeps crashing must not push out what else has happened.
+    // Events from a crash loop must not evict all other events.
     if (events.length > mostEvents)
       events.splice(
         Math.max(
@@ -121,7 +121,7 @@ export class Watch {
     return message
   }
 
-  /** Sends a message whose reason lasts, unless the same one was sent within a day or is acknowledged. */
+  /** Sends a reminder about an ongoing problem, unless it was sent within the last day or is acknowledged. */
   remind(event: NewEvent): void {
     const stored = { ...event, title: cut(event.title, longestTitle) }
     if (this.#acknowledgements.isReminderDue(stored, this.#options.nowMs())) this.announce(event)
@@ -182,7 +182,7 @@ export class Watch {
     for (const change of told) this.announce(messageOf(change, snapshot))
   }
 
-  /** Keeps the end of the actions that are new, such as a restart or a restore. `actions` are oldest first. */
+  /** Records newly finished actions, such as restarts and restores. `actions` must be sorted oldest first. */
   noteActions(actions: readonly Action[]): void {
     this.#actions = actions
     const ended = actions.filter(({ finishedAtMs = 0 }) => finishedAtMs >= this.state.sinceMs)
@@ -214,10 +214,10 @@ export class Watch {
     return `${this.state.sinceMs.toString(36)}-${++this.state.lastId}`
   }
 
-  /** Notes an orderly end. The next start reports the absence, unless a command of Windlass has caused it. */
+  /** Records a clean shutdown. The next start reports the downtime, unless a Windlass command caused it. */
   noteStop(by: 'command' | 'system'): void {
     const { atMs } = this.record({ type: 'watcher', severity: 'info', title: 'The watcher was stopped.', text: '' })
-    // An earlier absence is reported only at the first look.
+    // Before the first poll, earlier downtime has not been reported yet, so do not overwrite it.
     if (this.#latest === undefined) return
     this.state.aliveAtMs = by === 'system' ? atMs : undefined
     this.state.wasShutDown = true
@@ -248,7 +248,7 @@ export class Watch {
     return Number.parseInt(this.state.release ?? '', 10)
   }
 
-  /** Announces the releases that failed and were followed by another between two looks, so that no incident shows them. */
+  /** Announces releases that failed and were superseded between two polls, and therefore opened no incident. */
   noteMissedReleases(releases: readonly Release[]): void {
     const missed = releases
       .filter(({ number, status }) => number > this.lastRelease && status !== 'running')
@@ -263,7 +263,7 @@ export class Watch {
     this.state.release = idOf(newest)
     if ((newest.finishedAtMs ?? 0) < this.state.sinceMs) return
     const event = releaseEvent(newest, this.#options.words, verdict)
-    // The release that continues after a power loss is part of the message about that.
+    // The message about a power loss already covers the release that resumes after it.
     const isBoot =
       atMs < this.#bootedByMs && this.state.events.findLast(({ type }) => type === 'watcher')?.severity === 'warning'
     // A watcher that `down` has stopped learns of that only when the stack starts again.
@@ -273,7 +273,7 @@ export class Watch {
     else this.record(event)
   }
 
-  /** Keeps an event for each replica that was started again, and returns those of chains as troubles. */
+  /** Records an event for each restarted replica, and returns the restarts of chain nodes as problems. */
   #noteRestarts({ observation, chains = [] }: ReleaseSnapshot): readonly Trouble[] {
     if (observation === undefined) return []
     const all = observation.resources.flatMap(({ component, replicas }) =>
@@ -360,7 +360,7 @@ export function timeText(atMs: number): string {
   return `${new Date(atMs).toISOString().slice(0, 16).replace('T', ' ')} UTC`
 }
 
-/** Returns at most `length` UTF-16 code units, without half of a pair at the end. */
+/** Truncates text to `length` UTF-16 code units without splitting a surrogate pair. */
 export function cut(text: string, length: number): string {
   return text.length <= length ? text : `${text.slice(0, length - 1).replace(/[\ud800-\udbff]$/, '')}…`
 }

@@ -2,7 +2,10 @@ import type { Observation, ObservedReplica } from '@windlass/target/observation'
 import { type Finding, findingFor } from '../finding.ts'
 
 const repeatedCrashes = 3
-/** A program that ends sooner is in a crash loop, which its readiness shows. One that lasts longer has no series of crashes. */
+/**
+ * The range of run times that count as repeated crashing. Readiness already reports shorter runs as a crash loop, and crashes after
+ * longer runs count as isolated.
+ */
 const runMs = { least: 5_000, most: 3_600_000 }
 
 /** Finds the replicas that keep crashing, although they are ready at this moment. */
@@ -15,7 +18,7 @@ export function crashFindings(observation: Observation): readonly Finding[] {
   )
 }
 
-/** A replica has overcome its crashes once it has run for twice as long as its last run. */
+/** Describes a replica's repeated crashes. It counts as recovered once it has stayed up twice as long as its previous run. */
 function whyCrashing(replica: ObservedReplica, nowMs: number): string | undefined {
   const { name, restarts, readiness, lastEnd, lastRunMs = 0 } = replica
   if (readiness.condition.kind !== 'ready' || restarts < repeatedCrashes || lastEnd === undefined) return undefined

@@ -32,7 +32,7 @@ export function detectorFindings(view: Detectors): readonly Finding[] {
   return [...lostCaches(view), ...lostSources(detectors), ...lagFindings(detectors), ...lowHitRates(detectors)]
 }
 
-/** Replicas share their anomalies through the cache. Without it they cannot count them, so `anomalies` is `null`. */
+/** Reports detectors that have lost their cache. They need it to count shared anomalies, so they report `anomalies: null`. */
 function lostCaches({ detectors, observation }: Detectors): readonly Finding[] {
   const without = detectors.filter(({ status, cache }) => cache !== undefined && status?.anomalies === null)
   return byComponent(without).map(([component, readings]): Finding => {
@@ -53,7 +53,7 @@ function lostCaches({ detectors, observation }: Detectors): readonly Finding[] {
   })
 }
 
-/** A source whose monitors are blind is reported by {@link askDetectors}. */
+/** Reports lost sources, except those with blind monitors, which {@link askDetectors} reports. */
 function lostSources(detectors: readonly DetectorReading[]): readonly Finding[] {
   // A replica of the API only repeats the sources of the consumers.
   const readers = detectors.filter(({ status }) => status?.consumers === undefined)
@@ -154,7 +154,7 @@ export async function readDetectors(
   )
 }
 
-/** A cluster has no gate of its own for a detector, which is known there by the route that its gate asks. */
+/** Paths that identify a detector by its endpoint gate, because detectors have no dedicated gate in a cluster. */
 const detectorPaths: readonly string[] = ['/api/v1/anomalies', streamStatusPath]
 
 interface AskedDetector {

@@ -5,7 +5,7 @@ import { serves } from '../../plan/replica-state.ts'
 import { type Finding, findingFor } from '../finding.ts'
 import type { AskedRelease } from './network-findings.ts'
 
-/** Returns the problem of a receiver for which alerts wait. No rollback repairs a receiver, so no release is suspected. */
+/** Builds the finding for a receiver with undelivered alerts. A rollback would not help, so it has no suspects. */
 export function receiverFinding(component: string, replica: string, text: string): Finding {
   return findingFor('receiver-down', { component, replica, facts: `${replica}: ${text}`, suspects: [] })
 }

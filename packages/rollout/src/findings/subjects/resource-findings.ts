@@ -14,7 +14,7 @@ import { problemOf, replicaFindings } from './replica-findings.ts'
 interface ObservedRelease {
   readonly rendered: Rendered
   readonly observation: Observation
-  /** Whether a later release did not finish: differences from this one are then its work. */
+  /** Whether a later release is unfinished, which would explain any differences from this release. */
   readonly isUnfinished: boolean
   /** Whether resources that the release no longer contains are to stay until it is verified. */
   readonly keepsFormer?: boolean
@@ -67,7 +67,7 @@ function wantedFindings(
   const { id, component, digest } = resource
   const observed = observation.resources.find((candidate) => candidate.id === id)
   if (observed === undefined && isHidden(observation, id)) return []
-  // Everything serves without a quota, and a release may have lifted it.
+  // A missing quota does not affect serving, and a release may have removed it.
   const stateIfMissing = id.includes('/ResourceQuota/') ? 'degraded' : undefined
   if (observed === undefined)
     return [findingFor('missing', { state: stateIfMissing, component, facts: `${id} is not there` })]
@@ -102,7 +102,10 @@ function countFindings(workload: ReleaseWorkload, { replicas }: ObservedResource
   ]
 }
 
-/** The readiness of a workload sums up that of its replicas, so it counts only if it has none or is itself at fault. */
+/**
+ * Reports why a resource is not ready. A workload's own readiness summarises its replicas, so it is reported only if there are no
+ * replicas or the workload itself is at fault.
+ */
 function unready(rendered: Rendered, observed: ObservedResource, workload?: ReleaseWorkload): readonly Finding[] {
   const { id, component, area, digest, readiness, replicas } = observed
   const { state, reason, detail } = readiness

@@ -14,7 +14,7 @@ const adoptedRouteSteps: readonly Step[] = [
   { what: 'Or roll back to the previous release.', command: commandOf('rollback') },
 ]
 
-/** Returns what clients find wrong with the ingresses of a release. The routes of a host share the finding about its certificate. */
+/** Reports ingress problems that clients would see. All routes of a host share one certificate finding. */
 export function routeFindings({ routes = [], baseline, endpoints }: ReleaseSnapshot): readonly Finding[] {
   // The finding about a detector's endpoint says the same as its built-in check, and names the replica.
   const isRepeated = ({ state, check, backends }: AskedRoute) =>
@@ -70,7 +70,7 @@ function findingOf(asked: AskedRoute, baseline: Baseline | undefined): Finding |
   }
 }
 
-/** No release is suspected, because each has decided for itself whether it may be rolled back for this. */
+/** Builds the finding for an application error. It has no suspects, because the release has already decided whether to roll back. */
 function applicationFinding(asked: AskedRoute, baseline: Baseline | undefined): Finding {
   const { id, state, facts, component, backends, check } = asked
   const hasWorked = baseline?.workingRoutes?.[historyKeyOf(asked)] !== undefined
@@ -100,7 +100,7 @@ function lostRouteSteps(component: string): readonly Step[] {
   ]
 }
 
-/** No issuer orders a certificate that the user keeps in a Secret. */
+/** Returns advice for a certificate that the user supplies in a Secret, where no issuer is involved. */
 function adviceOnSecret(secret: string | undefined): Pick<Finding, 'likely' | 'remedy'> {
   if (secret === undefined) return {}
   return {

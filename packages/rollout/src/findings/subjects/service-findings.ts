@@ -17,7 +17,7 @@ async function askService({ id, component, body }: Resource, release: Required<A
   const selector = Object.entries(selectorOfAdoptedService(body) ?? {})
   if (selector.length === 0 || observed(id)?.readiness.state !== 'ready') return []
   const templates = rendered.resources.map((one) => ({ id: one.id, labels: podLabelsOf(one.body) }))
-  // Other labels are set while pods run, such as the role of a database. It may be right that no pod has them.
+  // Ignore labels that are set at runtime, such as a database role. They may legitimately match no pod.
   const fixed = selector.filter(([key]) => templates.some(({ labels }) => key in labels))
   const selected = templates.filter(
     ({ labels }) => fixed.length > 0 && fixed.every(([key, value]) => labels[key] === value),

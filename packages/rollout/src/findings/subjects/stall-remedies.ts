@@ -59,7 +59,7 @@ function signerRemedy(chain: ObservedChain, stopped: readonly string[]): Remedy 
   }
 }
 
-/** A higher limit for one node is unlikely to be reached, so it would only use up its CPU. */
+/** The highest hash rate limit to suggest. A node is unlikely to reach more, and would only saturate its CPU. */
 const maxAdvisedHashesPerSecond = 200_000
 
 function difficultyRemedy({ component, facts, spec }: ObservedChain, releases: readonly Release[]): Remedy | undefined {

@@ -26,7 +26,7 @@ export function fullShare({ capacityBytes, availableBytes }: VolumeUse): number 
   return 1 - availableBytes / capacityBytes
 }
 
-/** A shorter measurement says nothing about the growth of a disk. */
+/** The minimum interval over which disk growth is estimated. */
 const growthMs = 60_000
 
 /** The time until a volume is full, at its mean growth since the baseline; undefined if it has not grown. */
