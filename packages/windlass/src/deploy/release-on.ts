@@ -67,8 +67,9 @@ export async function withTargetNotes(
   context: CommandContext,
 ): Promise<DeployResult> {
   const signal = context.interruption.drain
-  // A deploy with changes starts a supervisor. If nothing changes, a killed supervisor must still be replaced.
-  if (result.state === 'unchanged') await target.supervise({ signal })
+  // The first operation of a deploy replaces a killed supervisor and repairs stored code. A deploy without any must do so too.
+  const isOnlyRecorded = result.state === 'deployed' && result.plan.operations.every(({ kind }) => kind === 'gate')
+  if (result.state === 'unchanged' || isOnlyRecorded) await target.supervise({ signal })
   const givenBack = ['failed', 'rolled-back', 'rollback-failed'].includes(result.state) ? target.giveBack?.() : []
   const notes = [
     ...(givenBack ?? []),
