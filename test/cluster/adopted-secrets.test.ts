@@ -58,4 +58,6 @@ test('production refuses a new placeholder by its key, and warns of one that run
   write('two')
   const warned = await place.ends(0, 'deploy', '--strict')
   expect(warned.stdout + warned.stderr).toContain('The Secret keys already has a placeholder under NODE_KEY.')
+  write('')
+  expect((await place.ends(1, 'deploy')).stderr).toContain('would get an empty value under VERSION.')
 })

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { isPlaceholder } from './placeholder.ts'
+import { containsPlaceholder, isPlaceholder } from './placeholder.ts'
 
 it.each([
   '',
@@ -28,3 +28,14 @@ it.each(['hunter2', 'PASSWORD', 'keys/node', 'exchange-me', 'xx', 'mastodon', 'c
     expect(isPlaceholder(value)).toBe(false)
   },
 )
+
+it.each([
+  ['REPLACE_WITH_ACTUAL_KEY', true],
+  ['mongodb://shop:CHANGE_ME@mongo:27017/shop', true],
+  ['jwt-secret-change-in-production', true],
+  ['amqp://broker/exchange-messages', false],
+  ['https://shop.example/change-method', false],
+  ['# Do not change this line.\nport = 80', false],
+])('finds a placeholder in %j: %s', (value, expected) => {
+  expect(containsPlaceholder(value)).toBe(expected)
+})

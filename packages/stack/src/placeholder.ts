@@ -13,3 +13,11 @@ const placeholders = [
 export function isPlaceholder(value: string): boolean {
   return placeholders.some((placeholder) => placeholder.test(value.trim()))
 }
+
+const embeddedPlaceholder =
+  /(^|[^a-z0-9])(change[-_ ]?(me|this)|replace[-_ ]?(me|this|with)|change[-_ ]in[-_ ]prod(uction)?)($|[^a-z0-9])/i
+
+/** Whether a value is a placeholder or has one inside, as a URL may. Whole files are not searched, because they have comments. */
+export function containsPlaceholder(value: string): boolean {
+  return isPlaceholder(value) || (!value.trim().includes('\n') && embeddedPlaceholder.test(value))
+}

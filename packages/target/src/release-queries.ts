@@ -61,6 +61,9 @@ export interface FoundSecretKey {
   readonly key: string
   /** Whether the Secret in the cluster has the same value already. */
   readonly isLive: boolean
+  readonly isEmpty: boolean
+  /** Whether the Secret in the cluster has another value that is no match itself. */
+  readonly replacesValue: boolean
 }
 
 export interface MissingProgram {

@@ -55,12 +55,22 @@ export class StoredValues {
     signal: AbortSignal,
   ): Promise<readonly FoundSecretKey[]> {
     const found: FoundSecretKey[] = []
+    const decode = (value: string | undefined) => Buffer.from(value ?? '', 'base64').toString()
     for (const { body } of resources.filter((one) => storeOf(one.body))) {
       const { metadata, data = {} } = await this.filled(body as Live<ISecret>, signal)
-      const keys = Object.keys(data).filter((key) => matches(Buffer.from(data[key] ?? '', 'base64').toString()))
+      const keys = Object.keys(data).filter((key) => matches(decode(data[key])))
       if (keys.length === 0) continue
       const live = (await secretsApi(this.#scope).get(metadata.name, signal, 'application/json')) as ISecret | undefined
-      found.push(...keys.map((key) => ({ secret: metadata.name, key, isLive: live?.data?.[key] === data[key] })))
+      for (const key of keys) {
+        const liveValue = live?.data?.[key]
+        found.push({
+          secret: metadata.name,
+          key,
+          isLive: liveValue === data[key],
+          isEmpty: decode(data[key]).trim() === '',
+          replacesValue: liveValue !== undefined && !matches(decode(liveValue)),
+        })
+      }
     }
     return found
   }

@@ -1,5 +1,5 @@
 import { CodedError } from '@windlass/errors/coded-error'
-import { isPlaceholder } from '@windlass/stack/placeholder'
+import { containsPlaceholder } from '@windlass/stack/placeholder'
 import type { Stack } from '@windlass/stack/stack'
 import type { ReleaseQueries } from '@windlass/target/release-queries'
 import type { Rendered } from '@windlass/target/resource'
@@ -22,7 +22,10 @@ export const placeholderRule: StackRule = {
   },
 }
 
-/** Describes the placeholders in the Secrets of manifests and charts. Empty values do not count: charts use them for unused options. */
+/**
+ * Describes the placeholders in the Secrets of manifests and charts. An empty value counts only if it would erase a real one,
+ * because charts leave unused options empty.
+ */
 export async function findPlaceholders(query: {
   readonly tier: Stack['tier']
   readonly rendered: Rendered
@@ -30,10 +33,11 @@ export async function findPlaceholders(query: {
   readonly signal: AbortSignal
 }): Promise<readonly { readonly text: string; readonly isRefused: boolean }[]> {
   const { tier, rendered, target, signal } = query
-  const matches = (value: string) => value.trim() !== '' && isPlaceholder(value)
-  const keys = (await target.findSecretKeys?.(rendered.resources, matches, signal)) ?? []
-  return keys.map(({ secret, key, isLive }) => ({
-    text: `The Secret ${secret} ${isLive ? 'already has' : 'would get'} a placeholder under ${key}.`,
-    isRefused: tier === 'production' && !isLive,
-  }))
+  const keys = (await target.findSecretKeys?.(rendered.resources, containsPlaceholder, signal)) ?? []
+  return keys
+    .filter(({ isEmpty, replacesValue }) => !isEmpty || replacesValue)
+    .map(({ secret, key, isLive, isEmpty }) => ({
+      text: `The Secret ${secret} ${isLive ? 'already has' : 'would get'} ${isEmpty ? 'an empty value' : 'a placeholder'} under ${key}.`,
+      isRefused: tier === 'production' && !isLive,
+    }))
 }
