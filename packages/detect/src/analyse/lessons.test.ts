@@ -256,8 +256,10 @@ test('an own address that approves a tracked thief raises an alert, but not for 
     to: token,
     input: callOf('095ea7b3', spender, amount),
   })
-  const sent = [approve(thief, 0), approve(shop, 1e6), approve(thief, 1e6)]
+  const throughPermit2 = { from: wallet, to: shop, input: callOf('87517c45', token, thief, 1e6, 0) }
+  const sent = [approve(thief, 0), approve(shop, 1e6), approve(thief, 1e6), throughPermit2]
   expect(alertsOf(sent, { labels: () => labels, ownAddresses: [{ name: 'hot', address: wallet }] })).toMatchObject([
     { index: 2, detector: 'known-attacker', severity: 'critical', own: ['hot'] },
+    { index: 3, detector: 'known-attacker' },
   ])
 })

@@ -43,6 +43,11 @@ const approve: ReadArguments = (call) => {
   approvals.push({ owner, spender: addressOf(call, 0), token, amount: amountOf(call, 1) })
 }
 
+const approveThroughPermit2: ReadArguments = (call) => {
+  const [token, spender] = [addressOf(call, 0), addressOf(call, 1)]
+  call.approvals.push({ owner: call.sender, spender, token, amount: amountOf(call, 2) })
+}
+
 /** An approval that the owner signed off-chain and that anyone can submit. */
 const permit =
   (index: { readonly spender: number; readonly amount: number; readonly token?: number }): ReadArguments =>
@@ -156,6 +161,7 @@ const functions: ReadonlyMap<string, { readonly words: number; readonly read: Re
   ['0x39509351', { words: 2, read: approve }], // increaseAllowance(spender, amount)
   ['0xd73dd623', { words: 2, read: approve }], // increaseApproval(spender, amount)
   ['0xa22cb465', { words: 2, read: approve }], // setApprovalForAll(operator, isApproved)
+  ['0x87517c45', { words: 3, read: approveThroughPermit2 }], // (token, spender, amount, expiration)
   ['0xd505accf', { words: 3, read: permit({ spender: 1, amount: 2 }) }], // (owner, spender, amount, …)
   ['0x8fcbaf0c', { words: 5, read: permit({ spender: 1, amount: 4 }) }], // of DAI, whose amount is all or nothing
   ['0x2b67b570', { words: 6, read: permit({ spender: 5, amount: 2, token: 1 }) }], // of Permit2: (owner, details, …)
