@@ -1,6 +1,7 @@
 import { changedGenesisFiles } from '@windlass/rollout/genesis-rule'
 import { latestRelease } from '@windlass/rollout/history'
 import type { Preparation } from '@windlass/rollout/release-context'
+import { checkedWorkloads } from '@windlass/stack/checked-workloads'
 import { backupWarnings, forgottenAlerts } from '@windlass/stack/loss-warnings'
 import { type Stack, stackSchema } from '@windlass/stack/stack'
 import {
@@ -13,6 +14,7 @@ import {
 import { changedRoutes, danglingIngresses, droppedRoutes } from '@windlass/target/route-warnings'
 import type { CommandContext } from '../command.ts'
 import { sayLines } from '../compose/compose-takeover.ts'
+import { droppedBalancerPorts, uncheckedBalancers } from './balancer-warnings.ts'
 import { keepSecretsAdvice } from './kept-secrets.ts'
 
 export function sayWarningLines(warnings: readonly string[], context: CommandContext): void {
@@ -48,6 +50,12 @@ export function lossWarnings(stack: Stack, warn: (text: string) => void): Prepar
       ...uncheckedVotes(running, rendered.resources),
       ...droppedRoutes(running, rendered.resources),
       ...changedRoutes(running, rendered.resources),
+      ...droppedBalancerPorts(running, rendered.resources),
+      ...uncheckedBalancers(
+        rendered,
+        restarted.map(({ resource }) => resource),
+        checkedWorkloads(stack.components),
+      ),
       ...danglingIngresses(removed, plan.rendered.resources),
       ...operatorVolumes(removed),
       ...outdatedGuards(plan.rendered.resources),
