@@ -65,7 +65,9 @@ function checking(service: string): Promise<CommandPlace> {
 async function deploy(place: CommandPlace, versions: Readonly<Record<string, Version>>) {
   const objects = Object.entries(versions).flatMap(([name, version]) => objectsOf(name, version))
   writeFileSync(join(place.directory, 'shop.yaml'), objects.map((one) => JSON.stringify(one)).join('\n---\n'))
-  const result = JSON.parse((await place.run('deploy', '--json', '--observe', '2')).stdout)
+  const { stdout, stderr } = await place.run('deploy', '--json', '--observe', '2')
+  expect(stdout + stderr).not.toContain('is paused: its pods')
+  const result = JSON.parse(stdout)
   return result.verdict ?? result
 }
 
