@@ -52,6 +52,7 @@ async function checkServices(run: VerifiedRun, ids: readonly string[]): Promise<
     return {
       state: 'failed',
       name,
+      service: finding.subject,
       remedy: 'undo-if-safe',
       failure: { cause: 'gate-failed', component, detail, hint, ordinals: [], atMs: clock.nowMs() },
     }
