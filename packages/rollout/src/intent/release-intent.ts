@@ -72,7 +72,8 @@ async function adviseAfter(
     purpose.kind === 'rollback' ? releases.find(({ number }) => number === purpose.to) : currentRelease(releases)
   const withData = good && hasNewerData ? returnWithData(good) : []
   const working = good && isBroken(good) ? (lastWorking(releases) ?? good) : good
-  const back = (why: string) => (working && purpose.kind !== 'rollback' ? [repetition(rollbackTo(working), why)] : [])
+  const mayGoBack = working && purpose.kind !== 'rollback' && !breakingMigrationAfter(working, releases)
+  const back = (why: string) => (mayGoBack ? [repetition(rollbackTo(working), why)] : [])
 
   if (state === 'deployed') return withData
   if (isMigrating) return [repetition(intent, 'go on waiting'), ...back('go back')]

@@ -65,12 +65,16 @@ async function runGates(run: VerifiedRun, early: EarlyChecks): Promise<Seen> {
   if (ran.state === 'completed') await early.dataCompared
   found.push(...early.data.unverified)
   if (early.failed && ran.state !== 'failed') return stoppedBy(withRemedy(early.failed, run))
-  if (ran.state === 'failed')
-    return { ran: { ...ran, failure: await withLastCrash(ran.failure, run.plan.rendered, run) }, unverified: [] }
+  if (ran.state === 'failed') {
+    const failure = await withLastCrash(ran.failure, run.plan.rendered, run)
+    if (await early.rollbackWouldBreakOthers(failure.resource))
+      return stoppedBy({ failure, remedy: { whyKept: 'the old version fails on the migrated data' } })
+    return { ran: { ...ran, failure }, unverified: [] }
+  }
   return { ran, unverified: ran.state === 'completed' ? found : [] }
 }
 
-function stoppedBy({ failure, remedy }: FailedResult): Seen {
+function stoppedBy({ failure, remedy }: Pick<FailedResult, 'failure' | 'remedy'>): Seen {
   if (typeof remedy === 'string') return { ran: { state: 'failed', failure }, unverified: [] }
   const hint = `No further replica was replaced. Nothing is undone, because ${remedy.whyKept}.`
   return { ran: { state: 'failed', failure: { ...failure, hint } }, unverified: [], mustStay: true }

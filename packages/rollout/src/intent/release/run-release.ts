@@ -70,7 +70,11 @@ export async function begunRelease(
     },
     async end({ ran, events, explained, ...seen }) {
       if (explained && seen.mustStay) {
-        const kept = await recover({ ...run, events, journal, rollbackOnFailure: false }, explained, migrations)
+        const kept = await recover(
+          { ...run, events, journal, rollbackOnFailure: false, hasBrokenOldVersion: seen.hasBrokenOldVersion },
+          explained,
+          migrations,
+        )
         return { ...kept, left: leftForWorkflows(run) ?? kept.left }
       }
       if (explained) return recover({ ...run, events, journal }, explained, migrations)
@@ -195,7 +199,7 @@ const leftBy: Readonly<Record<Aftermath['kind'], Verdict['left']>> = {
 }
 
 async function recover(
-  run: FailedRun,
+  run: FailedRun & Pick<Trace, 'hasBrokenOldVersion'>,
   { evidence, input, record }: NonNullable<Trace['explained']>,
   migrations: Migrations,
 ): Promise<Ending<ReleaseEnd>> {
@@ -220,12 +224,13 @@ async function recover(
     input,
     aftermath,
   })
-  const stored = withUnverified([summary, ...stays.map(({ what }) => what)].join('\n'), unverified)
+  const remarks = run.hasBrokenOldVersion ? [summary, breakingMigrationRemark] : [summary]
+  const stored = withUnverified([...remarks, ...stays.map(({ what }) => what)].join('\n'), unverified)
   const entry = await finishRelease(run, { ...end.release, status: end.status, paragraph: stored })
   const rollback = { destination: release, current: run.current }
   const mayRetry = plan.intent.kind === 'rollback' && aftermath.kind !== 'migrating' && !run.signal.aborted
   const reruns = mayRetry ? await jobsToRerun(run, rollback, { ...run, failure }) : []
-  const result = { state: end.status, release: entry, remarks: [summary], evidence, aftermath, reruns }
+  const result = { state: end.status, release: entry, remarks, evidence, aftermath, reruns }
   return { result, entry, left: leftBy[aftermath.kind], stays, unverified, testRequests: end.testRequests }
 }
 

@@ -22,6 +22,8 @@ interface Edit {
   readonly schema?: number
   readonly path?: string
   readonly settings?: object
+  /** Adds a worker that starts after the API. */
+  readonly worker?: 'good' | 'crash'
 }
 
 /** Deploys three replicas of an API that has a check, after a migration job if the edit has a `schema`. */
@@ -48,7 +50,7 @@ async function checkedApi(statusOf: (call: Call) => number, first: Edit = { vers
       body: '',
     }
   }
-  const deploy = ({ version, schema, path = '/items', settings }: Edit) => {
+  const deploy = ({ version, schema, path = '/items', settings, worker }: Edit) => {
     const body = { ...goodBody, replicas: 1, version: schema ?? 0, [runsForVariable]: `api@${version}` }
     const jobs = schema === undefined ? [] : [simulatedResource({ id: 'sim/migrate', body })]
     const api = simulatedResource({
@@ -56,7 +58,11 @@ async function checkedApi(statusOf: (call: Call) => number, first: Edit = { vers
       body: { ...goodBody, replicas: 3, version },
       needs: jobs.map(({ id }) => id),
     })
+    const workers = (worker ? [worker] : []).map((behaviour) =>
+      simulatedResource({ id: 'sim/worker', body: { ...goodBody, replicas: 1, version, behaviour }, needs: [api.id] }),
+    )
     const workloads: Workload[] = [
+      ...workers.map((one) => workload(one, 1)),
       ...jobs.map((job): Workload => ({ ...workload(job, 1), rolling: { kind: 'once', withinMs: 60_000 }, gates: [] })),
       { ...workload(api, 3), rolling: { kind: 'in-turn' } },
     ]
@@ -64,7 +70,10 @@ async function checkedApi(statusOf: (call: Call) => number, first: Edit = { vers
       ...(schema !== undefined && { migrate: { kind: 'job', image: 'app', before: ['api'], migrates: true } }),
       api: { kind: 'service', image: 'app', ports: { api: 8080 }, checks: [{ get: path }], ...settings },
     })
-    return simulation.deploy({ resources: [...jobs, api], workloads }, { description, observe: { defaultMs: 5_000 } })
+    return simulation.deploy(
+      { resources: [...jobs, api, ...workers], workloads },
+      { description, observe: { defaultMs: 5_000 } },
+    )
   }
   await deploy(first)
   return { deploy, seen, releases: simulation.releases, versions: () => versionsOf('api').toSorted() }
@@ -177,4 +186,15 @@ test('a migration is not blamed for an old version that failed before it', async
   })
   brokenVersion = 1
   expect(await deploy({ version: 2, schema: 2 })).toMatchObject({ remarks: [], verdict: { outcome: 'verified' } })
+})
+
+test('a crashing worker rolls the release back, unless the old API fails on the migrated data', async () => {
+  const statusOf = ({ version, schema }: Call) => (version === 1 && schema === 3 ? 500 : 200)
+  const { deploy, versions } = await checkedApi(statusOf, { version: 1, schema: 1, worker: 'good' })
+  expect(await deploy({ version: 2, schema: 2, worker: 'crash' })).toMatchObject({ state: 'rolled-back' })
+  const failed = await deploy({ version: 3, schema: 3, worker: 'crash' })
+  expect(failed).toMatchObject({ state: 'failed', verdict: { next: [{ kind: 'person' }] } })
+  expect(await deploy({ version: 3, schema: 3, worker: 'crash' })).toMatchObject({ state: 'failed' })
+  expect(versions()).toEqual([3, 3, 3])
+  expect(await deploy({ version: 4, schema: 3, worker: 'good' })).toMatchObject({ verdict: { outcome: 'verified' } })
 })

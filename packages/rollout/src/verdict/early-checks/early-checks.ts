@@ -3,6 +3,7 @@ import type { Resource } from '@windlass/target/resource'
 import { objectBody } from '@windlass/target/resource-body'
 import type { AnyOperation } from '../../plan/action-operation.ts'
 import { serves } from '../../plan/replica-state.ts'
+import { breakingMigrationAfter } from '../../records/failed-checks.ts'
 import { isServedBy, type ReplicaRequest, unchangedRequests } from '../../routes/replica-requests.ts'
 import { hasTestRequests } from '../../routes/test-request.ts'
 import type { RolloutEvent } from '../../run/rollout-event.ts'
@@ -83,6 +84,22 @@ export class EarlyChecks implements AsyncDisposable {
     signal.throwIfAborted()
   }
 
+  /** Whether the release has updated a workload, other than the failed one, whose old version fails on the migrated data. */
+  async rollbackWouldBreakOthers(failedResource: string | undefined): Promise<boolean> {
+    const { previous, unfinished = [] } = this.#run
+    // A retry cannot test the old version again, because its replicas are gone.
+    if (isDeploy(this.#run) && previous && breakingMigrationAfter(previous, unfinished)) return true
+    if (failedResource === undefined || !this.oldVersion?.hasFailed) return false
+    const { rendered, operations } = this.#run.plan
+    const broken = (await this.#allRequests()).filter(({ id }) => this.oldVersion?.brokenRequests.has(id))
+    const backends = rendered.resources.filter((one) => broken.some((request) => isServedBy(request, one, rendered)))
+    const changes = operations.filter(
+      ({ kind, resource }) => kind !== 'gate' && backends.some(({ id }) => id === resource),
+    )
+    const isUpdated = changes.length > 0 && !changes.some((one) => this.#unfinished.has(one))
+    return isUpdated && !backends.some(({ id }) => id === failedResource)
+  }
+
   /** Ends the comparisons, so that none pauses or resumes a workload after its plan. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#stop.abort()
@@ -122,7 +139,8 @@ export class EarlyChecks implements AsyncDisposable {
     const isCompared = kind === 'gate' && mayPause && !rollout?.trial && observed?.replicas.every(serves)
     if (!isCompared && !observed?.isOnProbation) return
     const guard = async () => {
-      const hasRequests = kind === 'gate' && (await this.#requestsFor(workload)).length > 0
+      const hasRequests =
+        kind === 'gate' && (await this.#requestsFor(workload)).length > 0 && !this.oldVersion?.hasFailed
       const isPaused = (hasRequests && (await this.#pauseAtFirstPod(workload))) || observed?.isOnProbation
       if (isPaused) await this.#compare(workload, signal)
     }
@@ -193,13 +211,17 @@ export class EarlyChecks implements AsyncDisposable {
   }
 
   async #requestsFor(workload: Resource): Promise<readonly ReplicaRequest[]> {
+    return (await this.#allRequests()).filter((request) => isServedBy(request, workload, this.#run.plan.rendered))
+  }
+
+  async #allRequests(): Promise<readonly ReplicaRequest[]> {
     const run = this.#run
     if (this.oldVersion === undefined || run.previous === undefined) return []
     const { rendered } = run.plan
     const releases = { old: run.previous, next: { rendered, description: descriptionOf(run) } }
     // Routes that cannot be read must not hold up a release. The final checks report them.
     this.#requests ??= unchangedRequests(run, run.before, releases).catch(() => [])
-    return (await this.#requests).filter((request) => isServedBy(request, workload, rendered))
+    return this.#requests
   }
 
   #fail(failed: FailedResult): void {

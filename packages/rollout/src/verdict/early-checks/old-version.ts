@@ -10,6 +10,8 @@ import { descriptionOf, type OldVersionResult, reachOf, type VerifiedRun } from 
 export class OldVersionChecks {
   /** The results by the id of the job. */
   readonly results = new Map<string, OldVersionResult>()
+  /** The ids of the requests that worked before a migration, and that the old version fails after it. */
+  readonly brokenRequests = new Set<string>()
   readonly #run: VerifiedRun
   readonly #jobs: readonly AnyOperation[]
   readonly #checking = new Map<string, Promise<void>>()
@@ -52,9 +54,11 @@ export class OldVersionChecks {
     const asked = await Promise.all(tests.map((test) => askWithRetries(context, test, { observation, history })))
     const failures = asked.filter((one) => isFailure(one) && history.workingRoutes?.[historyKeyOf(one)] !== undefined)
     const proofs = failures.length > 0 ? [] : asked.filter(provesWork)
+    // The data is not to blame for what failed before the job too.
+    const broken = failures.filter(({ id }) => history.routesBeforeChange?.includes(id))
+    for (const { id } of broken) this.brokenRequests.add(id)
     this.results.set(job.resource, {
-      // The data is not to blame for what failed before the job too.
-      hasFailed: failures.some(({ id }) => history.routesBeforeChange?.includes(id)),
+      hasFailed: broken.length > 0,
       passed: proofs.map((one) => ({ component: one.backends[0], service: serviceOf(one) })),
     })
   }
