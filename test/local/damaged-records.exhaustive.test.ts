@@ -240,4 +240,10 @@ test('damaged stored code is named, stops a rollback before it begins, and is re
   await deploy('three')
   await place.done(['rollback'])
   expect(await get()).toMatch(/^two /)
+
+  // After a failed rollback, the next one applies nothing, and only starts the replica.
+  for (const path of globSync(join(place.home, 'programs/files/*'))) rmSync(path)
+  place.write('api/main.cjs', 'throw new Error()')
+  expect(await place.run(['deploy'])).toMatchObject({ exitCode: 5 })
+  expect((await place.run(['rollback'])).stderr).toContain('Nothing was changed: the stored code of api')
 })

@@ -1,6 +1,6 @@
 import { lstatSync, mkdirSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
-import { deleteOwn } from '@windlass/data/own-files'
+import { deleteOwn, deleteOwnEntry } from '@windlass/data/own-files'
 import type { Home } from '../files/home.ts'
 import { canMount, type Mount } from '../processes/private-mounts.ts'
 import { programChanged, storedFile } from './code-store.ts'
@@ -50,6 +50,7 @@ export async function prepareMounts(options: {
     return { state, mounts }
   } catch (error) {
     deleteOwn(state.root)
+    deleteOwnEntry(dirname(state.root))
     throw error
   }
 }

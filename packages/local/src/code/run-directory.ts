@@ -149,6 +149,7 @@ export async function createRunDirectory(options: {
     return state
   } catch (error) {
     deleteOwn(root)
+    deleteOwnEntry(runsOf(home))
     throw error
   }
 }

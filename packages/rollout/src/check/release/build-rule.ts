@@ -1,4 +1,5 @@
 import { CodedError } from '@windlass/errors/coded-error'
+import { startsProgram } from '../../plan/data/changed-data.ts'
 import type { ReleaseRule } from './release-facts.ts'
 
 /** Refuses a stored release whose directories have been pruned. */
@@ -23,7 +24,7 @@ export const buildsExist: ReleaseRule = {
 export const storedCodeIsIntact: ReleaseRule = {
   exempts: ['deploy', 'halt'],
   async riskOf({ changeContext: { target }, plan }) {
-    const started = plan.operations.flatMap((one) => (one.kind === 'apply' && !one.hasRun ? one.resource : []))
+    const started = plan.operations.filter(startsProgram).map(({ resource }) => resource)
     for (const resource of plan.rendered.resources.filter(({ id }) => started.includes(id))) {
       const files = (await target.damagedCode?.(resource)) ?? []
       if (files.length === 0) continue

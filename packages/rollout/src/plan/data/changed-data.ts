@@ -43,8 +43,8 @@ export function changedData(
   return changes
 }
 
-/** A release that continues a failed one applies nothing, but gives the remaining nodes the new program. */
-function startsProgram(operation: Operation): boolean {
+/** Whether an operation starts a program. A release that continues a failed one may only replace replicas, and apply nothing. */
+export function startsProgram(operation: Operation): boolean {
   return operation.kind === 'replace-replica' || (operation.kind === 'apply' && !operation.hasRun)
 }
 
