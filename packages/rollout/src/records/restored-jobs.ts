@@ -4,6 +4,7 @@ import { ignoreDamage } from '@windlass/target/record-definition'
 import { isJobWorkload, type Rendered, type Resource } from '@windlass/target/resource'
 import { clientsOf } from '../plan/data/data-clients.ts'
 import { changedMigrators, type Migrator, migratorsOf } from '../plan/data/may-migrate.ts'
+import { isRepeatedMigration } from '../plan/data/repeated-migration.ts'
 import { readRestore } from '../store/restore-record.ts'
 import type { TargetContext } from '../store/target-context.ts'
 import { type Action, readActions } from './action-history.ts'
@@ -117,7 +118,10 @@ export function unverifiedSchemaChanges(
       .map(({ resource }) => resource.digest)
       .join()
   if (revisionsOf(writer) === revisionsOf(running)) return []
-  const job = jobsOn(component, running)[0]?.resource
+  const [earlier, jobs] = [jobsOn(component, writer), jobsOn(component, running)]
+  const isRepeated = ({ resource }: (typeof jobs)[number]) => isRepeatedMigration(resource, writer.rendered)
+  if (earlier.length === jobs.length && jobs.every(isRepeated)) return []
+  const job = jobs[0]?.resource
   const what = `${component} has the schema of release ${writer.number}, which may not fit release ${running.number}`
   const { intent } = running
   const original = intent.kind === 'rollback' ? releases.find(({ number }) => number === intent.to) : running

@@ -58,7 +58,11 @@ function mayHaveChanged(backup: SuitedBackup, run: ReleaseRun, failed: FailedRel
   // A database that has started on other files has not touched its own.
   if (failure.condition === otherDatabase && failure.component === component && failed.isRolledBack)
     return startedMigrators(run, failed).some(({ others }) => others.includes(component))
-  return changedData(release, fallback.release, plan.operations).has(component)
+  const change = changedData(release, fallback.release, plan.operations).get(component)
+  return (
+    change !== undefined &&
+    (!change.isRepeat || startedMigrators(run, failed).some(({ resource }) => resource.id === failure.resource))
+  )
 }
 
 function startedMigrators(
