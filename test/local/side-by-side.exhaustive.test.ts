@@ -30,6 +30,7 @@ http.createServer(async (request, response) => {
     await timers.promises.setTimeout(500)
     if (fs.existsSync(BUSY) && refusals++ < 2) return response.writeHead(503).end()
   }
+  if (query && fs.existsSync(process.env.DROPPED ?? '')) return response.writeHead(500).end()
   const isBehind = Date.now() - startedMs < LAG_MS
   if (request.url === '/height') return response.end(JSON.stringify({ height: isBehind ? 10 : ${headHeight} }))
   response.writeHead(Number(STATUS)).end(isIndexed && !isBehind ? [query, VERSION, SCHEMA].join(' ') : 'empty')
@@ -222,3 +223,23 @@ test('with damage to the desired state and its spare, only the running version i
   write({ VERSION: 'b' })
   expect(await during('deploy')).toMatchObject({ exitCode: 0, responses: [rowsOf('a'), rowsOf('b')] })
 })
+
+test.for(['a side-by-side version', 'a migration alone'])(
+  '%s that fails only real clients is not verified',
+  async (cause) => {
+    await using place = await Place.make()
+    const { write, during, query } = indexerAt(place)
+    const dropped = join(place.directory, '.dropped-table')
+    const migration = (...run: string[]) => ({ migrate: { kind: 'job', run, before: ['indexer'], migrates: true } })
+    const isMigration = cause === 'a migration alone'
+    write({ DROPPED: dropped }, undefined, isMigration ? migration('true') : {})
+    await place.done(['up', '--detach'])
+    for (let count = 0; count < 100; count++) await query()
+    if (isMigration) write({ DROPPED: dropped }, undefined, migration('touch', dropped))
+    else write({ DROPPED: place.directory })
+    const { verdict } = JSON.parse((await during('deploy', '--json', '--observe', '5')).stdout)
+    expect(verdict).toMatchObject({ outcome: 'not-verified', unverified: [{ kind: 'client-errors' }] })
+    // Without the observation period, only the responses of a moment would count.
+    expect(verdict.testRequests.clients[0].after.failed).toBeGreaterThan(20)
+  },
+)

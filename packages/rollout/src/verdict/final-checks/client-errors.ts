@@ -1,9 +1,21 @@
 import type { ClientResponse } from '@windlass/target/entry-route'
+import { hasSpareReplica } from '@windlass/target/process-set'
+import type { AnyOperation } from '../../plan/action-operation.ts'
+import { migratorsOf } from '../../plan/data/may-migrate.ts'
+import { predecessorOrdinal } from '../../plan/resource/service-turns.ts'
 import { readVerdicts } from '../../records/verdicts.ts'
 import { type ClientErrors, clientErrorsText } from '../../routes/measurement.ts'
 import { hasIngress } from '../../routes/test-request.ts'
 import { type Failures, hasRisen } from '../../traffic/compare-versions.ts'
-import { reachOf, type VerifiedRun } from '../verified-run.ts'
+import {
+  descriptionOf,
+  isDeploy,
+  isObserved,
+  mayWait,
+  observeMsOf,
+  reachOf,
+  type VerifiedRun,
+} from '../verified-run.ts'
 import type { CheckResult, FinalCheck } from './final-check.ts'
 
 /** The share before a change is that of this time. */
@@ -27,18 +39,43 @@ export const clientsGetNoMoreErrors: FinalCheck = {
     let compared: readonly ClientErrors[] = []
     return {
       follow(event) {
-        const operation =
-          event.type === 'operation-finished' && plan.operations.find(({ id }) => id === event.operation)
-        if (operation) lastStepAtMs.set(operation.id, lastStepAtMs.get(operation.id) ?? event.atMs)
+        if (event.type !== 'operation-finished' && event.type !== 'operation-progress') return
+        const operation = plan.operations.find(({ id }) => id === event.operation)
+        // A side-by-side version already has the routes while its predecessor waits for the observation period.
+        if (operation && (event.type === 'operation-finished' || retiresPredecessor(operation, run)))
+          lastStepAtMs.set(operation.id, lastStepAtMs.get(operation.id) ?? event.atMs)
       },
       async finish() {
-        compared = compare(run, before, await responsesSince(run, Math.max(...lastStepAtMs.values())))
+        const sinceMs = Math.max(...lastStepAtMs.values())
+        const leftMs = sinceMs + observeMsOf(run) - run.clock.nowMs()
+        if (leftMs > 0 && needsOwnObservation(run, [...before.keys()]))
+          await run.clock.sleep({ ms: leftMs, signal: run.signal })
+        compared = compare(run, before, await responsesSince(run, sinceMs))
         return compared.length > 0 ? compared.map((errors) => resultOf(errors, run)) : [{ state: 'not-applicable' }]
       },
       measurement: () =>
         compared.length > 0 ? { total: 0, failed: 0, outages: [], notes: [], clients: compared } : undefined,
     }
   },
+}
+
+function retiresPredecessor(operation: AnyOperation, { plan }: VerifiedRun): boolean {
+  if (operation.kind !== 'replace-replica' || operation.ordinal !== predecessorOrdinal) return false
+  return plan.rendered.resources.some(({ id, body }) => id === operation.resource && hasSpareReplica(body))
+}
+
+/**
+ * Whether a deploy affects backends with clients in a way that the observation of new replicas may not cover. A migration starts no
+ * replica, and a side-by-side version may get its routes only after that period.
+ */
+function needsOwnObservation(run: VerifiedRun, usedBackends: readonly string[]): boolean {
+  if (!isDeploy(run) || !isObserved(run) || !mayWait(run) || run.observe?.cutShort) return false
+  const reach = reachOf(run)
+  const migrators = migratorsOf({ rendered: run.plan.rendered, description: descriptionOf(run) })
+  return (
+    usedBackends.some((backend) => reach.affects({ component: backend, backends: [backend] })) &&
+    reach.operations.some((one) => migrators.get(one.resource)?.kind === 'job' || retiresPredecessor(one, run))
+  )
 }
 
 /** Returns the counts of each backend before the change. After a rise that is still open, they are those from before that rise. */
