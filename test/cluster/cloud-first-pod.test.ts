@@ -1,4 +1,5 @@
-import { writeFileSync } from 'node:fs'
+import { execFileSync } from 'node:child_process'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { shopProgram } from '../support/fixtures/shop-site.ts'
@@ -10,6 +11,14 @@ interface Version {
   readonly program?: string
   readonly replicas?: number
   readonly readyAfterSeconds?: number
+}
+
+const securityContext = {
+  runAsNonRoot: true,
+  runAsUser: 1000,
+  allowPrivilegeEscalation: false,
+  capabilities: { drop: ['ALL'] },
+  seccompProfile: { type: 'RuntimeDefault' },
 }
 
 /** Returns 500 until the API has the version that it needs. */
@@ -28,6 +37,7 @@ function objectsOf(name: string, { env, program = shopProgram, replicas = 1, rea
   const container = {
     name,
     image: 'node:24-bookworm-slim',
+    securityContext,
     command: ['node', '--eval', `${program} // ${metadata.labels.version}`],
     env: Object.entries({ WINDLASS_HTTP_PORT: '8080', ...env }).map(([name, value]) => ({ name, value })),
     readinessProbe: {
@@ -95,4 +105,44 @@ test('a new pod may need another Deployment of its manifests, which takes longer
     })
   expect(await release('200', 1)).toMatchObject({ outcome: 'verified' })
   expect(await release('201', 50)).toMatchObject({ outcome: expect.stringMatching(/verified$/) })
+})
+
+test('a wrong targetPort is rolled back, although it kept the old version from being tested after a migration hook', async () => {
+  const shop = {
+    kind: 'chart',
+    chart: './chart',
+    releaseName: 'shop',
+    checks: { api: [{ get: '/items' }] },
+    migrates: { migrate: true },
+  }
+  const rules = { podSecurity: 'unchanged', defaultDeny: false, quota: false, limits: false }
+  await using place = await CommandPlace.make({ stack: { components: { shop } }, settings: { rules } })
+  const write = (name: string, text: string) => writeFileSync(join(place.directory, 'chart', name), text)
+  mkdirSync(join(place.directory, 'chart/templates'), { recursive: true })
+  write('Chart.yaml', 'apiVersion: v2\nname: shop\nversion: 1.0.0\n')
+  const release = async (port: number) => {
+    const containers = [
+      { name: 'migrate', image: 'node:24-bookworm-slim', securityContext, command: ['echo', String(port)] },
+    ]
+    const metadata = { name: 'migrate', annotations: { 'helm.sh/hook': 'pre-upgrade' } }
+    const hook = {
+      apiVersion: 'batch/v1',
+      kind: 'Job',
+      metadata,
+      spec: { template: { spec: { restartPolicy: 'Never', containers } } },
+    }
+    const text = [...objectsOf('api', { env: { STATUS: '200' } }), hook]
+      .map((one) => JSON.stringify(one))
+      .join('\n---\n')
+    write('templates/all.yaml', text.replace('"targetPort":8080', `"targetPort":${port}`))
+    // Windlass adopts the first release from Helm.
+    const install = ['install', 'shop', './chart', '--namespace', place.namespace, '--create-namespace', '--wait']
+    if (port === 8080) execFileSync('helm', install, { cwd: place.directory })
+    const result = JSON.parse((await place.run('deploy', '--json', '--observe', '2')).stdout)
+    return result.verdict ?? result
+  }
+  const good = await release(8080)
+  expect(good.outcome, JSON.stringify(good)).toBe('verified')
+  const bad = await release(8081)
+  expect(bad, JSON.stringify(bad)).toMatchObject({ left: 'rolled-back', stays: [{ kind: 'migration' }] })
 })

@@ -1,6 +1,6 @@
 import { lastVoteVolume } from '@windlass/data/vote'
 import { type Rendered, type Resource, secretSourcesAnnotation } from './resource.ts'
-import { processBody } from './resource-body.ts'
+import { objectBody, processBody } from './resource-body.ts'
 
 /* The planner needs a few facts about Kubernetes objects. They are read here, so that it need not know their fields. */
 
@@ -92,9 +92,9 @@ export function selectorOfAdoptedService(body: unknown): Labels | undefined {
   return apiVersion === 'v1' && kind === 'Service' && !isMadeByWindlass(body) ? spec?.selector : undefined
 }
 
-/** Whether an adopted Service selects the pods of a workload. */
-export function adoptedServiceSelects(service: unknown, workload: unknown): boolean {
-  const selector = Object.entries(selectorOfAdoptedService(service) ?? {})
+/** Whether a Service selects the pods of a workload. */
+export function serviceSelects(service: unknown, workload: unknown): boolean {
+  const selector = Object.entries(objectBody(service).spec?.selector ?? {})
   const labels = podLabelsOf(workload)
   return selector.length > 0 && selector.every(([name, value]) => labels[name] === value)
 }

@@ -30,6 +30,7 @@ interface ObjectBody {
     readonly type?: string
     readonly clusterIP?: string
     readonly ports?: readonly ServicePort[]
+    readonly selector?: object
     readonly podSelector?: object
     readonly ingressClassName?: string
     readonly gatewayClassName?: string

@@ -4,7 +4,7 @@ import type { CallReply } from '@windlass/interfaces/caller'
 import { type Stack, stackSchema } from '@windlass/stack/stack'
 import { type EntryRoute, servedName, withoutPrefix } from '@windlass/target/entry-route'
 import type { DescribedRelease } from '@windlass/target/holders-of'
-import { adoptedServiceSelects } from '@windlass/target/object-traits'
+import { serviceSelects } from '@windlass/target/object-traits'
 import type { Observation, ObservedReplica } from '@windlass/target/observation'
 import type { Rendered, Resource } from '@windlass/target/resource'
 import { objectBody } from '@windlass/target/resource-body'
@@ -81,7 +81,7 @@ function unchangedServicePort({ route, check }: TestSubject, { old, next }: Rele
 export function isServedBy({ backend, port }: ReplicaRequest, workload: Resource, { resources }: Rendered): boolean {
   if (backend !== workload.component) return false
   if (typeof port === 'string') return true
-  return adoptedServiceSelects(resources.find(({ id }) => id === `v1/Service/${port.service}`)?.body, workload.body)
+  return serviceSelects(resources.find(({ id }) => id === `v1/Service/${port.service}`)?.body, workload.body)
 }
 
 function describedRoute({ components }: Stack, route: EntryRoute) {

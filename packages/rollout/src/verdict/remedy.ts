@@ -9,7 +9,7 @@ import { isDeploy, type VerifiedRun } from './verified-run.ts'
 /** Returns a result whose remedy is decided: `undo`, or the reason for keeping the change. */
 export function withRemedy<Result extends CheckResult>(result: Result, run: VerifiedRun): Result {
   if (result.state !== 'failed' || result.remedy !== 'undo-if-safe') return result
-  const failing = { component: result.failure.component, service: result.service }
+  const failing = { component: result.failure.component, service: result.service, isUnreachable: result.isUnreachable }
   const whyKept = isDeploy(run) ? whyUnsafeToUndo(run, failing) : 'only a deploy is rolled back for a failed check'
   return { ...result, remedy: whyKept === undefined ? 'undo' : { whyKept } }
 }

@@ -3,16 +3,20 @@ import { isStoreImage } from '@windlass/stack/database-images'
 import { storedStack } from '@windlass/stack/stored-stack'
 import { holdersOf } from '@windlass/target/holders-of'
 import { choosesProgram } from '@windlass/target/object-fields'
-import { adoptedServiceSelects } from '@windlass/target/object-traits'
+import { serviceSelects } from '@windlass/target/object-traits'
 import { processSetSchema } from '@windlass/target/process-set'
 import type { Rendered, Resource } from '@windlass/target/resource'
 import { chainGateOf } from '../plan/chain-gate.ts'
 import { migratorsOf } from '../plan/data/may-migrate.ts'
 import { isRepeatedMigration, podImagesOf } from '../plan/data/repeated-migration.ts'
+import type { FailedResult } from './final-checks/final-check.ts'
 import { type Backend, descriptionOf, reachOf, type VerifiedRun } from './verified-run.ts'
 
 /** Says why a release is too risky to undo for a failed check. A rollback takes back the whole release. Pure. */
-export function whyUnsafeToUndo(run: VerifiedRun, failing?: Backend): string | undefined {
+export function whyUnsafeToUndo(
+  run: VerifiedRun,
+  failing?: Backend & Pick<FailedResult, 'isUnreachable'>,
+): string | undefined {
   const { rendered } = run.plan
   const release = { rendered, description: descriptionOf(run) }
   const components = storedStack(release.description).components
@@ -34,6 +38,7 @@ export function whyUnsafeToUndo(run: VerifiedRun, failing?: Backend): string | u
     const oldVersion = run.afterMigrations?.get(resource)
     if (oldVersion?.hasFailed) return `the old version fails on the data that ${component} has migrated`
     if (
+      !failing?.isUnreachable &&
       !oldVersion?.passed.some((backend) => isProof(backend, { job: migrator.resource, rendered, failing })) &&
       !isMerelyRepeated(migrator.resource, run)
     )
@@ -70,5 +75,5 @@ function isFailingApplication(workload: Resource, { resources }: Rendered, faili
   const set = processSetSchema.safeParse(workload.body).data
   if (set) return ![set.program, ...set.replicas.flatMap(({ compose }) => compose?.image ?? [])].some(isStoreImage)
   const service = resources.find(({ id }) => id === `v1/Service/${failing.service}`)
-  return adoptedServiceSelects(service?.body, workload.body) && !podImagesOf(workload).some(isStoreImage)
+  return serviceSelects(service?.body, workload.body) && !podImagesOf(workload).some(isStoreImage)
 }

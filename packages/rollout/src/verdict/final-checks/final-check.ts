@@ -18,6 +18,8 @@ export interface FailedResult {
   readonly failure: Failure
   /** The Service whose application has failed, because a chart may have several. */
   readonly service?: string | undefined
+  /** Whether no client reaches the application at all, which is as bad as a crash. */
+  readonly isUnreachable?: boolean | undefined
   /** `undo` ends the run as a failed gate does. `undo-if-safe` does so unless the change is too risky to take back. */
   readonly remedy: 'undo' | 'undo-if-safe' | { readonly whyKept: string }
 }

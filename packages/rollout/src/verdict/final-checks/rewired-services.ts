@@ -1,8 +1,10 @@
 import { objectName, selectorOfAdoptedService } from '@windlass/target/object-traits'
+import { objectBody } from '@windlass/target/resource-body'
 import { askServices } from '../../findings/subjects/service-findings.ts'
 import { failedChecksOf } from '../../records/failed-checks.ts'
+import { checksIn } from '../../routes/test-request.ts'
 import { serviceProbe } from '../last-probes.ts'
-import { isObserved, type VerifiedRun } from '../verified-run.ts'
+import { descriptionOf, isObserved, type VerifiedRun } from '../verified-run.ts'
 import type { CheckResult, FinalCheck } from './final-check.ts'
 
 const callMs = 10_000
@@ -53,8 +55,18 @@ async function checkServices(run: VerifiedRun, ids: readonly string[]): Promise<
       state: 'failed',
       name,
       service: finding.subject,
+      isUnreachable: servesClients(run, resource),
       remedy: 'undo-if-safe',
       failure: { cause: 'gate-failed', component, detail, hint, ordinals: [], atMs: clock.nowMs() },
     }
   })
+}
+
+/** Whether a Service has a load balancer or a check. Any other one may only serve metrics, which justify no risky rollback. */
+function servesClients(run: VerifiedRun, id: string): boolean {
+  const { spec } = objectBody(run.plan.rendered.resources.find((one) => one.id === id)?.body)
+  const checked = checksIn(descriptionOf(run))
+    .flatMap(({ checks }) => checks || [])
+    .flatMap(({ services = [] }) => services)
+  return spec?.type === 'LoadBalancer' || checked.some(({ name }) => id === `v1/Service/${name}`)
 }
