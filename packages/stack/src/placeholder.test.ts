@@ -22,12 +22,20 @@ it.each([
   expect(isPlaceholder(value)).toBe(true)
 })
 
-it.each(['hunter2', 'PASSWORD', 'keys/node', 'exchange-me', 'xx', 'mastodon', 'changelog', 'yourself'])(
-  'accepts %j as a value',
-  (value) => {
-    expect(isPlaceholder(value)).toBe(false)
-  },
-)
+it.each([
+  'hunter2',
+  'PASSWORD',
+  'keys/node',
+  'exchange-me',
+  'xx',
+  'mastodon',
+  'changelog',
+  'yourself',
+  'todo-app',
+  'change-metrics',
+])('accepts %j as a value', (value) => {
+  expect(isPlaceholder(value)).toBe(false)
+})
 
 it.each([
   ['REPLACE_WITH_ACTUAL_KEY', true],

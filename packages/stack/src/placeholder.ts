@@ -4,8 +4,11 @@ const placeholders = [
   /^\$\{.*\}$/,
   /^\.{3,}$/,
   /^x{3,}$/i,
-  /^(change|replace|fill)[-_ ]?(me|this|it|in)/i,
-  /^(todo|tbd|fixme|placeholder|dummy)\b/i,
+  /^(change|replace|fill)[-_ ]?(me|this|it|in)(?![a-z])/i,
+  /^(change|replace)(me|this)/i,
+  /^(tbd|fixme|placeholder|dummy)\b/i,
+  /^TODO\b/,
+  /^todo($|[:! ]|-(set|add|fill|change|replace)\b)/i,
   /^(your|insert)[-_ ]/i,
 ]
 
