@@ -11,6 +11,8 @@ interface Version {
   readonly program?: string
   readonly replicas?: number
   readonly readyAfterSeconds?: number
+  /** Overrides fields in the `spec` of the Service. */
+  readonly service?: object
 }
 
 const securityContext = {
@@ -31,7 +33,10 @@ http.createServer(async ({ url }, response) => {
 process.on('SIGTERM', () => process.exit())`
 
 /** Returns a Deployment with a volume for uploads, and its Service. */
-function objectsOf(name: string, { env, program = shopProgram, replicas = 1, readyAfterSeconds = 1 }: Version) {
+function objectsOf(
+  name: string,
+  { env, program = shopProgram, replicas = 1, readyAfterSeconds = 1, service }: Version,
+) {
   const labels = { app: name }
   const metadata = { name, labels: { version: Object.values(env).join('-') } }
   const container = {
@@ -56,7 +61,7 @@ function objectsOf(name: string, { env, program = shopProgram, replicas = 1, rea
       apiVersion: 'v1',
       kind: 'Service',
       metadata,
-      spec: { selector: labels, ports: [{ port: 80, targetPort: 8080 }] },
+      spec: { selector: labels, ports: [{ port: 80, targetPort: 8080 }], ...service },
     },
     {
       apiVersion: 'apps/v1',
@@ -107,42 +112,101 @@ test('a new pod may need another Deployment of its manifests, which takes longer
   expect(await release('201', 50)).toMatchObject({ outcome: expect.stringMatching(/verified$/) })
 })
 
-test('a wrong targetPort is rolled back, although it kept the old version from being tested after a migration hook', async () => {
-  const shop = {
-    kind: 'chart',
-    chart: './chart',
-    releaseName: 'shop',
-    checks: { api: [{ get: '/items' }] },
-    migrates: { migrate: true },
+function hookOf(name: string, event: string, command: readonly string[]) {
+  const containers = [{ name, image: 'node:24-bookworm-slim', securityContext, command }]
+  const metadata = { name, annotations: { 'helm.sh/hook': event } }
+  return {
+    apiVersion: 'batch/v1',
+    kind: 'Job',
+    metadata,
+    spec: { template: { spec: { restartPolicy: 'Never', containers } } },
   }
+}
+
+function checkedChart(settings = {}): Promise<CommandPlace> {
+  const shop = { kind: 'chart', chart: './chart', checks: { api: [{ get: '/items' }] }, ...settings }
   const rules = { podSecurity: 'unchanged', defaultDeny: false, quota: false, limits: false }
-  await using place = await CommandPlace.make({ stack: { components: { shop } }, settings: { rules } })
-  const write = (name: string, text: string) => writeFileSync(join(place.directory, 'chart', name), text)
-  mkdirSync(join(place.directory, 'chart/templates'), { recursive: true })
-  write('Chart.yaml', 'apiVersion: v2\nname: shop\nversion: 1.0.0\n')
-  const release = async (port: number) => {
-    const containers = [
-      { name: 'migrate', image: 'node:24-bookworm-slim', securityContext, command: ['echo', String(port)] },
+  return CommandPlace.make({ stack: { components: { shop } }, settings: { rules } })
+}
+
+function writeChart({ directory }: CommandPlace, objects: readonly object[]): void {
+  mkdirSync(join(directory, 'chart/templates'), { recursive: true })
+  writeFileSync(join(directory, 'chart/Chart.yaml'), 'apiVersion: v2\nname: shop\nversion: 1.0.0\n')
+  writeFileSync(join(directory, 'chart/templates/all.yaml'), objects.map((one) => JSON.stringify(one)).join('\n---\n'))
+}
+
+async function deployChart(place: CommandPlace, objects: readonly object[]) {
+  writeChart(place, objects)
+  const result = JSON.parse((await place.run('deploy', '--json', '--observe', '2')).stdout)
+  return result.verdict ?? result
+}
+
+function expectVerdict(verdict: object, expected: object): void {
+  expect(verdict, JSON.stringify(verdict)).toMatchObject(expected)
+}
+
+test.for(['Helm', 'Windlass'])(
+  'a wrong targetPort is rolled back despite a migration hook, in a chart that %s has installed',
+  async (installer) => {
+    const releaseName = installer === 'Helm' ? 'shop' : undefined
+    await using place = await checkedChart({ releaseName, migrates: { migrate: true } })
+    const leadingTo = (targetPort: number) => [
+      ...objectsOf('api', { env: { STATUS: '200' }, service: { ports: [{ port: 80, targetPort }] } }),
+      hookOf('migrate', 'pre-upgrade', ['echo', String(targetPort)]),
     ]
-    const metadata = { name: 'migrate', annotations: { 'helm.sh/hook': 'pre-upgrade' } }
-    const hook = {
-      apiVersion: 'batch/v1',
-      kind: 'Job',
-      metadata,
-      spec: { template: { spec: { restartPolicy: 'Never', containers } } },
-    }
-    const text = [...objectsOf('api', { env: { STATUS: '200' } }), hook]
-      .map((one) => JSON.stringify(one))
-      .join('\n---\n')
-    write('templates/all.yaml', text.replace('"targetPort":8080', `"targetPort":${port}`))
-    // Windlass adopts the first release from Helm.
+    writeChart(place, leadingTo(8080))
     const install = ['install', 'shop', './chart', '--namespace', place.namespace, '--create-namespace', '--wait']
-    if (port === 8080) execFileSync('helm', install, { cwd: place.directory })
-    const result = JSON.parse((await place.run('deploy', '--json', '--observe', '2')).stdout)
-    return result.verdict ?? result
+    if (releaseName) execFileSync('helm', install, { cwd: place.directory })
+    expectVerdict(await deployChart(place, leadingTo(8080)), { outcome: 'verified' })
+    expectVerdict(await deployChart(place, leadingTo(8081)), { left: 'rolled-back', stays: [{ kind: 'migration' }] })
+  },
+)
+
+test('a first pod that drops connections stops the release, although the chart has a post-upgrade hook', async () => {
+  await using place = await checkedChart()
+  const running = (program: string) => [
+    ...objectsOf('api', { env: { STATUS: '200' }, replicas: 2, program }),
+    hookOf('notify', 'post-upgrade', ['echo', 'deployed']),
+  ]
+  const dropping = `http.createServer(({ url, socket }, response) => url === '/ready' ? response.end() : socket.destroy()).listen(8080)
+    process.on('SIGTERM', () => process.exit())`
+  expectVerdict(await deployChart(place, running(shopProgram)), { outcome: 'verified' })
+  const what = expect.stringMatching(/on the new replica api-.*migrates: \{notify: true\}/)
+  expectVerdict(await deployChart(place, running(dropping)), { left: 'rolled-back', cause: { what } })
+})
+
+test('a new pod may fail until a post-upgrade hook has migrated', async () => {
+  await using place = await checkedChart()
+  const program = `let status = process.env.STATUS
+    http.createServer(({ url }, response) => {
+      if (url === '/schema') status = 200
+      response.writeHead(url === '/items' ? status : 200).end()
+    }).listen(8080)
+    process.on('SIGTERM', () => process.exit())`
+  const startingWith = (status: string) => [
+    ...objectsOf('api', { env: { STATUS: status }, program }),
+    hookOf('db-init', 'post-upgrade', ['node', '--eval', `fetch('http://api/schema')`]),
+  ]
+  expectVerdict(await deployChart(place, startingWith('200')), { outcome: 'verified' })
+  expectVerdict(await deployChart(place, startingWith('500')), { outcome: 'verified' })
+})
+
+test('a policy that cuts off a load balancer is rolled back, unless it names the ranges of its clients', async () => {
+  await using place = await checkedChart()
+  const api = objectsOf('api', {
+    env: { STATUS: '200' },
+    service: { type: 'LoadBalancer', externalTrafficPolicy: 'Local' },
+  })
+  const admitting = (peer: object) => {
+    const spec = { podSelector: {}, ingress: [{ from: [peer] }] }
+    return [...api, { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name: 'api' }, spec }]
   }
-  const good = await release(8080)
-  expect(good.outcome, JSON.stringify(good)).toBe('verified')
-  const bad = await release(8081)
-  expect(bad, JSON.stringify(bad)).toMatchObject({ left: 'rolled-back', stays: [{ kind: 'migration' }] })
+  expectVerdict(await deployChart(place, api), { outcome: 'verified' })
+  const cause = { what: expect.stringContaining('the load balancer of Service api no longer responds') }
+  expectVerdict(await deployChart(place, admitting({ podSelector: {} })), { left: 'rolled-back', cause })
+
+  const open = { outcome: 'not-verified', unverified: [{ kind: 'load-balancer' }] }
+  expectVerdict(await deployChart(place, admitting({ ipBlock: { cidr: '192.0.2.0/24' } })), open)
+  expectVerdict(JSON.parse((await place.run('verify', '--json')).stdout).verdict, open)
+  expectVerdict(await deployChart(place, admitting({ ipBlock: { cidr: '0.0.0.0/0' } })), { outcome: 'verified' })
 })

@@ -12,7 +12,7 @@ import { type ForwardEvent, type ForwardOptions, forwardPort } from './access/fo
 import { inspectData } from './access/inspect-data.ts'
 import { readLogs } from './access/logs/read-logs.ts'
 import { readOutputs } from './access/read-outputs.ts'
-import { askBackend, backendState } from './access/route-backends.ts'
+import { askBackend, backendState, loadBalancerHost } from './access/route-backends.ts'
 import { surveyNamespace } from './access/survey/survey-namespace.ts'
 import { shareReads } from './api/connection/share-reads.ts'
 import { listCollection } from './api/live/collection.ts'
@@ -193,6 +193,7 @@ export function createClusterTarget(options: ClusterTargetOptions): ClusterTarge
         askBackend(sharing, { backend: { name, port }, podName, request, onSent }, signal),
       backendState: (signal) => backendState(scope, { name, port }, signal),
     }),
+    loadBalancerHost: (name, signal) => loadBalancerHost(scope, name, signal),
     entryRoutes: (observation, signal) => entryRoutes(sharing, observation, signal),
     lacksGateway: (gateway, signal) => lacksGateway(scope, gateway, signal),
     lacksClassOf: (object, signal) => lacksClassOf(scope, object, signal),

@@ -188,6 +188,7 @@ export const checkScenarios: Partial<Record<UnverifiedKind, CheckScenario>> = {
       return () => stack.edit('sim/app')
     },
   },
+  'load-balancer': reported(checkOf('load-balancer', { subject: 'app' }), 'verify', 'release'),
   'lost-contract': {
     async open(stack) {
       const chain = await deployContract(stack)

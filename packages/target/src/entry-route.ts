@@ -38,6 +38,9 @@ export interface EntryRoute {
   issuerError(signal: AbortSignal): Promise<IssuerError | undefined>
 }
 
+/** The part of a route that a client needs to connect. */
+export type RouteEndpoint = Pick<EntryRoute, 'host' | 'address' | 'isSecure' | 'isLocal'>
+
 export type BackendState =
   | { readonly kind: 'present' | 'scaled-to-zero' }
   /** The Service or its port is `missing`. An `empty` one should have pods, but none is ready. */

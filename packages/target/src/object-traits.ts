@@ -73,6 +73,12 @@ export function hookEventsOf(resource: Resource): string | undefined {
   return (resource.body as Job).metadata?.annotations?.['helm.sh/hook']
 }
 
+/** Returns the name of an object in the user's files. Windlass appends a digest to that of a hook. */
+export function givenNameOf(resource: Resource): string {
+  const name = resource.id.split('/').at(-1) ?? ''
+  return hookEventsOf(resource) ? name.replace(/-[0-9a-f]+$/, '') : name
+}
+
 export function jobVariableOf({ body }: Resource, variable: string): string | undefined {
   const variables = (body as Job).spec?.template.spec.containers.flatMap(({ env = [] }) => env)
   return variables?.find(({ name }) => name === variable)?.value
@@ -86,10 +92,14 @@ export function needsEndpoints({ body }: Resource): boolean {
 
 type Labels = Readonly<Record<string, string>>
 
-/** The selector of a Service of manifests or a chart; undefined for any other object. */
-export function selectorOfAdoptedService(body: unknown): Labels | undefined {
-  const { apiVersion, kind, spec } = Object(body)
-  return apiVersion === 'v1' && kind === 'Service' && !isMadeByWindlass(body) ? spec?.selector : undefined
+/** Returns the selector of a Service of manifests or a chart, and `undefined` for any other object. */
+export function selectorOfAdoptedService({ id, component, body }: Resource, rendered: Rendered): object | undefined {
+  if (!id.startsWith('v1/Service/')) return undefined
+  // The objects of a chart that Windlass has installed get its labels, unless the chart sets them.
+  const isOfChart =
+    !rendered.workloads.some((one) => one.component === component) &&
+    rendered.resources.some((one) => one.component === component && one.id.startsWith('apps/v1/'))
+  return isOfChart || !isMadeByWindlass(body) ? objectBody(body).spec?.selector : undefined
 }
 
 /** Whether a Service selects the pods of a workload. */

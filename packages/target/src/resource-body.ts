@@ -9,6 +9,9 @@ export interface ServicePort {
 }
 
 interface Container {
+  readonly image?: string
+  readonly command?: readonly string[]
+  readonly args?: readonly string[]
   readonly ports?: readonly { readonly name?: string; readonly containerPort: number }[]
   readonly readinessProbe?: object
 }
@@ -32,6 +35,7 @@ interface ObjectBody {
     readonly ports?: readonly ServicePort[]
     readonly selector?: object
     readonly podSelector?: object
+    readonly ingress?: readonly { readonly from?: readonly { readonly ipBlock?: object }[] }[]
     readonly ingressClassName?: string
     readonly gatewayClassName?: string
     readonly parentRefs?: readonly { readonly kind?: string; readonly name: string; readonly namespace?: string }[]

@@ -165,3 +165,35 @@ test.for([
   await place.done(['rollback', '--restore'])
   expect(place.read(rows)).toBe('rows')
 })
+
+test.for([
+  { commands: ['rollback --restore'], status: 200 },
+  { commands: ['restore db --yes', 'rollback'], status: 200 },
+  { commands: ['rollback --accept-migrated-data'], status: 500 },
+])('a rollback across a breaking migration is refused, but $commands goes ahead', async ({ commands, status }) => {
+  await using place = await Place.make()
+  const describe = await startDatabase(place)
+  const port = place.ports.trafficMetrics
+  const apiReading = (contents: readonly string[], needs: readonly string[]) => {
+    const content = `fs.readFileSync(${JSON.stringify(join(place.directory, rows))}, 'utf8')`
+    const script = `http.createServer(({ url }, response) =>
+      response.writeHead(url === '/ready' || ${JSON.stringify(contents)}.includes(${content}) ? 200 : 500).end(),
+    ).listen(${port}, '127.0.0.1')`
+    const run = [process.execPath, '-e', script]
+    return { api: { kind: 'service', run, needs, ports: { http: port }, healthPath: '/ready', checks: [{ get: '/' }] } }
+  }
+  const query = async () => (await fetch(`http://127.0.0.1:${port}`)).status
+  describe({ others: apiReading(['rows'], ['db']) })
+  await place.done(['deploy'])
+  describe({ isMigrated: true, others: apiReading(['rows', 'rows migrated'], ['db', 'migrate']) })
+  await place.done(['deploy'])
+
+  const refused = await place.run(['rollback', '--yes'])
+  expect(refused).toMatchObject({ exitCode: 1, stderr: expect.stringMatching(/will probably fail.*--restore/s) })
+  expect(await query()).toBe(200)
+
+  for (const command of commands) await place.run(command.split(' '))
+  expect(await query()).toBe(status)
+  place.write(rows, 'rows migrated')
+  expect(await query(), 'the old version runs').toBe(500)
+})

@@ -93,6 +93,16 @@ export async function backendState(
     : { kind: 'empty', reason: `the Service ${backend.name} has no ready endpoint` }
 }
 
+/** Returns the address or host name that a LoadBalancer Service has been given. */
+export async function loadBalancerHost(
+  scope: CachedScope,
+  name: string,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const [ingress] = (await readService(scope, { name }, signal))?.status?.loadBalancer?.ingress ?? []
+  return ingress?.ip ?? ingress?.hostname
+}
+
 /** An HTTPRoute may lead to a Service in another namespace. */
 function scopeOf(backend: Backend, stackScope: CachedScope): CachedScope {
   return { ...stackScope, namespace: backend.namespace ?? stackScope.namespace }

@@ -75,6 +75,10 @@ export const rolloutErrors = {
     'To switch a job off, set `enabled: false` and deploy. `stop` also takes only one component with chain nodes at a',
     'time, because several may share a quorum. After `down`, it takes only signers.',
   ],
+  ROLLOUT_MIGRATED_DATA: [
+    'A later release has migrated the data, and the version before it then failed its test requests. Nothing was changed.',
+    'Deploy a correction, or roll back with `--restore`. If you have reverted the migration yourself, add `--accept-migrated-data`.',
+  ],
   ROLLOUT_NO_DESTINATION: [
     'There is no earlier successful release to roll back to, or the requested one never ran successfully, or the same',
     '`rollback --restore` has just completed. Nothing was done. Choose a deployed release from `windlass history`.',

@@ -17,6 +17,11 @@ const unseenCodes: ReadonlySet<string> = new Set([
   'WINDLASS_LOGIN_MISSING',
 ])
 
+/** Whether an error concerns the way to a replica, and not the replica itself. */
+export function isAccessError(error: unknown): boolean {
+  return isCodedError(error) && unseenCodes.has(error.code)
+}
+
 /** The context for querying nodes. */
 export interface NodeContext {
   readonly target: Caller
@@ -72,7 +77,7 @@ export async function callReplica(
     signal.throwIfAborted()
     // The reason is followed by others, so it must not end with a period.
     const reason = (error instanceof Error ? error.message : String(error)).replace(/\.$/, '')
-    return silent(reason, isCodedError(error) && unseenCodes.has(error.code))
+    return silent(reason, isAccessError(error))
   }
 }
 

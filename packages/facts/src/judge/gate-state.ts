@@ -99,6 +99,7 @@ export const unverifiedKinds = [
   'killed',
   'killed-without-data',
   'left-stopped',
+  'load-balancer',
   'lost-contract',
   'lost-setup',
   'missing-setting',

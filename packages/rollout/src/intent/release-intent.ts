@@ -5,7 +5,8 @@ import type { Ending, ProposedStep } from '../change/intent.ts'
 import { refuseObstacles } from '../plan/plan.ts'
 import { stoppedNeed } from '../plan/replica-state.ts'
 import { outsideStops } from '../plan/resource/outside-stops.ts'
-import { breakingMigrationAfter, failedChecksOf, isBroken } from '../records/failed-checks.ts'
+import { breakingMigrationAfter } from '../records/breaking-migration.ts'
+import { failedChecksOf, isBroken } from '../records/failed-checks.ts'
 import { currentRelease, isHalfway, lastWorking, readHistory } from '../records/history.ts'
 import type { Release } from '../records/release.ts'
 import { backupsFor } from '../records/release-backups.ts'
@@ -72,7 +73,8 @@ async function adviseAfter(
     purpose.kind === 'rollback' ? releases.find(({ number }) => number === purpose.to) : currentRelease(releases)
   const withData = good && hasNewerData ? returnWithData(good) : []
   const working = good && isBroken(good) ? (lastWorking(releases) ?? good) : good
-  const mayGoBack = working && purpose.kind !== 'rollback' && !breakingMigrationAfter(working, releases)
+  const mayGoBack =
+    working && purpose.kind !== 'rollback' && !(await breakingMigrationAfter({ target, signal }, working, releases))
   const back = (why: string) => (mayGoBack ? [repetition(rollbackTo(working), why)] : [])
 
   if (state === 'deployed') return withData
@@ -102,10 +104,11 @@ async function adviseAfter(
 
 /** Proposes the ways out of a release that has failed a check and still runs. */
 async function waysOutOfBroken(
-  { target: { records }, signal }: Pick<ChangeContext, 'target' | 'signal'>,
+  { target, signal }: Pick<ChangeContext, 'target' | 'signal'>,
   { intent: purpose }: Release,
   intent: ReleaseIntent,
 ): Promise<readonly ProposedStep[]> {
+  const { records } = target
   const { releases } = await readHistory({ records, signal })
   const isRollback = purpose.kind === 'rollback'
   const tried = releases.find(({ number }) => isRollback && number === purpose.to)
@@ -114,7 +117,7 @@ async function waysOutOfBroken(
   const backups = restorable ? await backupsFor(restorable.number, records, signal).catch(() => []) : []
   return [
     correction(isRollback ? { command: commandOf('deploy') } : intent),
-    ...(working && !breakingMigrationAfter(working, releases)
+    ...(working && !(await breakingMigrationAfter({ target, signal }, working, releases))
       ? [repetition(rollbackTo(working), 'run the last working release on the present data')]
       : []),
     ...(restorable && backups.length > 0 ? returnWithData(restorable) : []),

@@ -61,14 +61,3 @@ export function withStandingFailure(verdict: Verdict, release: Marked): Verdict 
     unverified: verdict.unverified.filter((check) => !own.some(({ what }) => check.what.startsWith(what))),
   }
 }
-
-/** The paragraph of a release has this line if its predecessor failed a check once the data was migrated. */
-export const breakingMigrationRemark =
-  'The previous version fails on the data that this release has migrated, so a rollback needs the earlier data too.'
-
-/** Finds the release after `destination` whose migration is known to break the versions before it. */
-export function breakingMigrationAfter(destination: Release, releases: readonly Release[]): Release | undefined {
-  return releases.find(
-    ({ number, paragraph }) => number > destination.number && paragraph?.includes(breakingMigrationRemark),
-  )
-}

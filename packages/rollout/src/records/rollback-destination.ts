@@ -4,7 +4,7 @@ import { stackSchema } from '@windlass/stack/stack'
 import { haltHeightIn } from '../plan/chain-gate.ts'
 import { changedMigrators } from '../plan/data/may-migrate.ts'
 import { isRepeatedMigration } from '../plan/data/repeated-migration.ts'
-import { breakingMigrationAfter, failedChecksOf, isBroken } from './failed-checks.ts'
+import { failedChecksOf, isBroken } from './failed-checks.ts'
 import { appliedRelease, currentRelease, type DamagedRecord, isHalfway, lastDeployed, lastWorking } from './history.ts'
 import type { Release } from './release.ts'
 import type { Verdicts } from './verdicts.ts'
@@ -46,15 +46,6 @@ export function brokenReleaseWarnings(options: RollbackChoice, destination: Rele
     .map((one) => `${brokenInWords(one)}. The rollback skips it.`)
 }
 
-/** Warns of a rollback without data to a version from before a migration that is known to break it. */
-export function breakingMigrationWarnings(releases: readonly Release[], destination: Release): readonly string[] {
-  const breaking = breakingMigrationAfter(destination, releases)
-  if (breaking === undefined) return []
-  return [
-    `Release ${destination.number} will probably fail: the version before release ${breaking.number} failed on the data that this migrated. Unless you have restored that data, deploy a correction or use --restore.`,
-  ]
-}
-
 /** Warns of a destination that let clients down without failing, and names the last release before it that did not. */
 export function doubtfulReleaseWarnings(
   releases: readonly Release[],
@@ -62,7 +53,9 @@ export function doubtfulReleaseWarnings(
   verdictOf: Verdicts,
 ): readonly string[] {
   const doubtOf = (release: Release) =>
-    verdictOf(release)?.unverified.find(({ kind }) => ['route', 'client-errors', 'frequent-errors'].includes(kind))
+    verdictOf(release)?.unverified.find(({ kind }) =>
+      ['route', 'load-balancer', 'client-errors', 'frequent-errors'].includes(kind),
+    )
   const doubt = doubtOf(destination)
   if (doubt === undefined || isBroken(destination)) return []
   const sound = lastWorking(releases.filter((one) => one.number < destination.number && !doubtOf(one)))

@@ -1,5 +1,6 @@
 import { describeError } from '@windlass/errors/describe-error'
 import { withDeadline } from '@windlass/facts/clock'
+import { isAccessError } from '@windlass/facts/replica-call'
 import type { CallReply } from '@windlass/interfaces/caller'
 import type { EntryRoute, RouteRequest } from '@windlass/target/entry-route'
 import { hasSameBackend, mostRedirects, redirected } from './follow-redirects.ts'
@@ -14,7 +15,9 @@ type Backend = Pick<EntryRoute, 'askReplicas' | 'backendState'>
 type ReplicaResponse =
   | { readonly kind: 'response'; readonly response: CallReply }
   /** A `silent` replica has got the request. `absent` means that the route has no replica to send it to. */
-  | { readonly kind: 'silent' | 'absent' | 'unreachable'; readonly detail: string }
+  | { readonly kind: 'silent' | 'absent'; readonly detail: string }
+  /** `isRefused` means that the pod was reached, but refused or dropped the connection. */
+  | { readonly kind: 'unreachable'; readonly detail: string; readonly isRefused?: boolean }
 
 /** Sends a request to a replica as the ingress would, and follows the redirects that stay with its backend. */
 export async function queryBehindIngress(context: RouteContext, test: RoutedRequest): Promise<ReplicaResponse> {
@@ -49,7 +52,7 @@ export async function queryOnce(
     return response ? { kind: 'response', response } : { kind: 'absent', detail: 'its Service leads to no ready pod' }
   } catch (error) {
     signal.throwIfAborted()
-    return { kind: 'unreachable', detail: describeError(error).message }
+    return { kind: 'unreachable', detail: describeError(error).message, isRefused: !isAccessError(error) }
   }
 }
 

@@ -125,7 +125,7 @@ async function sendTo(
   if (result.kind === 'response') return { state: 'answered', reply: result.response }
   const silent = { state: 'silent', reason: result.detail } as const
   // A pod joins the endpoints of its Service a moment after it starts, so an absent one is queried again.
-  return result.kind === 'unreachable' ? { ...silent, isUnseen: true } : silent
+  return result.kind === 'unreachable' && !result.isRefused ? { ...silent, isUnseen: true } : silent
 }
 
 function nextRequest({ route, ...sent }: DirectRequest, response: CallReply): DirectRequest | undefined {

@@ -20,6 +20,8 @@ export type Consent =
   | 'conflicts'
   /** A database may start on other data than it had before the release. */
   | 'new-data'
+  /** A rollback may start a version that is known to fail on the migrated data. */
+  | 'migrated-data'
   /** A value that looks like a placeholder may become a secret in production. */
   | 'placeholders'
   /** An upgrade that is prepared for a halt height may be dropped. */
@@ -40,6 +42,7 @@ const flags = {
   'reference-mismatch': { flag: '--accept-reference-mismatch', option: 'acceptReferenceMismatch' },
   conflicts: { flag: '--force-conflicts', option: 'forceConflicts' },
   'new-data': { flag: '--accept-new-data', option: 'acceptNewData' },
+  'migrated-data': { flag: '--accept-migrated-data', option: 'acceptMigratedData' },
   placeholders: { flag: '--accept-placeholders', option: 'acceptPlaceholders' },
   'cancel-upgrade': { flag: '--cancel-upgrade', option: 'cancelUpgrade' },
 } as const satisfies Record<Consent, { flag: string; option: string }>

@@ -1,5 +1,7 @@
+import { breakingMigrationAfter } from '../records/breaking-migration.ts'
 import type { FailedCheck } from '../records/failed-checks.ts'
 import { withoutPort } from '../routes/test-request.ts'
+import type { Failure } from '../run/rollout-event.ts'
 import type { CheckResult, FailedResult } from './final-checks/final-check.ts'
 import { whyUnsafeToUndo } from './undo-risks.ts'
 import { isDeploy, type VerifiedRun } from './verified-run.ts'
@@ -12,6 +14,24 @@ export function withRemedy<Result extends CheckResult>(result: Result, run: Veri
   const failing = { component: result.failure.component, service: result.service, isUnreachable: result.isUnreachable }
   const whyKept = isDeploy(run) ? whyUnsafeToUndo(run, failing) : 'only a deploy is rolled back for a failed check'
   return { ...result, remedy: whyKept === undefined ? 'undo' : { whyKept } }
+}
+
+/**
+ * Decides the remedy for a failed gate, such as a crash. The release is undone, unless that would break other workloads which need
+ * their new version for the migrated data.
+ */
+export async function remedyOfFailedGate(
+  run: VerifiedRun,
+  { resource }: Failure,
+  updatedForMigration: readonly string[],
+): Promise<FailedResult['remedy']> {
+  const { previous, unfinished = [] } = run
+  const breaksOthers =
+    resource !== undefined && updatedForMigration.length > 0 && !updatedForMigration.includes(resource)
+  // A retry cannot test the old version again, because its replicas are gone.
+  const isKept =
+    breaksOthers || (isDeploy(run) && previous && (await breakingMigrationAfter(run, previous, unfinished)))
+  return isKept ? { whyKept: 'the old version fails on the migrated data' } : 'undo'
 }
 
 export function failuresAmong(results: readonly CheckResult[]): readonly FailedResult[] {

@@ -12,7 +12,7 @@ import { RunningChecks } from './final-checks/running-checks.ts'
 import type { Trace } from './judge.ts'
 import { ObservedRun } from './observed-run.ts'
 import { unknownState } from './open-checks/open-checks.ts'
-import { failuresAmong, withRemedy } from './remedy.ts'
+import { failuresAmong, remedyOfFailedGate, withRemedy } from './remedy.ts'
 import { descriptionOf, isDeploy, isObserved, mayWait, observeMsOf, type VerifiedRun } from './verified-run.ts'
 
 type Seen = Pick<Trace, 'ran' | 'unverified' | 'after' | 'results' | 'mustStay'>
@@ -67,8 +67,8 @@ async function runGates(run: VerifiedRun, early: EarlyChecks): Promise<Seen> {
   if (early.failed && ran.state !== 'failed') return stoppedBy(withRemedy(early.failed, run))
   if (ran.state === 'failed') {
     const failure = await withLastCrash(ran.failure, run.plan.rendered, run)
-    if (await early.rollbackWouldBreakOthers(failure.resource))
-      return stoppedBy({ failure, remedy: { whyKept: 'the old version fails on the migrated data' } })
+    const remedy = await remedyOfFailedGate(run, failure, await early.updatedForMigration())
+    if (remedy !== 'undo') return stoppedBy({ failure, remedy })
     return { ran: { ...ran, failure }, unverified: [] }
   }
   return { ran, unverified: ran.state === 'completed' ? found : [] }

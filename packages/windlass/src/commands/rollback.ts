@@ -1,9 +1,10 @@
+import { breakingMigrationAfter, breakingMigrationError } from '@windlass/rollout/breaking-migration'
 import type { ChangeOptions } from '@windlass/rollout/change'
 import { change } from '@windlass/rollout/change'
 import type { ChangeContext } from '@windlass/rollout/change-context'
 import type { Command } from '@windlass/rollout/command'
 import { commandOf, commandText } from '@windlass/rollout/command'
-import { type ConsentFlags, consentsOf } from '@windlass/rollout/consent'
+import { type ConsentFlags, consentsOf, flagOf } from '@windlass/rollout/consent'
 import { latestRelease, readHistory } from '@windlass/rollout/history'
 import type { OutputReplacement } from '@windlass/rollout/plan'
 import type { Release } from '@windlass/rollout/release'
@@ -14,7 +15,6 @@ import { returnTo } from '@windlass/rollout/release-intent'
 import type { ClientHandling } from '@windlass/rollout/restore-clients'
 import { releaseToRepair, rollBackWithData } from '@windlass/rollout/roll-back-data'
 import {
-  breakingMigrationWarnings,
   brokenReleaseWarnings,
   doubtfulReleaseWarnings,
   rollbackDestination,
@@ -110,6 +110,7 @@ export async function rollBackTarget(flags: RollbackFlags, context: CommandConte
     clients !== undefined && `--clients=${clients}`,
     emergency && '--emergency',
     keepSecrets && '--keep-secrets',
+    flags.acceptMigratedData && flagOf('migrated-data'),
   )
   const mode = restore ? rollBackProgramsAndData : emergency ? recreatePrograms : rollBackPrograms
   return await mode({
@@ -144,6 +145,9 @@ async function chooseDestination(
       `No release after ${number} took a backup first.`,
       'Roll back without --restore. If the data was converted, `stop` the component, `restore` a backup, roll back, and `start` it.',
     )
+  const breaking = flags.restore ? undefined : await breakingMigrationAfter({ target, signal }, release, releases)
+  const refusal = breaking && breakingMigrationError(release, breaking, backups.length > 0)
+  if (refusal && !flags.acceptMigratedData && !flags.emergency) throw refusal
   const kept = flags.keepSecrets ? await withKeptSecrets(release, { target, releases }, signal) : undefined
   const wanted = {
     ...returnTo(release),
@@ -151,7 +155,7 @@ async function chooseDestination(
     fileDescription: await loadCurrentFile(flags.file, stackSchema.safeParse(description).data, context),
     warnings: [
       ...brokenReleaseWarnings(choice, release),
-      ...(flags.restore ? [] : breakingMigrationWarnings(releases, release)),
+      ...(refusal ? [refusal.message] : []),
       ...doubtfulReleaseWarnings(
         releases,
         release,

@@ -16,7 +16,7 @@ function chart(type: string, ...ports: number[]): Resource[] {
 }
 
 test('a load balancer that loses a port gets a warning, and one that gains a port none', () => {
-  const running = chart('LoadBalancer', 80)
+  const running = { resources: chart('LoadBalancer', 80), workloads: [] }
   for (const wanted of [chart('LoadBalancer', 8080), chart('ClusterIP', 80), []])
     expect(droppedBalancerPorts(running, wanted)).toEqual([expect.stringContaining('stops serving port 80,')])
   expect(droppedBalancerPorts(running, chart('LoadBalancer', 80, 443))).toEqual([])

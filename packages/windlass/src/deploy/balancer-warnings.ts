@@ -10,11 +10,11 @@ function balancersAmong(resources: readonly Resource[]): readonly Resource[] {
 }
 
 /** Warns of each port that a load balancer stops serving. */
-export function droppedBalancerPorts(running: readonly Resource[], wanted: readonly Resource[]): readonly string[] {
+export function droppedBalancerPorts(running: Rendered, wanted: readonly Resource[]): readonly string[] {
   const portsOf = (service: Resource | undefined) =>
     objectBody(service?.body).spec?.ports?.map(({ port }) => port) ?? []
-  return balancersAmong(running)
-    .filter(({ body }) => selectorOfAdoptedService(body))
+  return balancersAmong(running.resources)
+    .filter((service) => selectorOfAdoptedService(service, running))
     .flatMap((old) => {
       const kept = portsOf(balancersAmong(wanted).find(({ id }) => id === old.id))
       return portsOf(old)

@@ -50,7 +50,10 @@ export function lossWarnings(stack: Stack, warn: (text: string) => void): Prepar
       ...uncheckedVotes(running, rendered.resources),
       ...droppedRoutes(running, rendered.resources),
       ...changedRoutes(running, rendered.resources),
-      ...droppedBalancerPorts(running, rendered.resources),
+      ...droppedBalancerPorts(
+        { resources: running, workloads: (current?.rendered ?? rendered).workloads },
+        rendered.resources,
+      ),
       ...uncheckedBalancers(
         rendered,
         restarted.map(({ resource }) => resource),

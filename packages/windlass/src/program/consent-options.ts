@@ -17,14 +17,16 @@ export const consentOptions: Readonly<Record<Consent, readonly [flag: string, de
   conflicts: ['--force-conflicts', 'take over objects and fields that others manage'],
   placeholders: ['--accept-placeholders', 'allow secrets of manifests and charts that look like placeholders'],
   'new-data': ['--accept-new-data', 'allow a database to start on other data than it had'],
+  'migrated-data': ['--accept-migrated-data', 'roll back to a version that has failed on the migrated data'],
   'cancel-upgrade': ['--cancel-upgrade', 'cancel the prepared upgrade first'],
 }
 
 const ofRestarts: readonly Consent[] = ['double-signing', 'quorum-loss', 'abandon-migration', 'missed-proposal']
 const ofReleases: readonly Consent[] = [...ofRestarts, 'start-stopped', 'consensus-risk', 'conflicts']
-const ofRollbacks: readonly Consent[] = [...ofReleases, 'cancel-upgrade']
+const ofRollbacks: readonly Consent[] = [...ofReleases, 'cancel-upgrade', 'migrated-data']
 const ofDeploys: readonly Consent[] = [
-  ...ofRollbacks,
+  ...ofReleases,
+  'cancel-upgrade',
   'stalled-network',
   'reference-mismatch',
   'new-data',

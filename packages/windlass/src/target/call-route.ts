@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http'
 import { connect, type Socket } from 'node:net'
 import type { SecureContext, TLSSocket } from 'node:tls'
 import { describeError, systemCode } from '@windlass/errors/describe-error'
-import { type EntryRoute, type RouteReply, type RouteRequest, servedName } from '@windlass/target/entry-route'
+import { type RouteEndpoint, type RouteReply, type RouteRequest, servedName } from '@windlass/target/entry-route'
 
 /** A firewall may drop the packets for the address of a cluster, and no command should wait long for that. */
 const connectMs = 2_000
@@ -20,7 +20,7 @@ let secureContext: SecureContext | undefined
 
 /** Sends a request through a route, and follows no redirect. It connects to the address of the ingress, so it needs no DNS record for the host. */
 export async function callRoute(
-  route: EntryRoute,
+  route: RouteEndpoint,
   request: RouteRequest,
   { timeoutMs, signal: outer }: { readonly timeoutMs: number; readonly signal: AbortSignal },
 ): Promise<RouteReply> {

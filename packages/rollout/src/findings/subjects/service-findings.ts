@@ -11,10 +11,11 @@ export async function askServices(release: Required<AskedRelease>): Promise<read
   return (await Promise.all(release.rendered.resources.map((resource) => askService(resource, release)))).flat()
 }
 
-async function askService({ id, component, body }: Resource, release: Required<AskedRelease>): Promise<Finding[]> {
+async function askService(service: Resource, release: Required<AskedRelease>): Promise<Finding[]> {
+  const { id, component } = service
   const { target, clock, signal, rendered, observation, callMs } = release
   const observed = (wanted: string) => observation.resources.find((one) => one.id === wanted)
-  const selector = Object.entries(selectorOfAdoptedService(body) ?? {})
+  const selector = Object.entries(selectorOfAdoptedService(service, rendered) ?? {})
   if (selector.length === 0 || observed(id)?.readiness.state !== 'ready') return []
   const templates = rendered.resources.map((one) => ({ id: one.id, labels: podLabelsOf(one.body) }))
   // Ignore labels that are set at runtime, such as a database role. They may legitimately match no pod.

@@ -3,7 +3,7 @@ import { type StoredComponent, storedStack } from '@windlass/stack/stored-stack'
 import type { Holder } from '@windlass/target/claim'
 import { type DescribedRelease, holdersOf } from '@windlass/target/holders-of'
 import { choosesProgram } from '@windlass/target/object-fields'
-import { hookEventsOf, isJobObject } from '@windlass/target/object-traits'
+import { givenNameOf, isJobObject } from '@windlass/target/object-traits'
 import { isJobWorkload, type Rendered, type Resource } from '@windlass/target/resource'
 import { chainGateOf } from '../chain-gate.ts'
 import { fieldDifference } from '../field-difference.ts'
@@ -54,7 +54,12 @@ export function changedMigrators(release: DescribedRelease, good: DescribedRelea
 /** Whether a release has `migrates: false` for the resource with this id. */
 export function deniesMigration(release: DescribedRelease, id: string): boolean {
   const resource = release.rendered.resources.find((one) => one.id === id)
-  return resource !== undefined && declarationOf(resource, describedBy(release)) === false
+  return resource !== undefined && declaredMigration(release, resource) === false
+}
+
+/** Returns the setting `migrates` of a resource, if the user has set it. */
+export function declaredMigration(release: DescribedRelease, resource: Resource): boolean | undefined {
+  return declarationOf(resource, describedBy(release))
 }
 
 /**
@@ -137,10 +142,7 @@ function asMigrator(resource: Resource, described: Described): Migrator | undefi
 function declarationOf(resource: Resource, described: Described): boolean | undefined {
   const { migrates } = ownerOf(resource, described)
   if (typeof migrates !== 'object') return migrates
-  const name = resource.id.split('/').at(-1) ?? ''
-  // The Job of a hook has a digest after the name that the chart gives it.
-  const given = hookEventsOf(resource) ? name.replace(/-[0-9a-f]+$/, '') : name
-  const settings = [given, ...servicesOf(resource, described)].map((part) => migrates[part])
+  const settings = [givenNameOf(resource), ...servicesOf(resource, described)].map((part) => migrates[part])
   return settings.includes(false) ? false : settings.find((setting) => setting === true)
 }
 

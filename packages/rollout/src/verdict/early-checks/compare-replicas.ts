@@ -58,18 +58,15 @@ export async function compareReplicas(
       continue
     }
     const regressions = (await Promise.all(tests.map((test) => regressionOf(run, test, { old, next })))).flat()
-    const worst =
-      regressions.find(({ result }) => result.status !== 503) ??
-      regressions.find(({ test }) => test.check) ??
-      regressions[0]
+    const conclusive = regressions.filter(isConclusive)
+    const worst = conclusive.find(({ result }) => result.status !== 503) ?? conclusive[0] ?? regressions[0]
     if (worst === undefined) return undefined
 
     const { test, result } = worst
     const detail = `on the new replica ${next.name}, ${result.facts}, while the old ${old.name} passes`
     if (awaitsOthers()) endMs = clock.nowMs() + limitMs
     if (clock.nowMs() >= endMs) {
-      // The default request may have met a maintenance page.
-      if (result.status === 503 && !test.check) return undefined
+      if (!isConclusive(worst)) return undefined
       const failure = {
         cause: 'gate-failed',
         component,
@@ -92,13 +89,18 @@ export async function compareReplicas(
   return undefined
 }
 
+/** Whether a regression shows a fault. A request may not have arrived, and a default request may have met a maintenance page. */
+function isConclusive({ test, result }: Regression): boolean {
+  return result.state !== 'unseen' && (result.status !== 503 || test.check !== undefined)
+}
+
 async function regressionOf(
   run: VerifiedRun,
   test: ReplicaRequest,
   { old, next }: Readonly<Record<'old' | 'next', ObservedReplica>>,
 ): Promise<readonly Regression[]> {
   const result = await askReplica(run, test, next)
-  if (result.state === 'unseen' || works({ ...test, ...result })) return []
+  if (result.isRateLimited || works({ ...test, ...result })) return []
   // A stray error of the old replica must not let a broken version through.
   const oldPasses = async () => works({ ...test, ...(await askReplica(run, test, old)) })
   return (await oldPasses()) || (await oldPasses()) ? [{ test, result }] : []

@@ -1,3 +1,4 @@
+import { CodedError } from '@windlass/errors/coded-error'
 import type { CallOptions } from '@windlass/interfaces/caller'
 import { runsForVariable } from '@windlass/interfaces/process-environment'
 import type { Workload } from '@windlass/target/resource'
@@ -5,8 +6,9 @@ import { expect, test } from 'vitest'
 import { goodBody, simulatedResource } from '../../../testing/simulated-body.ts'
 import { stackOf, workload } from '../../../testing/simulated-release.ts'
 import { simulate } from '../../../testing/simulation.ts'
+import { breakingMigrationAfter } from '../../records/breaking-migration.ts'
 import { withFailedChecks } from '../../records/failed-checks.ts'
-import { breakingMigrationWarnings, rollbackDestination } from '../../records/rollback-destination.ts'
+import { rollbackDestination } from '../../records/rollback-destination.ts'
 
 interface Call {
   readonly version: number
@@ -76,7 +78,7 @@ async function checkedApi(statusOf: (call: Call) => number, first: Edit = { vers
     )
   }
   await deploy(first)
-  return { deploy, seen, releases: simulation.releases, versions: () => versionsOf('api').toSorted() }
+  return { deploy, seen, target, releases: simulation.releases, versions: () => versionsOf('api').toSorted() }
 }
 
 const hasTypo = ({ version }: Call) => (version === 2 ? 500 : 200)
@@ -90,6 +92,16 @@ test('a version that answers 500 gets one replica, and is rolled back', async ()
   const what = expect.stringMatching(/new replica api-2, .* answers 500 .* old api-0 passes/)
   expect(await deploy({ version: 2 })).toMatchObject({ state: 'rolled-back', verdict: { cause: { what } } })
   expect([seen.mostNewReplicas, versions()]).toEqual([1, [1, 1, 1]])
+})
+
+test('a first replica that cannot be reached for a while does not pass untested', async () => {
+  const { deploy, seen } = await checkedApi((call) => {
+    if (call.version === 2 && call.ageMs < 10_000)
+      throw new CodedError('CLUSTER_FORWARD_FAILED', 'no tunnel', { hint: '' })
+    return hasTypo(call)
+  })
+  expect(await deploy({ version: 2 })).toMatchObject({ state: 'rolled-back' })
+  expect(seen.mostNewReplicas).toBe(1)
 })
 
 test('a version that warms up is waited for', async () => {
@@ -149,13 +161,14 @@ test.each([
   },
 )
 
-test('a rollback to a version that has failed on the migrated data is never advised, and gets a warning', async () => {
+test('a rollback to a version that has failed on the migrated data is never advised', async () => {
   const api = await checkedApi(({ schema }) => (schema === 1 ? 200 : 500), { version: 1, schema: 1 })
   expect(await api.deploy({ version: 2, schema: 2 })).toMatchObject({ verdict: { next: [{ kind: 'person' }] } })
   const releases = await api.releases()
-  expect(breakingMigrationWarnings(releases, rollbackDestination({ releases }))).toEqual([
-    expect.stringContaining('Release 1 will probably fail'),
-  ])
+  const context = { target: api.target, signal: new AbortController().signal }
+  expect(await breakingMigrationAfter(context, rollbackDestination({ releases }), releases)).toMatchObject({
+    number: 2,
+  })
 })
 
 test.each([

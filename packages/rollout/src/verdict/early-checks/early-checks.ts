@@ -3,7 +3,6 @@ import type { Resource } from '@windlass/target/resource'
 import { objectBody } from '@windlass/target/resource-body'
 import type { AnyOperation } from '../../plan/action-operation.ts'
 import { serves } from '../../plan/replica-state.ts'
-import { breakingMigrationAfter } from '../../records/failed-checks.ts'
 import { isServedBy, type ReplicaRequest, unchangedRequests } from '../../routes/replica-requests.ts'
 import { hasTestRequests } from '../../routes/test-request.ts'
 import type { RolloutEvent } from '../../run/rollout-event.ts'
@@ -12,6 +11,7 @@ import { descriptionOf, isDeploy, reachOf, type VerifiedRun } from '../verified-
 import { awaitCatchUp, mustCatchUp } from './catch-up.ts'
 import { compareReplicas } from './compare-replicas.ts'
 import { DataContinuity } from './data-continuity.ts'
+import { mayBeNeededFirst, withHookAdvice } from './later-hooks.ts'
 import { OldVersionChecks } from './old-version.ts'
 
 const runsPods = /^(apps\/v1|batch\/v1\/Job)\//
@@ -84,20 +84,16 @@ export class EarlyChecks implements AsyncDisposable {
     signal.throwIfAborted()
   }
 
-  /** Whether the release has updated a workload, other than the failed one, whose old version fails on the migrated data. */
-  async rollbackWouldBreakOthers(failedResource: string | undefined): Promise<boolean> {
-    const { previous, unfinished = [] } = this.#run
-    // A retry cannot test the old version again, because its replicas are gone.
-    if (isDeploy(this.#run) && previous && breakingMigrationAfter(previous, unfinished)) return true
-    if (failedResource === undefined || !this.oldVersion?.hasFailed) return false
+  /** Lists the ids of the workloads whose old version fails on the migrated data, once all of them are updated. */
+  async updatedForMigration(): Promise<readonly string[]> {
+    if (!this.oldVersion?.hasFailed) return []
     const { rendered, operations } = this.#run.plan
     const broken = (await this.#allRequests()).filter(({ id }) => this.oldVersion?.brokenRequests.has(id))
-    const backends = rendered.resources.filter((one) => broken.some((request) => isServedBy(request, one, rendered)))
-    const changes = operations.filter(
-      ({ kind, resource }) => kind !== 'gate' && backends.some(({ id }) => id === resource),
-    )
-    const isUpdated = changes.length > 0 && !changes.some((one) => this.#unfinished.has(one))
-    return isUpdated && !backends.some(({ id }) => id === failedResource)
+    const ids = rendered.resources
+      .filter((one) => broken.some((request) => isServedBy(request, one, rendered)))
+      .map(({ id }) => id)
+    const changes = operations.filter(({ kind, resource }) => kind !== 'gate' && ids.includes(resource))
+    return changes.length > 0 && !changes.some((one) => this.#unfinished.has(one)) ? ids : []
   }
 
   /** Ends the comparisons, so that none pauses or resumes a workload after its plan. */
@@ -181,20 +177,26 @@ export class EarlyChecks implements AsyncDisposable {
       (mustCatchUp(run, workload) && (await awaitCatchUp(run, workload))) ||
       (isComparable && (await compareReplicas(run, workload, { tests: requests, awaitsOthers })))
     this.#held.delete(workload.id)
-    if (failed) this.#fail(failed)
+    if (failed) this.#fail(withHookAdvice(this.#run, failed, this.#laterParts(workload)))
     else await this.#run.target.probation?.end(workload, signal)
   }
 
   /** Whether a workload calls a component that the plan has yet to change, and whose new version it may need. */
   #awaitsCallee(workload: Resource): boolean {
     const { component } = workload
-    // A part of the same chart that has not started by now waits for this one, as a post-upgrade hook does.
-    const isLaterPart = (one: AnyOperation) =>
-      one.kind === 'apply' && one.component === component && runsPods.test(one.resource)
-    if (this.#isAdopted(workload) && [...this.#unfinished].some(isLaterPart)) return true
+    if (this.#laterParts(workload).some((part) => mayBeNeededFirst(this.#run, part))) return true
     const reach = reachOf(this.#run)
     const callees = reach.dependenciesOf({ component, backends: [component] }).filter((name) => name !== component)
     return [...this.#unfinished].some((one) => callees.includes(one.component) && reach.changes(one.component))
+  }
+
+  /** Lists the programs of the same chart that have not started by now, and so wait for this workload, as post-upgrade hooks do. */
+  #laterParts(workload: Resource): readonly Resource[] {
+    if (!this.#isAdopted(workload)) return []
+    const ids = [...this.#unfinished].flatMap(({ kind, resource }) => (kind === 'apply' ? resource : []))
+    return this.#run.plan.rendered.resources.filter(
+      ({ id, component }) => component === workload.component && runsPods.test(id) && ids.includes(id),
+    )
   }
 
   /** Whether a workload comes from a chart or manifests, which do not say what it calls. */

@@ -1,6 +1,7 @@
 import { routesWork } from '../entry-gate.ts'
 import { followersKeepUp } from '../follower-gate.ts'
 import { backupsStillWork } from './backup-check.ts'
+import { balancersRespond } from './balancer-check.ts'
 import { clientsGetNoMoreErrors } from './client-errors.ts'
 import { keysVoteOnce } from './duplicate-votes.ts'
 import type { FinalCheck } from './final-check.ts'
@@ -25,6 +26,7 @@ export const finalChecks: readonly FinalCheck[] = [
   clientsGetNoMoreErrors,
   keysVoteOnce,
   rewiredServicesWork,
+  balancersRespond,
   backupsStillWork,
   newReplicasWereObserved,
   oldReplicasStoppedInTime,

@@ -2,9 +2,9 @@ import { objectName, selectorOfAdoptedService } from '@windlass/target/object-tr
 import { objectBody } from '@windlass/target/resource-body'
 import { askServices } from '../../findings/subjects/service-findings.ts'
 import { failedChecksOf } from '../../records/failed-checks.ts'
-import { checksIn } from '../../routes/test-request.ts'
+import { checkedServices } from '../../routes/load-balancers.ts'
 import { serviceProbe } from '../last-probes.ts'
-import { descriptionOf, isObserved, type VerifiedRun } from '../verified-run.ts'
+import { descriptionOf, isDeploy, isObserved, reachOf, type VerifiedRun } from '../verified-run.ts'
 import type { CheckResult, FinalCheck } from './final-check.ts'
 
 const callMs = 10_000
@@ -26,7 +26,9 @@ function rewiredServices(run: VerifiedRun): readonly string[] {
   return operations
     .filter(({ difference }) => difference.some(({ path }) => /^spec\.(ports|selector)/.test(path)))
     .map(({ resource }) => resource)
-    .filter((resource) => selectorOfAdoptedService(rendered.resources.find(({ id }) => id === resource)?.body))
+    .filter((resource) =>
+      rendered.resources.some((one) => one.id === resource && selectorOfAdoptedService(one, rendered)),
+    )
 }
 
 /** Lists the Services that an earlier release has broken. */
@@ -45,7 +47,11 @@ async function checkServices(run: VerifiedRun, ids: readonly string[]): Promise<
     const finding = findings.find(({ subject }) => `v1/Service/${subject}` === resource)
     if (finding === undefined) return { state: 'passed', name }
     const { cause, component, facts: detail, likely: hint } = finding
-    if (cause !== 'service-leads-nowhere' || !rewiredServices(run).includes(resource))
+    const wasBroken = brokenServices(run).includes(resource)
+    const isAffected =
+      rewiredServices(run).includes(resource) ||
+      (isDeploy(run) && component !== undefined && reachOf(run).changes(component))
+    if (cause !== 'service-leads-nowhere' || !isAffected)
       return {
         state: 'inconclusive',
         name,
@@ -56,7 +62,7 @@ async function checkServices(run: VerifiedRun, ids: readonly string[]): Promise<
       name,
       service: finding.subject,
       isUnreachable: servesClients(run, resource),
-      remedy: 'undo-if-safe',
+      remedy: wasBroken ? { whyKept: 'the previous release fails there too' } : 'undo-if-safe',
       failure: { cause: 'gate-failed', component, detail, hint, ordinals: [], atMs: clock.nowMs() },
     }
   })
@@ -65,8 +71,5 @@ async function checkServices(run: VerifiedRun, ids: readonly string[]): Promise<
 /** Whether a Service has a load balancer or a check. Any other one may only serve metrics, which justify no risky rollback. */
 function servesClients(run: VerifiedRun, id: string): boolean {
   const { spec } = objectBody(run.plan.rendered.resources.find((one) => one.id === id)?.body)
-  const checked = checksIn(descriptionOf(run))
-    .flatMap(({ checks }) => checks || [])
-    .flatMap(({ services = [] }) => services)
-  return spec?.type === 'LoadBalancer' || checked.some(({ name }) => id === `v1/Service/${name}`)
+  return spec?.type === 'LoadBalancer' || checkedServices(descriptionOf(run)).some(({ resource }) => resource === id)
 }

@@ -32,6 +32,7 @@ import {
   isStarted,
   passesProbes,
   reachesPods,
+  respondsAgain,
 } from './settled-checks.ts'
 
 /**
@@ -246,6 +247,14 @@ export const checkTable: Readonly<Record<UnverifiedKind, CheckRow>> = {
     isSettled: ({ subject }, { run }) =>
       run?.stage === 'release' &&
       run.operations.some(({ kind, component }) => kind === 'apply' && component === subject),
+    isCheckableByHand: true,
+  },
+  'load-balancer': {
+    lifetime: 'event',
+    subject: 'component',
+    meaning: 'A load balancer responded before a release, but not after it',
+    next: 'correct it, or run `windlass verify` later',
+    isSettled: respondsAgain,
     isCheckableByHand: true,
   },
   'missing-setting': {

@@ -3,6 +3,7 @@ import type { GateSpec } from '@windlass/interfaces/gate-spec'
 import type { ObservedResource } from '@windlass/target/observation'
 import { isAllStopped } from '../../plan/replica-state.ts'
 import { isResolvedByRestart } from '../../plan/unverified.ts'
+import { checkedBalancers, whyBalancerFails } from '../../routes/load-balancers.ts'
 import { ChangeReach } from '../change-reach.ts'
 import { lastProbes, serviceProbe } from '../last-probes.ts'
 import { hasRunSince } from '../unused-changes.ts'
@@ -93,6 +94,13 @@ export async function reachesPods(check: Unverified, now: CheckContext): Promise
   if (!isJudgedAgain(check, now)) return false
   const service = now.release.rendered.resources.find(({ id }) => id === check.resource)
   return service === undefined || (await serviceProbe(now, service.id)).length === 0
+}
+
+/** Whether a release or `verify` gets a response from a load balancer, or no longer has a check for it. */
+export async function respondsAgain(check: Unverified, now: CheckContext): Promise<boolean> {
+  if (!isJudgedAgain(check, now)) return false
+  const balancer = checkedBalancers(now.release).find(({ resource }) => resource === check.resource)
+  return balancer === undefined || (await whyBalancerFails(now, balancer)) === undefined
 }
 
 /** Whether the subject has new replicas, or a release or `verify` finds that it passes its probes. */

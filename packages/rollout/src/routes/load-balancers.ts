@@ -1,0 +1,49 @@
+import type { DescribedRelease } from '@windlass/target/holders-of'
+import { objectBody } from '@windlass/target/resource-body'
+import { defaultCallMs, type RouteContext } from './route-context.ts'
+import { checksIn } from './test-request.ts'
+
+/** A Service of a chart or of manifests, with the port and path of its first check. */
+export interface CheckedService {
+  readonly resource: string
+  readonly component: string
+  readonly name: string
+  readonly port: number
+  readonly path: string
+}
+
+export function checkedServices(description: unknown): readonly CheckedService[] {
+  const all = checksIn(description).flatMap(({ name: component, checks }) =>
+    (checks || []).flatMap(({ request: { get: path = '/' }, services = [] }) =>
+      services.flatMap(({ name, ports }) =>
+        ports.map(({ port }) => ({ resource: `v1/Service/${name}`, component, name, port, path })),
+      ),
+    ),
+  )
+  return all.filter((one) => all.find(({ name }) => name === one.name) === one)
+}
+
+/** Lists the LoadBalancer Services that have a check. The others may carry any protocol. */
+export function checkedBalancers({ rendered, description }: DescribedRelease): readonly CheckedService[] {
+  return checkedServices(description).filter(({ resource }) =>
+    rendered.resources.some(({ id, body }) => id === resource && objectBody(body).spec?.type === 'LoadBalancer'),
+  )
+}
+
+/**
+ * Sends a request to the address of a load balancer, and returns why it got no response. Any status counts, because the check itself
+ * runs against a pod. The request may cross the internet unencrypted, so it has neither the check's headers nor its query.
+ */
+export async function whyBalancerFails(
+  { target, signal, callMs = defaultCallMs }: RouteContext,
+  { name, port, path }: CheckedService,
+): Promise<string | undefined> {
+  const host = await target.loadBalancerHost?.(name, signal)
+  if (host === undefined || target.callRoute === undefined) return 'it has no address'
+  const reply = await target.callRoute(
+    { host, address: { host, port }, isSecure: false, isLocal: false },
+    { method: 'GET', path: path.replace(/\?.*/, '') },
+    { timeoutMs: 2 * callMs, signal },
+  )
+  return reply.kind === 'answer' ? undefined : reply.detail
+}

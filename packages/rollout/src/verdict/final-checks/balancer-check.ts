@@ -1,0 +1,130 @@
+import { objectBody } from '@windlass/target/resource-body'
+import { failedChecksOf } from '../../records/failed-checks.ts'
+import { type CheckedService, checkedBalancers, whyBalancerFails } from '../../routes/load-balancers.ts'
+import { routeDelayMs } from '../../run/network-waits.ts'
+import { roundMs } from '../test-client.ts'
+import { descriptionOf, isDeploy, mayWait, reachOf, type VerifiedRun } from '../verified-run.ts'
+import type { CheckResult, FinalCheck } from './final-check.ts'
+
+/** The plan waits this long for the first requests. An internal load balancer never responds, and must not delay every release. */
+const headStartMs = 500
+const patienceMs = 60_000
+
+/** Checks that the load balancers which responded before a release still do. A request to a pod bypasses them and the network policies. */
+export const balancersRespond: FinalCheck = {
+  subject: 'the load balancers',
+  appliesTo: (run) => balancersOf(run).length > 0,
+  async start(run) {
+    const { clock, signal } = run
+    const notes: string[] = []
+    const tested = Promise.all(
+      balancersOf(run).map(async (balancer) => {
+        const reason = isMarkedBroken(run, balancer) ? undefined : await whyBalancerFails(run, balancer)
+        if (reason === undefined) return [balancer]
+        notes.push(`${nameOf(balancer)} was not tested, because it did not respond before this release: ${reason}`)
+        return []
+      }),
+    )
+    await Promise.race([tested, clock.sleep({ ms: headStartMs, signal })])
+    let responding: readonly CheckedService[] = []
+    const judge = async (balancers: readonly CheckedService[]): Promise<readonly CheckResult[]> => {
+      if (balancers.length === 0) return [{ state: 'not-applicable' }]
+      const results = await Promise.all(balancers.map((balancer) => awaitResponse(run, balancer)))
+      responding = balancers.filter((_, index) => results[index]?.state === 'passed')
+      return results
+    }
+    return {
+      async finish() {
+        const balancers = (await tested).flat()
+        const isRewired = balancers.some(({ resource }) => edits(run, resource) || editedPolicies(run).length > 0)
+        if (isRewired) await clock.sleep({ ms: routeDelayMs, signal })
+        return judge(balancers)
+      },
+      async afterDeletions() {
+        if (responding.length > 0) await clock.sleep({ ms: routeDelayMs, signal })
+        const remedy = { whyKept: 'it failed only after the release had deleted what it drops' }
+        return (await judge(responding)).map((result) => (result.state === 'failed' ? { ...result, remedy } : result))
+      },
+      measurement: () => (notes.length > 0 ? { total: 0, failed: 0, outages: [], notes } : undefined),
+    }
+  },
+}
+
+function balancersOf(run: VerifiedRun): readonly CheckedService[] {
+  const { stage, plan, before } = run
+  const isComparable = ({ resource }: CheckedService) =>
+    stage === 'release' && mayWait(run) && before.resources.some(({ id }) => id === resource)
+  return checkedBalancers({ rendered: plan.rendered, description: descriptionOf(run) }).filter(
+    (balancer) => isComparable(balancer) || isMarkedBroken(run, balancer),
+  )
+}
+
+async function awaitResponse(run: VerifiedRun, balancer: CheckedService): Promise<CheckResult> {
+  const { target, clock, signal, emit } = run
+  const name = nameOf(balancer)
+  const endMs = clock.nowMs() + (run.stage === 'release' ? patienceMs : 0)
+  for (let round = 0; ; round++) {
+    const failure = await whyBalancerFails(run, balancer)
+    if (failure === undefined) return { state: 'passed', name }
+    const backend = await target.serviceBackend?.(balancer.name, balancer.port).backendState?.(signal)
+    if (backend?.kind === 'scaled-to-zero') return { state: 'not-applicable', name }
+    const detail = `${name} no longer responds: ${failure}`
+    if (clock.nowMs() >= endMs) return resultOfLoss(run, balancer, detail)
+    const reason = `${detail}; waiting up to ${patienceMs / 1_000} s for it to work`
+    if (round === 1) emit({ type: 'route-progress', component: balancer.component, reason, atMs: clock.nowMs() })
+    await clock.sleep({ ms: roundMs, signal })
+  }
+}
+
+/**
+ * Fails a release only if its network policy shuts out all clients. An edited Service or an address range may exclude this machine on
+ * purpose, and a cloud can take minutes to register new pods.
+ */
+function resultOfLoss(run: VerifiedRun, balancer: CheckedService, detail: string): CheckResult {
+  const { component, resource } = balancer
+  const name = nameOf(balancer)
+  const policies = editedPolicies(run)
+  const admitsRange = policies.some(({ spec }) => spec?.ingress?.some(({ from }) => from?.some((peer) => peer.ipBlock)))
+  const isBlocked = policies.length > 0 && !admitsRange && !edits(run, resource)
+  if (!isDeploy(run) || !isBlocked || isMarkedBroken(run, balancer)) {
+    const what = `${detail}. If that is a mistake, correct it or use \`windlass rollback\``
+    const unverified = {
+      what,
+      command: 'windlass verify',
+      kind: 'load-balancer',
+      subject: component,
+      resource,
+    } as const
+    return { state: 'inconclusive', name, unverified }
+  }
+  const hint = 'This release changes a NetworkPolicy, which must also admit clients from outside the cluster.'
+  return {
+    state: 'failed',
+    name,
+    service: balancer.name,
+    isUnreachable: true,
+    remedy: 'undo-if-safe',
+    failure: { cause: 'gate-failed', component, detail, hint, ordinals: [], atMs: run.clock.nowMs() },
+  }
+}
+
+function editedPolicies(run: VerifiedRun) {
+  return run.plan.rendered.resources
+    .filter(({ id }) => id.includes('/NetworkPolicy/') && edits(run, id))
+    .map(({ body }) => objectBody(body))
+}
+
+/** Whether the release creates an object, or changes more than its labels, in which most charts put their version. */
+function edits(run: VerifiedRun, id: string): boolean {
+  const isNew = !run.before.resources.some((one) => one.id === id)
+  const changes = reachOf(run).operations.flatMap(({ resource, difference }) => (resource === id ? difference : []))
+  return isNew || changes.some(({ path }) => /^(spec|metadata\.annotations)/.test(path))
+}
+
+function isMarkedBroken({ previous }: VerifiedRun, balancer: CheckedService): boolean {
+  return failedChecksOf(previous).some(({ name }) => name === nameOf(balancer))
+}
+
+function nameOf({ name }: CheckedService): string {
+  return `the load balancer of Service ${name}`
+}
