@@ -31,7 +31,7 @@ export const clusterSuites: readonly Suite[] = [
   },
   {
     name: 'cluster-cloud',
-    minutes: 10,
+    minutes: 15,
     sources: ['packages/cluster/src/{api,change,observe,rights}', 'packages/rollout/src/run'],
     project: 'cluster',
     tests: ['test/cluster/cloud-*'],
