@@ -38,12 +38,13 @@ function objectsOf(
   { env, program = shopProgram, replicas = 1, readyAfterSeconds = 1, service }: Version,
 ) {
   const labels = { app: name }
-  const metadata = { name, labels: { version: Object.values(env).join('-') } }
+  const version = Object.values(env).join('-')
+  const metadata = { name, labels: { version }, annotations: { version } }
   const container = {
     name,
     image: 'node:24-bookworm-slim',
     securityContext,
-    command: ['node', '--eval', `${program} // ${metadata.labels.version}`],
+    command: ['node', '--eval', `${program} // ${version}`],
     env: Object.entries({ WINDLASS_HTTP_PORT: '8080', ...env }).map(([name, value]) => ({ name, value })),
     readinessProbe: {
       httpGet: { path: '/ready', port: 8080 },
@@ -171,11 +172,11 @@ test('a first pod that drops connections stops the release, although the chart h
   const dropping = `http.createServer(({ url, socket }, response) => url === '/ready' ? response.end() : socket.destroy()).listen(8080)
     process.on('SIGTERM', () => process.exit())`
   expectVerdict(await deployChart(place, running(shopProgram)), { outcome: 'verified' })
-  const what = expect.stringMatching(/on the new replica api-.*migrates: \{notify: true\}/)
+  const what = expect.stringMatching(/on the new replica api-.*notify did not run/)
   expectVerdict(await deployChart(place, running(dropping)), { left: 'rolled-back', cause: { what } })
 })
 
-test('a new pod may fail until a post-upgrade hook has migrated', async () => {
+test('a new pod may fail until a post-upgrade hook has migrated, and the old one does not return after that', async () => {
   await using place = await checkedChart()
   const program = `let status = process.env.STATUS
     http.createServer(({ url }, response) => {
@@ -189,6 +190,16 @@ test('a new pod may fail until a post-upgrade hook has migrated', async () => {
   ]
   expectVerdict(await deployChart(place, startingWith('200')), { outcome: 'verified' })
   expectVerdict(await deployChart(place, startingWith('500')), { outcome: 'verified' })
+
+  const notify = hookOf('notify', 'post-upgrade', ['false'])
+  const failing = [...startingWith('502'), { ...notify, spec: { ...notify.spec, backoffLimit: 0 } }]
+  writeChart(place, failing)
+  const { stdout, stderr } = await place.run('plan')
+  expect(stdout + stderr).toContain('db-init migrates after the update')
+  expectVerdict(await deployChart(place, failing), { outcome: 'failed', left: 'migrating' })
+  expect(
+    await kubectl(place.namespace, 'get', 'deployment', 'api', '--output=jsonpath={.metadata.labels.version}'),
+  ).toBe('502')
 })
 
 test('a policy that cuts off a load balancer is rolled back, unless it names the ranges of its clients', async () => {

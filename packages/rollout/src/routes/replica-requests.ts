@@ -63,17 +63,18 @@ export async function unchangedRequests(
   })
 }
 
-/** Returns the Service port of a request to adopted pods, unless the release changes or removes that Service or its route. */
+/** Returns the Service port of a request to adopted pods, unless the release changes that port, its selector or its route. */
 function unchangedServicePort({ route, check }: TestSubject, { old, next }: Releases): ServiceAddress | undefined {
   const [checked] = check?.services ?? []
   const [service, port] = route ? [route.service, route.servicePort] : [checked?.name, checked?.ports[0]?.port]
   if (service === undefined || port === undefined) return undefined
-  // Labels are ignored, because most charts put their version there.
-  const routingOf = ({ rendered }: DescribedRelease) =>
-    [`v1/Service/${service}`, route?.resource].map((id) => {
-      const { spec, metadata } = objectBody(rendered.resources.find((one) => one.id === id)?.body)
-      return [spec, metadata?.annotations]
-    })
+  const routingOf = ({ rendered }: DescribedRelease) => {
+    const bodyOf = (id: string | undefined) => objectBody(rendered.resources.find((one) => one.id === id)?.body)
+    const { selector, ports } = bodyOf(`v1/Service/${service}`).spec ?? {}
+    const { spec, metadata } = bodyOf(route?.resource)
+    // The annotations of a route may rewrite its requests.
+    return [selector, ports?.find((one) => one.name === port || one.port === port), spec, metadata?.annotations]
+  }
   return isDeepStrictEqual(routingOf(old), routingOf(next)) ? { service, port } : undefined
 }
 

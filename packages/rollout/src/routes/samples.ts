@@ -8,7 +8,7 @@ export interface Sample {
 }
 
 /** The minimum run of consecutive failures that counts as an outage. Shorter runs may be chance. */
-const leastOutage = { failures: 3, ms: 3_500 }
+export const leastOutage = { failures: 3, ms: 3_500 }
 
 /** Holds the results of the test requests of one change. */
 export class Samples {

@@ -1,10 +1,12 @@
+import { givenNameOf } from '@windlass/target/object-traits'
+import { lateMigrationsOf } from '../plan/data/may-migrate.ts'
 import { breakingMigrationAfter } from '../records/breaking-migration.ts'
 import type { FailedCheck } from '../records/failed-checks.ts'
 import { withoutPort } from '../routes/test-request.ts'
 import type { Failure } from '../run/rollout-event.ts'
 import type { CheckResult, FailedResult } from './final-checks/final-check.ts'
 import { whyUnsafeToUndo } from './undo-risks.ts'
-import { isDeploy, type VerifiedRun } from './verified-run.ts'
+import { descriptionOf, isDeploy, type VerifiedRun } from './verified-run.ts'
 
 /* A check decides that a change has failed. Whether the change may be undone is decided here, and never alters that verdict. */
 
@@ -17,7 +19,7 @@ export function withRemedy<Result extends CheckResult>(result: Result, run: Veri
 }
 
 /**
- * Decides the remedy for a failed gate, such as a crash. The release is undone, unless that would break other workloads which need
+ * Decides the remedy for a failed gate, such as a crash. The release is undone, unless that may break other workloads which need
  * their new version for the migrated data.
  */
 export async function remedyOfFailedGate(
@@ -25,7 +27,13 @@ export async function remedyOfFailedGate(
   { resource }: Failure,
   updatedForMigration: readonly string[],
 ): Promise<FailedResult['remedy']> {
-  const { previous, unfinished = [] } = run
+  const { plan, previous, unfinished = [] } = run
+  const needs = plan.rendered.resources.find(({ id }) => id === resource)?.needs ?? []
+  const migration = lateMigrationsOf({ rendered: plan.rendered, description: descriptionOf(run) }).find(({ id }) =>
+    needs.includes(id),
+  )
+  if (migration && previous && isDeploy(run))
+    return { whyKept: `${givenNameOf(migration)} has migrated data, and no old pod was left to be tested on it` }
   const breaksOthers =
     resource !== undefined && updatedForMigration.length > 0 && !updatedForMigration.includes(resource)
   // A retry cannot test the old version again, because its replicas are gone.

@@ -26,7 +26,6 @@ export const controllerDelayMs = { route: routeDelayMs, certificate: 10_000 } as
 
 /** The statuses that indicate a broken application. Excludes 503, which may be a maintenance page. */
 const faultStatuses = [500, 502, 504]
-export const unavailableRemedy = { whyKept: 'a 503 may be a maintenance page, or a program that is still starting' }
 const leastLastingFailures = 3
 const comparedResults = 7
 
@@ -74,7 +73,7 @@ export function faultOf(
   if (wasBroken) return kept('the previous release fails there too')
   // The objects of one chart may include nodes or databases, which are not rolled back for the sake of a route.
   if (isOfEntry) return { component, remedy: last.route?.isAdopted ? 'undo-if-safe' : 'undo' }
-  if (last.status === 503) return { component, remedy: unavailableRemedy }
+  if (last.status === 503) return kept('a 503 may be a maintenance page, or a program that is still starting')
   if (last.state === 'hangs') return kept('the way from here to the cluster may only be slow')
   return { component, remedy: 'undo-if-safe' }
 }

@@ -31,7 +31,7 @@ export async function runVerified(
 ): Promise<Seen & Pick<Trace, 'checks' | 'testRequests' | 'hasBrokenOldVersion'>> {
   await using early = new EarlyChecks(given)
   const run = { ...given, afterMigrations: early.oldVersion?.results }
-  using checks = new RunningChecks()
+  using checks = new RunningChecks(() => early.errors.measurement())
   if (run.stage !== 'removal' && run.plan.ends !== 'applied') await checks.start(run)
   const emit: RunPlanOptions['emit'] = (event) => {
     checks.follow(event)
@@ -63,7 +63,7 @@ async function runGates(run: VerifiedRun, early: EarlyChecks): Promise<Seen> {
   const observed = { observeMs: observeMsOf(run), cutShort: run.observe?.cutShort, isUrgent }
   const ran = isObserved(run) ? await new ObservedRun({ ...guarded, ...observed }).run() : await runPlan(guarded)
   if (ran.state === 'completed') await early.dataCompared
-  found.push(...early.data.unverified)
+  found.push(...early.data.unverified, ...early.errors.unverified())
   if (early.failed && ran.state !== 'failed') return stoppedBy(withRemedy(early.failed, run))
   if (ran.state === 'failed') {
     const failure = await withLastCrash(ran.failure, run.plan.rendered, run)

@@ -16,6 +16,7 @@ import type { CommandContext } from '../command.ts'
 import { sayLines } from '../compose/compose-takeover.ts'
 import { droppedBalancerPorts, uncheckedBalancers } from './balancer-warnings.ts'
 import { keepSecretsAdvice } from './kept-secrets.ts'
+import { lateMigrationWarnings } from './late-migration-warnings.ts'
 
 export function sayWarningLines(warnings: readonly string[], context: CommandContext): void {
   sayLines(
@@ -58,6 +59,10 @@ export function lossWarnings(stack: Stack, warn: (text: string) => void): Prepar
         rendered,
         restarted.map(({ resource }) => resource),
         checkedWorkloads(stack.components),
+      ),
+      ...lateMigrationWarnings(
+        { rendered, description: stack },
+        restarted.map(({ resource }) => resource),
       ),
       ...danglingIngresses(removed, plan.rendered.resources),
       ...operatorVolumes(removed),

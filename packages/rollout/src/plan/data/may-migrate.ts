@@ -7,6 +7,7 @@ import { givenNameOf, isJobObject } from '@windlass/target/object-traits'
 import { isJobWorkload, type Rendered, type Resource } from '@windlass/target/resource'
 import { chainGateOf } from '../chain-gate.ts'
 import { fieldDifference } from '../field-difference.ts'
+import { isPostHook, looksLikeMigration } from './post-hooks.ts'
 
 /** A migrator is a workload that may convert data when it starts with another program. */
 export interface Migrator {
@@ -54,12 +55,19 @@ export function changedMigrators(release: DescribedRelease, good: DescribedRelea
 /** Whether a release has `migrates: false` for the resource with this id. */
 export function deniesMigration(release: DescribedRelease, id: string): boolean {
   const resource = release.rendered.resources.find((one) => one.id === id)
-  return resource !== undefined && declaredMigration(release, resource) === false
+  return resource !== undefined && declarationOf(resource, describedBy(release)) === false
 }
 
-/** Returns the setting `migrates` of a resource, if the user has set it. */
-export function declaredMigration(release: DescribedRelease, resource: Resource): boolean | undefined {
-  return declarationOf(resource, describedBy(release))
+/**
+ * Lists the post-upgrade hooks that migrate. The new pods may fail until such a hook has run, and no old pod is left to be tested after it.
+ */
+export function lateMigrationsOf(release: DescribedRelease): readonly Resource[] {
+  const described = describedBy(release)
+  return release.rendered.resources.filter((resource) => isLateMigration(resource, described))
+}
+
+function isLateMigration(resource: Resource, described: Described): boolean {
+  return isPostHook(resource) && (declarationOf(resource, described) ?? looksLikeMigration(resource))
 }
 
 /**
@@ -133,7 +141,8 @@ function asMigrator(resource: Resource, described: Described): Migrator | undefi
   const others = usedStores(resource, described)
   if (!isJob) return { resource, kind: 'declared', hasOwnData: hasData(resource, described), others }
   const changesOthers = others.length > 0 && !isSmokeTest(resource, described)
-  if (declared || hasOwnData || changesOthers) return { resource, kind: 'job', hasOwnData, others }
+  if (declared || hasOwnData || changesOthers || isLateMigration(resource, described))
+    return { resource, kind: 'job', hasOwnData, others }
   if (!runsBeforeService(resource, described)) return undefined
   return { resource, kind: 'job', hasOwnData, others, isAssumed: ownerOf(resource, described).kind === 'job' }
 }

@@ -7,9 +7,9 @@ import { works } from '../../routes/route-history.ts'
 import { serviceOf } from '../../routes/test-request.ts'
 import { isEvicted, isOnItsWay, movesOffLostMachine, successorMs } from '../evictions.ts'
 import type { FailedResult } from '../final-checks/final-check.ts'
-import { unavailableRemedy } from '../route-rules.ts'
 import { leastRoundMs, roundMs } from '../test-client.ts'
 import { descriptionOf, mayWait, observeMsOf, reachOf, type VerifiedRun } from '../verified-run.ts'
+import type { FirstPodErrors } from './first-pod-errors.ts'
 
 /** A new replica may be warming up. It gets as long as a route does after the observation period, on top of that period. */
 const patienceMs = { probed: 30_000, unprobed: 60_000 }
@@ -18,6 +18,7 @@ interface Comparison {
   readonly tests: readonly ReplicaRequest[]
   /** Whether the new version may need another workload that is still being updated. Its time starts afterwards. */
   readonly awaitsOthers: () => boolean
+  readonly errors: FirstPodErrors
 }
 
 interface Regression {
@@ -32,7 +33,7 @@ interface Regression {
 export async function compareReplicas(
   run: VerifiedRun,
   workload: Resource,
-  { tests, awaitsOthers }: Comparison,
+  { tests, awaitsOthers, errors }: Comparison,
 ): Promise<FailedResult | undefined> {
   const { target, clock, signal, emit, previous } = run
   const { id, component, digest } = workload
@@ -64,6 +65,10 @@ export async function compareReplicas(
 
     const { test, result } = worst
     const detail = `on the new replica ${next.name}, ${result.facts}, while the old ${old.name} passes`
+    // On one machine, the replica gets no clients yet.
+    const reachesClients = !id.startsWith('processes/') && serves(next)
+    if (reachesClients && result.status !== undefined && isConclusive(worst))
+      errors.add({ component, pod: next.name, name: test.name, atMs: clock.nowMs() })
     if (awaitsOthers()) endMs = clock.nowMs() + limitMs
     if (clock.nowMs() >= endMs) {
       if (!isConclusive(worst)) return undefined
@@ -79,7 +84,7 @@ export async function compareReplicas(
         name: test.name,
         service: serviceOf(test),
         failure,
-        remedy: result.status === 503 ? unavailableRemedy : 'undo-if-safe',
+        remedy: 'undo-if-safe',
       }
     }
     const reason = `${detail}; waiting up to ${limitMs / 1_000} s before another one is replaced`

@@ -104,9 +104,19 @@ test('a first replica that cannot be reached for a while does not pass untested'
   expect(seen.mostNewReplicas).toBe(1)
 })
 
-test('a version that warms up is waited for', async () => {
-  const { deploy } = await checkedApi(({ version, ageMs }) => (version === 2 && ageMs < 25_000 ? 500 : 200))
-  expect(await deploy({ version: 2 })).toMatchObject({ verdict: { outcome: 'verified' } })
+test('a first replica that fails its check with 503 is not left serving', async () => {
+  const { deploy, versions } = await checkedApi(({ version }) => (version === 2 ? 503 : 200))
+  expect(await deploy({ version: 2 })).toMatchObject({ state: 'rolled-back' })
+  expect(versions()).toEqual([1, 1, 1])
+})
+
+test.each([
+  [1_000, []],
+  [25_000, [{ kind: 'outage', what: expect.stringMatching(/api-2 failed .* for 2\d s while it was ready/) }]],
+])('a version that warms up for %i ms is waited for, and its errors are reported', async (warmUpMs, unverified) => {
+  const { deploy } = await checkedApi(({ version, ageMs }) => (version === 2 && ageMs < warmUpMs ? 500 : 200))
+  const testRequests = { failed: expect.toSatisfy((failed) => failed > 0) }
+  expect(await deploy({ version: 2 })).toMatchObject({ state: 'deployed', verdict: { unverified, testRequests } })
 })
 
 test('a check that the old replicas fail too stops nothing', async () => {

@@ -1,7 +1,9 @@
 import { describeError } from '@windlass/errors/describe-error'
+import { givenNameOf, isJobObject } from '@windlass/target/object-traits'
 import type { Resource } from '@windlass/target/resource'
 import { objectBody } from '@windlass/target/resource-body'
 import type { AnyOperation } from '../../plan/action-operation.ts'
+import { lateMigrationsOf } from '../../plan/data/may-migrate.ts'
 import { serves } from '../../plan/replica-state.ts'
 import { isServedBy, type ReplicaRequest, unchangedRequests } from '../../routes/replica-requests.ts'
 import { hasTestRequests } from '../../routes/test-request.ts'
@@ -11,7 +13,7 @@ import { descriptionOf, isDeploy, reachOf, type VerifiedRun } from '../verified-
 import { awaitCatchUp, mustCatchUp } from './catch-up.ts'
 import { compareReplicas } from './compare-replicas.ts'
 import { DataContinuity } from './data-continuity.ts'
-import { mayBeNeededFirst, withHookAdvice } from './later-hooks.ts'
+import { FirstPodErrors } from './first-pod-errors.ts'
 import { OldVersionChecks } from './old-version.ts'
 
 const runsPods = /^(apps\/v1|batch\/v1\/Job)\//
@@ -23,6 +25,7 @@ const runsPods = /^(apps\/v1|batch\/v1\/Job)\//
 export class EarlyChecks implements AsyncDisposable {
   readonly oldVersion: OldVersionChecks | undefined
   readonly data: DataContinuity
+  readonly errors = new FirstPodErrors()
   failed: FailedResult | undefined
   /** Resolves once the data of every database that has become ready is compared. */
   dataCompared: Promise<void> = Promise.resolve()
@@ -175,16 +178,17 @@ export class EarlyChecks implements AsyncDisposable {
     this.#held.add(workload.id)
     const failed =
       (mustCatchUp(run, workload) && (await awaitCatchUp(run, workload))) ||
-      (isComparable && (await compareReplicas(run, workload, { tests: requests, awaitsOthers })))
+      (isComparable && (await compareReplicas(run, workload, { tests: requests, awaitsOthers, errors: this.errors })))
     this.#held.delete(workload.id)
-    if (failed) this.#fail(withHookAdvice(this.#run, failed, this.#laterParts(workload)))
+    if (failed) this.#fail(withHookAdvice(failed, this.#laterParts(workload)))
     else await this.#run.target.probation?.end(workload, signal)
   }
 
   /** Whether a workload calls a component that the plan has yet to change, and whose new version it may need. */
   #awaitsCallee(workload: Resource): boolean {
     const { component } = workload
-    if (this.#laterParts(workload).some((part) => mayBeNeededFirst(this.#run, part))) return true
+    const migrations = lateMigrationsOf({ rendered: this.#run.plan.rendered, description: descriptionOf(this.#run) })
+    if (this.#laterParts(workload).some((part) => !isJobObject(part) || migrations.includes(part))) return true
     const reach = reachOf(this.#run)
     const callees = reach.dependenciesOf({ component, backends: [component] }).filter((name) => name !== component)
     return [...this.#unfinished].some((one) => callees.includes(one.component) && reach.changes(one.component))
@@ -234,4 +238,12 @@ export class EarlyChecks implements AsyncDisposable {
 
 function isReadinessGate(operation: AnyOperation): boolean {
   return operation.kind === 'gate' && operation.gate.kind === 'replicas-ready'
+}
+
+/** Says that a hook has not run, because Windlass cannot recognize every migration that a new pod may need. */
+function withHookAdvice(result: FailedResult, hooks: readonly Resource[]): FailedResult {
+  if (hooks.length === 0) return result
+  const { failure } = result
+  const advice = `${hooks.map(givenNameOf).join(', ')} did not run; a post-upgrade hook that migrates data needs the setting \`migrates\``
+  return { ...result, failure: { ...failure, detail: `${failure.detail} (${advice})` } }
 }

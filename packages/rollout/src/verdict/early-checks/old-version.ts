@@ -1,6 +1,6 @@
 import { readBaseline } from '../../gates/baseline-record.ts'
 import type { AnyOperation } from '../../plan/action-operation.ts'
-import { migratorsOf } from '../../plan/data/may-migrate.ts'
+import { lateMigrationsOf, migratorsOf } from '../../plan/data/may-migrate.ts'
 import { askWithRetries } from '../../routes/ask-routes.ts'
 import { historyKeyOf, isFailure, provesWork } from '../../routes/route-history.ts'
 import { listTestRequests, serviceOf } from '../../routes/test-request.ts'
@@ -18,13 +18,17 @@ export class OldVersionChecks {
 
   constructor(run: VerifiedRun) {
     const { plan, unfinished = [] } = run
-    const migrators = migratorsOf({ rendered: plan.rendered, description: descriptionOf(run) })
+    const release = { rendered: plan.rendered, description: descriptionOf(run) }
+    const migrators = migratorsOf(release)
+    const late = lateMigrationsOf(release).map(({ id }) => id)
     this.#run = run
     // After an unfinished release, the replicas that serve need not be those to which a rollback returns.
     this.#jobs =
       unfinished.length > 0
         ? []
-        : reachOf(run).operations.filter(({ resource }) => migrators.get(resource)?.kind === 'job')
+        : reachOf(run).operations.filter(
+            ({ resource }) => migrators.get(resource)?.kind === 'job' && !late.includes(resource),
+          )
   }
 
   /** Whether the old version has failed, so that the release must go forward at once. */

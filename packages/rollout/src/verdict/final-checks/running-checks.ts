@@ -9,6 +9,12 @@ import { finalChecks } from './final-checks.ts'
 /** Runs the final checks of one plan. This is the only place that catches their errors, and it never turns one into a pass. */
 export class RunningChecks implements Disposable {
   readonly #started = new Map<FinalCheck, StartedCheck>()
+  readonly #earlyMeasurement: () => Measurement | undefined
+
+  /** `earlyMeasurement` returns what the early checks have counted, which belongs to the totals too. */
+  constructor(earlyMeasurement: () => Measurement | undefined) {
+    this.#earlyMeasurement = earlyMeasurement
+  }
 
   /** Starts the checks that apply. One that cannot start must not hold up the change, which may be a repair. */
   async start(run: VerifiedRun): Promise<void> {
@@ -38,7 +44,10 @@ export class RunningChecks implements Disposable {
   }
 
   measurement(): Measurement | undefined {
-    return sumOfMeasurements(...[...this.#started.values()].map((started) => started.measurement?.()))
+    return sumOfMeasurements(
+      this.#earlyMeasurement(),
+      ...[...this.#started.values()].map((started) => started.measurement?.()),
+    )
   }
 
   [Symbol.dispose](): void {

@@ -1,10 +1,11 @@
 import { expect, test } from 'vitest'
-import { looksLikeMigration } from './later-hooks.ts'
+import { looksLikeMigration } from './post-hooks.ts'
 
 test.each([
   ['run-airflow-migrations', 'airflow', true],
   ['sentry-db-init', 'sentry upgrade', true],
-  ['shop-setup', './run', true],
+  ['shop-schema', './run', true],
+  ['minio-setup', 'mc mb uploads', false],
   ['shop-after', 'bin/rails db:prepare', true],
   ['shop-after', 'alembic upgrade head', true],
   ['shop-post-upgrade', 'curl http://chat/deployed', false],
