@@ -19,23 +19,14 @@ export async function fundAccounts(
   addresses: readonly string[],
   signal: AbortSignal,
 ): Promise<readonly string[]> {
-  const call = async (method: string, paramsOfCalls: readonly (readonly unknown[])[]) => {
-    const calls = paramsOfCalls.map((params) => ({ method, params }))
-    return (await callBatch({ url, calls, timeoutMs, signal })).map((reply) => {
-      if (reply.ok) return reply.result
-      throw new CodedError('CHAIN_RPC_ANSWER_INVALID', `${url} refuses ${method}: ${reply.message}`, {
-        hint: 'Check that this is a node of a local stack.',
-      })
-    })
-  }
+  const call = batchCaller(url, signal)
   const balances = await call(
     'eth_getBalance',
     addresses.map((address) => [address, 'pending']),
   )
   const empty = addresses.filter((_, index) => balances[index] === '0x0')
   if (empty.length === 0) return addresses
-  const [held] = await call('eth_accounts', [[]])
-  const [from] = z.array(z.string()).parse(held)
+  const [from] = await unlockedAccounts(url, signal)
   if (from === undefined) return addresses.filter((address) => !empty.includes(address))
   const value = `0x${amountWei.toString(16)}`
   await call(
@@ -47,6 +38,25 @@ export async function fundAccounts(
   while (!deadline.aborted && (await call('eth_getBalance', latest)).includes('0x0'))
     await delay(pollIntervalMs, undefined, { signal })
   return addresses
+}
+
+/** Lists the accounts that a node signs for. Behind an ingress, it has none. Throws like {@link fundAccounts}. */
+export async function unlockedAccounts(url: string, signal: AbortSignal): Promise<readonly string[]> {
+  const [accounts] = await batchCaller(url, signal)('eth_accounts', [[]])
+  return z.array(z.string()).parse(accounts)
+}
+
+/** Returns a function that calls one method with several lists of parameters, in one batch. */
+function batchCaller(url: string, signal: AbortSignal) {
+  return async (method: string, paramsOfCalls: readonly (readonly unknown[])[]) => {
+    const calls = paramsOfCalls.map((params) => ({ method, params }))
+    return (await callBatch({ url, calls, timeoutMs, signal })).map((reply) => {
+      if (reply.ok) return reply.result
+      throw new CodedError('CHAIN_RPC_ANSWER_INVALID', `${url} refuses ${method}: ${reply.message}`, {
+        hint: 'Check that this is a node of a local stack.',
+      })
+    })
+  }
 }
 
 /** Returns an address in the mixed case of EIP-55, which some libraries demand. */

@@ -57,15 +57,17 @@ async function accountsOf(
 ): Promise<Pick<WalletAccess, 'accounts' | 'mnemonic' | 'defaultSender'>> {
   const { developmentAccounts: count } = consensus
   // The import is lazy, because the libraries of this module would delay the deploy.
-  const { checksumAddress, fundAccounts } = await import('@windlass/chain/fund-accounts')
+  const { checksumAddress, fundAccounts, unlockedAccounts } = await import('@windlass/chain/fund-accounts')
   const addresses = mnemonicAccounts.map(({ address }) => address)
   const funded = count === 0 ? [] : await fundAccounts(url, addresses, signal).catch(() => [])
   const accounts = Array.from({ length: Math.min(addresses.length, count) }, (_, shown) => {
     const { address, privateKey } = developmentAccount(count - 1 - shown)
     return { address: checksumAddress(address), privateKey: `0x${Buffer.from(privateKey).toString('hex')}` }
   })
-  if (funded.length === addresses.length) return { mnemonic, accounts: mnemonicAccounts, defaultSender: accounts[0] }
-  return { mnemonic: undefined, accounts }
+  if (funded.length < addresses.length) return { mnemonic: undefined, accounts }
+  const [sender] = await unlockedAccounts(url, signal).catch(() => [])
+  const defaultSender = accounts.find(({ address }) => address.toLowerCase() === sender?.toLowerCase())
+  return { mnemonic, accounts: mnemonicAccounts, defaultSender }
 }
 
 /** Fits 80 columns: each address and each key has its own line. */
