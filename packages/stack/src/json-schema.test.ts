@@ -30,6 +30,13 @@ describe('the JSON Schema', () => {
     expect(accepts(path)).toBe(false)
   })
 
+  it('accepts a boolean as the value of a variable', () => {
+    const description = parse(localStack)
+    description.components.node.env = { DEBUG: true }
+    description.environments.local.overrides = { components: { node: { env: { DEBUG: false } } } }
+    expect(validate(description)).toBe(true)
+  })
+
   it('rejects an override of a key that no component has', () => {
     const description = parse(localStack)
     description.environments.local.overrides = { components: { node: { replica: 5 } } }

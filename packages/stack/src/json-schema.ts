@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { componentKinds, isComponentKind } from './component.ts'
+import { variablesSchema } from './components/name.ts'
 import { descriptionSchema } from './description.ts'
 import { componentOverrideSchema, kindOverridesSchema } from './environment.ts'
 import { isRecord } from './path.ts'
@@ -21,6 +22,12 @@ export function stackJsonSchema(): Readonly<Record<string, unknown>> {
       if (jsonSchema.maximum === Number.MAX_SAFE_INTEGER) delete jsonSchema.maximum
       if (jsonSchema.minimum === Number.MIN_SAFE_INTEGER) delete jsonSchema.minimum
       if (Object.keys(jsonSchema.propertyNames ?? {}).join() === 'type') delete jsonSchema.propertyNames
+      // The YAML loader turns these booleans into text.
+      if (zodSchema === variablesSchema.valueType) {
+        jsonSchema.anyOf = [{ ...jsonSchema }, { type: 'boolean' }]
+        delete jsonSchema.type
+        delete jsonSchema.maxLength
+      }
       if (zodSchema === componentOverrideSchema)
         Object.assign(jsonSchema, { anyOf: componentKinds.map((kind) => partReference(kind)) })
       if (zodSchema === kindOverridesSchema) {

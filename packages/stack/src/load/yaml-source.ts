@@ -16,6 +16,7 @@ import { kubernetesScalar } from '../kubernetes-yaml.ts'
 import { formatPath, type Path } from '../path.ts'
 import type { Problem } from '../problem.ts'
 import { falseMarks, falseSpaces, yamlText } from '../yaml-text.ts'
+import { expandWithTextVariables } from './boolean-variables.ts'
 import { type Source, unreadableSource } from './source.ts'
 
 /**
@@ -86,7 +87,7 @@ export function yamlSource(options: { readonly file: string; readonly text: stri
   }
   let expanded: unknown
   try {
-    if (unreadable.length === 0) expanded = document.toJS()
+    if (unreadable.length === 0) expanded = expandWithTextVariables(document)
   } catch (error) {
     if (!(error instanceof Error)) throw error
     const message = `cannot expand aliases: ${error.message}`
