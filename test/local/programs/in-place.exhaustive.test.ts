@@ -1,3 +1,4 @@
+import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { replicaProcesses, supervisorProcess } from '../../support/harness/home-processes.ts'
 import { Place } from '../../support/harness/place.ts'
@@ -77,4 +78,24 @@ test('commands name the edits that they leave undeployed', async () => {
     process.kill(Number(pid), 'SIGKILL')
   await place.expectNothingLeft()
   expect(await windlass('start')).toMatch(/^1 .*whole stack is down.* up/s)
+})
+
+test('a plan from another checkout says why a database would restart, and its advice prevents that', async () => {
+  await using place = await Place.make()
+  const { get } = programProject(place)
+  const checkout = (name: string, settings: object = {}) => {
+    const db = { kind: 'database', run: ['node', 'db.js'], ports: { http: place.ports.api }, ...settings }
+    place.write(`${name}/db.js`, serverAnswering('process.pid'))
+    place.write(`${name}/windlass.yaml`, JSON.stringify({ name: 'own', components: { db } }))
+    return { directory: join(place.directory, name) }
+  }
+  const first = checkout('first')
+  await place.done(['deploy'], first)
+  const pid = await get()
+  const { stdout } = await place.done(['plan'], checkout('second'))
+  expect(stdout).toContain(`db restarts because its working directory changes from ${first.directory} to`)
+
+  const deployed = await place.done(['deploy'], checkout('second', { directory: first.directory }))
+  expect(deployed.stdout + deployed.stderr).not.toContain('working directory')
+  expect(await get()).toBe(pid)
 })

@@ -19,7 +19,7 @@ import { readCode, stampOf } from '../code/read-code.ts'
 import { readRunState, replicasInRunDirectories } from '../code/run-directory.ts'
 import { walkDirectory } from '../code/walk-directory.ts'
 import type { WrittenFiles } from '../code/written-files.ts'
-import { fileAt, ifReadable, isInside } from '../files/file-facts.ts'
+import { fileAt, ifReadable, isInside, realDirectory } from '../files/file-facts.ts'
 import type { Home } from '../files/home.ts'
 import type { DesiredSet } from '../state/desired-set.ts'
 import { appliedVersion, type PreparedCode } from './prepare-code.ts'
@@ -69,6 +69,7 @@ export async function deployAdvice(options: {
     unmatched.length > 0 && `No file of ${component} matches ${listed(unmatched)} under \`files\`.`,
     isChanged && turnedDataWarning(component, turnedData),
     isChanged && needlessRestartWarning(component, present),
+    !isChanged && otherDirectoryWarning(running, rule.directory),
     isChanged &&
       hadCode &&
       !isStored &&
@@ -93,6 +94,15 @@ function filesTurnedData(stored: Manifest, present: Manifest, written: WrittenFi
 function turnedDataWarning(component: string, names: readonly string[]): string | undefined {
   if (names.length === 0) return undefined
   return `${component} has data that changed while programs wrote files, and is neither deployed nor rolled back: ${listed(names)}. If it is code, name it under \`files\`.`
+}
+
+/** Explains the restart of an unchanged program whose working directory changes, as in a deploy from another checkout. */
+function otherDirectoryWarning(running: DesiredSet | undefined, directory: string): string | undefined {
+  const replica = running?.applied[0]
+  if (!running || replica?.care.restart.policy !== 'always' || replica.launch.container) return undefined
+  const former = replica.launch.directory
+  if (former === undefined || !existsSync(former) || realDirectory(former) === directory) return undefined
+  return `${running.component} restarts because its working directory changes from ${former} to ${directory}. To keep it where it is, set \`directory\` to the first path.`
 }
 
 /** Folders that hold a part of a program, not a whole one. */
