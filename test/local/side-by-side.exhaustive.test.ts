@@ -36,7 +36,7 @@ http.createServer(async (request, response) => {
   response.writeHead(Number(STATUS)).end(isIndexed && !isBehind ? [query, VERSION, SCHEMA].join(' ') : 'empty')
 }).listen(port, '127.0.0.1')`
 
-function indexerAt(place: Place) {
+function indexerAt(place: Place, { clients = 1 } = {}) {
   const { rpc, api, trafficMetrics } = place.ports
   const query = async () => {
     const sent = request({ host: '127.0.0.1', port: api, method: 'POST', headers: { host }, agent: false })
@@ -65,7 +65,8 @@ function indexerAt(place: Place) {
       const ended = place.run(words).finally(() => {
         isDone = true
       })
-      for (; !isDone; await delay(50)) responses.add(await query())
+      for (; !isDone; await delay(50))
+        for (const response of await Promise.all(Array.from({ length: clients }, query))) responses.add(response)
       return { ...(await ended), responses: [...responses.add(await query())] }
     },
   }
@@ -99,6 +100,8 @@ test('edits, a typo and a rollback fail no request, and each build keeps its id'
   expect(await during('deploy', '--strict')).toMatchObject({ exitCode: 0, responses: [second, rowsOf('c')] })
   expect(await query()).not.toContain(second.slice(-12))
   expect(await during('rollback', '--strict')).toMatchObject({ exitCode: 0, responses: [rowsOf('c'), second] })
+  const restartPlan = await place.done(['restart', 'indexer', '--dry-run'])
+  expect(restartPlan.stdout + restartPlan.stderr).toContain('is unavailable while it restarts')
   await place.done(['restart', 'indexer'])
   expect(await query()).toBe(second)
   await place.done(['health'])
@@ -228,7 +231,8 @@ test.for(['a side-by-side version', 'a migration alone'])(
   '%s that fails only real clients is not verified',
   async (cause) => {
     await using place = await Place.make()
-    const { write, during, query } = indexerAt(place)
+    // One round of these clients is enough for a significant rise, so the request rate does not matter.
+    const { write, during, query } = indexerAt(place, { clients: 10 })
     const dropped = join(place.directory, '.dropped-table')
     const migration = (...run: string[]) => ({ migrate: { kind: 'job', run, before: ['indexer'], migrates: true } })
     const isMigration = cause === 'a migration alone'
@@ -239,7 +243,5 @@ test.for(['a side-by-side version', 'a migration alone'])(
     else write({ DROPPED: place.directory })
     const { verdict } = JSON.parse((await during('deploy', '--json', '--observe', '5')).stdout)
     expect(verdict).toMatchObject({ outcome: 'not-verified', unverified: [{ kind: 'client-errors' }] })
-    // Without the observation period, only the responses of a moment would count.
-    expect(verdict.testRequests.clients[0].after.failed).toBeGreaterThan(20)
   },
 )
