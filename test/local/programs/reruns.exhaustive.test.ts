@@ -157,3 +157,17 @@ test('a rollback warns before it repeats a job on earlier outputs, and its advic
   expect(output).not.toContain('a second time')
   expect(place.read('seed.log')).toBe('1\n2\n')
 })
+
+test('the same build from another checkout announces no new outputs, and an edited one does', async () => {
+  await using place = await Place.make()
+  const contracts = { kind: 'job', prepare: [], run: ['sh', 'deploy.sh'], outputs: ['address'] }
+  const deployFrom = async (checkout: string, address: string) => {
+    place.write(`${checkout}/deploy.sh`, `echo address=${address} >$WINDLASS_OUTPUTS_FILE`)
+    place.write(`${checkout}/windlass.yaml`, JSON.stringify({ name: 'own', components: { contracts } }))
+    const { stdout, stderr } = await place.done(['deploy'], { directory: join(place.directory, checkout) })
+    return stderr + stdout
+  }
+  await deployFrom('first', 'one')
+  expect(await deployFrom('second', 'one')).not.toContain('runs again')
+  expect(await deployFrom('third', 'two')).toMatch(/runs again.*contracts.address: two/s)
+})

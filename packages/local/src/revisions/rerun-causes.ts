@@ -48,7 +48,10 @@ export async function findRerunCauses(
   const [previous, desired] = [versions.previous, versions.desired].map((all) => all.find((one) => one.id === id))
   if (!previous || !desired || !hasCompletedRun(context.home, `${setNameOf(id)}-0`)) return undefined
   const [before, after] = [processSetOf(previous), processSetOf(desired)]
-  const settings = changedSettings(before, after, movedPorts(versions))
+  // A build runs in its release directory, whichever checkout its sources came from.
+  const isSameBuild = after.prepare !== undefined && before.content === after.content
+  const compared = isSameBuild ? { ...before, directory: after.directory } : before
+  const settings = changedSettings(compared, after, movedPorts(versions))
   const listed = context.prepared.codeOptions.rerunOn?.[desired.component]
   if (before.content === after.content || listed?.length === 0) return { files: [], settings }
   const comparison = await (after.prepare ? compareSources(context, previous) : compareCode(context, previous, desired))
