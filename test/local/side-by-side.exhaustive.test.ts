@@ -146,6 +146,23 @@ test('without the setting, a replica that has never been ready gets no clients',
   expect(await during('deploy')).toMatchObject({ exitCode: 0, responses: [rowsOf('a'), '502 ', rowsOf('b')] })
 })
 
+test('clients are held back before the stop signal, and return to a program that keeps listening', async () => {
+  await using place = await Place.make()
+  const { write, during } = indexerAt(place)
+  const lingering = `
+let state = 'running'
+process.on('SIGTERM', () => { state = fs.existsSync(process.env.GATE) ? 'held back' : 'not held back' })
+http.createServer(({ method }, response) => {
+  const isLast = method === 'POST' && state !== 'running'
+  response.end(state, () => isLast && process.exit())
+}).listen(process.env.WINDLASS_HTTP_PORT, '127.0.0.1')`
+  const gate = join(place.home, 'status', `port-${place.ports.rpc}.starting`)
+  write({ GATE: gate }, { run: [process.execPath, '-e', lingering] })
+  await place.done(['up', '--detach'])
+  write({ VERSION: 'b' }, {})
+  expect((await during('deploy')).responses).toContain('200 held back')
+})
+
 function followerAt(place: Place) {
   const { write, during, query } = indexerAt(place)
   const node = {

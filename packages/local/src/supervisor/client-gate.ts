@@ -14,6 +14,10 @@ import type { Run } from './run-process.ts'
  */
 
 const pollMs = 20
+/** Time for a request that has passed the gate to reach the process. */
+const inFlightMs = 50
+/** A process that still listens this long after its stop signal gets clients again. */
+const lingerMs = 500
 
 /** Closes the gate before a process starts. A mark that cannot be written, as on a full disk, does not prevent the start. */
 export function closeGate(home: Home, { ports, container }: Launch): void {
@@ -25,19 +29,27 @@ export function openGate(home: Home, { ports }: Launch): void {
   for (const port of Object.values(ports)) ifReadable(() => admitClients(home, port))
 }
 
-/** Closes the gate as soon as a draining process stops listening. Otherwise Caddy would retry requests until its successor listens. */
-export async function closeGateDuring<Result>(home: Home, run: Run, drain: Promise<Result>): Promise<Result> {
+/**
+ * Drains a process, and closes the gate by the time it stops listening. Otherwise Caddy would retry a refused request until the
+ * unready successor listens. Most programs stop listening at their stop signal, so the gate closes before that.
+ */
+export async function closeGateDuring<Result>(home: Home, run: Run, drain: () => Promise<Result>): Promise<Result> {
   const { launch } = run
-  if (launch === undefined || launch.container?.compose) return drain
+  if (launch === undefined || launch.container?.compose) return drain()
   const routed = ifReadable(() => readDesiredSets(home).flatMap(routesOf).flatMap(upstreamPortsOf)) ?? []
   const port = Object.values(launch.ports).find((own) => routed.some((one) => dialledPort(home, one) === own))
-  if (port === undefined) return drain
-  const drained = drain.then(
+  if (port === undefined) return drain()
+  closeGate(home, launch)
+  await delay(inFlightMs)
+  const draining = drain()
+  const drained = draining.then(
     () => true,
     () => true,
   )
-  let isClosed = false
-  while (!isClosed) isClosed = await Promise.race([drained, delay(pollMs).then(() => refusesConnections(port))])
+  const isClosedAfter = (ms: number) => Promise.race([drained, delay(ms).then(() => refusesConnections(port))])
+  let isClosed = await isClosedAfter(lingerMs)
+  if (!isClosed && run.wasReady) openGate(home, launch)
+  while (!isClosed) isClosed = await isClosedAfter(pollMs)
   closeGate(home, launch)
-  return drain
+  return draining
 }

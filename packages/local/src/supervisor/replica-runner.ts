@@ -312,7 +312,7 @@ export class ReplicaRunner {
     if (cause === 'stopped') this.#context.plannedStops.noteStop(this.#set.id, name)
     if (cause === 'exited') void recordEngineOutage(this.#context, run.launch, this.#status.startedAtMs ?? Date.now())
     if (cause === 'stopped' && run.wasReady && !isStopped(home, name)) await leaveEntry(home, this.#set.id)
-    const drain = drainReplica({ ...run, dataDirectory: join(home.data, name), graceMs, stopSignal })
+    const drain = () => drainReplica({ ...run, dataDirectory: join(home.data, name), graceMs, stopSignal })
     const end = await closeGateDuring(home, run, drain)
     const byUser = cause === 'exited' ? await followOutsideEnd(this.#context, this.#status, run.launch) : undefined
     if (run.wanted) await rememberData(this.#context, run.wanted)
