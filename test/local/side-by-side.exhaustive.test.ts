@@ -233,8 +233,9 @@ test('with damage to the desired state and its spare, only the running version i
   const { write, during } = indexerAt(place)
   write({ VERSION: 'a' })
   await place.done(['deploy'])
-  place.write(`home/${desiredState}`, '')
+  // The spare goes first, or the supervisor may repair the record from it.
   rmSync(join(place.home, 'secrets/spares'), { recursive: true })
+  place.write(`home/${desiredState}`, '')
   write({ VERSION: 'b' })
   const stderr = expect.stringContaining('LOCAL_NOT_SIDE_BY_SIDE')
   expect(await during('deploy')).toMatchObject({ exitCode: 1, stderr, responses: [rowsOf('a')] })

@@ -79,7 +79,7 @@ import { replaceReplica } from './replace-replica.ts'
 import { replicasToApply, secretsToApply } from './replicas-to-apply.ts'
 import { replicasToLoad } from './replicas-to-load.ts'
 import { isScheduled, runScheduledJob } from './run-scheduled-job.ts'
-import { refuseUnknownPredecessor, refuseUnsafeSlotChange } from './side-by-side-rules.ts'
+import { refuseUnknownPredecessor, refuseUnsafeSlotChange, stoppedSpareOf } from './side-by-side-rules.ts'
 import { startReplicas, stopReplicas } from './stop-replicas.ts'
 import { createSupervision } from './supervision.ts'
 
@@ -289,9 +289,14 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
       await wantProject(home, resource, applied, prepared?.projects.takeover)
       const change = { home, resource, set, secrets, applied, replicas, stopped, inherited: variables }
       await reloadEntry(change, orClosed(signal))
+      const stoppedSpare = stoppedSpareOf(home, id)
       const generation = wantApplied(change)
       recordAppliedSecrets(revisionContext, resource)
-      const reached = (status: SetStatus) => status.generation >= generation
+      // A stopped replica has no gate that would wait until it has left its spare slot.
+      const wanted = readDesiredSet(home, id)?.replicas ?? []
+      const left = wanted.some(({ name }) => name === stoppedSpare) ? undefined : stoppedSpare
+      const reached = (status: SetStatus) =>
+        status.generation >= generation && !status.replicas.some(({ name }) => name === left)
       await supervision.until(id, reached, orClosed(signal))
     },
 

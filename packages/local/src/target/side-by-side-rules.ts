@@ -9,6 +9,7 @@ import { readDesiredSet, readDesiredSets } from '../state/desired-set.ts'
 import { processSetOf } from '../state/render-desired.ts'
 import { readSetStatus } from '../state/set-status.ts'
 import { swapOrdinal } from '../state/side-by-side.ts'
+import { isStopped } from '../state/stops.ts'
 import { inspectData } from './inspect-data.ts'
 
 /** Throws `LOCAL_NOT_SIDE_BY_SIDE` if a new version would leave its data or its clients behind in the other slot. */
@@ -52,6 +53,12 @@ export function refuseUnknownPredecessor(home: Home, resource: Resource): void {
       `the record of ${component} in ${home.desired} and its spare are lost, so it cannot keep serving beside a new version`,
       `Deploy the files of the running version first. To replace it in place, run \`windlass stop ${component}\`, deploy, and start it.`,
     )
+}
+
+/** Returns the name of a set's only replica, if that is stopped in its spare slot. */
+export function stoppedSpareOf(home: Home, id: string): string | undefined {
+  const [replica] = readDesiredSet(home, id)?.applied ?? []
+  return replica?.ordinal === 1 && isStopped(home, replica.name) ? replica.name : undefined
 }
 
 function refused(reason: string, hint: string): CodedError {
