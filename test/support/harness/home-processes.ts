@@ -59,10 +59,12 @@ function filesIn(directory: string): readonly string[] {
 }
 
 function jsonFilesIn(directory: string) {
-  return filesIn(directory).flatMap((name) => {
-    const text = readIfThere(join(directory, name))
-    return text === '' ? [] : [JSON.parse(text)]
-  })
+  return filesIn(directory)
+    .filter((name) => name.endsWith('.json'))
+    .flatMap((name) => {
+      const text = readIfThere(join(directory, name))
+      return text === '' ? [] : [JSON.parse(text)]
+    })
 }
 
 function readIfThere(path: string): string {
