@@ -191,6 +191,9 @@ test('a new pod may fail until a post-upgrade hook has migrated, and the old one
   expectVerdict(await deployChart(place, startingWith('200')), { outcome: 'verified' })
   expectVerdict(await deployChart(place, startingWith('500')), { outcome: 'verified' })
 
+  const rollback = await place.run('rollback', '--dry-run')
+  expect(rollback.stdout + rollback.stderr).toContain('was never tested on that data')
+
   const notify = hookOf('notify', 'post-upgrade', ['false'])
   const failing = [...startingWith('502'), { ...notify, spec: { ...notify.spec, backoffLimit: 0 } }]
   writeChart(place, failing)
@@ -220,4 +223,23 @@ test('a policy that cuts off a load balancer is rolled back, unless it names the
   expectVerdict(await deployChart(place, admitting({ ipBlock: { cidr: '192.0.2.0/24' } })), open)
   expectVerdict(JSON.parse((await place.run('verify', '--json')).stdout).verdict, open)
   expectVerdict(await deployChart(place, admitting({ ipBlock: { cidr: '0.0.0.0/0' } })), { outcome: 'verified' })
+})
+
+test('behind a load balancer, temporary errors are reported, and lasting ones are rolled back despite a late migration', async () => {
+  await using place = await checkedChart()
+  const program = `let requests = 0
+    http.createServer(({ url }, response) => {
+      const fails = url === '/items' && ++requests <= Number(process.env.FAILURES)
+      response.writeHead(fails ? 500 : 200).end()
+    }).listen(8080)
+    process.on('SIGTERM', () => process.exit())`
+  const failing = (requests: number) => [
+    ...objectsOf('api', { env: { FAILURES: String(requests) }, program, service: { type: 'LoadBalancer' } }),
+    hookOf('migrate', 'post-upgrade', ['true']),
+  ]
+  expectVerdict(await deployChart(place, failing(0)), { outcome: 'verified' })
+  expectVerdict(await deployChart(place, failing(1_000_000)), { left: 'rolled-back', stays: [{ kind: 'migration' }] })
+  writeChart(place, failing(12))
+  const { verdict } = JSON.parse((await place.run('deploy', '--json', '--observe', '20')).stdout)
+  expectVerdict(verdict, { outcome: 'not-verified', testRequests: { notes: [] } })
 })

@@ -5,7 +5,7 @@ import type { Ending, ProposedStep } from '../change/intent.ts'
 import { refuseObstacles } from '../plan/plan.ts'
 import { stoppedNeed } from '../plan/replica-state.ts'
 import { outsideStops } from '../plan/resource/outside-stops.ts'
-import { breakingMigrationAfter } from '../records/breaking-migration.ts'
+import { breakingMigrationAfter, lateMigrationAfter } from '../records/breaking-migration.ts'
 import { failedChecksOf, isBroken } from '../records/failed-checks.ts'
 import { currentRelease, isHalfway, lastWorking, readHistory } from '../records/history.ts'
 import type { Release } from '../records/release.ts'
@@ -75,7 +75,9 @@ async function adviseAfter(
   const working = good && isBroken(good) ? (lastWorking(releases) ?? good) : good
   const mayGoBack =
     working && purpose.kind !== 'rollback' && !(await breakingMigrationAfter({ target, signal }, working, releases))
-  const back = (why: string) => (mayGoBack ? [repetition(rollbackTo(working), why)] : [])
+  const condition =
+    working && lateMigrationAfter(working, releases) ? ', if the old version can use the migrated data' : ''
+  const back = (why: string) => (mayGoBack ? [repetition(rollbackTo(working), `${why}${condition}`)] : [])
 
   if (state === 'deployed') return withData
   if (isMigrating) return [repetition(intent, 'go on waiting'), ...back('go back')]

@@ -1,4 +1,5 @@
 import { CodedError } from '@windlass/errors/coded-error'
+import { lateMigrationsOf } from '../plan/data/may-migrate.ts'
 import { flagOf } from '../store/consent.ts'
 import { isRestoredFromBefore, readBreaks } from '../store/data-breaks.ts'
 import type { TargetContext } from '../store/target-context.ts'
@@ -22,6 +23,20 @@ export async function breakingMigrationAfter(
     if (isBreaking && !(await isRevertedByRestore(context, release))) return release
   }
   return undefined
+}
+
+/** Finds a release after `destination` with a migration in a post-upgrade hook, on whose data no old version could be tested. */
+export function lateMigrationAfter(destination: Release, releases: readonly Release[]): Release | undefined {
+  return releases
+    .filter(
+      ({ number, intent, status }) =>
+        number > destination.number && intent.kind !== 'rollback' && status !== 'rolled-back',
+    )
+    .find((release) =>
+      lateMigrationsOf(release).some(({ id }) =>
+        release.operations.some(({ kind, resource }) => kind === 'apply' && resource === id),
+      ),
+    )
 }
 
 async function isRevertedByRestore({ target, signal }: Context, release: Release): Promise<boolean> {

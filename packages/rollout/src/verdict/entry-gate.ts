@@ -2,6 +2,7 @@ import { isRouteObject } from '@windlass/target/object-traits'
 import { unverifiedHiddenEntries } from '../plan/resource/hidden-resources.ts'
 import { askOnce, askWithRetries } from '../routes/ask-routes.ts'
 import { failsOften, furtherSamplingMs } from '../routes/frequent-failures.ts'
+import { checkedBalancers } from '../routes/load-balancers.ts'
 import type { Measurement } from '../routes/measurement.ts'
 import { changedStatusNotes, removedRouteNotes, unservedRouteNotes } from '../routes/route-changes.ts'
 import { historyOf, isFailure, remember, secureIdOf, works } from '../routes/route-history.ts'
@@ -97,7 +98,9 @@ class EntryGate implements StartedCheck {
       observation.resources.some(
         (one) => one.component === component && one.id.startsWith('processes/') && one.replicas.length === 1,
       )
-    const unsampled = affected.filter((test) => !test.route && (test.checkId === undefined || !isPublished(test)))
+    const balancers = checkedBalancers({ rendered: this.#run.plan.rendered, description: descriptionOf(this.#run) })
+    const isExposed = (test: TestSubject) => isPublished(test) || balancers.some(({ name }) => name === serviceOf(test))
+    const unsampled = affected.filter((test) => !test.route && (test.checkId === undefined || !isExposed(test)))
     this.#notes = unsampled
       .filter(({ id, checkId }) => checkId !== undefined && results.get(id)?.state !== 'skipped')
       .map(({ name }) => `${name} was not tested during the change, so failures in that time are not counted`)

@@ -35,6 +35,8 @@ export function whyUnsafeToUndo(
       return `it has changed the image of ${component}, which keeps data`
     if (migrator?.kind === 'declared') return `${component} may have migrated data`
     if (migrator?.kind !== 'job') continue
+    // Such a hook runs in every release and can never be proven harmless, so it would keep every broken version in service.
+    if (migrator.isGuessed && failing) continue
     const oldVersion = run.afterMigrations?.get(resource)
     if (oldVersion?.hasFailed) return `the old version fails on the data that ${component} has migrated`
     if (

@@ -25,6 +25,7 @@ import { stackSchema } from '@windlass/stack/stack'
 import { type CommandContext, type CommandResult, done, exitCode, usageError } from '../command.ts'
 import { deployResult } from '../deploy/deploy-result.ts'
 import { withKeptSecrets } from '../deploy/kept-secrets.ts'
+import { confirmLateMigration } from '../deploy/late-migration-warnings.ts'
 import { sayWarningLines } from '../deploy/loss-warnings.ts'
 import { keepingOutputs } from '../deploy/outputs/kept-outputs.ts'
 import { rollbackReplacements, settleOutputs, withReplacements } from '../deploy/outputs/present-outputs.ts'
@@ -182,8 +183,13 @@ async function recreatePrograms(rollback: Rollback): Promise<CommandResult> {
   return resultOfPrograms(rollback, await change(rollback.changeContext, intent, rollback.changeOptions))
 }
 
-function confirmationsOf({ replacedOutputs, context }: Rollback, yes: boolean) {
-  return [confirmRepeatedMigrations(yes, context), confirmReturningOutputs(replacedOutputs, yes, context)]
+function confirmationsOf(rollback: Rollback, yes: boolean) {
+  const { replacedOutputs, context } = rollback
+  return [
+    confirmLateMigration(rollback, yes, context),
+    confirmRepeatedMigrations(yes, context),
+    confirmReturningOutputs(replacedOutputs, yes, context),
+  ]
 }
 
 /** Performs `--restore`: restores the pre-migration backups, and then rolls back the programs. */

@@ -41,6 +41,7 @@ export function lossWarnings(stack: Stack, warn: (text: string) => void): Prepar
       ({ resource, difference }) =>
         running.some(({ id }) => id === resource) && difference.some(({ path }) => path.startsWith('spec.template')),
     )
+    const restartedIds = restarted.map(({ resource }) => resource)
     const warnings = [
       ...backupWarnings(stack).filter((text) => !known.includes(text)),
       ...(plan.intent.kind === 'rollback'
@@ -55,15 +56,8 @@ export function lossWarnings(stack: Stack, warn: (text: string) => void): Prepar
         { resources: running, workloads: (current?.rendered ?? rendered).workloads },
         rendered.resources,
       ),
-      ...uncheckedBalancers(
-        rendered,
-        restarted.map(({ resource }) => resource),
-        checkedWorkloads(stack.components),
-      ),
-      ...lateMigrationWarnings(
-        { rendered, description: stack },
-        restarted.map(({ resource }) => resource),
-      ),
+      ...uncheckedBalancers(rendered, restartedIds, checkedWorkloads(stack.components)),
+      ...(plan.intent.kind === 'rollback' ? [] : lateMigrationWarnings({ rendered, description: stack }, restartedIds)),
       ...danglingIngresses(removed, plan.rendered.resources),
       ...operatorVolumes(removed),
       ...outdatedGuards(plan.rendered.resources),

@@ -19,6 +19,8 @@ export interface Migrator {
   readonly others: readonly string[]
   /** Whether a job counts as a migration only because it has `before`. It might just be a build. */
   readonly isAssumed?: boolean
+  /** Whether a post-upgrade hook counts as a migration only because of its name or command. */
+  readonly isGuessed?: boolean
 }
 
 /** Every released format of a component has these fields in this form, or lacks them. */
@@ -141,8 +143,8 @@ function asMigrator(resource: Resource, described: Described): Migrator | undefi
   const others = usedStores(resource, described)
   if (!isJob) return { resource, kind: 'declared', hasOwnData: hasData(resource, described), others }
   const changesOthers = others.length > 0 && !isSmokeTest(resource, described)
-  if (declared || hasOwnData || changesOthers || isLateMigration(resource, described))
-    return { resource, kind: 'job', hasOwnData, others }
+  if (declared || hasOwnData || changesOthers) return { resource, kind: 'job', hasOwnData, others }
+  if (isLateMigration(resource, described)) return { resource, kind: 'job', hasOwnData, others, isGuessed: true }
   if (!runsBeforeService(resource, described)) return undefined
   return { resource, kind: 'job', hasOwnData, others, isAssumed: ownerOf(resource, described).kind === 'job' }
 }

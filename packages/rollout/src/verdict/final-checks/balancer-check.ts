@@ -36,7 +36,9 @@ export const balancersRespond: FinalCheck = {
     return {
       async finish() {
         const balancers = (await tested).flat()
-        const isRewired = balancers.some(({ resource }) => edits(run, resource) || editedPolicies(run).length > 0)
+        const isRewired = balancers.some(
+          ({ resource }) => edits(run, resource, /^(spec|metadata\.annotations)/) || editedPolicies(run).length > 0,
+        )
         if (isRewired) await clock.sleep({ ms: routeDelayMs, signal })
         return judge(balancers)
       },
@@ -77,7 +79,7 @@ async function awaitResponse(run: VerifiedRun, balancer: CheckedService): Promis
 }
 
 /**
- * Fails a release only if its network policy shuts out all clients. An edited Service or an address range may exclude this machine on
+ * Fails a release only if its network policy shuts out all clients. A Service's new `spec` or an address range may exclude this machine on
  * purpose, and a cloud can take minutes to register new pods.
  */
 function resultOfLoss(run: VerifiedRun, balancer: CheckedService, detail: string): CheckResult {
@@ -97,7 +99,8 @@ function resultOfLoss(run: VerifiedRun, balancer: CheckedService, detail: string
     } as const
     return { state: 'inconclusive', name, unverified }
   }
-  const hint = 'This release changes a NetworkPolicy, which must also admit clients from outside the cluster.'
+  const hint =
+    'This release changes a NetworkPolicy, which must also admit clients from outside the cluster. If you also meant to restrict the load balancer, do that in a separate release.'
   return {
     state: 'failed',
     name,
@@ -114,11 +117,11 @@ function editedPolicies(run: VerifiedRun) {
     .map(({ body }) => objectBody(body))
 }
 
-/** Whether the release creates an object, or changes more than its labels, in which most charts put their version. */
-function edits(run: VerifiedRun, id: string): boolean {
+/** Whether the release creates an object, or changes one of these fields. */
+function edits(run: VerifiedRun, id: string, fields = /^spec/): boolean {
   const isNew = !run.before.resources.some((one) => one.id === id)
   const changes = reachOf(run).operations.flatMap(({ resource, difference }) => (resource === id ? difference : []))
-  return isNew || changes.some(({ path }) => /^(spec|metadata\.annotations)/.test(path))
+  return isNew || changes.some(({ path }) => fields.test(path))
 }
 
 function isMarkedBroken({ previous }: VerifiedRun, balancer: CheckedService): boolean {
