@@ -20,7 +20,8 @@ export async function breakingMigrationAfter(
 ): Promise<Release | undefined> {
   for (const release of releases) {
     const isBreaking = release.number > destination.number && release.paragraph?.includes(breakingMigrationRemark)
-    if (isBreaking && !(await isRevertedByRestore(context, release))) return release
+    // Unreadable records prove no restore.
+    if (isBreaking && !(await isRevertedByRestore(context, release).catch(() => false))) return release
   }
   return undefined
 }

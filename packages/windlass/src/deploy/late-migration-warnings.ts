@@ -1,11 +1,6 @@
-import { lateMigrationAfter } from '@windlass/rollout/breaking-migration'
 import { lateMigrationsOf } from '@windlass/rollout/may-migrate'
-import type { Release } from '@windlass/rollout/release'
-import type { Preparation } from '@windlass/rollout/release-context'
 import type { DescribedRelease } from '@windlass/target/holders-of'
 import { givenNameOf } from '@windlass/target/object-traits'
-import type { CommandContext } from '../command.ts'
-import { confirmRisk } from './confirm-risk.ts'
 
 /** Warns of each migration in a post-upgrade hook that follows restarted pods, because it switches off two safeguards. */
 export function lateMigrationWarnings(release: DescribedRelease, restartedIds: readonly string[]): readonly string[] {
@@ -16,21 +11,4 @@ export function lateMigrationWarnings(release: DescribedRelease, restartedIds: r
       (name) =>
         `The hook ${name} migrates after the update. All pods are therefore replaced before they are tested, and a rollback is not known to work. Make it a pre-upgrade hook, or set \`migrates: {${name}: false}\` if both versions work before and after it.`,
     )
-}
-
-/** Warns before a rollback across a migration in a post-upgrade hook, and asks in a terminal. Throws `WINDLASS_DECLINED`. */
-export function confirmLateMigration(
-  { number, releases }: { readonly number: number; readonly releases: readonly Release[] },
-  yes: boolean,
-  context: CommandContext,
-): Preparation {
-  return async ({ isDryRun, say }) => {
-    const destination = releases.find((release) => release.number === number)
-    const migrating = destination && lateMigrationAfter(destination, releases)
-    if (migrating === undefined) return
-    const remedy = 'If the migration has removed or renamed anything, deploy a correction instead.'
-    const warning = `Release ${migrating.number} migrates in a post-upgrade hook, so release ${number} was never tested on that data. ${remedy}`
-    if (isDryRun) return say(warning)
-    await confirmRisk({ warning, question: 'Roll back anyway?', remedy }, yes, context)
-  }
 }
