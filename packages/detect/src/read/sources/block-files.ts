@@ -66,6 +66,8 @@ export class BlockFiles implements BlockSource {
     const hash = createHash('sha256')
     for (const path of await this.#regularFiles()) {
       await using file = await open(path)
+      // Such a stream throws an uncaught error if its signal has already aborted.
+      signal.throwIfAborted()
       for await (const chunk of file.createReadStream({ signal, autoClose: false })) hash.update(chunk)
     }
     return `0x${hash.digest('hex')}`
