@@ -5,7 +5,7 @@ import { parquetWriteBuffer } from 'hyparquet-writer'
 import { expect, test } from 'vitest'
 import { rpcBlock } from '../../../testing/rpc-blocks.ts'
 import { temporaryDirectory } from '../../../testing/temporary-directory.ts'
-import { BlockFiles, sampleName } from './block-files.ts'
+import { BlockFiles } from './block-files.ts'
 import { readRecords } from './exports/read-records.ts'
 
 const parentHash = `0x${'0'.repeat(64)}`
@@ -342,7 +342,7 @@ test('reads all formats in a directory in natural order and reports skipped file
 
 test('a digest that is aborted while it opens a file rejects with the reason', async () => {
   const stop = new AbortController()
-  const digest = new BlockFiles({ name: 'sample', path: sampleName }).digest(stop.signal)
+  const digest = new BlockFiles({ name: 'blocks', path: import.meta.filename }).digest(stop.signal)
   stop.abort(new Error('the detector stops'))
   await expect(digest).rejects.toThrow('the detector stops')
 })
