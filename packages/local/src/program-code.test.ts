@@ -206,6 +206,32 @@ test('a setting that the user edits while the program writes its log stays code'
   expect((await project.prepare()).digest).not.toBe(first.digest)
 })
 
+test('an empty marker that comes or goes restarts nothing, and counts as code once it has content', async () => {
+  await using project = await makeProject({ 's.js': serve('1'), 'old.lock': '' }, [node, 's.js'])
+  const first = await project.deploy()
+  // Without a running program, no write can be attributed to it by chance.
+  await project.target.remove({ id: first.id, volumes: 'keep', signal: project.suite.signal() })
+  project.write({ heartbeat: '' })
+  fs.rmSync(join(project.root, 'old.lock'))
+  expect((await project.prepare()).digest).toBe(first.digest)
+  expect(project.target.remarks()).toEqual([expect.stringMatching(/heartbeat, old.lock.*windlass restart api/)])
+  project.write({ heartbeat: 'text' })
+  expect((await project.prepare()).digest).not.toBe(first.digest)
+})
+
+test.each([
+  ['is source code', '__init__.py', {}],
+  ['had content', 'blocklist', {}],
+  ['the command names', 'flag', {}],
+  ['`files` matches', 'flags/maintenance', { files: ['s.js', 'flags/*'] }],
+])('an empty file that %s is deployed', async (_, name, set) => {
+  await using project = await makeProject({ 's.js': serve('1'), blocklist: 'a' }, [node, 's.js', 'flag'], set)
+  const first = await project.deploy()
+  await project.target.remove({ id: first.id, volumes: 'keep', signal: project.suite.signal() })
+  project.write({ [name]: '' })
+  expect((await project.prepare()).digest).not.toBe(first.digest)
+})
+
 test('an upload that looks like code is data among other uploads', async () => {
   const uploads = serve("require('node:fs').writeFileSync('uploads' + url, 'text')")
   await using project = await makeProject({ 's.js': `require('node:fs').mkdirSync('uploads')\n${uploads}` }, [

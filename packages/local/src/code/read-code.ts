@@ -8,6 +8,7 @@ import { isScript } from './file-kinds.ts'
 import { packagesDigest } from './installed-packages.ts'
 import { declaredFiles, listCode, mayBeCode } from './list-code.ts'
 import { type CodeChange, type CodeFile, type CodeRule, codeChanges, type Manifest } from './manifest.ts'
+import { isMarkerChange } from './marker-files.ts'
 import { importedFile, importsIn } from './named-files.ts'
 import type { WrittenFiles } from './written-files.ts'
 
@@ -16,6 +17,8 @@ export interface PresentCode {
   readonly manifest: Manifest
   /** These files differ from the version that it was compared with. */
   readonly changes: readonly CodeChange[]
+  /** These empty files were created or deleted since that version, which does not change the code. */
+  readonly markers: readonly string[]
   /** The directories in which a change may be one of the code. */
   readonly directories: ReadonlySet<string>
   readonly isTooLarge: boolean
@@ -59,7 +62,11 @@ export async function readCode(options: {
   }
   const declared = declaredFiles(rule)
   const isData = (path: string) => !declared.has(path) && (!isAllowed(path) || written.isData(path))
-  return { manifest, changes: known ? codeChanges(known, manifest, isData) : [], directories, isTooLarge }
+  const differences = known ? codeChanges(known, manifest, isData) : []
+  const { markers = [], changes = [] } = Object.groupBy(differences, ({ path }) =>
+    known && isMarkerChange(path, known, manifest) ? 'markers' : 'changes',
+  )
+  return { manifest, changes, markers: markers.map(({ path }) => path), directories, isTooLarge }
 }
 
 export function stampOf({ size, mtimeMs, ctimeMs, ino }: Stats): string {

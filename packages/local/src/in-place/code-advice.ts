@@ -171,6 +171,14 @@ export function fileChanges(changes: readonly CodeChange[]): readonly FileChange
   })
 }
 
+/** Names the empty files for which a program does not restart, because a user may have meant one as a setting. */
+export function markerRemarks(component: string, { changes, markers }: PreparedCode['present']): readonly string[] {
+  if (changes.length > 0 || markers.length === 0) return []
+  return [
+    `Creating or deleting an empty file does not restart ${component}: ${listed(markers)}. If it reads one at its start, run \`windlass restart ${component}\`.`,
+  ]
+}
+
 /** Says which files are not deployed, and names the setting that changes it. */
 export function unfollowedRemarks(manifests: ReadonlyMap<string, Manifest>, written: WrittenFiles): readonly string[] {
   const rules = [...manifests.values()].map(({ rule }) => rule).filter(({ follows }) => follows !== 'command')

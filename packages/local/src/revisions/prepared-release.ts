@@ -15,7 +15,13 @@ import { mountedVersion, type PreparedProjects, prepareProjects } from '../compo
 import { mountedChanges } from '../compose/want-project.ts'
 import type { Home } from '../files/home.ts'
 import { pulledImageOf } from '../images/pulled-images.ts'
-import { type CodeAdvice, deployAdvice, returnAdvice, unfollowedRemarks } from '../in-place/code-advice.ts'
+import {
+  type CodeAdvice,
+  deployAdvice,
+  markerRemarks,
+  returnAdvice,
+  unfollowedRemarks,
+} from '../in-place/code-advice.ts'
 import { appliedVersion, type CodeOptions, prepareCode, runningInPlace } from '../in-place/prepare-code.ts'
 import { refuseLeftData, releaseAdvice } from '../in-place/release-advice.ts'
 import { buildImage, pullImage } from '../processes/container-images.ts'
@@ -106,6 +112,7 @@ async function readRelease(request: PrepareRequest): Promise<PreparedRelease> {
   const codeById = new Map<string, Omit<ReadCode, 'version'>>()
   const builds: PlannedBuild[] = []
   const manifests = new Map<string, Manifest>()
+  const remarks: string[] = []
   const finished = new Map<string, string>()
   const images = new Map<string, ReadonlyMap<string, string>>()
   for (const plain of options.resources) {
@@ -133,6 +140,7 @@ async function readRelease(request: PrepareRequest): Promise<PreparedRelease> {
       resources.push(resource)
       codeById.set(id, { manifest, advice })
       manifests.set(component, prepared.present.manifest)
+      remarks.push(...markerRemarks(component, prepared.present))
     }
   }
   const chains = resources.filter(({ component }) => options.code.customChains?.includes(component))
@@ -161,7 +169,7 @@ async function readRelease(request: PrepareRequest): Promise<PreparedRelease> {
     codeOptions: options.code,
     code,
     builds,
-    remarks: unfollowedRemarks(manifests, new WrittenFiles(home)),
+    remarks: [...remarks, ...unfollowedRemarks(manifests, new WrittenFiles(home))],
     seen: { manifests: [...manifests.values()], images, sources: builds.map(({ sources }) => sources) },
   }
 }
