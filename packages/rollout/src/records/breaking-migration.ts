@@ -4,7 +4,7 @@ import { flagOf } from '../store/consent.ts'
 import { isRestoredFromBefore, readBreaks } from '../store/data-breaks.ts'
 import type { TargetContext } from '../store/target-context.ts'
 import type { Release } from './release.ts'
-import { migratingJobs } from './restored-jobs.ts'
+import { migratingJobs, runsRevision } from './restored-jobs.ts'
 
 type Context = Pick<TargetContext, 'target' | 'signal'>
 
@@ -40,14 +40,17 @@ export function lateMigrationAfter(destination: Release, releases: readonly Rele
     )
 }
 
+/** Whether all data that a release has migrated is restored. No check shows which part broke the old version. */
 async function isRevertedByRestore({ target, signal }: Context, release: Release): Promise<boolean> {
   const { rendered, createdAtMs, finishedAtMs = createdAtMs } = release
-  const migrated = migratingJobs(release).flatMap(({ resource, others }) => [resource.component, ...others])
+  const migrated = migratingJobs(release)
+    .filter(({ resource }) => runsRevision(release, resource))
+    .flatMap(({ resource, others }) => [resource.component, ...others])
   const stores = target.volumes?.backedUp(rendered).filter(({ component }) => migrated.includes(component)) ?? []
   const breaks = await Promise.all(
     stores.map(({ component }) => readBreaks({ target, signal, rendered, component, report: () => undefined })),
   )
-  return isRestoredFromBefore(finishedAtMs, breaks.flat())
+  return breaks.length > 0 && breaks.every((own) => isRestoredFromBefore(finishedAtMs, own))
 }
 
 /** Builds the refusal of a rollback that would run an old version on data that is known to break it. */

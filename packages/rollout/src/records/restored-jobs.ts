@@ -259,7 +259,8 @@ function hasRevision({ rendered }: Release, { id, digest }: Resource): boolean {
   return rendered.resources.some((one) => one.id === id && one.digest === digest)
 }
 
-function runsRevision(release: Release, job: Resource): boolean {
+/** Whether a release runs this revision of a job. */
+export function runsRevision(release: Release, job: Resource): boolean {
   return (
     hasRevision(release, job) &&
     release.operations.some((one) => one.kind === 'apply' && !one.hasRun && one.resource === job.id)
