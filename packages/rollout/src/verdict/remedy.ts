@@ -1,5 +1,6 @@
 import { givenNameOf } from '@windlass/target/object-traits'
 import { lateMigrationsOf } from '../plan/data/may-migrate.ts'
+import { isPostHook } from '../plan/data/post-hooks.ts'
 import { breakingMigrationAfter } from '../records/breaking-migration.ts'
 import type { FailedCheck } from '../records/failed-checks.ts'
 import { withoutPort } from '../routes/test-request.ts'
@@ -28,9 +29,9 @@ export async function remedyOfFailedGate(
   updatedForMigration: readonly string[],
 ): Promise<FailedResult['remedy']> {
   const { plan, previous, unfinished = [] } = run
-  const needs = plan.rendered.resources.find(({ id }) => id === resource)?.needs ?? []
+  const hook = plan.rendered.resources.find((one) => one.id === resource && isPostHook(one))
   const migration = lateMigrationsOf({ rendered: plan.rendered, description: descriptionOf(run) }).find(({ id }) =>
-    needs.includes(id),
+    hook?.needs.includes(id),
   )
   if (migration && previous && isDeploy(run))
     return { whyKept: `${givenNameOf(migration)} has migrated data, and no old pod was left to be tested on it` }
