@@ -171,3 +171,22 @@ test('the same build from another checkout announces no new outputs, and an edit
   expect(await deployFrom('second', 'one')).not.toContain('runs again')
   expect(await deployFrom('third', 'two')).toMatch(/runs again.*contracts.address: two/s)
 })
+
+test('a build from another checkout reports an outage only if its service restarts', async () => {
+  await using place = await Place.make()
+  const ports = { http: place.ports.api }
+  const api = { kind: 'service', prepare: [], run: [process.execPath, 'api.cjs'], ports, healthPath: '/' }
+  const program = `require('http').createServer((_, response) => response.end(String(process.pid))).listen(${ports.http}, '127.0.0.1')`
+  const deployFrom = async (checkout: string, version: number) => {
+    place.write(`${checkout}/api.cjs`, `${program} // ${version}`)
+    place.write(`${checkout}/windlass.yaml`, JSON.stringify({ name: 'own', components: { api } }))
+    const options = { directory: join(place.directory, checkout) }
+    const { stdout } = await place.done(['plan'], options)
+    await place.done(['deploy'], options)
+    const pid = await (await fetch(`http://127.0.0.1:${ports.http}`)).text()
+    return { pid, hasOutage: stdout.includes('will be down') }
+  }
+  const { pid } = await deployFrom('first', 1)
+  expect(await deployFrom('second', 1)).toEqual({ pid, hasOutage: false })
+  expect(await deployFrom('third', 2)).toEqual({ pid: expect.not.stringMatching(`^${pid}$`), hasOutage: true })
+})

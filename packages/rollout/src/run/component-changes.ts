@@ -1,5 +1,6 @@
 import { reloadsConfig } from '@windlass/target/process-set'
 import { isJobWorkload, type Rendered } from '@windlass/target/resource'
+import { processBody } from '@windlass/target/resource-body'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
 import { hasEffect } from '../plan/operation-effect.ts'
 import { changesOnlyBackup } from '../plan/plan-context.ts'
@@ -25,7 +26,8 @@ export function componentChanges({ operations, rendered, keptStops = [] }: Runna
     const effect = found === 'created' && isReapplied ? 'updated' : found
     // A stopped replica has no gates.
     const isReplaced = (effect === 'updated' || effect === 'restarted') && all.some(({ kind }) => kind === 'gate')
-    const keepsRunning = changesOnlyBackup(changes.flatMap(({ difference }) => difference))
+    const keepsRunning =
+      changesOnlyBackup(changes.flatMap(({ difference }) => difference)) || changesOnlyCheckout(changes, rendered)
     const takesTurns =
       isRollingService(workload) && changes.some((one) => one.kind === 'apply' && one.replicas === 'hold')
     const isBeside = takesTurns && workload?.replicas === 1
@@ -40,6 +42,14 @@ export function componentChanges({ operations, rendered, keptStops = [] }: Runna
       hasOutage,
       isHandedBack,
     }
+  })
+}
+
+/** Whether an unchanged build comes from another checkout. It runs in its release directory, so it does not restart. */
+function changesOnlyCheckout(changes: readonly AnyOperation[], { resources }: Rendered): boolean {
+  return changes.every(({ resource, difference }) => {
+    const isBuilt = processBody(resources.find(({ id }) => id === resource)?.body).prepare !== undefined
+    return isBuilt && difference.length === 1 && difference[0]?.path === 'directory'
   })
 }
 
