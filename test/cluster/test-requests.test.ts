@@ -282,6 +282,7 @@ test('only one pod of a version that answers 500 ever serves, even if the comman
   command.signal('SIGKILL')
   await command.ended
   expect(await paused()).toBe('true')
+  expect((await place.run('status')).stdout).toContain('tested-api is paused')
   await kubectl(place.namespace, 'delete', 'leases', '--all')
 
   expect(await deploy(place)).toMatchObject({ left: 'rolled-back', cause: { component: 'api' } })

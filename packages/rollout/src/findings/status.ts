@@ -80,6 +80,8 @@ export interface ReleaseStatusReport {
   readonly alarms?: ReleaseSnapshot['alarms']
   readonly topics?: ReleaseSnapshot['topics']
   readonly deploy?: ReleaseSnapshot['deploy']
+  /** The ids of the Deployments whose update a deploy has paused at its first new pod; omitted if there are none. */
+  readonly pausedUpdates?: readonly string[] | undefined
 }
 
 export async function statusOf(
@@ -128,6 +130,7 @@ export function statusIn(seen: ReleaseSnapshot, releases = seen.releases ?? []):
   const workloads = seen.observation ? workloadRows(expectedRelease(releases)?.rendered, seen.observation) : []
   const findings = findProblems(seen).filter(({ state }) => state !== 'healthy')
   const networks = networksIn(seen)
+  const paused = seen.observation?.resources.filter(({ isOnProbation }) => isOnProbation) ?? []
   return {
     health: judgeHealth(seen),
     findings,
@@ -139,6 +142,7 @@ export function statusIn(seen: ReleaseSnapshot, releases = seen.releases ?? []):
     alarms: seen.alarms,
     topics: seen.topics,
     deploy: seen.deploy,
+    pausedUpdates: paused.length > 0 ? paused.map(({ id }) => id) : undefined,
   }
 }
 

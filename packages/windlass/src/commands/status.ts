@@ -1,10 +1,10 @@
 import { systemClock } from '@windlass/facts/clock'
 import type { CommandWords } from '@windlass/rollout/advice'
-import type { ReleaseHealth } from '@windlass/rollout/health'
 import { overviewOf } from '@windlass/rollout/overview'
 import { checksBesideProblems, openChecksIn } from '@windlass/rollout/shown-checks'
-import { statusOf } from '@windlass/rollout/status'
+import { type ReleaseStatusReport, statusOf } from '@windlass/rollout/status'
 import { unverifiedLine, withCommandWords } from '@windlass/rollout/unverified'
+import { objectName } from '@windlass/target/object-traits'
 import { withoutCondition } from '@windlass/target/observation'
 import { replacedDataNotes } from '../backups/replaced-data-notes.ts'
 import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
@@ -114,7 +114,7 @@ async function briefStatus(flags: RunningFlags, context: CommandContext) {
 
 /** Reads what a status shows below its table. Only the brief one lists undeployed edits. */
 async function outputsAndNotes(
-  { health, deploy }: { readonly health: ReleaseHealth; readonly deploy?: { readonly isRunning: boolean } | undefined },
+  { health, deploy, pausedUpdates = [] }: ReleaseStatusReport,
   {
     flags,
     target,
@@ -137,11 +137,16 @@ async function outputsAndNotes(
     ...(await replacedDataNotes(target, context)),
     ...(await rollbackNotes(target, signal)),
     ...(deploy?.isRunning ? [] : outputNotes),
+    ...pausedUpdates.map(pausedUpdateNote),
     ...checkoutNotes(standing),
     ...(await outdatedPodNotes(running, words.windlass, signal)),
     ...(target.notes?.(context.directory, context.isBrief ? briefRepeats : undefined) ?? []),
   ]
   return { outputs, notes, edits }
+}
+
+function pausedUpdateNote(id: string): string {
+  return `The update of ${objectName(id)} is paused, because its first new pod has not passed its checks. That pod gets clients while it is ready. It stays until a deploy or rollback finishes.`
 }
 
 function checkoutNotes(standing: CheckoutStanding | undefined): readonly string[] {
