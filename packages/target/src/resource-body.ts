@@ -1,3 +1,4 @@
+import type { LabelSelector } from './label-selector.ts'
 import type { ProcessSet } from './process-set.ts'
 
 /* Typed views of the body of a resource. Every field is optional, because the body may be of another kind or target. */
@@ -34,7 +35,8 @@ interface ObjectBody {
     readonly clusterIP?: string
     readonly ports?: readonly ServicePort[]
     readonly selector?: object
-    readonly podSelector?: object
+    readonly podSelector?: LabelSelector
+    readonly policyTypes?: readonly string[]
     readonly ingress?: readonly { readonly from?: readonly { readonly ipBlock?: object }[] }[]
     readonly ingressClassName?: string
     readonly gatewayClassName?: string

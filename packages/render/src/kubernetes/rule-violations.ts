@@ -1,4 +1,5 @@
 import type { RuleName } from '@windlass/stack/namespace-rules'
+import { selects } from '@windlass/target/label-selector'
 import type { INetworkPolicy } from 'kubernetes-models/networking.k8s.io/v1'
 import type { IPod, IPodSpec, IPodTemplateSpec } from 'kubernetes-models/v1'
 import { defaultContainerResources, podTemplateOf } from '../object/demand.ts'
@@ -46,16 +47,8 @@ function containersOf({ containers = [], initContainers = [] }: IPodSpec) {
 /** Whether a policy is meant for a pod and allows something. That for DNS, which selects all pods, does not count. */
 function allows({ spec, metadata }: INetworkPolicy, pod: IPodTemplateSpec): boolean {
   if (!spec?.ingress?.length && !spec?.egress?.length) return false
-  const { matchLabels = {}, matchExpressions = [] } = spec.podSelector ?? {}
-  const labels = pod.metadata?.labels ?? {}
   if (metadata?.labels?.['app.kubernetes.io/component'] === 'namespace') return false
-  return (
-    Object.entries(matchLabels).every(([key, value]) => labels[key] === value) &&
-    matchExpressions.every(({ key, operator, values }) => {
-      const isMatch = values === undefined ? key in labels : values.includes(labels[key] ?? '')
-      return isMatch === (operator === 'In' || operator === 'Exists')
-    })
-  )
+  return selects(spec.podSelector ?? {}, pod.metadata?.labels ?? {})
 }
 
 /* https://kubernetes.io/docs/concepts/security/pod-security-standards/ */

@@ -1,7 +1,7 @@
 import { quantityOf } from '@windlass/interfaces/quantities'
+import { meets } from '@windlass/target/label-selector'
 import type { Rendered } from '@windlass/target/resource'
 import type { IContainer, IPodSpec, IResourceQuotaSpec, IService, IServiceSpec } from 'kubernetes-models/v1'
-import { meets } from '../../api/label-selector.ts'
 import { bodiesOf, type Claim, type PodGroup, podGroups, standaloneClaims } from './rendered-pods.ts'
 
 /** The resources that a pod requests from its node. */

@@ -1,3 +1,6 @@
+import { selects } from '@windlass/target/label-selector'
+import { podLabelsOf, serviceSelects } from '@windlass/target/object-traits'
+import type { Resource } from '@windlass/target/resource'
 import { objectBody } from '@windlass/target/resource-body'
 import { failedChecksOf } from '../../records/failed-checks.ts'
 import { type CheckedService, checkedBalancers, whyBalancerFails } from '../../routes/load-balancers.ts'
@@ -37,7 +40,8 @@ export const balancersRespond: FinalCheck = {
       async finish() {
         const balancers = (await tested).flat()
         const isRewired = balancers.some(
-          ({ resource }) => edits(run, resource, /^(spec|metadata\.annotations)/) || editedPolicies(run).length > 0,
+          ({ resource }) =>
+            edits(run, resource, /^(spec|metadata\.annotations)/) || editedPolicies(run, resource).length > 0,
         )
         if (isRewired) await clock.sleep({ ms: routeDelayMs, signal })
         return judge(balancers)
@@ -85,8 +89,9 @@ async function awaitResponse(run: VerifiedRun, balancer: CheckedService): Promis
 function resultOfLoss(run: VerifiedRun, balancer: CheckedService, detail: string): CheckResult {
   const { component, resource } = balancer
   const name = nameOf(balancer)
-  const policies = editedPolicies(run)
-  const admitsRange = policies.some(({ spec }) => spec?.ingress?.some(({ from }) => from?.some((peer) => peer.ipBlock)))
+  const policies = editedPolicies(run, resource)
+  const rules = policies.flatMap(({ spec }) => spec?.ingress ?? [])
+  const admitsRange = rules.some(({ from }) => from?.some((peer) => peer.ipBlock))
   const isBlocked = policies.length > 0 && !admitsRange && !edits(run, resource)
   if (!isDeploy(run) || !isBlocked || isMarkedBroken(run, balancer)) {
     const what = `${detail}. If that is a mistake, correct it or use \`windlass rollback\``
@@ -111,9 +116,19 @@ function resultOfLoss(run: VerifiedRun, balancer: CheckedService, detail: string
   }
 }
 
-function editedPolicies(run: VerifiedRun) {
-  return run.plan.rendered.resources
+/** Lists the policies that a release creates or edits, and that govern the traffic into the pods of a Service, or did so before. */
+function editedPolicies(run: VerifiedRun, serviceId: string) {
+  const { resources } = run.plan.rendered
+  const service = resources.find(({ id }) => id === serviceId)
+  const pods = resources.filter(({ body }) => serviceSelects(service?.body, body)).map(({ body }) => podLabelsOf(body))
+  const governs = (policy: Resource) => {
+    const { podSelector = {}, policyTypes = ['Ingress'] } = objectBody(policy.body).spec ?? {}
+    return policyTypes.includes('Ingress') && (pods.length === 0 || pods.some((labels) => selects(podSelector, labels)))
+  }
+  const versions = [...resources, ...(run.previous?.rendered.resources ?? [])]
+  return resources
     .filter(({ id }) => id.includes('/NetworkPolicy/') && edits(run, id))
+    .filter(({ id }) => versions.some((version) => version.id === id && governs(version)))
     .map(({ body }) => objectBody(body))
 }
 

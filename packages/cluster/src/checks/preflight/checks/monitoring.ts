@@ -1,5 +1,5 @@
+import { type LabelSelector, selects } from '@windlass/target/label-selector'
 import type { Rendered } from '@windlass/target/resource'
-import { type LabelSelector, selects } from '../../../api/label-selector.ts'
 import type { LiveObject } from '../../../api/live/live-object.ts'
 import { type CheckResult, type Problem, warns } from '../../check-result.ts'
 import { type ClusterFacts, checkOf } from '../preflight-check.ts'
