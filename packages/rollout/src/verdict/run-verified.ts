@@ -44,7 +44,12 @@ export async function runVerified(
   const isChecked = planned.ran.state === 'completed' && run.stage !== 'removal'
   if (isChecked && isDeploy(run) && mayWait(run) && run.plan.ends !== 'applied') await awaitSuccessors(run, run.before)
   const seen = isChecked ? await finishChecks(run, checks, planned) : planned
-  return { ...seen, checks, testRequests: checks.measurement(), hasBrokenOldVersion: early.oldVersion?.hasFailed }
+  return {
+    ...seen,
+    checks,
+    testRequests: checks.measurement(),
+    hasBrokenOldVersion: early.oldVersion?.failsOnMigratedData,
+  }
 }
 
 async function runGates(run: VerifiedRun, early: EarlyChecks): Promise<Seen> {

@@ -6,7 +6,7 @@ import { expect, test } from 'vitest'
 import { goodBody, simulatedResource } from '../../../testing/simulated-body.ts'
 import { stackOf, workload } from '../../../testing/simulated-release.ts'
 import { simulate } from '../../../testing/simulation.ts'
-import { breakingMigrationAfter } from '../../records/breaking-migration.ts'
+import { breakingMigrationAfter, breakingMigrationRemark } from '../../records/breaking-migration.ts'
 import { withFailedChecks } from '../../records/failed-checks.ts'
 import { rollbackDestination } from '../../records/rollback-destination.ts'
 
@@ -16,12 +16,16 @@ interface Call {
   readonly schema: number
   /** The time since the first request to this version. */
   readonly ageMs: number
+  /** The version of the database that runs now. */
+  readonly database: number | undefined
   readonly path: string
 }
 
 interface Edit {
   readonly version: number
   readonly schema?: number
+  /** Adds a database of this version, which the migration needs. */
+  readonly database?: number
   readonly path?: string
   readonly settings?: object
   /** Adds a worker that starts after the API. */
@@ -45,16 +49,28 @@ async function checkedApi(statusOf: (call: Call) => number, first: Edit = { vers
     const response = await call(options)
     const { path } = options.request
     const [version = 0] = versionsOf(`api-${options.replica}`)
+    const [database] = versionsOf('db')
     if (!path.startsWith('/items')) return response
     firstCallMs.set(version, firstCallMs.get(version) ?? clock.nowMs())
     return {
-      status: statusOf({ version, schema: seen.schema, ageMs: clock.nowMs() - (firstCallMs.get(version) ?? 0), path }),
+      status: statusOf({
+        version,
+        database,
+        schema: seen.schema,
+        ageMs: clock.nowMs() - (firstCallMs.get(version) ?? 0),
+        path,
+      }),
       body: '',
     }
   }
-  const deploy = ({ version, schema, path = '/items', settings, worker }: Edit) => {
+  const deploy = ({ version, schema, database, path = '/items', settings, worker }: Edit) => {
     const body = { ...goodBody, replicas: 1, version: schema ?? 0, [runsForVariable]: `api@${version}` }
-    const jobs = schema === undefined ? [] : [simulatedResource({ id: 'sim/migrate', body })]
+    const stores =
+      database === undefined
+        ? []
+        : [simulatedResource({ id: 'sim/db', body: { ...goodBody, replicas: 1, version: database } })]
+    const jobs =
+      schema === undefined ? [] : [simulatedResource({ id: 'sim/migrate', body, needs: stores.map(({ id }) => id) })]
     const api = simulatedResource({
       id: 'sim/api',
       body: { ...goodBody, replicas: 3, version },
@@ -64,7 +80,7 @@ async function checkedApi(statusOf: (call: Call) => number, first: Edit = { vers
       simulatedResource({ id: 'sim/worker', body: { ...goodBody, replicas: 1, version, behaviour }, needs: [api.id] }),
     )
     const workloads: Workload[] = [
-      ...workers.map((one) => workload(one, 1)),
+      ...[...stores, ...workers].map((one) => workload(one, 1)),
       ...jobs.map((job): Workload => ({ ...workload(job, 1), rolling: { kind: 'once', withinMs: 60_000 }, gates: [] })),
       { ...workload(api, 3), rolling: { kind: 'in-turn' } },
     ]
@@ -73,7 +89,7 @@ async function checkedApi(statusOf: (call: Call) => number, first: Edit = { vers
       api: { kind: 'service', image: 'app', ports: { api: 8080 }, checks: [{ get: path }], ...settings },
     })
     return simulation.deploy(
-      { resources: [...jobs, api, ...workers], workloads },
+      { resources: [...stores, ...jobs, api, ...workers], workloads },
       { description, observe: { defaultMs: 5_000 } },
     )
   }
@@ -210,6 +226,18 @@ test('a migration is not blamed for an old version that failed before it', async
   brokenVersion = 1
   expect(await deploy({ version: 2, schema: 2 })).toMatchObject({ remarks: [], verdict: { outcome: 'verified' } })
 })
+
+test.each([
+  ['database', []],
+  ['schema', [breakingMigrationRemark]],
+] as const)(
+  'if a release changes both database and schema, the old version fails for the %s',
+  async (cause, remarks) => {
+    const statusOf = (call: Call) => (call.version === call[cause] ? 200 : 500)
+    const { deploy } = await checkedApi(statusOf, { version: 1, schema: 1, database: 1 })
+    expect(await deploy({ version: 2, schema: 2, database: 2 })).toMatchObject({ state: 'deployed', remarks })
+  },
+)
 
 test('a crashing worker rolls the release back, unless the old API fails on the migrated data', async () => {
   const statusOf = ({ version, schema }: Call) => (version === 1 && schema === 3 ? 500 : 200)

@@ -89,7 +89,7 @@ export class EarlyChecks implements AsyncDisposable {
 
   /** Lists the ids of the workloads whose old version fails on the migrated data, once all of them are updated. */
   async updatedForMigration(): Promise<readonly string[]> {
-    if (!this.oldVersion?.hasFailed) return []
+    if (!this.oldVersion?.failsOnMigratedData) return []
     const { rendered, operations } = this.#run.plan
     const broken = (await this.#allRequests()).filter(({ id }) => this.oldVersion?.brokenRequests.has(id))
     const ids = rendered.resources
