@@ -43,9 +43,10 @@ export function lateMigrationAfter(destination: Release, releases: readonly Rele
 /** Whether all data that a release has migrated is restored. No check shows which part broke the old version. */
 async function isRevertedByRestore({ target, signal }: Context, release: Release): Promise<boolean> {
   const { rendered, createdAtMs, finishedAtMs = createdAtMs } = release
-  const migrated = migratingJobs(release)
-    .filter(({ resource }) => runsRevision(release, resource))
-    .flatMap(({ resource, others }) => [resource.component, ...others])
+  const jobs = migratingJobs(release)
+  const ran = jobs.filter(({ resource }) => runsRevision(release, resource))
+  // A release may only have completed the one that ran the job.
+  const migrated = (ran.length > 0 ? ran : jobs).flatMap(({ resource, others }) => [resource.component, ...others])
   const stores = target.volumes?.backedUp(rendered).filter(({ component }) => migrated.includes(component)) ?? []
   const breaks = await Promise.all(
     stores.map(({ component }) => readBreaks({ target, signal, rendered, component, report: () => undefined })),

@@ -39,11 +39,17 @@ export async function askRoutes(
 }
 
 /** Sends a test request, and retries on errors so that a single one does not decide the result. */
-export async function askWithRetries(context: RouteContext, test: TestRequest, facts: RouteFacts): Promise<AskedRoute> {
-  const { clock, signal } = context
+export function askWithRetries(context: RouteContext, test: TestRequest, facts: RouteFacts): Promise<AskedRoute> {
+  return retryOnErrors(context, () => askOnce(context, test, facts))
+}
+
+export async function retryOnErrors(
+  { clock, signal }: RouteContext,
+  send: () => Promise<AskedRoute>,
+): Promise<AskedRoute> {
   const startedMs = clock.nowMs()
   for (let attempt = 1; ; attempt++) {
-    const asked = await askOnce(context, test, facts)
+    const asked = await send()
     const isError = isFailure(asked) || (asked.state === 'answers' && !works(asked))
     if (!isError || attempt === mostAttempts || clock.nowMs() - startedMs > retryWithinMs) return asked
     await clock.sleep({ ms: retryMs, signal })

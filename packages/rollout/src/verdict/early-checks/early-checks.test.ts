@@ -239,6 +239,28 @@ test.each([
   },
 )
 
+test('a migration that breaks the old version is recorded although the release edits the check', async () => {
+  const { deploy } = await checkedApi(({ version, schema }) => (version === schema ? 200 : 500), {
+    version: 1,
+    schema: 1,
+  })
+  expect(await deploy({ version: 2, schema: 2, path: '/items/new' })).toMatchObject({
+    remarks: [breakingMigrationRemark],
+  })
+})
+
+test.each([
+  [1, []],
+  [2, [breakingMigrationRemark]],
+])('after an unfinished release, only the old replicas show whether schema %i breaks them', async (schema, remarks) => {
+  const settings = { migrates: true }
+  const statusOf = (call: Call) => (call.version === 1 && call.schema === 2 ? 500 : hasTypo(call))
+  const { deploy, versions } = await checkedApi(statusOf, { version: 1, schema: 1, settings })
+  await deploy({ version: 2, schema: 1, settings })
+  expect(versions()).toEqual([1, 1, 2])
+  expect(await deploy({ version: 3, schema, settings })).toMatchObject({ state: 'deployed', remarks })
+})
+
 test('a crashing worker rolls the release back, unless the old API fails on the migrated data', async () => {
   const statusOf = ({ version, schema }: Call) => (version === 1 && schema === 3 ? 500 : 200)
   const { deploy, versions } = await checkedApi(statusOf, { version: 1, schema: 1, worker: 'good' })

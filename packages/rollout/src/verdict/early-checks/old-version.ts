@@ -1,9 +1,21 @@
+import type { Observation, ObservedReplica } from '@windlass/target/observation'
+import type { Resource } from '@windlass/target/resource'
 import { readBaseline } from '../../gates/baseline-record.ts'
 import type { AnyOperation } from '../../plan/action-operation.ts'
 import { lateMigrationsOf, migratorsOf } from '../../plan/data/may-migrate.ts'
-import { askWithRetries } from '../../routes/ask-routes.ts'
-import { historyKeyOf, isFailure, provesWork } from '../../routes/route-history.ts'
-import { listTestRequests, serviceOf } from '../../routes/test-request.ts'
+import { serves } from '../../plan/replica-state.ts'
+import { askWithRetries, retryOnErrors } from '../../routes/ask-routes.ts'
+import { askReplica, isServedBy, unchangedRequests } from '../../routes/replica-requests.ts'
+import {
+  historyKeyOf,
+  isFailure,
+  provesWork,
+  type RouteHistory,
+  withHistory,
+  works,
+} from '../../routes/route-history.ts'
+import type { AskedRoute } from '../../routes/send-request.ts'
+import { listTestRequests, serviceOf, type TestSubject } from '../../routes/test-request.ts'
 import { descriptionOf, type OldVersionResult, reachOf, type VerifiedRun } from '../verified-run.ts'
 
 /** Checks the old version on migrated data, after each migration job and before anything that waits for that job is replaced. */
@@ -15,23 +27,19 @@ export class OldVersionChecks {
   readonly #run: VerifiedRun
   readonly #jobs: readonly AnyOperation[]
   readonly #checking = new Map<string, Promise<void>>()
-  /** The ids of the requests that already failed when a job started, by the id of the job. */
-  readonly #earlierFailures = new Map<string, readonly string[]>()
+  /** The ids of the requests that worked when a job started, by the id of the job. */
+  readonly #workingAtStart = new Map<string, readonly string[]>()
   #hasFailed = false
 
   constructor(run: VerifiedRun) {
-    const { plan, unfinished = [] } = run
+    const { plan } = run
     const release = { rendered: plan.rendered, description: descriptionOf(run) }
     const migrators = migratorsOf(release)
     const late = lateMigrationsOf(release).map(({ id }) => id)
     this.#run = run
-    // After an unfinished release, the replicas that serve need not be those to which a rollback returns.
-    this.#jobs =
-      unfinished.length > 0
-        ? []
-        : reachOf(run).operations.filter(
-            ({ resource }) => migrators.get(resource)?.kind === 'job' && !late.includes(resource),
-          )
+    this.#jobs = reachOf(run).operations.filter(
+      ({ resource }) => migrators.get(resource)?.kind === 'job' && !late.includes(resource),
+    )
   }
 
   /** Whether the old version has failed, for whatever cause, so that the release must go forward at once. */
@@ -53,41 +61,74 @@ export class OldVersionChecks {
       this.#checking.set(job.resource, checking)
       await checking
     }
-    if (this.#jobs.some(({ id }) => id === operation.id))
-      await this.#recordEarlierFailures(operation, signal).catch(() => undefined)
+    if (this.#jobs.includes(operation)) await this.#recordWorking(operation, signal).catch(() => undefined)
   }
 
-  /** Finds the requests that an earlier step has broken, as a new port or password of the database does. The job is not to blame for them. */
-  async #recordEarlierFailures(job: AnyOperation, signal: AbortSignal): Promise<void> {
-    const { regressions } = await this.#test(job, signal)
-    this.#earlierFailures.set(job.resource, regressions)
+  /** Tests the old version just before a job. An earlier step may have broken it, as a new port or password of the database does. */
+  async #recordWorking(job: AnyOperation, signal: AbortSignal): Promise<void> {
+    const { asked } = await this.#test(job, signal)
+    this.#workingAtStart.set(
+      job.resource,
+      asked.filter(works).map(({ id }) => id),
+    )
   }
 
   async #check(job: AnyOperation, signal: AbortSignal): Promise<void> {
-    const { regressions, proofs } = await this.#test(job, signal)
-    const broken = regressions.filter((id) => !this.#earlierFailures.get(job.resource)?.includes(id))
-    for (const id of broken) this.brokenRequests.add(id)
-    this.#hasFailed ||= regressions.length > 0
+    const { asked, history } = await this.#test(job, signal)
+    const { workingRoutes = {}, routesBeforeChange = [] } = history
+    const { unfinished = [] } = this.#run
+    const failures = asked.filter((one) => isFailure(one) && workingRoutes[historyKeyOf(one)] !== undefined)
+    // If an unfinished release has run the job, only its record shows what worked before that.
+    const ranEarlier = unfinished.some(({ operations }) => operations.some(({ resource }) => resource === job.resource))
+    const workedBefore = [
+      ...(this.#workingAtStart.get(job.resource) ?? routesBeforeChange),
+      ...(ranEarlier ? routesBeforeChange : []),
+    ]
+    const broken = failures.filter(({ id }) => workedBefore.includes(id))
+    for (const { id } of broken) this.brokenRequests.add(id)
+    this.#hasFailed ||= broken.length > 0 || failures.some(({ id }) => routesBeforeChange.includes(id))
+    // After an unfinished release, some workloads may have no old replica left to be tested.
+    const proofs = failures.length > 0 || unfinished.length > 0 ? [] : asked.filter(provesWork)
     this.results.set(job.resource, {
       hasFailed: broken.length > 0,
       passed: proofs.map((one) => ({ component: one.backends[0], service: serviceOf(one) })),
     })
   }
 
-  /** Sends the requests that depend on a job. `regressions` are the ids of those that worked before the release, and fail now. */
+  /** Sends the old version's requests that depend on a job. */
   async #test(job: AnyOperation, signal: AbortSignal) {
     const context = { ...this.#run, signal }
-    const { target, previous, before: observation } = context
+    const { target, previous, unfinished = [], before: observation } = context
     const reach = reachOf(context)
-    const all = await listTestRequests(context, observation, previous?.description)
-    const tests = all.filter((test) => reach.dependenciesOf(test).includes(job.component))
-    if (tests.length === 0) return { regressions: [], proofs: [] }
+    const dependsOnJob = (test: TestSubject) => reach.dependenciesOf(test).includes(job.component)
     const history = await readBaseline(target.records, signal)
+    if (unfinished.length > 0) return { history, asked: await askOldReplicas(context, dependsOnJob, history) }
+    const tests = (await listTestRequests(context, observation, previous?.description)).filter(dependsOnJob)
     const asked = await Promise.all(tests.map((test) => askWithRetries(context, test, { observation, history })))
-    const failures = asked.filter((one) => isFailure(one) && history.workingRoutes?.[historyKeyOf(one)] !== undefined)
-    return {
-      regressions: failures.map(({ id }) => id).filter((id) => history.routesBeforeChange?.includes(id)),
-      proofs: failures.length > 0 ? [] : asked.filter(provesWork),
-    }
+    return { history, asked }
   }
+}
+
+/** Sends requests directly to the replicas of the last deployed release, because an unfinished one may serve its routes too. */
+async function askOldReplicas(
+  run: VerifiedRun,
+  isChosen: (test: TestSubject) => boolean,
+  history: RouteHistory,
+): Promise<readonly AskedRoute[]> {
+  const { previous, before } = run
+  if (previous === undefined) return []
+  const { rendered } = previous
+  const tests = await unchangedRequests(run, before, { old: previous, next: previous })
+  const asking = tests.filter(isChosen).flatMap((test) => {
+    const [replica] = rendered.resources
+      .filter((one) => isServedBy(test, one, rendered))
+      .flatMap((one) => oldReplicaOf(one, before) ?? [])
+    if (replica === undefined) return []
+    return retryOnErrors(run, async () => withHistory({ ...test, ...(await askReplica(run, test, replica)) }, history))
+  })
+  return Promise.all(asking)
+}
+
+function oldReplicaOf({ id, digest }: Resource, { resources }: Observation): ObservedReplica | undefined {
+  return resources.find((one) => one.id === id)?.replicas.find((one) => one.digest === digest && serves(one))
 }
