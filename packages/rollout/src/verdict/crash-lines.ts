@@ -1,6 +1,6 @@
 import { crashLines } from '@windlass/interfaces/log-text'
 import { crashOf, hasCondition } from '@windlass/target/condition'
-import type { Observation } from '@windlass/target/observation'
+import type { Observation, ObservedReplica } from '@windlass/target/observation'
 import { isJobWorkload, type Rendered } from '@windlass/target/resource'
 import { counted } from '../plan/describe-plan.ts'
 import { logIn, readMaskedLogs } from '../run/replica-log.ts'
@@ -21,10 +21,22 @@ export async function withCrashLines(
   if (failure.condition !== crashCondition || failure.detail.includes('\n') || !resource || !replica) return failure
   const files = await readMaskedLogs(context, resource.component)
   const previous = logIn(files, replica.name, 'previous')
-  const hasEnded = crashOf(replica)?.phase === 'waiting' || hasCondition(replica, 'exited') || previous.length === 0
-  const current = hasEnded ? logIn(files, replica.name) : []
+  const current = hasEnded(replica) || previous.length === 0 ? logIn(files, replica.name) : []
+  // Until a process restarts, the previous log is that of an earlier run, which may belong to another release.
+  if (current.length === 0 && resource.id.startsWith('processes/') && (await isStillDown(replica, context)))
+    return failure
   const lines = crashLines(current.length > 0 ? current : previous)
   return { ...failure, detail: [failure.detail, ...lines].join('\n') }
+}
+
+function hasEnded(replica: ObservedReplica): boolean {
+  return crashOf(replica)?.phase === 'waiting' || hasCondition(replica, 'exited')
+}
+
+async function isStillDown(replica: ObservedReplica, { target, signal }: TargetContext): Promise<boolean> {
+  if (!hasEnded(replica)) return false
+  const { resources = [] } = (await target.observe({ isQuick: true, signal }).catch(() => undefined)) ?? {}
+  return resources.some(({ replicas }) => replicas.some((one) => one.name === replica.name && hasEnded(one)))
 }
 
 /** Explains an expired wait by the last crash of a new replica that is still not ready. Such a replica is not merely slow. */
