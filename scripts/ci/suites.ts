@@ -127,7 +127,7 @@ export const suites: readonly Suite[] = [
   },
   {
     name: 'test-requests',
-    minutes: 9,
+    minutes: 14,
     sources: ['packages/rollout/src/{routes,verdict}', 'packages/local/src/state'],
     project: 'exhaustive',
     tests: ['test/local/{good-releases,side-by-side,test-requests}.exhaustive'],

@@ -20,10 +20,14 @@ const indexerProgram = `
 const { WINDLASS_HTTP_PORT: port, STATUS = 200, INDEX_MS = 1500, INDEXED, VERSION, SCHEMA, LAG_MS = 0, BUSY = '' } = process.env
 const startedMs = Date.now()
 let refusals = 0
+let queries = 0
 http.createServer(async (request, response) => {
   const query = (await request.toArray()).join('')
   const isIndexed = INDEXED ? fs.existsSync(INDEXED) : Date.now() - startedMs > INDEX_MS
   if (request.url === '/ready') return response.writeHead(isIndexed ? 200 : 503).end()
+  if (query) queries++
+  if (queries > process.env.EXITS_AFTER) process.exit(1)
+  if (queries > process.env.FAILS_AFTER) return response.writeHead(500).end()
   // Once a successor has been queried, a few queries for the height fail.
   if (request.url === '/height' && BUSY && VERSION === 'b') fs.writeFileSync(BUSY, '')
   if (request.url === '/height' && BUSY && VERSION === 'a') {
@@ -31,7 +35,7 @@ http.createServer(async (request, response) => {
     if (fs.existsSync(BUSY) && refusals++ < 2) return response.writeHead(503).end()
   }
   if (query && fs.existsSync(process.env.DROPPED ?? '')) return response.writeHead(500).end()
-  const isBehind = Date.now() - startedMs < LAG_MS
+  const isBehind = Date.now() - startedMs < LAG_MS || fs.existsSync(process.env.STUCK ?? '')
   if (request.url === '/height') return response.end(JSON.stringify({ height: isBehind ? 10 : ${headHeight} }))
   response.writeHead(Number(STATUS)).end(isIndexed && !isBehind ? [query, VERSION, SCHEMA].join(' ') : 'empty')
 }).listen(port, '127.0.0.1')`
@@ -202,6 +206,46 @@ test('a follower that is ready too early gets the routes only at the height of t
   expect(stuck.stdout).toContain('while the old indexer-0 serves at height')
 })
 
+const firstPid = (place: Place) =>
+  JSON.parse(place.read('home/status/processes%2Findexer.json')).replicas[0].process.pid
+
+test('the old follower outlasts a long catch-up, and a rollback that cannot wait for one is not verified', async () => {
+  await using place = await Place.make()
+  const { edit, during } = followerAt(place)
+  edit({ VERSION: 'a' })
+  await place.done(['deploy'])
+  const before = firstPid(place)
+  edit({ VERSION: 'loud', NODE_OPTIONS: '--require=missing-module' })
+  expect((await place.run(['deploy'])).stdout).toContain('missing-module')
+  edit({ VERSION: 'silent', LAG_MS: '12000', EXITS_AFTER: '20' })
+  const crashed = await during('deploy', '--observe', '10')
+  expect(crashed).toMatchObject({ exitCode: 3, stdout: expect.not.stringContaining('missing-module') })
+  expect(firstPid(place)).toBe(before)
+
+  const stuck = join(place.directory, 'stuck.tmp')
+  edit({ VERSION: 'c', STUCK: stuck })
+  await place.done(['deploy'])
+  edit({ VERSION: 'd' })
+  await place.done(['deploy'])
+  writeFileSync(stuck, '')
+  expect((await place.run(['rollback'])).stdout).toContain('got its clients at height 10')
+})
+
+test('clients return to the old version as soon as the new one fails under their requests', async () => {
+  await using place = await Place.make()
+  const { write, query } = indexerAt(place)
+  write({ VERSION: 'a' })
+  await place.done(['deploy'])
+  const before = firstPid(place)
+  write({ VERSION: 'b', FAILS_AFTER: '3' })
+  const deploy = place.start(['deploy', '--observe', '10'])
+  await expect.poll(query, { timeout: 120_000 }).toBe('500 ')
+  await deploy.line(/while the old indexer-0 passes; waiting/)
+  expect(await query()).toEqual(rowsOf('a'))
+  expect(await deploy.ended).toMatchObject({ exitCode: 3 })
+  expect(firstPid(place)).toBe(before)
+})
+
 const desiredState = 'desired/processes%2Findexer.json'
 
 test.for(
@@ -217,15 +261,14 @@ test.for(
     edit({ VERSION, INDEX_MS: '1500' })
     await place.done(['deploy'])
   }
-  const pid = () => JSON.parse(place.read('home/status/processes%2Findexer.json')).replicas[0].process.pid
-  const before = pid()
+  const before = firstPid(place)
   for (const file of files) place.write(`home/${file}`, '')
   edit({ VERSION: 'stuck', LAG_MS: 'Infinity' }, 5)
   expect(await during('deploy')).toMatchObject({ exitCode: 3, responses: [rowsOf('b')] })
   place.write(`home/${desiredState}`, '')
   edit({ VERSION: 'b', INDEX_MS: '1500' })
   await place.done(['deploy'])
-  expect(pid()).toBe(before)
+  expect(firstPid(place)).toBe(before)
 })
 
 test('with damage to the desired state and its spare, only the running version is deployed', async () => {

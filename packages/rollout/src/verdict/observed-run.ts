@@ -19,6 +19,8 @@ interface ObservedRunOptions extends RunPlanOptions {
   readonly cutShort: AbortSignal | undefined
   /** Whether all replicas are replaced first and observed afterwards, because the old ones are broken. */
   readonly isUrgent: () => boolean
+  /** Checks the first new replica of a local service during its observation, before `operation` stops an old one. */
+  readonly checkUnderTraffic: (operation: AnyOperation, signal: AbortSignal) => Promise<void>
   readonly onUnverified: (unverified: Unverified, operation?: AnyOperation) => void
 }
 
@@ -34,6 +36,8 @@ export class ObservedRun {
   readonly #options: ObservedRunOptions
   readonly #replicas: NewReplicas
   readonly #running = new Set<AnyOperation>()
+  /** The ids of the local services whose first new replica has been observed with clients. */
+  readonly #tried = new Set<string>()
   readonly #ended = new AbortController()
   readonly #signal: AbortSignal
   /** Observations are judged one after the other. */
@@ -94,10 +98,22 @@ export class ObservedRun {
     const replacesNode = chainGateOf(workload) && (kind === 'replace-replica' || kind === 'restart-replica')
     const triesVersion =
       isRollingService(workload) && kind === 'replace-replica' && this.#options.plan.intent?.kind !== 'rollback'
-    if (first && !this.#options.isUrgent() && (replacesNode || triesVersion))
-      await this.#waitFor([first], operation, signal)
+    if (!this.#options.isUrgent()) {
+      if (triesVersion) await this.#tryVersion(first, operation, signal)
+      else if (first && replacesNode) await this.#waitFor([first], operation, signal)
+    }
     signal.throwIfAborted()
     this.#running.add(operation)
+  }
+
+  /** Observes the first new replica of a local service. Its time starts only now, because it had no clients until it passed its checks. */
+  async #tryVersion(first: NewReplica | undefined, operation: AnyOperation, signal: AbortSignal): Promise<void> {
+    const { clock, checkUnderTraffic } = this.#options
+    if (first && !this.#tried.has(operation.resource)) {
+      this.#tried.add(operation.resource)
+      first.fromMs = clock.nowMs()
+    }
+    await Promise.all([first && this.#waitFor([first], operation, signal), checkUnderTraffic(operation, signal)])
   }
 
   async #keepLooking(): Promise<void> {

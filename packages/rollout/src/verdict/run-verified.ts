@@ -65,10 +65,15 @@ async function runGates(run: VerifiedRun, early: EarlyChecks): Promise<Seen> {
     delay: early.before.bind(early),
   }
   const isUrgent = () => run.stage === 'rollback' || early.oldVersion?.hasFailed === true
-  const observed = { observeMs: observeMsOf(run), cutShort: run.observe?.cutShort, isUrgent }
+  const observed = {
+    observeMs: observeMsOf(run),
+    cutShort: run.observe?.cutShort,
+    isUrgent,
+    checkUnderTraffic: early.underTraffic.bind(early),
+  }
   const ran = isObserved(run) ? await new ObservedRun({ ...guarded, ...observed }).run() : await runPlan(guarded)
   if (ran.state === 'completed') await early.dataCompared
-  found.push(...early.data.unverified, ...early.errors.unverified())
+  found.push(...early.data.unverified, ...early.errors.unverified(), ...early.staleFollowers)
   if (early.failed && ran.state !== 'failed') return stoppedBy(withRemedy(early.failed, run))
   if (ran.state === 'failed') {
     const failure = await withLastCrash(ran.failure, run.plan.rendered, run)

@@ -1,3 +1,4 @@
+import type { Unverified } from '@windlass/facts/gate-state'
 import { hasSpareReplica } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'
 import { type Follower, followerPollMs, followerText, positionOf, sampleFollowers } from '../../findings/followers.ts'
@@ -23,8 +24,13 @@ export function mustCatchUp({ plan, before }: VerifiedRun, { id, body, digest }:
 /**
  * Waits until the new version of a follower has the height of the one that serves, so that clients never see its data go back.
  * Returns a failure if the gap has not shrunk for `stallSeconds`. Heights that cannot be compared are left to the final checks.
+ * A rollback waits only briefly, and reports the remaining gap to `onStale`.
  */
-export async function awaitCatchUp(run: VerifiedRun, workload: Resource): Promise<FailedResult | undefined> {
+export async function awaitCatchUp(
+  run: VerifiedRun,
+  workload: Resource,
+  onStale: (stale: Unverified) => void,
+): Promise<FailedResult | undefined> {
   const { target, plan, clock, signal, emit } = run
   const { id, component, digest } = workload
   const workloads = plan.rendered.workloads.map((one) => (one.resource === id ? one : { ...one, follows: undefined }))
@@ -55,7 +61,11 @@ export async function awaitCatchUp(run: VerifiedRun, workload: Resource): Promis
     const steadyMs = atMs - smallestGap.atMs
     const isClose = blocks <= spec.maxLagBlocks
     if (blocks <= 0 || (isClose && steadyMs >= steadyGapMs)) return undefined
-    if (!isDeploy(run) && atMs - startedMs >= rollbackPatienceMs) return undefined
+    if (!isDeploy(run) && atMs - startedMs >= rollbackPatienceMs) {
+      const what = `${component} got its clients at height ${heightOf(next) ?? 'unknown'}, although they had seen ${oldHeight}. They get older data until it has caught up`
+      if (!isClose) onStale({ what, command: 'windlass status', kind: 'outage' })
+      return undefined
+    }
 
     const state = next ? followerText(next) : `the new version of ${component} is not ready`
     const detail = `${state}, while the old ${old.replica} serves at height ${oldHeight}`

@@ -14,16 +14,22 @@ import type { FirstPodErrors } from './first-pod-errors.ts'
 /** A new replica may be warming up. It gets as long as a route does after the observation period, on top of that period. */
 const patienceMs = { probed: 30_000, unprobed: 60_000 }
 
-interface Comparison {
+export interface Comparison {
   readonly tests: readonly ReplicaRequest[]
   /** Whether the new version may need another workload that is still being updated. Its time starts afterwards. */
   readonly awaitsOthers: () => boolean
   readonly errors: FirstPodErrors
 }
 
-interface Regression {
+export interface Regression {
   readonly test: ReplicaRequest
   readonly result: Judgement
+  readonly detail: string
+}
+
+/** The first new replica of a workload, and an old one that serves. */
+interface ReplicaPair extends Readonly<Record<'old' | 'next', ObservedReplica>> {
+  readonly desiredReplicas: number | undefined
 }
 
 /**
@@ -35,21 +41,16 @@ export async function compareReplicas(
   workload: Resource,
   { tests, awaitsOthers, errors }: Comparison,
 ): Promise<FailedResult | undefined> {
-  const { target, clock, signal, emit, previous } = run
-  const { id, component, digest } = workload
+  const { clock, signal, emit } = run
+  const { id, component } = workload
   const isUnprobed = tests.some((test) => reachOf(run).unprobed(test).length > 0)
   const limitMs = observeMsOf(run) + (isUnprobed ? patienceMs.unprobed : patienceMs.probed)
   const startedMs = clock.nowMs()
   let endMs = startedMs + limitMs
-  const oldDigest = previous?.rendered.resources.find((one) => one.id === id)?.digest
   for (let round = 0; mayWait(run); round++) {
-    const { resources } = await target.observe({ isQuick: true, isPolled: true, signal })
-    const { replicas = [], desiredReplicas } = resources.find((one) => one.id === id) ?? {}
-    const others = replicas.filter((one) => one.digest !== digest && serves(one))
-    const old = others.find((one) => one.digest === oldDigest) ?? others[0]
-    const fresh = replicas.filter((one) => one.digest === digest)
-    const next = fresh.find(serves) ?? fresh[0]
-    if (old === undefined || next === undefined) return undefined
+    const pair = await findPair(run, workload)
+    if (pair === undefined) return undefined
+    const { next, desiredReplicas } = pair
     // The successor of an evicted pod gets the whole time once it is ready.
     const awaitsSuccessor =
       desiredReplicas !== undefined && (isEvicted(next) || isOnItsWay(next) || movesOffLostMachine(id, next))
@@ -58,35 +59,16 @@ export async function compareReplicas(
       endMs = clock.nowMs() + limitMs
       continue
     }
-    const regressions = (await Promise.all(tests.map((test) => regressionOf(run, test, { old, next })))).flat()
-    const conclusive = regressions.filter(isConclusive)
-    const worst = conclusive.find(({ result }) => result.status !== 503) ?? conclusive[0] ?? regressions[0]
+    const worst = await worstRegression(run, tests, pair)
     if (worst === undefined) return undefined
 
-    const { test, result } = worst
-    const detail = `on the new replica ${next.name}, ${result.facts}, while the old ${old.name} passes`
+    const { test, result, detail } = worst
     // On one machine, the replica gets no clients yet.
     const reachesClients = !id.startsWith('processes/') && serves(next)
     if (reachesClients && result.status !== undefined && isConclusive(worst))
       errors.add({ component, pod: next.name, name: test.name, atMs: clock.nowMs() })
     if (awaitsOthers()) endMs = clock.nowMs() + limitMs
-    if (clock.nowMs() >= endMs) {
-      if (!isConclusive(worst)) return undefined
-      const failure = {
-        cause: 'gate-failed',
-        component,
-        detail,
-        ordinals: [],
-        atMs: clock.nowMs(),
-      } satisfies FailedResult['failure']
-      return {
-        state: 'failed',
-        name: test.name,
-        service: serviceOf(test),
-        failure,
-        remedy: 'undo-if-safe',
-      }
-    }
+    if (clock.nowMs() >= endMs) return isConclusive(worst) ? resultOfRegression(run, workload, worst) : undefined
     const reason = `${detail}; waiting up to ${limitMs / 1_000} s before another one is replaced`
     if (round === 1) emit({ type: 'route-progress', component, reason, atMs: clock.nowMs() })
     await clock.sleep({ ms: Math.max(roundMs, leastRoundMs(tests, descriptionOf(run))), signal })
@@ -94,19 +76,59 @@ export async function compareReplicas(
   return undefined
 }
 
+export function resultOfRegression(
+  { clock }: VerifiedRun,
+  { component }: Resource,
+  { test, detail }: Regression,
+): FailedResult {
+  return {
+    state: 'failed',
+    name: test.name,
+    service: serviceOf(test),
+    failure: { cause: 'gate-failed', component, detail, ordinals: [], atMs: clock.nowMs() },
+    remedy: 'undo-if-safe',
+  }
+}
+
+export async function findPair(
+  { target, signal, previous }: VerifiedRun,
+  { id, digest }: Resource,
+): Promise<ReplicaPair | undefined> {
+  const oldDigest = previous?.rendered.resources.find((one) => one.id === id)?.digest
+  const { resources } = await target.observe({ isQuick: true, isPolled: true, signal })
+  const { replicas = [], desiredReplicas } = resources.find((one) => one.id === id) ?? {}
+  const others = replicas.filter((one) => one.digest !== digest && serves(one))
+  const old = others.find((one) => one.digest === oldDigest) ?? others[0]
+  const fresh = replicas.filter((one) => one.digest === digest)
+  const next = fresh.find(serves) ?? fresh[0]
+  return old && next && { old, next, desiredReplicas }
+}
+
+/** Sends each request once, and returns the clearest case in which only the new replica fails. */
+export async function worstRegression(
+  run: VerifiedRun,
+  tests: readonly ReplicaRequest[],
+  pair: ReplicaPair,
+): Promise<Regression | undefined> {
+  const regressions = (await Promise.all(tests.map((test) => regressionOf(run, test, pair)))).flat()
+  const conclusive = regressions.filter(isConclusive)
+  return conclusive.find(({ result }) => result.status !== 503) ?? conclusive[0] ?? regressions[0]
+}
+
 /** Whether a regression shows a fault. A request may not have arrived, and a default request may have met a maintenance page. */
-function isConclusive({ test, result }: Regression): boolean {
+export function isConclusive({ test, result }: Regression): boolean {
   return result.state !== 'unseen' && (result.status !== 503 || test.check !== undefined)
 }
 
 async function regressionOf(
   run: VerifiedRun,
   test: ReplicaRequest,
-  { old, next }: Readonly<Record<'old' | 'next', ObservedReplica>>,
+  { old, next }: ReplicaPair,
 ): Promise<readonly Regression[]> {
   const result = await askReplica(run, test, next)
   if (result.isRateLimited || works({ ...test, ...result })) return []
+  const detail = `on the new replica ${next.name}, ${result.facts}, while the old ${old.name} passes`
   // A stray error of the old replica must not let a broken version through.
   const oldPasses = async () => works({ ...test, ...(await askReplica(run, test, old)) })
-  return (await oldPasses()) || (await oldPasses()) ? [{ test, result }] : []
+  return (await oldPasses()) || (await oldPasses()) ? [{ test, result, detail }] : []
 }

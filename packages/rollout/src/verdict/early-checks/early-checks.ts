@@ -1,4 +1,5 @@
 import { describeError } from '@windlass/errors/describe-error'
+import type { Unverified } from '@windlass/facts/gate-state'
 import { givenNameOf, isJobObject } from '@windlass/target/object-traits'
 import type { Resource } from '@windlass/target/resource'
 import { objectBody } from '@windlass/target/resource-body'
@@ -11,10 +12,11 @@ import type { RolloutEvent } from '../../run/rollout-event.ts'
 import type { FailedResult } from '../final-checks/final-check.ts'
 import { descriptionOf, isDeploy, reachOf, type VerifiedRun } from '../verified-run.ts'
 import { awaitCatchUp, mustCatchUp } from './catch-up.ts'
-import { compareReplicas } from './compare-replicas.ts'
+import { type Comparison, compareReplicas } from './compare-replicas.ts'
 import { DataContinuity } from './data-continuity.ts'
 import { FirstPodErrors } from './first-pod-errors.ts'
 import { OldVersionChecks } from './old-version.ts'
+import { checkUnderTraffic } from './under-traffic.ts'
 
 const runsPods = /^(apps\/v1|batch\/v1\/Job)\//
 
@@ -26,6 +28,8 @@ export class EarlyChecks implements AsyncDisposable {
   readonly oldVersion: OldVersionChecks | undefined
   readonly data: DataContinuity
   readonly errors = new FirstPodErrors()
+  /** The followers that got their clients before they had caught up. */
+  readonly staleFollowers: Unverified[] = []
   failed: FailedResult | undefined
   /** Resolves once the data of every database that has become ready is compared. */
   dataCompared: Promise<void> = Promise.resolve()
@@ -36,6 +40,8 @@ export class EarlyChecks implements AsyncDisposable {
   readonly #comparisons = new Map<string, Promise<void>>()
   /** The ids of the workloads whose update waits for a comparison. */
   readonly #held = new Set<string>()
+  /** The comparisons that have passed and have yet to be repeated under traffic, by the id of the workload. */
+  readonly #passed = new Map<string, Comparison>()
   #requests: Promise<readonly ReplicaRequest[]> | undefined
 
   constructor(run: VerifiedRun) {
@@ -85,6 +91,16 @@ export class EarlyChecks implements AsyncDisposable {
     if (workload?.id.startsWith('apps/v1/Deployment/')) await this.#beforeDeploymentStep(operation, workload)
     else if (workload) await this.#beforeReplacement(operation, workload, signal)
     signal.throwIfAborted()
+  }
+
+  /** Repeats the comparison of a workload on one machine while its first new replica has clients. */
+  async underTraffic({ resource }: AnyOperation, signal: AbortSignal): Promise<void> {
+    const comparison = this.#passed.get(resource)
+    const workload = this.#run.plan.rendered.resources.find(({ id }) => id === resource)
+    if (comparison === undefined || workload === undefined) return
+    this.#passed.delete(resource)
+    const failed = await checkUnderTraffic({ ...this.#run, signal }, workload, comparison)
+    if (failed) this.#fail(failed)
   }
 
   /** Lists the ids of the workloads whose old version fails on the migrated data, once all of them are updated. */
@@ -175,11 +191,13 @@ export class EarlyChecks implements AsyncDisposable {
     const isComparable = requests.length > 0 && !this.oldVersion?.hasFailed && !this.#awaitsCallee(workload)
     const run = { ...this.#run, signal }
     const awaitsOthers = () => this.#isAdopted(workload) && this.#isAnyUpdateRolling()
+    const comparison = { tests: requests, awaitsOthers, errors: this.errors }
     this.#held.add(workload.id)
     const failed =
-      (mustCatchUp(run, workload) && (await awaitCatchUp(run, workload))) ||
-      (isComparable && (await compareReplicas(run, workload, { tests: requests, awaitsOthers, errors: this.errors })))
+      (mustCatchUp(run, workload) && (await awaitCatchUp(run, workload, (stale) => this.staleFollowers.push(stale)))) ||
+      (isComparable && (await compareReplicas(run, workload, comparison)))
     this.#held.delete(workload.id)
+    if (isComparable && !failed) this.#passed.set(workload.id, comparison)
     if (failed) this.#fail(withHookAdvice(failed, this.#laterParts(workload)))
     else await this.#run.target.probation?.end(workload, signal)
   }
