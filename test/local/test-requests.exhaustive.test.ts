@@ -220,3 +220,29 @@ test('an API with a migration job survives a typo without a failed request', asy
     result: { outcome: 'verified' },
   })
 })
+
+test('the same API survives the typo if its deploy is interrupted during the migration', async () => {
+  await using place = await Place.make()
+  const shopWith = (script: string, env: object) => {
+    const shop = shopAt(place, { migrate: { kind: 'job', run: ['sh', '-c', script], before: ['web'], migrates: true } })
+    shop.write({ replicas: 2, env })
+    return shop
+  }
+  shopWith('true', {})
+  await place.done(['up', '--detach'])
+  const { client, json } = shopWith('echo started >start.log; until test -e end.log; do sleep 0.1; done', {
+    STATUS: '500',
+  })
+  const interrupted = place.start(['deploy'])
+  await expect.poll(() => place.read('start.log'), { timeout: 60_000 }).toContain('started')
+  interrupted.signal('SIGINT')
+  await interrupted.ended
+  place.write('end.log', '')
+  await expect
+    .poll(() => place.read('home/status/processes%2Fmigrate.json'), { timeout: 60_000 })
+    .toContain('Completed')
+  expect(await client.during(() => json('deploy'))).toMatchObject({
+    failedRequests: 0,
+    result: { verdict: { left: 'rolled-back' } },
+  })
+})

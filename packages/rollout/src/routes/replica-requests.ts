@@ -32,7 +32,7 @@ export interface ReplicaRequest extends DirectRequest {
   readonly keepsHost: boolean
 }
 
-/** Lists the requests that both versions must pass: the user's checks and the default requests that a release leaves unchanged. */
+/** Lists the requests that both versions must pass: the user's checks and the default requests whose address a release leaves unchanged. */
 export async function unchangedRequests(
   context: RouteContext,
   observation: Observation,
@@ -46,7 +46,7 @@ export async function unchangedRequests(
   ])
   return tests.flatMap(({ request, ...test }) => {
     const {
-      id,
+      name,
       route,
       check,
       backends: [backend],
@@ -55,7 +55,7 @@ export async function unchangedRequests(
     const ownPort = route ? described?.port : check?.port
     const port = typeof ownPort === 'string' ? ownPort : unchangedServicePort(test, releases)
     const isUnchanged =
-      earlier.some((one) => one.id === id) && isDeepStrictEqual(described, route && describedRoute(old, route))
+      earlier.some((one) => one.name === name) && isDeepStrictEqual(described, route && describedRoute(old, route))
     if (!isUnchanged || 'whySkipped' in request || check?.isBuiltIn || !backend || !port) return []
     const component = next.components[backend]
     const keepsHost = !route?.isLocal || component?.kind !== 'chain' || component.client === 'windlass'

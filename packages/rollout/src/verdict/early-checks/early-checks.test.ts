@@ -9,6 +9,7 @@ import { simulate } from '../../../testing/simulation.ts'
 import { breakingMigrationAfter, breakingMigrationRemark } from '../../records/breaking-migration.ts'
 import { withFailedChecks } from '../../records/failed-checks.ts'
 import { rollbackDestination } from '../../records/rollback-destination.ts'
+import type { RolloutEvent } from '../../run/rollout-event.ts'
 
 interface Call {
   readonly version: number
@@ -27,6 +28,9 @@ interface Edit {
   /** Adds a database of this version, which the migration needs. */
   readonly database?: number
   readonly path?: string
+  readonly headers?: object
+  /** Interrupts the deploy when its migration has finished. */
+  readonly isInterrupted?: boolean
   readonly settings?: object
   /** Adds a worker that starts after the API. */
   readonly worker?: 'good' | 'crash'
@@ -63,7 +67,7 @@ async function checkedApi(statusOf: (call: Call) => number, first: Edit = { vers
       body: '',
     }
   }
-  const deploy = ({ version, schema, database, path = '/items', settings, worker }: Edit) => {
+  const deploy = ({ version, schema, database, path = '/items', headers, isInterrupted, settings, worker }: Edit) => {
     const body = { ...goodBody, replicas: 1, version: schema ?? 0, [runsForVariable]: `api@${version}` }
     const stores =
       database === undefined
@@ -86,11 +90,16 @@ async function checkedApi(statusOf: (call: Call) => number, first: Edit = { vers
     ]
     const description = stackOf({
       ...(schema !== undefined && { migrate: { kind: 'job', image: 'app', before: ['api'], migrates: true } }),
-      api: { kind: 'service', image: 'app', ports: { api: 8080 }, checks: [{ get: path }], ...settings },
+      api: { kind: 'service', image: 'app', ports: { api: 8080 }, checks: [{ get: path, headers }], ...settings },
     })
+    const interruption = new AbortController()
+    const emit = (event: RolloutEvent) => {
+      const isMigrated = event.type === 'operation-finished' && event.kind === 'gate' && event.component === 'migrate'
+      if (isInterrupted && isMigrated) interruption.abort()
+    }
     return simulation.deploy(
       { resources: [...stores, ...jobs, api, ...workers], workloads },
-      { description, observe: { defaultMs: 5_000 } },
+      { description, emit, signal: interruption.signal, observe: { defaultMs: 5_000 } },
     )
   }
   await deploy(first)
@@ -141,7 +150,13 @@ test('a check that the old replicas fail too stops nothing', async () => {
   expect(versions()).toEqual([2, 2, 2])
 })
 
-test('a check that the release changes is judged at the end', async () => {
+test('an edited check that the old version passes still guards the first replica', async () => {
+  const { deploy, seen } = await checkedApi(hasTypo)
+  expect(await deploy({ version: 2, headers: { accept: 'text/plain' } })).toMatchObject({ state: 'rolled-back' })
+  expect(seen.mostNewReplicas).toBe(1)
+})
+
+test('a check of a new path is judged at the end', async () => {
   const { deploy, seen } = await checkedApi(hasTypo)
   expect(await deploy({ version: 2, path: '/items/new' })).toMatchObject({ state: 'rolled-back' })
   expect(seen.mostNewReplicas).toBe(3)
@@ -259,6 +274,22 @@ test.each([
   await deploy({ version: 2, schema: 1, settings })
   expect(versions()).toEqual([1, 1, 2])
   expect(await deploy({ version: 3, schema, settings })).toMatchObject({ state: 'deployed', remarks })
+})
+
+test('a deploy that resumes after its migration tests the first replica, and rolls back', async () => {
+  const { deploy, seen } = await checkedApi(hasTypo, { version: 1, schema: 1 })
+  expect(await deploy({ version: 2, schema: 2, isInterrupted: true })).toMatchObject({ state: 'interrupted' })
+  expect(await deploy({ version: 2, schema: 2 })).toMatchObject({ state: 'rolled-back' })
+  expect(seen.mostNewReplicas).toBe(1)
+})
+
+test('a deploy that resumes after its migration records that the old version fails', async () => {
+  const { deploy } = await checkedApi(({ version, schema }) => (version === schema ? 200 : 500), {
+    version: 1,
+    schema: 1,
+  })
+  expect(await deploy({ version: 2, schema: 2, isInterrupted: true })).toMatchObject({ state: 'interrupted' })
+  expect(await deploy({ version: 2, schema: 2 })).toMatchObject({ remarks: [breakingMigrationRemark] })
 })
 
 test('a crashing worker rolls the release back, unless the old API fails on the migrated data', async () => {

@@ -85,7 +85,7 @@ export class EarlyChecks implements AsyncDisposable {
     await this.dataCompared
     signal.throwIfAborted()
     await this.data.before(operation)
-    const hasFinished = (job: string) => ![...this.#unfinished].some(({ resource }) => resource === job)
+    const hasFinished = (job: string) => !this.#pendingChanges().some(({ resource }) => resource === job)
     if (operation.kind !== 'gate') await this.oldVersion?.before(operation, hasFinished, signal)
     const workload = this.#run.plan.rendered.resources.find(({ id }) => id === operation.resource)
     if (workload?.id.startsWith('apps/v1/Deployment/')) await this.#beforeDeploymentStep(operation, workload)
@@ -209,7 +209,16 @@ export class EarlyChecks implements AsyncDisposable {
     if (this.#laterParts(workload).some((part) => !isJobObject(part) || migrations.includes(part))) return true
     const reach = reachOf(this.#run)
     const callees = reach.dependenciesOf({ component, backends: [component] }).filter((name) => name !== component)
-    return [...this.#unfinished].some((one) => callees.includes(one.component) && reach.changes(one.component))
+    return this.#pendingChanges().some((one) => callees.includes(one.component) && reach.changes(one.component))
+  }
+
+  /** Lists the unfinished operations, except for gates that only confirm what an interrupted release has completed. Those run last. */
+  #pendingChanges(): readonly AnyOperation[] {
+    const { plan, before } = this.#run
+    const isComplete = (id: string) =>
+      before.resources.some((one) => one.id === id && one.readiness.state === 'ready') &&
+      plan.operations.every(({ kind, resource }) => resource !== id || kind === 'gate')
+    return [...this.#unfinished].filter(({ resource }) => !isComplete(resource))
   }
 
   /** Lists the programs of the same chart that have not started by now, and so wait for this workload, as post-upgrade hooks do. */

@@ -74,7 +74,7 @@ export class OldVersionChecks {
   }
 
   async #check(job: AnyOperation, signal: AbortSignal): Promise<void> {
-    const { asked, history } = await this.#test(job, signal)
+    const { asked, history, isComplete } = await this.#test(job, signal)
     const { workingRoutes = {}, routesBeforeChange = [] } = history
     const { unfinished = [] } = this.#run
     const failures = asked.filter((one) => isFailure(one) && workingRoutes[historyKeyOf(one)] !== undefined)
@@ -87,25 +87,26 @@ export class OldVersionChecks {
     const broken = failures.filter(({ id }) => workedBefore.includes(id))
     for (const { id } of broken) this.brokenRequests.add(id)
     this.#hasFailed ||= broken.length > 0 || failures.some(({ id }) => routesBeforeChange.includes(id))
-    // After an unfinished release, some workloads may have no old replica left to be tested.
-    const proofs = failures.length > 0 || unfinished.length > 0 ? [] : asked.filter(provesWork)
+    const proofs = failures.length > 0 || !isComplete ? [] : asked.filter(provesWork)
     this.results.set(job.resource, {
       hasFailed: broken.length > 0,
       passed: proofs.map((one) => ({ component: one.backends[0], service: serviceOf(one) })),
     })
   }
 
-  /** Sends the old version's requests that depend on a job. */
+  /** Sends the old version's requests that depend on a job. After an unfinished release, some may have no old replica left. */
   async #test(job: AnyOperation, signal: AbortSignal) {
     const context = { ...this.#run, signal }
     const { target, previous, unfinished = [], before: observation } = context
     const reach = reachOf(context)
     const dependsOnJob = (test: TestSubject) => reach.dependenciesOf(test).includes(job.component)
     const history = await readBaseline(target.records, signal)
-    if (unfinished.length > 0) return { history, asked: await askOldReplicas(context, dependsOnJob, history) }
     const tests = (await listTestRequests(context, observation, previous?.description)).filter(dependsOnJob)
-    const asked = await Promise.all(tests.map((test) => askWithRetries(context, test, { observation, history })))
-    return { history, asked }
+    const asked =
+      unfinished.length > 0
+        ? await askOldReplicas(context, dependsOnJob, history)
+        : await Promise.all(tests.map((test) => askWithRetries(context, test, { observation, history })))
+    return { history, asked, isComplete: asked.length === tests.length }
   }
 }
 
