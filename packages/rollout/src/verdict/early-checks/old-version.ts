@@ -61,7 +61,8 @@ export class OldVersionChecks {
       this.#checking.set(job.resource, checking)
       await checking
     }
-    if (this.#jobs.includes(operation)) await this.#recordWorking(operation, signal).catch(() => undefined)
+    if (this.#jobs.includes(operation) && !this.#workingAtStart.has(operation.resource))
+      await this.#recordWorking(operation, signal).catch(() => undefined)
   }
 
   /** Tests the old version just before a job. An earlier step may have broken it, as a new port or password of the database does. */
@@ -79,7 +80,9 @@ export class OldVersionChecks {
     const { unfinished = [] } = this.#run
     const failures = asked.filter((one) => isFailure(one) && workingRoutes[historyKeyOf(one)] !== undefined)
     // If an unfinished release has run the job, only its record shows what worked before that.
-    const ranEarlier = unfinished.some(({ operations }) => operations.some(({ resource }) => resource === job.resource))
+    const ranEarlier = unfinished.some(({ operations }) =>
+      operations.some(({ kind, resource }) => kind === 'apply' && resource === job.resource),
+    )
     const workedBefore = [
       ...(this.#workingAtStart.get(job.resource) ?? routesBeforeChange),
       ...(ranEarlier ? routesBeforeChange : []),
