@@ -8,4 +8,6 @@ export interface Deadlines {
    * block times.
    */
   readonly gateMs: number
+  /** Shortens every wait of a check for a failure to pass. Without it, each check has its own patience. */
+  readonly maxPatienceMs?: number | undefined
 }

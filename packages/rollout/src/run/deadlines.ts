@@ -61,6 +61,11 @@ export function deadlineMs(operation: AnyOperation, rendered: Rendered, deadline
   }
 }
 
+/** Returns how long a check of a run waits for a failure to pass, given the patience that it usually has. */
+export function patienceMsOf(run: { readonly deadlines?: Partial<Deadlines> | undefined }, usualMs: number): number {
+  return Math.min(usualMs, run.deadlines?.maxPatienceMs ?? usualMs)
+}
+
 /** Names the setting that extends the time limit of an operation, if there is one. */
 export function limitHint(operation: AnyOperation, rendered: Rendered): string | undefined {
   const raise = (setting: string) => `If it is only slow, raise ${setting}.`

@@ -16,6 +16,7 @@ import {
   type TestRequest,
   type TestSubject,
 } from '../routes/test-request.ts'
+import { patienceMsOf } from '../run/deadlines.ts'
 import type { RolloutEvent } from '../run/rollout-event.ts'
 import { ChangeReach } from './change-reach.ts'
 import {
@@ -196,7 +197,7 @@ class EntryGate implements StartedCheck {
         const { before, wasBroken } = comparisonFor(last, this.#before)
         const isAffected = this.#isAffected(last)
         const isOpen = this.#isOpen({ last, afterwards })
-        const hasTime = elapsedMs < patienceMs(last, before, this.#reach)
+        const hasTime = elapsedMs < patienceMsOf(this.#run, patienceMs(last, before, this.#reach))
         const downSeconds = this.#samples.downSeconds(last.id)
         const isUnsettled = isOpen && !hasTime
         courses.set(last.id, {
@@ -246,7 +247,8 @@ class EntryGate implements StartedCheck {
 
   #reportWait(asked: AskedRoute): void {
     const { emit, clock } = this.#run
-    const seconds = patienceMs(asked, comparisonFor(asked, this.#before).before, this.#reach) / 1_000
+    const { before } = comparisonFor(asked, this.#before)
+    const seconds = patienceMsOf(this.#run, patienceMs(asked, before, this.#reach)) / 1_000
     const reason = `${asked.facts}; waiting up to ${seconds} s for it to work`
     emit({ type: 'route-progress', component: asked.backends[0] ?? asked.component, reason, atMs: clock.nowMs() })
   }

@@ -6,6 +6,7 @@ import type { OpenedTarget } from '../target/opened-target.ts'
 
 /** A command without `--timeout` waits this long for routine work of the watcher. */
 const defaultWatcherWaitSeconds = 600
+const defaultObserveMs = 20_000
 
 /**
  * Returns the context in which a command deploys, removes or verifies. The holder of the lock is named in words that colleagues
@@ -20,7 +21,7 @@ export function procedureOf(
   const holder = `windlass ${command} by ${currentUser()} (process ${process.pid})`
   const { observeSeconds, isStrict, cutShort } = context.verification ?? {}
   const observe = {
-    defaultMs: defaultObserveSeconds(context) * 1_000,
+    defaultMs: variableInMs(context, 'WINDLASS_OBSERVE_SECONDS') ?? defaultObserveMs,
     chosenMs: observeSeconds === undefined ? undefined : observeSeconds * 1_000,
     isRequired: isStrict || observeSeconds !== undefined || context.environment.WINDLASS_OBSERVE_FIRST_DEPLOY === '1',
     // Nothing serves between the steps of a failover.
@@ -29,7 +30,8 @@ export function procedureOf(
   }
   const signal = context.interruption.drain
   const watcherWaitMs = (context.timeoutSeconds ?? defaultWatcherWaitSeconds) * 1_000
-  return { target, clock: systemClock, signal, emit, holder, watcherWaitMs, deadlines: target.deadlines, observe }
+  const deadlines = { ...target.deadlines, maxPatienceMs: variableInMs(context, 'WINDLASS_MAX_PATIENCE_SECONDS') }
+  return { target, clock: systemClock, signal, emit, holder, watcherWaitMs, deadlines, observe }
 }
 
 /** Returns a reporter for a step that runs no plan, and so can only be delayed by the lock. */
@@ -42,11 +44,13 @@ export function delayReporter({ terminal, format }: CommandContext): Pick<Rollou
   }
 }
 
-function defaultObserveSeconds({ environment }: CommandContext): number {
-  const text = environment.WINDLASS_OBSERVE_SECONDS || '20'
-  if (/^\d+$/.test(text)) return Number(text)
+/** Reads a variable that holds a number of seconds, if it is set. */
+function variableInMs({ environment }: CommandContext, name: string): number | undefined {
+  const text = environment[name]
+  if (!text) return undefined
+  if (/^\d+$/.test(text)) return Number(text) * 1_000
   throw usageError(
-    `WINDLASS_OBSERVE_SECONDS is \`${text}\`, which is not a whole number.`,
+    `${name} is \`${text}\`, which is not a whole number.`,
     'Set it to a number of seconds, or unset it.',
   )
 }

@@ -3,6 +3,7 @@ import { hasSpareReplica } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'
 import { type Follower, followerPollMs, followerText, positionOf, sampleFollowers } from '../../findings/followers.ts'
 import { serves } from '../../plan/replica-state.ts'
+import { patienceMsOf } from '../../run/deadlines.ts'
 import type { FailedResult } from '../final-checks/final-check.ts'
 import { isDeploy, mayWait, type VerifiedRun } from '../verified-run.ts'
 
@@ -61,7 +62,7 @@ export async function awaitCatchUp(
     const steadyMs = atMs - smallestGap.atMs
     const isClose = blocks <= spec.maxLagBlocks
     if (blocks <= 0 || (isClose && steadyMs >= steadyGapMs)) return undefined
-    if (!isDeploy(run) && atMs - startedMs >= rollbackPatienceMs) {
+    if (!isDeploy(run) && atMs - startedMs >= patienceMsOf(run, rollbackPatienceMs)) {
       const what = `${component} got its clients at height ${heightOf(next) ?? 'unknown'}, although they had seen ${oldHeight}. They get older data until it has caught up`
       if (!isClose) onStale({ what, command: 'windlass status', kind: 'outage' })
       return undefined

@@ -5,6 +5,7 @@ import type { Judgement } from '../../routes/judge-response.ts'
 import { askReplica, type ReplicaRequest } from '../../routes/replica-requests.ts'
 import { works } from '../../routes/route-history.ts'
 import { serviceOf } from '../../routes/test-request.ts'
+import { patienceMsOf } from '../../run/deadlines.ts'
 import { isEvicted, isOnItsWay, movesOffLostMachine, successorMs } from '../evictions.ts'
 import type { FailedResult } from '../final-checks/final-check.ts'
 import { leastRoundMs, roundMs } from '../test-client.ts'
@@ -44,7 +45,7 @@ export async function compareReplicas(
   const { clock, signal, emit } = run
   const { id, component } = workload
   const isUnprobed = tests.some((test) => reachOf(run).unprobed(test).length > 0)
-  const limitMs = observeMsOf(run) + (isUnprobed ? patienceMs.unprobed : patienceMs.probed)
+  const limitMs = observeMsOf(run) + patienceMsOf(run, isUnprobed ? patienceMs.unprobed : patienceMs.probed)
   const startedMs = clock.nowMs()
   let endMs = startedMs + limitMs
   for (let round = 0; mayWait(run); round++) {

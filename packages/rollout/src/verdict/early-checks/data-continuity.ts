@@ -8,6 +8,7 @@ import { defineRecord } from '@windlass/target/stored-record'
 import { z } from 'zod'
 import type { AnyOperation } from '../../plan/action-operation.ts'
 import { serves } from '../../plan/replica-state.ts'
+import { patienceMsOf } from '../../run/deadlines.ts'
 import { flagOf } from '../../store/consent.ts'
 import { readBreaks, writeBreaks } from '../../store/data-breaks.ts'
 import type { FailedResult } from '../final-checks/final-check.ts'
@@ -85,7 +86,8 @@ export class DataContinuity {
     if (database === undefined || earlier === undefined || (await this.#staysStopped(database))) return undefined
     let replicas = await this.#ask(database)
     const isUnknown = () => replicas.length === 0 || replicas.some(({ identity }) => identity === undefined)
-    for (const endMs = clock.nowMs() + patienceMs; isUnknown() && !acceptsNewData && clock.nowMs() < endMs; ) {
+    const endMs = clock.nowMs() + patienceMsOf(this.#run, patienceMs)
+    while (isUnknown() && !acceptsNewData && clock.nowMs() < endMs) {
       await clock.sleep({ ms: retryMs, signal })
       replicas = await this.#ask(database)
     }

@@ -4,6 +4,7 @@ import type { Resource } from '@windlass/target/resource'
 import { objectBody } from '@windlass/target/resource-body'
 import { failedChecksOf } from '../../records/failed-checks.ts'
 import { type CheckedService, checkedBalancers, whyBalancerFails } from '../../routes/load-balancers.ts'
+import { patienceMsOf } from '../../run/deadlines.ts'
 import { routeDelayMs } from '../../run/network-waits.ts'
 import { roundMs } from '../test-client.ts'
 import { descriptionOf, isDeploy, mayWait, reachOf, type VerifiedRun } from '../verified-run.ts'
@@ -68,7 +69,8 @@ function balancersOf(run: VerifiedRun): readonly CheckedService[] {
 async function awaitResponse(run: VerifiedRun, balancer: CheckedService): Promise<CheckResult> {
   const { target, clock, signal, emit } = run
   const name = nameOf(balancer)
-  const endMs = clock.nowMs() + (run.stage === 'release' ? patienceMs : 0)
+  const limitMs = run.stage === 'release' ? patienceMsOf(run, patienceMs) : 0
+  const endMs = clock.nowMs() + limitMs
   for (let round = 0; ; round++) {
     const failure = await whyBalancerFails(run, balancer)
     if (failure === undefined) return { state: 'passed', name }
@@ -76,7 +78,7 @@ async function awaitResponse(run: VerifiedRun, balancer: CheckedService): Promis
     if (backend?.kind === 'scaled-to-zero') return { state: 'not-applicable', name }
     const detail = `${name} no longer responds: ${failure}`
     if (clock.nowMs() >= endMs) return resultOfLoss(run, balancer, detail)
-    const reason = `${detail}; waiting up to ${patienceMs / 1_000} s for it to work`
+    const reason = `${detail}; waiting up to ${limitMs / 1_000} s for it to work`
     if (round === 1) emit({ type: 'route-progress', component: balancer.component, reason, atMs: clock.nowMs() })
     await clock.sleep({ ms: roundMs, signal })
   }
