@@ -23,6 +23,7 @@ const facts: Readonly<Record<string, Facts>> = {
   '51450a3d': { releases: 3, actions: 2, isWebStopped: true },
   a0c2db26: { releases: 3, actions: 2, isWebStopped: true },
   bf53fb6e: { releases: 3, actions: 2, isWebStopped: true },
+  '6358a677': { releases: 3, actions: 2, isWebStopped: true },
 }
 
 interface StoredObject {

@@ -1,8 +1,9 @@
 import { execFileSync } from 'node:child_process'
 import { cpSync, globSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { createPublicClient, http } from 'viem'
+import { createPublicClient, http, parseEther } from 'viem'
 import { expect, onTestFinished, test } from 'vitest'
 import { parse } from 'yaml'
+import { runDetector } from '../../packages/detect/testing/running-detector.ts'
 import { messageReceiver } from '../support/harness/message-receiver.ts'
 import { ReleasedProject } from './released-project.ts'
 import { storedFile, storedReleases } from './stored-releases.ts'
@@ -21,6 +22,10 @@ function unpack(commit: string): ReleasedProject {
 async function ask(port: number, path = '/'): Promise<string> {
   const reply = await fetch(`http://127.0.0.1:${port}${path}`, { headers: { connection: 'close' } })
   return (await reply.text()).trim()
+}
+
+async function askEntry(path = '/'): Promise<string> {
+  return (await fetch(`http://localhost:8080${path}`, { headers: { connection: 'close' } })).text()
 }
 
 async function expectChainGoesOn(port: number, blockNumber: bigint, hash: RegExp): Promise<void> {
@@ -57,6 +62,7 @@ test('every stored release has a test here', () => {
     '43bd81d0',
     '452eac24',
     '51450a3d',
+    '6358a677',
     'a0c2db26',
     'b642c439',
     'bf53fb6e',
@@ -228,7 +234,6 @@ test('bf53fb6e: stops, open checks, an incident and builds outside the home surv
   for (const file of [project.path('local.yaml'), ...locations])
     writeFileSync(file, readFileSync(file, 'utf8').replaceAll('/srv/released', project.directory))
   const outputOf = async (command: string) => (await project.run(command)).stdout.replaceAll(/\s+/g, ' ')
-  const askEntry = async () => (await fetch('http://localhost:8080', { headers: { connection: 'close' } })).text()
   expect(JSON.stringify(await project.expectHistory({ releases: 3, actions: 9 }))).toContain('no such page')
   expect(await outputOf('health')).toContain('store has the schema of release 1')
 
@@ -252,4 +257,55 @@ test('bf53fb6e: stops, open checks, an incident and builds outside the home surv
   await expect.poll(() => webhook.messages).toContainEqual(recovery)
   await project.done('rollback', '2', '--yes')
   expect(await askEntry()).toMatch(/^hello 1, build 438405602,/)
+})
+
+test('6358a677: a vote, a spare slot, a stopped database and a breaking migration survive a power cut', async () => {
+  await using project = unpack('6358a677')
+  const outputOf = async (...words: string[]) => {
+    const { stdout, stderr } = await project.run(...words)
+    return `${stdout}${stderr}`.replaceAll(/\s+/g, ' ')
+  }
+  await project.expectHistory({ releases: 4, actions: 2 })
+  expect(await outputOf('history', '4')).toMatch(/\b6 responses.*\b16 before/)
+  expect(await outputOf('rollback', '--dry-run')).toMatch(/release 3.*broken/i)
+
+  await upWithStoredModel(project)
+  expect(await outputOf('health')).toContain('no node is connected to a peer outside this stack')
+  await expect(ask(8092)).rejects.toThrow('fetch failed')
+  expect(await askEntry()).toBe('hello 2 on port 8100')
+  await expectChainGoesOn(8545, 20n, /^0x3caba45c.*40656$/)
+  const node = http('http://127.0.0.1:8545')({})
+  expect(await node.request({ method: 'clique_proposals' })).toEqual({ [`0x${'aa'.padStart(40, '0')}`]: false })
+
+  expect(await outputOf('rollback', '1', '--yes')).toContain('ROLLOUT_MIGRATED_DATA')
+  await project.done('rollback', '2', '--yes')
+  expect(await askEntry()).toMatch(/^hello 1 /)
+  expect(await askEntry('/api')).toMatch(/^api 2 /)
+
+  writeFileSync(project.path('.windlass/data/archive-0/global/pg_control'), 'replaced')
+  expect(await outputOf('start', 'archive')).toContain('another database')
+})
+
+// Alerts and habits expire, so this detector runs at the time of the release, and without the node, which would sign today's blocks.
+test('6358a677: the detector has its model, its serious alert, the habits of a wallet and a label', async () => {
+  await using project = unpack('6358a677')
+  const ledger = project.path('wallet.csv')
+  writeFileSync(ledger, `${readFileSync(ledger, 'utf8').split('\n', 2).join('\n')}\n`)
+  const settings = JSON.parse(readFileSync(project.path('.windlass/config/detector-f8295e8f1163cfa7.json'), 'utf8'))
+  settings.sources[0].path = ledger
+  const dataDir = project.path('.windlass/data/detector-0')
+  await using detector = await runDetector({ dataDir, settings, now: () => Date.parse('2027-01-03T00:00:00Z') })
+  const predict = async (to: string, ether: string) => {
+    const payment = { from: settings.ownAddresses[0].address, to, value: String(parseEther(ether)) }
+    return (await detector.send('POST', '/api/v1/predict', payment)).body
+  }
+
+  expect(await detector.models()).toMatchObject([{ active: true, trainedAtMs: 1798922524070 }])
+  const { anomalies } = await detector.anomalies('?list=serious')
+  expect(anomalies.map(({ hash }) => hash)).toContainEqual(expect.stringMatching(/^0xdf3233e5.*1795$/))
+  const stranger = '0x976ea74026e726554db657fa54763abd0c3a0aa9'
+  await expect.poll(() => predict(stranger, '8')).toMatchObject({ finding: { detector: 'unusual-outflow' } })
+  const custodian = '0x15d34aaf54267db7d7c367839aaf71a00a2c6a65'
+  expect(await predict(custodian, '500')).toMatchObject({ isAnomaly: false })
+  expect(await predict(custodian, '50000')).toMatchObject({ isAnomaly: true })
 })
