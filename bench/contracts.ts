@@ -1,6 +1,7 @@
 /** CPU time of Windlass, go-ethereum and anvil for the same contract work. */
 import { execFileSync } from 'node:child_process'
 import { rmSync } from 'node:fs'
+import { loadavg } from 'node:os'
 import { join } from 'node:path'
 import { type Hex, keccak256 } from 'viem'
 import { geth, startAnvil, startGeth, startWindlass, writeGenesis } from './contracts/clients.ts'
@@ -10,6 +11,8 @@ import { type Benchmark, programOf, type Version } from './measure/version.ts'
 
 /** Versions that run at the same time would disturb the blocks of go-ethereum. */
 export const usesFixedPorts = true
+/** The ratio of one workload can differ severalfold between two runs. */
+export const defaultRuns = 6
 
 const kinds = Object.entries(transactionKinds)
 /** Lets V8 compile before anything is measured. */
@@ -19,27 +22,16 @@ const phases = kinds.map(([name, [count, contentOf]]) => ({ name, transactions: 
 /** CPU time in ms for one transaction or request, by workload. */
 type Figures = Record<string, number>
 
+let finishedRuns = 0
+
 export const measure: Benchmark = async ({ version, directory }) => {
-  const [own, ofGeth, ofAnvil]: [Figures, Figures, Figures] = [{}, {}, {}]
-  let gethChain: Awaited<ReturnType<typeof measureTransactions>>
-  let expected: readonly string[]
-  {
-    await using node = await startGeth(directory, 1)
-    gethChain = await measureTransactions(node, ofGeth)
-  }
-  {
-    await using node = await startGeth(directory, 0)
-    expected = await measureRequests(node, gethChain.swapHash, ofGeth)
-  }
-  {
-    await using node = await startAnvil(directory)
-    await measureRequests(node, (await measureTransactions(node, ofAnvil)).swapHash, ofAnvil)
-  }
-  {
-    await using node = await startWindlass({ version, directory })
-    const answers = await measureRequests(node, (await measureTransactions(node, own)).swapHash, own)
-    if (answers.join() !== expected.join()) throw new Error('calls have other results than in go-ethereum')
-  }
+  const load = loadavg()[0] ?? Number.NaN
+  // The clients take turns to go first, so that a load that rises or falls favours neither.
+  const ownFirst = finishedRuns++ % 2 === 1 ? await measureWindlass(version, directory) : undefined
+  const { figures: ofGeth, answers: expected, chain: gethChain } = await measureGeth(directory)
+  const { figures: own, answers } = ownFirst ?? (await measureWindlass(version, directory))
+  if (answers.join() !== expected.join()) throw new Error('calls have other results than in go-ethereum')
+  const ofAnvil = await measureAnvil(directory)
   ;[own['import'], ofGeth['import']] = measureImports(version, directory, gethChain.warmHeight)
   const ratiosTo = (other: Figures) => Object.entries(other).map(([name, ms]) => (own[name] ?? Number.NaN) / ms)
   return {
@@ -50,7 +42,33 @@ export const measure: Benchmark = async ({ version, directory }) => {
     'geometric mean, × go-ethereum': geometricMean(ratiosTo(ofGeth)),
     'geometric mean, × anvil': geometricMean(ratiosTo(ofAnvil)),
     'import, million gas in a second of CPU time': gethChain.gas / 1000 / own['import'],
+    'load of the machine at the start': load,
   }
+}
+
+async function measureWindlass(version: Version, directory: string) {
+  const figures: Figures = {}
+  await using node = await startWindlass({ version, directory })
+  const { swapHash } = await measureTransactions(node, figures)
+  return { figures, answers: await measureRequests(node, swapHash, figures) }
+}
+
+async function measureGeth(directory: string) {
+  const figures: Figures = {}
+  let chain: Awaited<ReturnType<typeof measureTransactions>>
+  {
+    await using miner = await startGeth(directory, 1)
+    chain = await measureTransactions(miner, figures)
+  }
+  await using node = await startGeth(directory, 0)
+  return { figures, chain, answers: await measureRequests(node, chain.swapHash, figures) }
+}
+
+async function measureAnvil(directory: string): Promise<Figures> {
+  const figures: Figures = {}
+  await using node = await startAnvil(directory)
+  await measureRequests(node, (await measureTransactions(node, figures)).swapHash, figures)
+  return figures
 }
 
 function geometricMean(values: readonly number[]): number {

@@ -12,22 +12,23 @@ import { type Benchmark, builtVersion, presentVersion, type Version, versionAt }
 interface BenchmarkModule {
   readonly measure: Benchmark
   readonly usesFixedPorts?: boolean
+  readonly defaultRuns?: number
 }
 
 const names = (await readdir(import.meta.dirname))
   .filter((file) => file.endsWith('.ts') && file !== 'main.ts')
   .map((file) => file.slice(0, -'.ts'.length))
 const { values, positionals: wanted } = parseArgs({
-  options: { runs: { type: 'string', default: '3' }, json: { type: 'string' }, baseline: { type: 'string' } },
+  options: { runs: { type: 'string' }, json: { type: 'string' }, baseline: { type: 'string' } },
   allowPositionals: true,
 })
-const runs = Number(values.runs)
+const wantedRuns = values.runs === undefined ? undefined : Number(values.runs)
 
-if (wanted.length === 0 || !wanted.every((name) => names.includes(name)) || !(runs >= 1)) {
+if (wanted.length === 0 || !wanted.every((name) => names.includes(name)) || !((wantedRuns ?? 1) >= 1)) {
   console.error(`usage: npm run bench -- NAME... [--baseline COMMIT] [--runs N] [--json FILE]
 NAME is one of ${names.join(', ')}
 --baseline COMMIT  measures this commit too, at the same time; a directory with a built checkout works as well
---runs N           measures each version N times, by default 3`)
+--runs N           measures each version N times, by default 3, and 6 for contracts`)
   process.exitCode = 64
 } else await compareVersions()
 
@@ -45,7 +46,8 @@ async function compareVersions(): Promise<void> {
       versions.push(builtVersion(values.baseline) ?? (await versionAt(values.baseline, join(home, 'baseline'))))
     const results: Record<string, Measured> = {}
     for (const name of wanted) {
-      const { measure, usesFixedPorts = false }: BenchmarkModule = await import(`./${name}.ts`)
+      const { measure, usesFixedPorts = false, defaultRuns = 3 }: BenchmarkModule = await import(`./${name}.ts`)
+      const runs = wantedRuns ?? defaultRuns
       const measured: Measured = {}
       const measureOnce = async (version: Version): Promise<void> => {
         const directory = await mkdtemp(join(home, 'run-'))
@@ -60,7 +62,7 @@ async function compareVersions(): Promise<void> {
         // Versions that run at the same time suffer alike from whatever else the machine does.
         if (usesFixedPorts) for (const version of versions) await measureOnce(version)
         else await Promise.all(versions.map(measureOnce))
-      print(name, measured)
+      print(name, measured, runs)
       results[name] = measured
     }
     if (values.json !== undefined) await writeFile(values.json, `${JSON.stringify(results, null, 2)}\n`)
@@ -72,7 +74,7 @@ async function compareVersions(): Promise<void> {
 /** By what was measured and by version, one value for each run. */
 type Measured = Record<string, Record<string, number[]>>
 
-function print(name: string, measured: Measured): void {
+function print(name: string, measured: Measured, runs: number): void {
   console.log(`\n${name}: median and range of ${runs}`)
   for (const [what, byVersion] of Object.entries(measured)) {
     console.log(`  ${what}`)
