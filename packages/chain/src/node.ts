@@ -167,7 +167,8 @@ export async function startNode(options: {
     if (!hasDetails) return status()
     const [basics, production] = await Promise.all([status(), readProduction()])
     const otherChains = [...network.otherChains]
-    return { ...basics, details: { ...production, signer: mining.signer, omitted: pool.mostOmitted(), otherChains } }
+    const signing = { signer: mining.signer, targetGasLimit: config.targetGasLimit }
+    return { ...basics, details: { ...production, ...signing, omitted: pool.mostOmitted(), otherChains } }
   }
   opened.use(health.watch({ ledger, network, listeners: rpc.checks }))
   const urls = { rpc: rpc.http.url, webSocket: rpc.webSocket.url, metrics: metricsAddress.url }

@@ -22,9 +22,10 @@ export async function defineChain(options: {
   readonly file: GenesisFile | undefined
   /** Votes of this node on the signers of a Clique chain: true adds an account, false removes it. */
   readonly votes?: Readonly<Record<string, boolean>> | undefined
+  readonly targetGasLimit?: number | undefined
   readonly notes?: EngineNotes | undefined
 }): Promise<ChainDefinition> {
-  const { rules, file, votes = {}, notes } = options
+  const { rules, file, votes = {}, targetGasLimit, notes } = options
   if (file === undefined) {
     const { chainId } = rules
     const forks = singleFork(createChainCommon({ chainId }))
@@ -37,6 +38,7 @@ export async function defineChain(options: {
     epochBlocks: clique.epoch,
     agreedSigners: agreedSignersOf(file.config),
     votes,
+    targetGasLimit,
   }
   const engine = signers ? createCliqueEngine(signers, forks, notes) : createImportOnlyEngine()
   return { chainId: file.config.chainId, forks, genesis: genesisOfFile(file, forks), engine }

@@ -14,8 +14,10 @@ interface Vote {
 
 /** The signers of a Clique chain after a block, with their pending votes. Immutable. */
 export interface Snapshot {
-  /** Addresses in ascending order; their position determines the turns. */
+  /** Addresses in the order of their turns. That is ascending, unless the chain follows an unsorted list in its genesis. */
   readonly signers: readonly string[]
+  /** Set while every block so far fits both the order of the genesis and the ascending one. */
+  readonly isOrderOpen?: boolean | undefined
   /** Signers of the latest blocks by height, which must wait before they sign again. */
   readonly recents: ReadonlyMap<number, string>
   readonly votes: readonly Vote[]

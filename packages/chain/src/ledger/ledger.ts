@@ -132,6 +132,8 @@ export interface OpenLedgerOptions {
   readonly genesisText?: string | undefined
   /** Votes of this Clique signer by address: true to add a signer, false to remove one. */
   readonly votes?: Readonly<Record<string, boolean>> | undefined
+  /** The gas limit that the Clique blocks of this node approach. */
+  readonly targetGasLimit?: number | undefined
   /** Number of latest blocks whose state is kept, at least 128; by default all states are kept. */
   readonly stateWindowBlocks?: number | undefined
   /** The engine that executes contracts; by default the node's own interpreter. */

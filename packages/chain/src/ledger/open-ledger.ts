@@ -55,6 +55,7 @@ export async function openStoredChain(options: Omit<OpenLedgerOptions, 'clock'>)
     rules,
     file,
     votes: options.votes,
+    targetGasLimit: options.targetGasLimit,
     notes: {
       read: async (hash) => {
         const note = await store.record(recordKeys.engineNote(hash))

@@ -14,7 +14,7 @@ export async function hasLedger(dataDir: string): Promise<boolean> {
 
 /** Opens the ledger in the data directory of a node. */
 export async function openNodeLedger(
-  options: Pick<NodeConfig, 'dataDir' | 'genesisFile' | 'stateWindowBlocks' | 'evm'> & {
+  options: Pick<NodeConfig, 'dataDir' | 'genesisFile' | 'stateWindowBlocks' | 'evm' | 'targetGasLimit'> & {
     readonly genesis?: NodeConfig['genesis']
     readonly signerVotes?: NodeConfig['signerVotes']
     /** The rules default to those that the directory was created with. */

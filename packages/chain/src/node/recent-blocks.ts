@@ -4,7 +4,7 @@ import { isClique } from '../consensus/clique-engine.ts'
 import { decodeHeader, headerOfSerialized } from '../ledger/encoding/block-encoding.ts'
 import type { Ledger } from '../ledger/ledger.ts'
 
-type Production = Pick<NodeDetails, 'pace' | 'signers' | 'votes'>
+type Production = Pick<NodeDetails, 'pace' | 'gasLimit' | 'signers' | 'votes'>
 
 /** Number of turns of each Clique signer that are read. */
 const recentTurns = 5
@@ -35,6 +35,7 @@ async function readProduction(ledger: Ledger, head: BlockHeader): Promise<Produc
     admitted: header.nonce.some(Boolean) ? header.coinbase.toString() : undefined,
   }))
   return {
+    gasLimit: Number(head.gasLimit),
     signers: signerActivity(signers, blocks),
     votes: votes.map(({ candidate, authorize }) => ({ candidate, authorize })),
   }

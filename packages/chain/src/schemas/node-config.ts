@@ -82,6 +82,13 @@ export const nodeSettingsSchema = z.strictObject({
     .record(addressSchema, z.boolean())
     .optional()
     .describe('Votes of this Clique signer at its start, by address: true to add a signer, false to remove one'),
+  targetGasLimit: z
+    .int()
+    .min(21_000)
+    .optional()
+    .describe(
+      "Gas limit that this Clique signer's blocks approach, by 1/1024 each; if left out, they keep their parent's",
+    ),
 })
 
 /**

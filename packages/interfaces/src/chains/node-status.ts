@@ -31,6 +31,10 @@ const nodeDetailsSchema = z.object({
   otherChains: z.array(z.object({ address: z.string(), genesisHash: z.string(), chainId: z.number() })),
   /** Means over the recent blocks of a proof-of-work chain; omitted while there are too few. */
   pace: z.object({ blockSeconds: z.number(), hashesPerSecond: z.number() }).optional(),
+  /** The gas limit of the head of a Clique chain. */
+  gasLimit: z.number().optional(),
+  /** The gas limit that the blocks of this signer approach. */
+  targetGasLimit: z.number().optional(),
   /** The address with which this node signs Clique blocks, once the chain allows it. */
   signer: z.string().optional(),
   /** The signers of a Clique chain after its head. */

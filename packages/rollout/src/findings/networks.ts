@@ -19,6 +19,18 @@ export interface NetworkStatus {
   readonly signers?: readonly SignerState[] | undefined
   readonly candidates: ReturnType<typeof candidatesOf>
   readonly votes: NodeDetails['votes']
+  readonly gasLimit?: number | undefined
+  readonly targetGasLimit?: number | undefined
+  readonly peers: readonly ConnectedPeer[]
+}
+
+/** A peer of one node, with the height that it has announced. */
+interface ConnectedPeer {
+  readonly replica: string
+  readonly address: string
+  readonly height: number
+  /** Whether its chain has a block that breaks the rules of that node. */
+  readonly isRefused: boolean
 }
 
 type Reach = Pick<NetworkStatus, 'addresses' | 'limit'>
@@ -33,14 +45,32 @@ export function networksIn(snapshot: Surroundings): readonly NetworkStatus[] {
     if (details === undefined || chainId === undefined || genesisHash === undefined) return []
     const reach = resource.startsWith('processes/') ? reachOfProcesses(chain) : reachOfPods(chain, snapshot)
     const signing = { signers: signersOf(chain), candidates: candidatesOf(facts), votes: details.votes }
-    return { component, chainId, genesisHash, ...reach, ...signing }
+    const { gasLimit, targetGasLimit } = details
+    return { component, chainId, genesisHash, ...reach, ...signing, gasLimit, targetGasLimit, peers: peersOf(chain) }
   })
+}
+
+function peersOf({ facts }: ObservedChain): readonly ConnectedPeer[] {
+  return answeringNodes(facts).flatMap(({ name: replica, status }) =>
+    status.peers
+      .map(({ address = '', height = 0, chain }) => ({
+        replica,
+        address: withoutPeerId(address),
+        height,
+        isRefused: chain === 'refused',
+      }))
+      .toSorted((a, b) => a.address.localeCompare(b.address)),
+  )
+}
+
+function withoutPeerId(address: string): string {
+  return address.replace(/\/p2p\/.*/, '')
 }
 
 /** Returns the peer addresses of local nodes. They omit the peer ID, so that they stay valid if a node loses its data. */
 function reachOfProcesses({ facts }: ObservedChain): Reach {
   const all = answeringNodes(facts).flatMap(({ status }) => status.addresses ?? [])
-  const addresses = all.map((address) => address.replace(/\/p2p\/.*/, ''))
+  const addresses = all.map(withoutPeerId)
   const open = addresses.filter((address) => !/^\/(ip4\/127\.|ip6\/::1\/)/.test(address))
   return open.length > 0 ? { addresses: open } : { addresses, limit: 'other machines need `p2pHost`' }
 }

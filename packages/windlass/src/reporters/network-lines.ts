@@ -4,9 +4,9 @@ import { tableLines } from './text-layout.ts'
 
 type Network = NonNullable<ReleaseStatusReport['networks']>[number]
 
-/** Shows what a partner needs to join each chain, and who signs its blocks. */
+/** Shows what a partner needs to join each chain, the peers of its nodes, and who signs its blocks. */
 export function networkLines({ networks = [] }: ReleaseStatusReport): readonly string[] {
-  return networks.flatMap((network) => [...joinLines(network), ...signerLines(network)])
+  return networks.flatMap((network) => [joinLines, peerLines, signerLines, gasLines].flatMap((lines) => lines(network)))
 }
 
 function joinLines({ component, chainId, genesisHash, addresses, limit }: Network): readonly string[] {
@@ -14,6 +14,22 @@ function joinLines({ component, chainId, genesisHash, addresses, limit }: Networ
     `To join ${component}: chain ID ${chainId}, genesis ${genesisHash}`,
     `  peers: [${addresses.join(', ')}]${limit ? `  # ${limit}` : ''}`,
   ]
+}
+
+function peerLines({ component, peers }: Network): readonly string[] {
+  if (peers.length === 0) return []
+  const rows = peers.map(({ replica, address, height, isRefused }) => [
+    replica,
+    address,
+    `at height ${height}${isRefused ? ', under other rules' : ''}`,
+  ])
+  return [`Peers of ${component}:`, ...tableLines(rows).map((line) => `  ${line}`)]
+}
+
+function gasLines({ component, gasLimit, targetGasLimit }: Network): readonly string[] {
+  if (gasLimit === undefined) return []
+  const target = targetGasLimit === undefined ? '' : `, with a target of ${targetGasLimit}`
+  return [`Gas limit of ${component}: ${gasLimit}${target}`]
 }
 
 function signerLines({ component, signers, candidates, votes = [] }: Network): readonly string[] {

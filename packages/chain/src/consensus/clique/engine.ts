@@ -2,6 +2,7 @@ import type { BlockHeader } from '@ethereumjs/block'
 import {
   Address,
   bigIntMax,
+  bigIntMin,
   concatBytes,
   createAddressFromString,
   equalsBytes,
@@ -29,6 +30,7 @@ import {
 import {
   applyHeader,
   isInTurn,
+  possibleOrders,
   readSnapshotNote,
   type SignedHeader,
   signerLimit,
@@ -45,6 +47,8 @@ interface CliqueSettings {
   readonly agreedSigners: ReadonlyMap<number, readonly string[]>
   /** Votes that this node casts at first in the blocks it signs: true adds a signer, false removes it. */
   readonly votes: Readonly<Record<string, boolean>>
+  /** The gas limit that the blocks of this node approach. Without one, they keep that of their parent. */
+  readonly targetGasLimit?: number | undefined
 }
 
 const cachedSnapshots = 256
@@ -53,7 +57,7 @@ const blocksPerNote = 1024n
 
 /** Creates the proof-of-authority engine of EIP-225: signers take turns to sign blocks, and vote on one another. */
 export function createCliqueEngine(settings: CliqueSettings, forks: ForkSchedule, notes?: EngineNotes): CliqueEngine {
-  const { periodSeconds, epochBlocks, agreedSigners } = settings
+  const { periodSeconds, epochBlocks, agreedSigners, targetGasLimit } = settings
   const votes = new Map(
     Object.entries(settings.votes).map(([address, authorize]) => [address.toLowerCase(), authorize]),
   )
@@ -108,13 +112,15 @@ export function createCliqueEngine(settings: CliqueSettings, forks: ForkSchedule
       if (inherited) return inherited
       const early = checkClock(header, parent, { blockSeconds: BigInt(Math.max(1, periodSeconds)), nowMs })
       if (early) return early
-      const snapshot = await snapshotAfter(parent, block)
-      const listed = {
-        signers: isCheckpoint(header.number) ? snapshot.signers : [],
-        areAgreed: agreedSigners.has(Number(header.number)),
-      }
-      // Check the list first: it shows that a peer has another genesis file, and is not dishonest.
-      return checkSignerList(header, listed) ?? checkSigner(header, snapshot)
+      const problems = possibleOrders(await snapshotAfter(parent, block)).map((snapshot) => {
+        const listed = {
+          signers: isCheckpoint(header.number) ? snapshot.signers : [],
+          areAgreed: agreedSigners.has(Number(header.number)),
+        }
+        // Check the list first: it shows that a peer has another genesis file, and is not dishonest.
+        return checkSignerList(header, listed) ?? checkSigner(header, snapshot)
+      })
+      return problems.includes(undefined) ? undefined : problems[0]
     },
     /**
      * All nodes must choose the same of two equally heavy branches: otherwise each signer waits for the others on its own
@@ -127,7 +133,7 @@ export function createCliqueEngine(settings: CliqueSettings, forks: ForkSchedule
       if (candidate.height !== current.height) return candidate.height < current.height
       return Buffer.compare(candidate.hash, current.hash) < 0
     },
-    nextGasLimit: ({ gasLimit }) => gasLimit,
+    nextGasLimit: ({ gasLimit }) => gasLimitTowards(targetGasLimit, gasLimit),
     async prepare({ parent, block, coinbase, timestampSeconds }) {
       const number = parent.header.number + 1n
       const snapshot = await snapshotAfter(parent.header, block)
@@ -148,16 +154,26 @@ export function createCliqueEngine(settings: CliqueSettings, forks: ForkSchedule
         ),
       }
       const common = forks.at(header)
+      const elasticity = isFirstOfLondon(common, parent.header) ? common.param('elasticityMultiplier') : 1n
       return {
         ...header,
-        gasLimit:
-          parent.header.gasLimit * (isFirstOfLondon(common, parent.header) ? common.param('elasticityMultiplier') : 1n),
+        gasLimit: gasLimitTowards(targetGasLimit, parent.header.gasLimit * elasticity),
         baseFeePerGas: baseFeeAfter(parent.header, common),
         excessBlobGas: common.isActivatedEIP(4844) ? parent.header.calcNextExcessBlobGas(common) : undefined,
       }
     },
   }
   return engine
+}
+
+/** A gas limit must differ from that of the parent by less than this part of it. */
+const gasLimitBoundDivisor = 1024n
+
+/** Moves a gas limit as far towards the target as one block may, as go-ethereum does. */
+function gasLimitTowards(target: number | undefined, before: bigint): bigint {
+  if (target === undefined) return before
+  const step = bigIntMax(0n, before / gasLimitBoundDivisor - 1n)
+  return bigIntMax(before - step, bigIntMin(before + step, BigInt(target)))
 }
 
 /**
@@ -172,7 +188,8 @@ async function snapshotOfCheckpoint(checkpoint: BlockHeader, block: BlockReader,
     recents.set(Number(header.number), signerOf(header))
     header = await parentOf(header, block)
   }
-  return { signers, recents, votes: [] }
+  const isOrderOpen = checkpoint.number === 0n && signers.join() !== signers.toSorted().join()
+  return { signers, isOrderOpen: isOrderOpen || undefined, recents, votes: [] }
 }
 
 async function parentOf(header: BlockHeader, block: BlockReader): Promise<BlockHeader> {

@@ -5,6 +5,7 @@ import { bytesToHex } from '../../crypto/bytes-to-hex.ts'
 import { keccak256 } from '../../crypto/keccak256.ts'
 import { recoverPublicKey } from '../../crypto/signature-recovery.ts'
 import { cliqueExtraBytes } from '../../schemas/genesis.ts'
+import { cliqueDifficulty } from '../clique-engine.ts'
 import type { SignedHeader } from './snapshot.ts'
 
 export const { vanity: vanityBytes, seal: sealBytes } = cliqueExtraBytes
@@ -52,6 +53,7 @@ export function signedHeaderOf(header: BlockHeader): SignedHeader {
   return {
     number: Number(header.number),
     signer: signerOf(header),
+    claimsTurn: header.difficulty === cliqueDifficulty.inTurn,
     vote: header.coinbase.isZero() && !authorize ? undefined : { candidate, authorize },
   }
 }

@@ -6,6 +6,8 @@ import type { BrokenRule } from '../engine.ts'
 export interface SignedHeader {
   readonly number: number
   readonly signer: string
+  /** Whether the difficulty says that it was the signer's turn. */
+  readonly claimsTurn?: boolean | undefined
   /** The account voted on; `undefined` for a header without a vote. */
   readonly vote?: { readonly candidate: string; readonly authorize: boolean } | undefined
 }
@@ -17,6 +19,22 @@ export function signerLimit({ signers }: Pick<Snapshot, 'signers'>): number {
 
 export function isInTurn({ signers }: Snapshot, signer: string, number: number): boolean {
   return signers[number % signers.length] === signer
+}
+
+/**
+ * Returns the snapshot once for each order in which its signers may take turns, beginning with the order in which this node
+ * signs. go-ethereum sorts the signers of the genesis, and Windlass up to 0.5.0 took them as listed. The first block that
+ * fits only one of these orders decides for its chain.
+ */
+export function possibleOrders(snapshot: Snapshot): readonly Snapshot[] {
+  const { signers, recents, votes, isOrderOpen } = snapshot
+  if (!isOrderOpen) return [snapshot]
+  return [signers, signers.toSorted()].map((order) => ({ signers: order, recents, votes }))
+}
+
+function withOrderOf({ signer, number, claimsTurn }: SignedHeader, snapshot: Snapshot): Snapshot {
+  const [only, other] = possibleOrders(snapshot).filter((order) => isInTurn(order, signer, number) === claimsTurn)
+  return only && !other ? only : snapshot
 }
 
 /** Returns the reason why an account may not sign the block at a height; `undefined` if it may. */
@@ -38,7 +56,8 @@ export function signingProblem(snapshot: Snapshot, signer: string, number: numbe
 }
 
 /** Returns the snapshot after one more block, whose signer was already checked. */
-export function applyHeader(before: Snapshot, header: SignedHeader, epoch: number): Snapshot {
+export function applyHeader(snapshot: Snapshot, header: SignedHeader, epoch: number): Snapshot {
+  const before = withOrderOf(header, snapshot)
   const { number, signer, vote } = header
   const recents = new Map(before.recents)
   recents.delete(number - signerLimit(before))
@@ -58,18 +77,19 @@ export function applyHeader(before: Snapshot, header: SignedHeader, epoch: numbe
   if (!isSigner) return { signers: [...before.signers, candidate].toSorted(), recents, votes: remaining }
   const signers = before.signers.filter((other) => other !== candidate)
   recents.delete(number - signerLimit({ signers }))
-  return { signers, recents, votes: remaining }
+  return { ...before, signers, recents, votes: remaining }
 }
 
 const noteSchema = z.object({
   signers: z.array(z.string()),
+  isOrderOpen: z.boolean().optional(),
   recents: z.array(z.tuple([z.number(), z.string()])),
   votes: z.array(z.object({ signer: z.string(), height: z.number(), candidate: z.string(), authorize: z.boolean() })),
 })
 
 /** Serializes a snapshot for {@link readSnapshotNote}. */
-export function snapshotNote({ signers, recents, votes }: Snapshot): string {
-  return JSON.stringify({ signers, recents: [...recents], votes })
+export function snapshotNote({ signers, isOrderOpen, recents, votes }: Snapshot): string {
+  return JSON.stringify({ signers, isOrderOpen, recents: [...recents], votes })
 }
 
 /** Parses a snapshot; returns `undefined` if a later release wrote it in another format. */

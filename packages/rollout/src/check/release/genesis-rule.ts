@@ -36,9 +36,10 @@ export const genesisRule: StackRule = {
       if (key === undefined) continue
       const { component } = workload
       const remedy = `Schedule a fork well after height ${end.height} or Unix time ${end.timeSeconds}, or pass --accept-consensus-risk.`
+      const gasHint = key === 'genesis (gasLimit)' ? ' On a Clique chain, set `config.targetGasLimit` instead.' : ''
       const message = `The ${key} of ${component} would change, but the chain is already at ${end.head}: nodes with the old and the new rules would fork.`
       return new CodedError('WINDLASS_CONSENSUS_CHANGE', message, {
-        hint: `Nothing was changed. ${remedy} To change all nodes together, run \`windlass down\` first.`,
+        hint: `Nothing was changed.${gasHint} ${remedy} To change all nodes together, run \`windlass down\` first.`,
         details: { component, key, head: end.head },
       })
     }
