@@ -67,6 +67,7 @@ describe('panels have the thresholds of alerts', () => {
     ['CacheDown', '== 0'],
   ])('%s: %s', (alert, condition) => {
     const rule = rules.find((candidate) => 'alert' in candidate && candidate.alert === alert)
-    expect(rule?.expr).toContain(condition)
+    // Whole words only: `> 110` also contains `> 11`.
+    expect(` ${rule?.expr} `.replaceAll(/[()\s]+/g, ' ')).toContain(`${condition.replace(')', '')} `)
   })
 })

@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest'
+import { beforeEach, describe, expect, it } from 'vitest'
 import type { CheckResult } from '../check-result.ts'
 import { failureIdOf, readConfirmations, recordConfirmations, withConfirmation, withFailure } from './confirmations.ts'
 
@@ -23,6 +23,8 @@ describe('a confirmation before going live', () => {
     } as never,
     signal: new AbortController().signal,
   }
+
+  beforeEach(() => records.clear())
 
   it('is remembered with who gave it, when, and why, until it expires', async () => {
     await recordConfirmations(stored, [alert.id], given)
@@ -49,6 +51,7 @@ describe('a confirmation before going live', () => {
   })
 
   it('of a restore drill counts until another release runs', async () => {
+    await recordConfirmations(stored, [drill.id], given)
     const all = await readConfirmations(stored)
     const during = (release: number) => withConfirmation(drill, all.get(drill.id), { atMs: dayMs, release })
     expect(during(7).state).toBe('confirmed')
@@ -57,7 +60,9 @@ describe('a confirmation before going live', () => {
 
   it('never overrides a failure', async () => {
     const failed: CheckResult = { ...drill, state: 'fail' }
-    const given = (await readConfirmations(stored)).get(drill.id)
-    expect(withConfirmation(failed, given, { atMs: 0, release: 7 })).toBe(failed)
+    await recordConfirmations(stored, [drill.id], given)
+    const confirmation = (await readConfirmations(stored)).get(drill.id)
+    expect(withConfirmation(drill, confirmation, given).state).toBe('confirmed')
+    expect(withConfirmation(failed, confirmation, given)).toBe(failed)
   })
 })
