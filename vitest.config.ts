@@ -4,13 +4,14 @@ import { join } from 'node:path'
 import { configDefaults, defineConfig, type TestProjectInlineConfiguration } from 'vitest/config'
 import { type Project, selfContainedFolders, testPatterns } from './scripts/ci/suite.ts'
 import { suites } from './scripts/ci/suites.ts'
+import { earlyFailures } from './test/support/vitest/early-failures.ts'
 import { expensiveFiles } from './test/support/vitest/expensive-files.ts'
 import { RolloutsFirst } from './test/support/vitest/rollouts-first.ts'
 import { suppressedErrors } from './test/support/vitest/suppressed-errors.ts'
 
 // The closing totals of a whole run are added up over suites from this report.
 const report = process.env.VITEST_REPORT
-const reporters = [suppressedErrors, expensiveFiles, 'default']
+const reporters = [suppressedErrors, earlyFailures, expensiveFiles, 'default']
 /** Tests of the whole product run it as installed, which takes half the time. */
 const bundled = 'test/support/vitest/bundled-product.ts'
 const fixedSeed = 'test/support/vitest/fixed-seed.ts'
@@ -54,6 +55,8 @@ const withCommand = {
   ...inParallel,
   ...watchful,
 }
+/** These tests mostly wait for blocks and deadlines. Vitest's default would leave a machine of two cores one worker. */
+const withLongWaits = { globalSetup: [bundled], provide: { reusesProcesses: true }, maxWorkers: 3 }
 /** The same test for every change and for a long run: it takes a little longer than the load. */
 const underLoad = (loadSeconds: number) => ({
   globalSetup: [bundled],
@@ -71,9 +74,9 @@ const suiteProjects: Record<Project, Settings> = {
   slow: withCommand,
   browser: withCommand,
   changes: withCommand,
-  exhaustive: { globalSetup: [bundled], sequence: { groupOrder: 1 }, ...watchful },
-  chains: { globalSetup: [bundled], ...patient },
-  released: { globalSetup: [bundled], ...patient, ...onTwoCores },
+  exhaustive: { ...withLongWaits, sequence: { groupOrder: 1 }, ...watchful },
+  chains: { ...withLongWaits, ...patient },
+  released: { ...withLongWaits, ...patient },
   guides: {
     globalSetup: ['test/guides/runner/installed-command.ts'],
     // Guides use fixed ports, and wait as long as users do.

@@ -59,15 +59,12 @@ jobs:
         with: { persist-credentials: false }
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with: { node-version: 24 }
-      - uses: mamba-org/setup-micromamba@v2
-        with: { init-shell: none }
       # The runner has Docker, buildah, Go, kubectl and Helm.
       - run: |
-          micromamba create -y -q -p "$RUNNER_TEMP/tools" -c conda-forge caddy restic=0.18.1
           GOBIN=$RUNNER_TEMP/tools/bin go install sigs.k8s.io/kind@v0.30.0
           echo "$RUNNER_TEMP/tools/bin" >>"$GITHUB_PATH"
       - run: test/support/servers/kind/up "$RUNNER_TEMP/kind.yaml"
-      - run: .ci/run stored-data cluster-smoke cluster-test-requests
+      - run: .ci/run cluster-smoke cluster-test-requests cluster-stored-data
         env:
           KUBECONFIG: ${{ runner.temp }}/kind.yaml
           REGISTRY: localhost:5001

@@ -6,10 +6,11 @@ import { suites } from './suites.ts'
 const [journal = '', file = ''] = process.argv.slice(2)
 const passes = { ...readPasses(file) }
 for (const line of readFileSync(journal, 'utf8').split('\n')) {
-  const [name = '', result, tree = '', seed, _tests, seconds, at = '', commit] = line.split('\t')
+  const [name = '', result, tree = '', seed, _tests, seconds, at = '', commit, cpu] = line.split('\t')
   if (result !== 'passed' || !suites.some((suite) => suite.name === name)) continue
-  if (at >= (passes[name]?.at ?? ''))
-    passes[name] = { at, tree, commit: commit || undefined, seed: Number(seed), seconds: Number(seconds) }
+  if (at < (passes[name]?.at ?? '')) continue
+  const cpuSeconds = cpu ? Number(cpu) : undefined
+  passes[name] = { at, tree, commit: commit || undefined, seed: Number(seed), seconds: Number(seconds), cpuSeconds }
 }
 // The order lets Git merge the passes of several checkouts.
 const sorted = Object.entries(passes).toSorted(([a], [b]) => a.localeCompare(b, 'en'))

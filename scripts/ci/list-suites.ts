@@ -3,7 +3,14 @@ import { join } from 'node:path'
 import { changedFiles } from './checkout.ts'
 import { readPasses } from './passes.ts'
 import { reachedTests } from './reached-tests.ts'
-import { checkMinutes, estimateMinutes, isAffected, requiredSuites, sweptSuites } from './selection.ts'
+import {
+  checkMinutes,
+  estimateMinutes,
+  isAffected,
+  requiredSuites,
+  sweptSuites,
+  withRecordedMinutes,
+} from './selection.ts'
 import type { Suite } from './suite.ts'
 import { suites } from './suites.ts'
 
@@ -18,9 +25,15 @@ const files = changed ?? []
 files.push(...reachedTests(files.filter((file) => /^(test|packages\/[^/]+\/testing)\//.test(file))))
 
 const passes = readPasses()
-const required = requiredSuites(suites)
-const swept = sweptSuites(suites, passes)
-const rowOf = ({ name, minutes }: Suite): string => `  ${name.padEnd(24)} ${String(minutes).padStart(2)} min`
+const timed = withRecordedMinutes(suites, passes)
+const required = requiredSuites(timed)
+const swept = sweptSuites(timed, passes)
+
+function rowOf({ name, minutes, waits }: Suite): string {
+  const cpuSeconds = passes[name]?.cpuSeconds
+  const cpu = cpuSeconds === undefined ? '' : `${cpuSeconds} s of CPU`
+  return `  ${name.padEnd(24)} ${String(minutes).padStart(2)} min ${cpu.padStart(14)}  ${waits ? 'side by side' : 'alone       '}`
+}
 
 function sweptRowOf(suite: Suite): string {
   const day = passes[suite.name]?.at.slice(0, 10)
@@ -30,7 +43,7 @@ function sweptRowOf(suite: Suite): string {
 
 const lines = [
   `Every run has the checks and these suites, and takes about ${checkMinutes + estimateMinutes(required)} minutes:`,
-  ...required.map(rowOf),
+  ...required.map((suite) => rowOf(suite).trimEnd()),
   `A sweep takes the others in this order. All of them take about ${estimateMinutes(swept)} minutes:`,
   ...swept.map(sweptRowOf),
 ]

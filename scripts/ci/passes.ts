@@ -10,6 +10,8 @@ interface Pass {
   readonly commit?: string | undefined
   readonly seed: number
   readonly seconds: number
+  /** The CPU time of the suite's processes, without the cluster and the servers. Missing if it could not be measured. */
+  readonly cpuSeconds?: number | undefined
 }
 
 /** The last pass of each suite, by its name. */

@@ -129,10 +129,14 @@ install_podman() { apt-get install -y -qq --no-install-recommends podman runc ip
 # Podman finds the images that were built for the cluster.
 prepare_podman() { "$shared/cluster/images" build postgres && install_podman; }
 
-# No registry of npm can be reached from the cluster's network, so the tutorial installs from the cache there.
+# The guides share one installation of the command, because packing it twice at once would write to the same folder.
+prepare_installed() { export INSTALLED_PREFIX=$work/installed && test/guides/runner/install-command "$INSTALLED_PREFIX"; }
+
+# No registry of npm can be reached from the networks of the guides, so they install from the cache.
 prepare_tutorial() {
   mkdir -p "$work/tutorial" && jq '{optionalDependencies}' package.json >"$work/tutorial/package.json" &&
-    npm install --silent --prefix "$work/tutorial" ethers@6 solc@0.8
+    npm install --silent --prefix "$work/tutorial" ethers@6 solc@0.8 &&
+    npm install --silent --prefix "$work/tutorial" solc@0.8.28 @openzeppelin/contracts@5 @safe-global/safe-smart-account@1.5
 }
 
 # forge would download its compiler, so it gets the one from npm.

@@ -1,28 +1,30 @@
 /**
  * select-suites.ts [--sweep | SUITE...]: prints the suites of a run in their order. The default is the required ones.
  *
- * `.ci/run` reads a line for each: name|place|needs|estimates|command|test files. The estimates are the minutes of the suite,
+ * `.ci/run` reads a line for each: name|place|needs|waits|estimates|command|test files. The estimates are the minutes of the suite,
  * followed by NEED=MINUTES for each preparation.
  */
 import { globSync } from 'node:fs'
 import { join } from 'node:path'
 import { readPasses } from './passes.ts'
-import { namedSuites, requiredSuites, sweptSuites } from './selection.ts'
+import { namedSuites, requiredSuites, sweptSuites, withRecordedMinutes } from './selection.ts'
 import { preparationMinutes, type Suite, testPatterns } from './suite.ts'
 import { suites } from './suites.ts'
 
 function select(words: readonly string[]): Suite[] {
-  if (words.length === 0) return requiredSuites(suites)
-  return words[0] === '--sweep' ? sweptSuites(suites, readPasses()) : namedSuites(suites, words)
+  const passes = readPasses()
+  const timed = withRecordedMinutes(suites, passes)
+  if (words.length === 0) return requiredSuites(timed)
+  return words[0] === '--sweep' ? sweptSuites(timed, passes) : namedSuites(timed, words)
 }
 
 function lineOf(suite: Suite): string {
-  const { name, minutes, place = 'machine', needs = [], command = 'npx vitest run' } = suite
+  const { name, minutes, place = 'machine', needs = [], waits, command = 'npx vitest run' } = suite
   const estimates = [minutes, ...needs.map((need) => `${need}=${preparationMinutes[need]}`)]
   const files = globSync(testPatterns(suite), { cwd: join(import.meta.dirname, '../..') }).sort()
   if (files.length === 0 && testPatterns(suite).length > 0)
     throw new Error(`The suite ${name} matches no test file. Correct it in scripts/ci/suites.ts.`)
-  return `${[name, place, needs.join(' '), estimates.join(' '), command, files.join(' ')].join('|')}\n`
+  return `${[name, place, needs.join(' '), waits ? 'waits' : '', estimates.join(' '), command, files.join(' ')].join('|')}\n`
 }
 
 try {

@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2154
+# shellcheck shell=bash disable=SC2034,SC2154
 # Runs steps within their time limits, and counts their results. `.ci/run` reads this file, and sets `work` and `frozen_copy`.
 
 failures=$work/failures
@@ -34,12 +34,6 @@ step() {
 # installation NAME MINUTES COMMAND...: a step that downloads and builds. With empty caches, that takes many times as long.
 installation() { min_limit_seconds=1200 step "$@"; }
 
-# interruptible COMMAND...: runs a command so that a signal ends the run at once. Bash would wait for one in the foreground.
-interruptible() {
-  "$@" &
-  wait $!
-}
-
 # kill_running_steps: ends what an interrupted run has left.
 kill_running_steps() {
   local id
@@ -52,8 +46,7 @@ kill_running_steps() {
 # A skipped test has failed too, unless its file matches the pattern in `may_skip`.
 # If `deferred` is set, the files with skipped tests are listed in that file instead, for a later step.
 tests() {
-  local numbers report=$work/report.json
-  rm -f "$report"
+  local numbers report=$work/report-$1.json
   [ -z "${deferred-}" ] || : >"$deferred"
   VITEST_REPORT=$report step "$@" || [ -e "$report" ] || return
   if numbers=$(script scripts/ci/count-tests.ts "$report" "${may_skip-}" "${deferred-}" 2>>"$failures") && [ "$numbers" != '0 0' ]; then
@@ -65,20 +58,11 @@ tests() {
   fi
 }
 
-# recorded step|tests NAME MINUTES COMMAND...: runs a step, and writes its result to the journal.
-recorded() {
-  local passed_before=$passed failed_before=$failed began=$SECONDS result=passed
-  record "$2" started 0 0
-  "${@:1:3}" interruptible "${@:4}"
-  [ $failed = "$failed_before" ] || result=failed
-  record "$2" $result $((passed - passed_before)) $((SECONDS - began))
-  [ $result = passed ]
-}
-
 # reuse_pass NAME: succeeds if this run resumes and the step has already passed. Its tests then count towards the totals.
 reuse_pass() {
   local count
   [ -n "$frozen_copy" ] && count=$(recorded_pass "$1") || return
   passed=$((passed + count))
+  results[$1]='passed earlier on this tree'
   printf '\n== %s\nskipped: it has passed on this tree\n' "$1"
 }

@@ -10,6 +10,7 @@ export const preparationMinutes = {
   databases: 2,
   ethereum: 3,
   geth: 0,
+  installed: 1,
   kafka: 2,
   litecoin: 1,
   lodestar: 2,
@@ -46,8 +47,13 @@ export type Project =
 /** A suite is a group of checks outside of `npm test`, which CI runs or leaves out as a whole. */
 export interface Suite {
   readonly name: string
-  /** The estimated duration on two slow cores, without preparations. A run kills the suite at three times this. */
+  /** The duration on two slow cores, without preparations, until a pass is recorded. A run kills the suite at three times this. */
   readonly minutes: number
+  /**
+   * The suite mostly waits, in one worker, so it runs beside others that do. It needs its own ports or network, and must tolerate
+   * some load. The others run alone, with several workers if they have several files.
+   */
+  readonly waits?: true
   /** Every run of CI includes this suite. The others run in sweeps, or by name. */
   readonly required?: true
   /** Glob patterns of the folders and files that are the subject of the suite. */

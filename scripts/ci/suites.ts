@@ -1,5 +1,4 @@
 import { clusterSuites } from './cluster-suites.ts'
-import { seededTests } from './seeded-tests.ts'
 import type { Suite } from './suite.ts'
 
 /** This table defines the suites, the sources that they test, and the files of their Vitest projects. */
@@ -14,12 +13,21 @@ export const suites: readonly Suite[] = [
     place: 'newest_caddy',
     required: true,
   },
-  // The network of the cluster also gives the stacks of one machine their fixed ports.
   {
     name: 'stored-data',
     minutes: 7,
+    waits: true,
     project: 'released',
-    tests: ['test/released/{cluster,first-ledger,one-machine}'],
+    tests: ['test/released/{first-ledger,one-machine}'],
+    place: 'loopback',
+    required: true,
+  },
+  {
+    name: 'cluster-stored-data',
+    minutes: 2,
+    waits: true,
+    project: 'released',
+    tests: ['test/released/cluster'],
     needs: ['cluster'],
     place: 'cluster',
     required: true,
@@ -27,6 +35,7 @@ export const suites: readonly Suite[] = [
   {
     name: 'cluster-smoke',
     minutes: 3,
+    waits: true,
     project: 'cluster',
     tests: ['test/cluster/deploy-services'],
     needs: ['cluster'],
@@ -35,7 +44,8 @@ export const suites: readonly Suite[] = [
   },
   {
     name: 'cluster-test-requests',
-    minutes: 6,
+    minutes: 3,
+    waits: true,
     project: 'cluster',
     tests: ['test/cluster/test-requests'],
     needs: ['cluster'],
@@ -78,8 +88,6 @@ export const suites: readonly Suite[] = [
     project: 'changes',
     tests: ['test/cli/changes', 'packages/local/src/program-code'],
   },
-  // Every run of CI has these tests too, but a sweep gives them other inputs.
-  { name: 'seeds', minutes: 8, repeats: seededTests(), needs: ['geth', 'score'] },
   {
     name: 'conformance',
     minutes: 2,
@@ -103,6 +111,7 @@ export const suites: readonly Suite[] = [
   {
     name: 'upgrade',
     minutes: 6,
+    waits: true,
     sources: ['packages/local/src/{code,state,supervisor}', 'packages/render/src/processes'],
     project: 'released',
     tests: ['test/released/upgrade'],
@@ -204,6 +213,7 @@ export const suites: readonly Suite[] = [
   {
     name: 'restore-guide',
     minutes: 5,
+    waits: true,
     sources: [
       'docs/operate/{backups,restore,roll-back}.md',
       'packages/local/src/backups',
@@ -211,7 +221,7 @@ export const suites: readonly Suite[] = [
     ],
     project: 'guides',
     tests: ['test/guides/restores'],
-    needs: ['databases'],
+    needs: ['databases', 'installed'],
     place: 'offline',
   },
   {
@@ -237,6 +247,7 @@ export const suites: readonly Suite[] = [
   {
     name: 'cosmos-validator',
     minutes: 6,
+    waits: true,
     sources: ['packages/facts/src/keys', 'packages/rollout/src/watch'],
     project: 'chains',
     tests: ['test/chains/validator-cosmos'],
@@ -245,6 +256,7 @@ export const suites: readonly Suite[] = [
   {
     name: 'second-signer',
     minutes: 14,
+    waits: true,
     sources: ['packages/facts/src/keys', 'packages/rollout/src/check', 'packages/local/src/supervisor'],
     project: 'chains',
     tests: ['test/chains/second-signer'],
@@ -253,21 +265,27 @@ export const suites: readonly Suite[] = [
   {
     name: 'cosmos-guide',
     minutes: 6,
+    waits: true,
     sources: ['docs/chains/cosmos.md'],
     project: 'guides',
     tests: ['test/guides/cosmos'],
-    needs: ['minid'],
+    needs: ['minid', 'installed'],
+    place: 'offline',
   },
   {
     name: 'clique-guide',
     minutes: 12,
+    waits: true,
     sources: ['docs/chains/clique.md', 'packages/chain/src/{consensus/clique,network}', 'packages/facts/src/judge'],
     project: 'guides',
     tests: ['test/guides/clique'],
+    needs: ['installed', 'tutorial'],
+    place: 'offline',
   },
   {
     name: 'stall-advice',
     minutes: 12,
+    waits: true,
     sources: ['packages/facts/src/{findings,judge}', 'packages/rollout/src/findings'],
     project: 'chains',
     tests: ['test/chains/stall-advice'],
@@ -275,6 +293,7 @@ export const suites: readonly Suite[] = [
   {
     name: 'ethereum-validator',
     minutes: 10,
+    waits: true,
     sources: ['packages/facts/src/keys', 'packages/render/src/**/*validator*'],
     project: 'chains',
     tests: ['test/chains/validator-ethereum'],
@@ -284,6 +303,7 @@ export const suites: readonly Suite[] = [
   {
     name: 'cosmos-halts',
     minutes: 6,
+    waits: true,
     sources: ['packages/rollout/src/{check,watch}', 'packages/windlass/src/watcher'],
     project: 'exhaustive',
     tests: ['test/chains/cosmos-halts.exhaustive'],
@@ -299,9 +319,9 @@ export const suites: readonly Suite[] = [
   },
   {
     name: 'podman',
-    minutes: 4,
+    minutes: 2,
     sources: ['packages/local/src/{images,launch}', 'packages/windlass/src/images'],
-    repeats: ['test/local/containers/own-programs{,-stay-up,-copied-key}', 'packages/local/src/own-programs'],
+    repeats: ['test/local/containers/own-programs', 'packages/local/src/own-programs'],
     needs: ['cluster', 'podman'],
     place: 'podman',
   },
@@ -343,34 +363,42 @@ export const suites: readonly Suite[] = [
   {
     name: 'dapp-guide',
     minutes: 10,
+    waits: true,
     sources: ['docs/setup/{programs,contracts}.md', 'packages/local/src/releases', 'packages/render/src/processes'],
     project: 'guides',
     tests: ['test/guides/dapp'],
-    needs: ['dapp'],
+    needs: ['dapp', 'installed'],
     place: 'offline',
   },
   {
     name: 'laptop-guides',
     minutes: 6,
+    waits: true,
     sources: ['docs/systems', 'stacks/{anomaly,lucid,xai}.yaml', 'packages/stack/src/load'],
     project: 'guides',
     tests: ['test/guides/laptop'],
-    place: 'loopback',
-    command: 'env npm_config_offline=true npx vitest run',
+    needs: ['installed'],
+    place: 'offline',
   },
   {
     name: 'monitors-guide',
     minutes: 3,
+    waits: true,
     sources: ['docs/detector/monitors.md', 'packages/detect/src/analyse/monitors', 'packages/windlass/src/watcher'],
     project: 'guides',
     tests: ['test/guides/monitors'],
+    needs: ['installed', 'tutorial'],
+    place: 'offline',
   },
   {
     name: 'wallet-guide',
     minutes: 3,
+    waits: true,
     sources: ['docs/detector/wallet.md', 'packages/detect/src/analyse', 'packages/detect/src/models'],
     project: 'guides',
     tests: ['test/guides/wallet'],
+    needs: ['installed', 'tutorial'],
+    place: 'offline',
   },
   ...clusterSuites,
 ]

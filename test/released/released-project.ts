@@ -2,8 +2,10 @@ import { mkdtempSync, realpathSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'vitest'
+import { keepLogs } from '../support/harness/evidence.ts'
 import { processesIn } from '../support/harness/home-processes.ts'
-import { type CommandEnd, RunningCommand } from '../support/harness/running-command.ts'
+import { runCommand } from '../support/harness/run-command.ts'
+import type { CommandEnd } from '../support/harness/running-command.ts'
 
 interface History {
   readonly releases: readonly { readonly number: number; readonly status: string; readonly unverified?: unknown }[]
@@ -27,7 +29,7 @@ export class ReleasedProject implements AsyncDisposable {
 
   run(...words: readonly string[]): Promise<CommandEnd> {
     const environment = { XDG_STATE_HOME: this.path('state') }
-    return new RunningCommand({ directory: this.directory, arguments: [...words, ...this.#flags], environment }).ended
+    return runCommand({ directory: this.directory, arguments: [...words, ...this.#flags], environment })
   }
 
   /** Runs a command that must succeed, and returns its output. */
@@ -52,6 +54,7 @@ export class ReleasedProject implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     if (processesIn(this.directory).length > 0) await this.run('down', '--yes')
     for (const pid of processesIn(this.directory)) process.kill(pid, 'SIGKILL')
+    keepLogs(this.directory, this.path('.windlass'))
     rmSync(this.directory, { recursive: true, force: true, maxRetries: 5 })
   }
 }

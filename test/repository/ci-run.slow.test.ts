@@ -1,6 +1,16 @@
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  appendFileSync,
+  cpSync,
+  existsSync,
+  globSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { text } from 'node:stream/consumers'
@@ -9,8 +19,14 @@ import { readPasses } from '../../scripts/ci/passes.ts'
 import { processesIn } from '../support/harness/home-processes.ts'
 
 const root = join(import.meta.dirname, '../..')
-const everyStep = ['lint', 'typecheck', 'deadcode', 'check:readme', 'deferred', 'first', 'second']
-const suites = ['first', 'second'].map((name) => ({ name, minutes: 1, required: true, command: `act ${name}` }))
+const staticChecks = ['deadcode', 'lint', 'typecheck']
+const everyStep = [...staticChecks, 'check:readme', 'deferred', 'first', 'second']
+const waiting = ['one', 'two', 'three', 'four']
+const suiteOf = (name: string) => ({ name, minutes: 1, command: `act ${name}` })
+const suites = [
+  ...['first', 'second'].map((name) => ({ ...suiteOf(name), required: true })),
+  ...waiting.map((name) => ({ ...suiteOf(name), waits: true })),
+]
 
 function reportOf(...statuses: string[]): string {
   return JSON.stringify({ testResults: statuses.map((status) => ({ name: status, assertionResults: [{ status }] })) })
@@ -40,6 +56,8 @@ function smallProject() {
   for (const path of ['.ci', 'scripts/ci']) cpSync(join(root, path), join(cwd, path), { recursive: true })
   write('project/scripts/ci/suites.ts', `export const suites = ${JSON.stringify(suites)}`)
   write('project/scripts/ci/passes.json', '{}')
+  appendFileSync(join(cwd, 'scripts/ci/watchdog.sh'), 'load_percent() { cat $TMPDIR/load; }\n')
+  write('load', '0')
   program('act', 'echo $1 >>$TMPDIR/log; . $TMPDIR/steps/$1')
   program('npm', 'case $1 in exec) shift 3; exec "$@";; run) exec $TMPDIR/bin/act $3;; esac')
   program('npx', 'act deferred')
@@ -56,8 +74,10 @@ function smallProject() {
     write('log', '')
     const child = spawn('bash', ['-c', `exec 2>&1; ${script}`], { cwd, env, stdio: ['ignore', 'pipe', 'ignore'] })
     const ended = Promise.all([text(child.stdout), once(child, 'exit')]).then(([output, [exitCode]]) => {
-      const steps = readFileSync(join(folder, 'log'), 'utf8').split('\n').slice(0, -1)
-      return { output, exitCode, steps }
+      const logged = readFileSync(join(folder, 'log'), 'utf8').split('\n').slice(0, -1)
+      // The static checks run side by side, so they begin in any order.
+      const checks = logged.filter((step) => staticChecks.includes(step)).toSorted()
+      return { output, exitCode, steps: [...checks, ...logged.slice(checks.length)] }
     })
     return { child, ended }
   }
@@ -110,8 +130,9 @@ describe.runIf(process.platform === 'linux')('.ci/run, whose watchdog needs Linu
     project.during('second', 'echo changed >new.txt')
     expect((await project.run('.ci/run first second')).exitCode).toBe(0)
     expect(project.passes()).toEqual({
-      first: { tree: project.git('write-tree'), seed: 1, at: expect.any(String), seconds: expect.any(Number) },
+      first: expect.objectContaining({ tree: project.git('write-tree'), seed: 1, seconds: expect.any(Number) }),
     })
+    expect(project.passes()['first']).not.toHaveProperty('commit')
   })
 
   test('ends after a failure of the linter, and names the required suites that did not run', async () => {
@@ -119,9 +140,54 @@ describe.runIf(process.platform === 'linux')('.ci/run, whose watchdog needs Linu
     project.during('lint', 'false')
     expect(await project.run('.ci/run')).toEqual({
       exitCode: 1,
-      steps: ['lint', 'typecheck', 'deadcode'],
+      steps: staticChecks,
       output: expect.stringMatching(/\nRequired suites that did not run: first second\n3 passed, 1 failed\n$/),
     })
+  })
+
+  /** Returns the most suites that ran at once. A waiting suite ends only when `peers` of them have begun. */
+  async function mostAtOnce(project: ReturnType<typeof smallProject>, peers: number) {
+    for (const name of waiting)
+      project.during(name, `until [ $(grep -cv first $TMPDIR/log) -ge ${peers} ]; do sleep 0.1; done`)
+    const { output } = await project.run('.ci/run first optional')
+    expect(output).toMatch(/\n6 passed, 0 failed\n$/)
+    expect(Object.keys(project.passes()).toSorted()).toEqual(['first', ...waiting].toSorted())
+    let running = 0
+    const changes = output.match(/^(started|passed)(?=: (?!npm))/gm) ?? []
+    return Math.max(...changes.map((change) => (change === 'started' ? ++running : --running)))
+  }
+
+  test('runs three waiting suites side by side, but only one on a loaded machine', async () => {
+    expect(await mostAtOnce(smallProject(), 3)).toBe(3)
+    const loaded = smallProject()
+    loaded.write('load', '200')
+    expect(await mostAtOnce(loaded, 1)).toBe(1)
+  })
+
+  test('keeps the output and the files of a failed and of an interrupted step, and nothing of one that has passed', async () => {
+    const project = smallProject()
+    project.during('second', 'echo expected 200; echo crashed >$CI_EVIDENCE/api.log; false')
+    project.during('one', 'echo expected 404; touch $TMPDIR/hangs; tail -f /dev/null')
+    const { child, ended } = project.start('exec .ci/run first second one')
+    await expect.poll(() => existsSync(join(project.folder, 'hangs'))).toBe(true)
+    child.kill()
+    expect((await ended).output).toMatch(/expected 200.*expected 404.*evidence of second is in.*evidence of one is in/s)
+    const files = globSync(join(project.folder, 'project/.git/ci/evidence/*/*/*')).toSorted()
+    expect(files.map((file) => [file.split('/').slice(-2).join('/'), readFileSync(file, 'utf8')])).toEqual([
+      ['one/output.log', expect.stringContaining('expected 404')],
+      ['second/api.log', 'crashed\n'],
+      ['second/output.log', expect.stringContaining('expected 200')],
+    ])
+  })
+
+  test('records the CPU time of a suite with that of its daemons', async ({ skip }) => {
+    const project = smallProject()
+    const { output: group } = await project.run('source scripts/ci/cpu-time.sh; close_cpu_group "$(new_cpu_group)"')
+    skip(group === '', 'only root can make a control group')
+    const burn = 'while (process.cpuUsage().user < 1e6);'
+    project.during('first', `(setsid node --eval '${burn}' &) | cat`)
+    await project.run('.ci/run first')
+    expect(project.passes()['first']?.cpuSeconds).toBeGreaterThanOrEqual(1)
   })
 
   const withSteps = 'work=$TMPDIR; source scripts/ci/watchdog.sh; source scripts/ci/steps.sh'

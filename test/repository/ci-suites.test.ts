@@ -13,6 +13,7 @@ import {
   namedSuites,
   requiredSuites,
   sweptSuites,
+  withRecordedMinutes,
 } from '../../scripts/ci/selection.ts'
 import { preparationMinutes, type Suite, testPatterns } from '../../scripts/ci/suite.ts'
 import { suites } from '../../scripts/ci/suites.ts'
@@ -57,13 +58,24 @@ describe('the selection', () => {
     expect(estimateMinutes([suite, suite])).toBe(10 + preparationMinutes.minid)
   })
 
-  test('runs only named suites, first those without preparations, and then those that need the cluster', () => {
-    expect(names(namedSuites(suites, ['services', 'load', 'docker', 'cluster-backups']))).toEqual([
-      'load',
-      'cluster-backups',
-      'docker',
-      'services',
-    ])
+  test('counts suites that wait by their share of three places, or by the longest', () => {
+    const waiting = (...all: number[]) => all.map((minutes): Suite => ({ name: 'guide', minutes, waits: true }))
+    expect(estimateMinutes([...table, ...waiting(4, 4, 4, 3, 3)])).toBe(16 + 6)
+    expect(estimateMinutes(waiting(10, 1))).toBe(10)
+  })
+
+  test('takes an estimate from the recorded pass', () => {
+    const passes = { kafka: { at: '2026-01-01T00:00:00Z', tree: '4b825dc6', seed: 7, seconds: 601 } }
+    expect(withRecordedMinutes(table, passes).map(({ minutes }) => minutes)).toEqual([1, 11, 5, 5])
+  })
+
+  test('runs only named suites: those that wait follow each other, and so do those that need the cluster', () => {
+    const inOrder = ['load', 'second-signer', 'wallet-guide', 'cluster-smoke', 'cluster-backups', 'docker']
+    expect(names(namedSuites(suites, inOrder.toSorted()))).toEqual(inOrder)
+  })
+
+  test('takes `optional` for all suites that are not required', () => {
+    expect(names(namedSuites(table, ['optional']))).toEqual(['kafka', 'compose', 'backups'])
   })
 
   test('refuses an unknown name, and lists the known ones', () => {
@@ -104,8 +116,8 @@ describe('the table in scripts/ci/suites.ts', () => {
     expect(patterns.filter((pattern) => find([pattern]).length === 0)).toEqual([])
   })
 
-  test('requires suites for at most 55 estimated minutes, with the checks', () => {
-    expect(checkMinutes + estimateMinutes(requiredSuites(suites))).toBeLessThanOrEqual(55)
+  test('requires suites for at most 46 estimated minutes, with the checks', () => {
+    expect(checkMinutes + estimateMinutes(requiredSuites(suites))).toBeLessThanOrEqual(46)
   })
 
   test('has its required cluster suites in the GitHub workflow', () => {
@@ -115,13 +127,20 @@ describe('the table in scripts/ci/suites.ts', () => {
     )
   })
 
+  test('runs no suite beside others that crashes shared servers, or has fixed ports on the machine', () => {
+    const collides = ({ needs, project, place }: Suite) =>
+      needs?.includes('services') || project === 'cluster-faults' || (project === 'guides' && place !== 'offline')
+    expect(names(suites.filter((suite) => suite.waits && collides(suite)))).toEqual([])
+  })
+
   test('has every suite whose pass is recorded', () => {
     expect(names(suites)).toEqual(expect.arrayContaining(Object.keys(readPasses())))
   })
 
   test('needs exactly the preparations that .ci/run can make', () => {
+    const ofChecks = ['geth', 'score']
     const made = readFileSync(join(root, 'scripts/ci/preparations.sh'), 'utf8').match(/(?<=^prepare_)\w+/gm)
-    expect(new Set(made)).toEqual(new Set(suites.flatMap((suite) => suite.needs ?? [])))
+    expect(new Set(made)).toEqual(new Set([...ofChecks, ...suites.flatMap((suite) => suite.needs ?? [])]))
   })
 
   test('leads from the backups of the cluster to their tests', () => {

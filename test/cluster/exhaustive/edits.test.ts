@@ -1,6 +1,7 @@
 import { hash } from 'node:crypto'
 import { test } from 'vitest'
 import { testSeed } from '../../../packages/interfaces/testing/generated-inputs.ts'
+import { playInCloud } from '../../support/edits/cloud.ts'
 import { clusterProject } from '../../support/edits/cluster-project.ts'
 import { playEdits } from '../../support/edits/play.ts'
 import type { Edit } from '../../support/edits/table.ts'
@@ -24,4 +25,9 @@ test('no edit in a cluster fails a request', { timeout: 7_200_000 }, async (cont
       await playEdits(context, project, (edit, _, edits) => sampleOf(edits).filter(isInPart).includes(edit))
     }),
   )
+})
+
+// Each part plays one round of two releases. `SEED` chooses the edits of the second.
+test('in a cloud, good releases survive an eviction each', { timeout: 3_600_000 }, async (context) => {
+  await Promise.all(parts.map((round) => playInCloud(context, [round])))
 })

@@ -11,11 +11,12 @@ declare module 'vitest' {
   }
 }
 
-/** Packs the command and installs it once, as the README describes. */
-export function setup(project: TestProject): () => void {
-  const prefix = mkdtempSync(join(tmpdir(), 'windlass-installed-'))
-  const script = 'npm run pack -- --pack-destination "$0" && npm install --global --prefix "$0" "$0"/windlass-*.tgz'
-  execFileSync('sh', ['-c', script, prefix], { cwd: join(import.meta.dirname, '../../..'), stdio: 'pipe' })
+/** Installs the packed command once, unless `INSTALLED_PREFIX` names an installation. */
+export function setup(project: TestProject): (() => void) | undefined {
+  const given = process.env['INSTALLED_PREFIX']
+  const prefix = given ?? mkdtempSync(join(tmpdir(), 'windlass-installed-'))
   project.provide('installedBin', join(prefix, 'bin'))
+  if (given !== undefined) return undefined
+  execFileSync(join(import.meta.dirname, 'install-command'), [prefix], { stdio: 'pipe' })
   return () => rmSync(prefix, { recursive: true })
 }

@@ -13,6 +13,7 @@ import { dirname, join, resolve } from 'node:path'
 import { createPublicClient, http, type PublicClient } from 'viem'
 import { expect, vi } from 'vitest'
 import { freePortRange, range, takenPorts } from '../../../packages/interfaces/testing/free-ports.ts'
+import { keepLogs } from './evidence.ts'
 import { processesIn } from './home-processes.ts'
 import { runCommand } from './run-command.ts'
 import { type CommandEnd, type CommandOptions, RunningCommand, type Surroundings } from './running-command.ts'
@@ -118,6 +119,7 @@ export class Place implements AsyncDisposable {
     for (const command of this.#started) command.signal('SIGKILL')
     this.#disposed.abort()
     try {
+      keepLogs(this.directory, this.home)
       if (existsSync(this.home)) await this.done(['down', '--yes', '--volumes'])
       await this.expectNothingLeft()
       const left = existsSync(this.home) ? readdirSync(this.home, { recursive: true }) : undefined

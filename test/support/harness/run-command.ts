@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto'
 import { join } from 'node:path'
 import { inject } from 'vitest'
 import type { CommandRequest } from '../fixtures/command-host.ts'
+import { keepCommand } from './evidence.ts'
 import {
   type CommandEnd,
   type CommandOptions,
@@ -65,6 +66,7 @@ function startInHost(options: CommandOptions): Pick<RunningCommand, 'ended' | 's
   const finish = (end: CommandEnd): void => {
     clearTimeout(limit)
     releaseHost(host)
+    keepCommand(options, end)
     resolve(end)
   }
 

@@ -3,6 +3,7 @@ import { readFile } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { inject } from 'vitest'
+import { keepCommand } from './evidence.ts'
 
 declare module 'vitest' {
   interface ProvidedContext {
@@ -125,6 +126,7 @@ export class RunningCommand {
       this.#child.once('close', (exitCode, signal) => {
         clearTimeout(bound)
         this.#end = { exitCode, signal, ...this.#output() }
+        keepCommand(options, this.#end)
         ended(this.#end)
         this.#changed()
       })
