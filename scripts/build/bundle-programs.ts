@@ -1,4 +1,4 @@
-import { cpSync, globSync, rmSync } from 'node:fs'
+import { cpSync, globSync, rmSync, writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { type InputOptions, type OutputOptions, type Plugin, rolldown } from 'rolldown'
 import { readPageFiles } from '../../packages/dashboard/src/page-files.ts'
@@ -32,11 +32,8 @@ export async function bundlePrograms(options: {
   const { output, modules: inPage } = await writeBundle(programs, target)
   for (const [to, path] of Object.entries(data)) copy(path, to)
 
-  const written = output.map(({ fileName }) => join(target, 'src/programs', fileName))
-  // `npm start` uses this module too, and traces nothing.
-  const { nodeFileTrace } = await import('@vercel/nft')
-  const { fileList } = await nodeFileTrace(written, { base: root })
-  const installed = [...fileList].filter((path) => path.startsWith('node_modules/'))
+  const imported = output.flatMap((file) => (file.type === 'chunk' ? [...file.imports, ...file.dynamicImports] : []))
+  const installed = await filesOfUnbundled(imported, target)
   const compiled = portable ? unbundled.flatMap((name) => prebuiltOf(`node_modules/${name}`)) : []
   for (const path of [...installed, ...compiled]) copy(path)
 
@@ -49,6 +46,21 @@ export async function bundlePrograms(options: {
     { cwd: root },
   ))
     copy(path)
+}
+
+/**
+ * Lists the files in node_modules that these imports of a bundle load. It traces a module with only those imports, because parsing
+ * the bundle itself would take most of the build.
+ */
+async function filesOfUnbundled(imported: readonly string[], target: string): Promise<string[]> {
+  const specifiers = new Set(imported.filter((one) => unbundled.some((name) => `${one}/`.startsWith(`${name}/`))))
+  const entry = join(target, 'unbundled.mjs')
+  writeFileSync(entry, [...specifiers].map((specifier) => `import '${specifier}'\n`).join(''))
+  // `npm start` uses this module too, and traces nothing.
+  const { nodeFileTrace } = await import('@vercel/nft')
+  const { fileList } = await nodeFileTrace([entry], { base: root })
+  rmSync(entry)
+  return [...fileList].filter((path) => path.startsWith('node_modules/'))
 }
 
 /**
