@@ -8,7 +8,7 @@ import { defineFile } from '../files/record-file.ts'
 const ruleSchema = z.object({
   /** At boot, the set waits for nothing. */
   startsFirst: z.boolean().optional(),
-  /** The set neither signs nor migrates, so it may be restarted because of another one. */
+  /** The set neither signs nor migrates, so it may be restarted because of another one, and may serve while it is not ready. */
   isRestartable: z.boolean().optional(),
   /** The ids of the needed sets that only have to be started at boot, and not ready. */
   startedNeeds: z.array(z.string()).optional(),

@@ -14,7 +14,7 @@ import { recordSetupRepeated } from '../state/lost-setups.ts'
 import { withSecretVariables } from '../state/secret-files.ts'
 import { exitedDetail, type ProcessExit, type ReplicaStatus } from '../state/set-status.ts'
 import { isHeldByVoteGuard, isStopped, isStoppedOutside } from '../state/stops.ts'
-import { closeGate, closeGateDuring, openGate } from './client-gate.ts'
+import { closeGate, closeGateDuring, limitHold, openGate, withHold } from './client-gate.ts'
 import { containerChecks } from './container-checks.ts'
 import { recordEngineOutage } from './engine-outage.ts'
 import { endPredecessors } from './guards/compose-obstacle.ts'
@@ -275,8 +275,12 @@ export class ReplicaRunner {
       if (finding.state === 'ready' && !run.wasReady) openGate(this.#context.home, launch)
       run.wasReady ||= finding.state === 'ready'
       if (finding.state === 'ready') this.#context.writes.started(wanted.name)
-      this.#find(finding)
+      this.#find(withHold(finding, run))
     }
+    void limitHold(this.#context.home, run, {
+      setId: this.#set.id,
+      lastExitMs: this.#status.exits.at(-1)?.endedAtMs ?? 0,
+    })
     const checks = containerChecks(this.#context.home, wanted, { signal, onFinding })
     const mask = (text: string) => maskSecrets(this.#context.home, text)
     void watchHealth({ care, ports: launch.ports, mask, ...checks, signal, onFinding }).then((unwell) => {

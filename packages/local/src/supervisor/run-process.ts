@@ -82,6 +82,8 @@ export interface Run {
   wanted?: DesiredReplica
   hasEnded: boolean
   wasReady: boolean
+  /** Why the clients of a process that has never been ready are still held back. */
+  hold?: string | undefined
   /** The process must be restarted for this reason, although it runs. */
   unwell: string | undefined
   watch: AbortController

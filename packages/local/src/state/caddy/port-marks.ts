@@ -5,7 +5,7 @@ import { portStride } from '@windlass/interfaces/quantities'
 import { listFiles, readFileIfPresent, writeFileAtomic } from '../../files/atomic-file.ts'
 import type { Home } from '../../files/home.ts'
 
-/** This file exists from the end of a process until its successor on that port is ready for the first time. */
+/** This file exists from the end of a process until its successor on that port is ready, or gets clients anyway. */
 export const startingMark = (port: number | string) => `port-${port}.starting`
 
 /** This file exists while the clients of a port go to the spare slot of its replica. It contains the id of the set. */
@@ -13,6 +13,10 @@ export const movedMark = (port: number) => `port-${port}.moved`
 
 export function withholdClients(home: Home, port: number): void {
   writeFileAtomic(join(home.status, startingMark(port)), '', { durable: false })
+}
+
+export function areClientsWithheld(home: Home, port: number): boolean {
+  return existsSync(join(home.status, startingMark(port)))
 }
 
 export function admitClients(home: Home, port: number): void {
