@@ -31,8 +31,7 @@ function rowsIn<Schema extends z.ZodType>(path: string, schema: Schema): Promise
  * with more than 30; thresholds may be chosen on the others.
  */
 export async function readAccounts(directory: string): Promise<Record<'reported' | 'others', SentTransaction[][]>> {
-  const samples = await rowsIn(join(directory, 'samples.csv'), z.object({ account: text, label: text }))
-  const phishing = new Set(samples.filter(({ label }) => label === '1').map(({ account }) => account))
+  const phishing = await readPhishing(directory)
   const paid = (await rowsIn(join(directory, 'transactions.csv.gz'), accountRowSchema))
     .filter((row) => row.from === row.account && row.value !== '0' && row.is_error === '0')
     .sort((one, other) => one.block_number - other.block_number || one.transaction_index - other.transaction_index)
@@ -55,6 +54,38 @@ export async function readAccounts(directory: string): Promise<Record<'reported'
     payments.length > earlierPayments && !phishing.has(payments[0]?.from ?? '') ? 'reported' : 'others',
   )
   return { reported, others }
+}
+
+async function readPhishing(directory: string): Promise<ReadonlySet<string>> {
+  const samples = await rowsIn(join(directory, 'samples.csv'), z.object({ account: text, label: text }))
+  return new Set(samples.filter(({ label }) => label === '1').map(({ account }) => account))
+}
+
+/** The payments of one account in one asset, each with its recipient as `to` and its amount as `value`. */
+export interface Wallet {
+  readonly token: string | undefined
+  readonly payments: readonly SentTransaction[]
+}
+
+const transferRowSchema = accountRowSchema
+  .pick({ account: true, block_number: true, timestamp: true, from: true, to: true, value: true })
+  .extend({ token: text })
+
+/** Returns the legitimate accounts with more than 30 payments of a token, oldest first. Gas and nonces are invented. */
+export async function readTokenWallets(directory: string): Promise<Wallet[]> {
+  const phishing = await readPhishing(directory)
+  const paid = (await rowsIn(join(directory, 'token_transfers.csv.gz'), transferRowSchema))
+    .filter(({ from, account, value }) => from === account && value !== '0' && !phishing.has(account))
+    .sort((one, other) => one.block_number - other.block_number)
+  const call = { gas: '90000', gasPrice: '1000000000', input: '0x', logs: [] }
+  return [...Map.groupBy(paid, ({ account, token }) => `${account} ${token}`).values()]
+    .filter((rows) => rows.length > earlierPayments)
+    .map((rows) => ({
+      token: rows[0]?.token,
+      payments: rows.map(({ from, to, value, timestamp, block_number: blockNumber }, nonce) => {
+        return { ...call, hash: hashFrom(`${from} ${nonce}`), from, to, value, timestamp, nonce, blockNumber }
+      }),
+    }))
 }
 
 const bridge = '88a69b4e698a4b090df6cf5bd7b2d47325ad30a3'

@@ -1,9 +1,10 @@
 import { expect, test } from 'vitest'
 import { Reader, readGuide } from './runner/reader.ts'
 
-test("a wallet's export leads to a screened withdrawal, one page for a new sweep, and one for a theft", async () => {
+test("a wallet's export leads to a screened withdrawal, and to one page for a new sweep and for each theft", async () => {
   const reader = new Reader()
   await reader.follow(readGuide('docs/detector/wallet.md'))
   const [, ...pages] = (await reader.run('windlass logs receiver')).split('PAGE')
-  expect(pages).toEqual([expect.stringContaining('0x15d3'), expect.stringContaining('sent 400 ETH to 0x9965')])
+  const expected = ['0x15d3', 'sent 400 ETH to 0x9965', 'sent 300 ETH', 'sent 200,000 PTS', 'sent 0.01 ETH']
+  expect(pages).toEqual(expected.map((text) => expect.stringContaining(text)))
 })

@@ -225,7 +225,7 @@ export interface ScoringRate {
   readonly transactionsPerSecond: number
 }
 
-export interface DetectorState extends Pick<StreamStatus, 'model' | 'transactionsScored'> {
+export interface DetectorState extends Pick<StreamStatus, 'model' | 'transactionsScored' | 'limits'> {
   readonly component: string
   /** Why it could not be asked; the rest is from before, or empty. */
   readonly silence?: string

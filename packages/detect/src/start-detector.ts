@@ -96,7 +96,7 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
   const cursors = join(config.dataDir, 'cursors')
   const readings: ChainReadings[] = []
   const createMonitors = () => {
-    const reader = new ChainReadings(watches, assetsByChain(config.assets))
+    const reader = new ChainReadings(watches, assetsByChain(config.assets), config.ownAddresses)
     readings.push(reader)
     // A view is compared with its last result, which the head has already done across a gap.
     const withoutViews = watches.filter((watch) => keyNeedingNode(watch) === undefined)
@@ -105,7 +105,7 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
     return { monitors: reader, gapMonitors }
   }
   const sources = await createSources({
-    createMonitors: watches.length === 0 ? undefined : createMonitors,
+    createMonitors: watches.length > 0 || config.ownAddresses?.length ? createMonitors : undefined,
     sources: config.sources,
     clientName,
     topicWork: topicWorkOf(config),
@@ -191,7 +191,7 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
   startCounters(metrics, detector, config)
   const status = async () => {
     const checks = readyChecks({ detector, redis: redisState(), nowMs: now() })
-    const own = await streamStatus(detector, checks, webhooks?.undelivered ?? [])
+    const own = await streamStatus(detector, { checks, undelivered: webhooks?.undelivered ?? [], nowMs: now() })
     if (config.role !== 'api' || reports === undefined) return own
     // The check of the cache reports a Redis that does not answer.
     return withConsumers(own, await reports.list().catch(() => []), now())

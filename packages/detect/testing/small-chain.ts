@@ -32,6 +32,7 @@ interface Sent {
   readonly balances?: ReadonlyMap<string, number>
   readonly logs?: readonly TransactionLog[] | undefined
   readonly isFailed?: boolean
+  readonly isSenderAssumed?: boolean
   readonly internalTransfers?: readonly InternalTransfer[]
   /** Seconds after the previous transaction. */
   readonly after?: number
@@ -39,14 +40,20 @@ interface Sent {
 
 /** Analyses a chain of a few transactions and returns the alerts. */
 export function alertsOf(sent: readonly Sent[], options: Partial<PipelineOptions> = {}) {
-  const pipeline = new Pipeline({
-    alertsPerDay: 100_000,
-    models: [{ id: 'model-000001', ...trainedModel(1) }],
-    accounts: 1_024,
-    ...options,
-  })
+  return smallPipeline(options)
+    .analyze(subjectsOfChain(sent))
+    .flatMap((analysis, index) => (analysis?.alert === undefined ? [] : [{ index, ...analysis.alert }]))
+}
+
+export function smallPipeline(options: Partial<PipelineOptions> = {}): Pipeline {
+  const models = [{ id: 'model-000001', ...trainedModel(1) }]
+  return new Pipeline({ alertsPerDay: 100_000, models, accounts: 1_024, ...options })
+}
+
+/** Gives each transaction its hash, time and block. */
+export function subjectsOfChain(sent: readonly Sent[]) {
   let timestampSeconds = 1_700_000_000n
-  const subjects = sent.map(
+  return sent.map(
     (
       {
         from,
@@ -63,6 +70,7 @@ export function alertsOf(sent: readonly Sent[], options: Partial<PipelineOptions
         logs,
         isFailed,
         internalTransfers,
+        isSenderAssumed,
       },
       index,
     ) => {
@@ -87,11 +95,9 @@ export function alertsOf(sent: readonly Sent[], options: Partial<PipelineOptions
           logs,
           isFailed,
           internalTransfers,
+          isSenderAssumed,
         },
       }
     },
   )
-  return pipeline
-    .analyze(subjects)
-    .flatMap((analysis, index) => (analysis?.alert === undefined ? [] : [{ index, ...analysis.alert }]))
 }

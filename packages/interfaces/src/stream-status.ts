@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { addressLimitsSchema } from './daily-limit.ts'
 
 /** Path at which a detector reports its sources and its model. */
 export const streamStatusPath = '/api/v1/stream/status'
@@ -115,6 +116,8 @@ export const streamStatusSchema = z.object({
     .nullable(),
   sources: z.array(sourceStatusSchema),
   monitors: z.array(monitorStatusSchema).optional(),
+  /** The daily limits in force for each own address. */
+  limits: z.array(addressLimitsSchema).optional(),
   /** Over all sources since the process started. */
   transactionsScored: z.int().min(0),
   /** Number of anomalies in the buffer; `null` if replicas share a buffer that cannot be reached. */

@@ -74,7 +74,7 @@ export class DetectorReader {
       alerts: [],
     }
     try {
-      const { model, sources, transactionsScored } = streamStatusSchema.parse(await get(streamStatusPath))
+      const { model, sources, transactionsScored, limits } = streamStatusSchema.parse(await get(streamStatusPath))
       const [found, labels] = await Promise.all([
         readAlerts(get).catch(noneRead),
         // Alerts contain their labels. Earlier versions (up to format 2) list all labels instead, whatever the limit.
@@ -94,6 +94,7 @@ export class DetectorReader {
         model,
         sources,
         transactionsScored,
+        limits,
         rates: last ? ratesAfter(last.answer, Date.now() - last.atMs, transactionsScored) : [],
         alertsPerDay,
         alertsToday: alerts.filter(({ atMs }) => atMs > Date.now() - dayMs).length,

@@ -21,6 +21,8 @@ export interface Finding extends Evidence {
   readonly isRepeat?: boolean
   /** Whether it is much worse than the earlier alerts, so that nothing may delay it. */
   readonly isWorse?: boolean
+  /** Whether a daily limit is crossed, which no label and no earlier alert excuses. */
+  readonly isOverLimit?: boolean
   /** Who lost what to whom, if the finding is about a loss. */
   readonly losses?: readonly Movement[]
   /** The finding that counts if this one is withheld. */

@@ -9,6 +9,7 @@ import { type ChainEvent, isDust, mayTrade } from './history/chain-event.ts'
 import { largestOf, onlyGains, type Party, partyIn } from './history/ledger.ts'
 import type { Approval, Movement } from './history/movement.ts'
 import { Allowances, allowanceFactor, labelledPayments } from './losses/allowances.ts'
+import { LabelledDays } from './losses/labelled-days.ts'
 import { payerRoleOf } from './losses/payments.ts'
 
 /** An address with more payers is an exchange or a pool, which the money of a thief passes like that of others. */
@@ -49,6 +50,7 @@ const learned = new WeakMap<readonly Label[], Lessons>()
 
 /** What the detector learns from labels at once, without a training. */
 export class Lessons {
+  readonly labelledDays = new LabelledDays()
   readonly #muted = new Set<string>()
   readonly #allowances = new Allowances()
   readonly #attacks = new Set<string>()
@@ -71,6 +73,7 @@ export class Lessons {
     const cleared: Label['transaction'][] = []
     for (const { label, transaction } of labels) {
       if (transaction.isBlock) continue
+      this.labelledDays.add(label, transaction)
       const { detector, from, to, features = {}, addresses = [] } = transaction
       const kind = this.#kinds.get(detector ?? '') ?? { confirmed: 0, dismissed: 0 }
       if (detector !== undefined) this.#kinds.set(detector, kind)

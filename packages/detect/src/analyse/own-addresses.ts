@@ -9,19 +9,26 @@ export interface NamedAddress {
   readonly name: string
 }
 
+export interface ListedAddress extends NamedAddress {
+  /** Dollars, or amounts by `usd` and the names of assets. */
+  readonly dailyLimit?: number | Readonly<Record<string, number>> | undefined
+}
+
 interface MonitoredAddress extends NamedAddress {
   /** In lower case. */
   readonly expectedRecipients?: readonly string[] | undefined
 }
 
-type AddressIndex = ReadonlyMap<number, readonly (Address & Omit<MonitoredAddress, 'address'>)[]>
+type AddressIndex = ReadonlyMap<number, readonly (Address & Omit<ListedAddress & MonitoredAddress, 'address'>)[]>
 
 /** The user's addresses: those listed under `ownAddresses`, and those that monitors watch. */
 export class OwnAddresses {
+  readonly listed: readonly ListedAddress[]
   readonly #listed: AddressIndex
   readonly #monitored: AddressIndex
 
-  constructor(listed: readonly NamedAddress[] = [], monitored: readonly MonitoredAddress[] = []) {
+  constructor(listed: readonly ListedAddress[] = [], monitored: readonly MonitoredAddress[] = []) {
+    this.listed = listed
     this.#listed = indexOf(listed)
     this.#monitored = indexOf(monitored)
   }
@@ -33,6 +40,13 @@ export class OwnAddresses {
 
   isListed(address: Address): boolean {
     return isIn(this.#listed, address)
+  }
+
+  /** Returns the limits that the user has set for an address, by `usd` and the names of assets. */
+  dailyLimitOf(address: Address): Readonly<Record<string, number>> {
+    const entries = this.#listed.get(address.tail)?.filter((one) => isSameAddress(one, address))
+    const limit = entries?.find(({ dailyLimit }) => dailyLimit !== undefined)?.dailyLimit ?? {}
+    return typeof limit === 'number' ? { usd: limit } : limit
   }
 
   /** Returns whether funds stay with the user. A monitor alone does not show that, since it may watch anyone's address. */
@@ -63,11 +77,12 @@ export class OwnAddresses {
   }
 }
 
-function indexOf(addresses: readonly MonitoredAddress[]): AddressIndex {
-  const parsed = addresses.map(({ address, name, expectedRecipients }) => ({
+function indexOf(addresses: readonly (ListedAddress & MonitoredAddress)[]): AddressIndex {
+  const parsed = addresses.map(({ address, name, expectedRecipients, dailyLimit }) => ({
     ...parseAddress(address),
     name,
     expectedRecipients,
+    dailyLimit,
   }))
   return Map.groupBy(parsed, ({ tail }) => tail)
 }

@@ -1,3 +1,5 @@
+import { isAtLeast } from '@windlass/interfaces/alert-choice'
+import { type AddressLimits, limitText } from '@windlass/interfaces/daily-limit'
 import type { Forecast } from '@windlass/interfaces/stream-status'
 import { type Model, scoreTransactions } from '../models/model.ts'
 import type { BlockSubject, FeatureSubject } from '../read/features/feature-subject.ts'
@@ -10,12 +12,16 @@ import type { Outcome } from './alert.ts'
 import { ChainForecast } from './chain-forecast.ts'
 import { isLarge } from './detectors/detector.ts'
 import { type Finding, forecastKind, modelFinding, type ScoredByModel } from './finding.ts'
+import { limitsInForce } from './habits/daily-limits.ts'
+import { migrateOutflows } from './habits/earlier-outflows.ts'
 import { Habits } from './habits/habits.ts'
 import { allOwnAddresses, Outflows } from './habits/outflows.ts'
 import { withPayment } from './habits/payments.ts'
-import { distrustRecipients, type OutflowContext, unusualOutflow } from './habits/unusual-outflow.ts'
+import { UnjudgedAssets } from './habits/unjudged-assets.ts'
+import { type Outflow, type OutflowContext, unusualOutflow } from './habits/unusual-outflow.ts'
 import { unusualPayment } from './habits/unusual-payment.ts'
 import { isService } from './history/account.ts'
+import { parseAddress } from './history/address.ts'
 import { type Assets, type AssetsOfChain, assetsByChain, type Token } from './history/assets.ts'
 import { type ChainEvent, chainEventOf } from './history/chain-event.ts'
 import { History } from './history/history.ts'
@@ -24,7 +30,7 @@ import { beneficiaryOf, Lessons } from './lessons.ts'
 import { withMatches } from './monitors/monitor-alert.ts'
 import { type Match, Monitors, type Recovery } from './monitors/monitors.ts'
 import type { Watch } from './monitors/watches.ts'
-import { type NamedAddress, OwnAddresses } from './own-addresses.ts'
+import { type ListedAddress, OwnAddresses } from './own-addresses.ts'
 import { RankSketch } from './rank-sketch.ts'
 import { Rules } from './rules.ts'
 import { CountedTransactions } from './seeding/counted-transactions.ts'
@@ -67,7 +73,7 @@ export interface PipelineOptions {
   /** Returns the present labels, and the same array as long as nothing changed. */
   readonly labels?: (() => readonly Label[]) | undefined
   /** Addresses of the user, whose alerts come first. */
-  readonly ownAddresses?: readonly NamedAddress[] | undefined
+  readonly ownAddresses?: readonly ListedAddress[] | undefined
   /** Tokens that alerts name and value, besides the common ones. */
   readonly tokens?: readonly Token[] | undefined
   /** The monitors of the user's contracts. */
@@ -103,6 +109,7 @@ const maxScoredSuspicion = 20
  */
 export class Pipeline {
   readonly counted: CountedTransactions
+  readonly unjudged = new UnjudgedAssets()
   readonly #state: State
   readonly #own: OwnAddresses
   readonly #habits: Habits
@@ -139,7 +146,9 @@ export class Pipeline {
     this.#rules = new Rules({ state, history: this.#history, records: active, alertsPerDay, own, assets: this.#assets })
     this.#own = own
     this.#habits = new Habits(state, active)
-    this.#outflows = options.ownAddresses?.length ? new Outflows(state, active) : undefined
+    const addresses = own.listed.length
+    this.#outflows = addresses > 0 ? new Outflows(state, { addresses, recipients: active }) : undefined
+    if (this.#outflows) migrateOutflows(state, this.#outflows)
     this.counted = new CountedTransactions(state)
     this.#forecast = new ChainForecast({ state, alertsPerDay })
     this.#ranks = Array.from({ length: maxModels }, (_, index) => new RankSketch(state, `model-ranks-${index}`, 1))
@@ -202,22 +211,43 @@ export class Pipeline {
     const { model, scores } = scored[0] as ScoredByModel
     const unusual = this.#forecast.add(event)
     const deviation = unusual && { ...unusual, attackKind: forecastKind + unusual.kind }
-    const outflow = teachesNothing ? this.#state.tentatively(() => this.#addOutflows(event)) : this.#addOutflows(event)
+    const addOutflows = () => this.#addOutflows(event, { onUnjudged: (loss) => this.unjudged.add(loss, this.#assets) })
+    const outflow = teachesNothing ? this.#state.tentatively(addOutflows) : addOutflows()
     const attack = isBookkeeping(transaction)
       ? undefined
-      : this.#rules.find(event, [unusualPayment({ model, payment }, event, surroundings), outflow])
+      : this.#rules.find(event, [unusualPayment({ model, payment }, event, surroundings), outflow?.finding])
     const typed = this.#isFirstPayment(event) ? typedShare(transaction) : 0
     const modelScore = scores[row] as number
     const finding = attack ?? deviation ?? modelFinding(event, this.#history, { scored, row, payment })
     const matches = this.#monitors?.inspect(event, surroundings) ?? []
-    if (attack !== undefined && !teachesNothing) this.#distrustRecipients(attack, event)
     if (!isSeeded) this.#rules.learn(event, attack)
-    const outcome = this.#hasOnlyMonitors ? noAlert : this.#rules.decide(finding, event)
+    const decided = this.#hasOnlyMonitors ? noAlert : this.#rules.decide(finding, event)
+    const outcome =
+      outflow && !this.#hasOnlyMonitors ? { ...decided, ...this.#withLimit(decided, outflow, event) } : decided
+    if (!teachesNothing && outcome.alert && isAtLeast(outcome.alert.severity, 'high')) outflow?.markPaged()
     const { alert, withheld, assumedNew, folded } =
       matches.length === 0 ? outcome : withMatches(outcome, matches, this.#assets)
     const rank = 1 - this.#scoreRanks.add(Math.max(finding.suspicion, suspicionOfTypedPayment * typed))
     const score = alert === undefined ? rank : Math.max(rank, 1 - outcome.tail)
     return { subject, score, alert, modelScore, withheld, assumedNew, folded, beneficiary: beneficiaryOf(event) }
+  }
+
+  /** Names the daily limit in an alert. A payment that crosses it pages, whatever the budget and the labels say. */
+  #withLimit(outcome: Outcome, { limit, finding }: Outflow, event: ChainEvent): Outcome {
+    const { alert } = outcome
+    const ofLimit = finding && this.#rules.alertOf(finding, event)
+    if (
+      ofLimit &&
+      (alert === undefined || alert.detector === ofLimit.detector || !isAtLeast(alert.severity, ofLimit.severity))
+    )
+      return {
+        alert: { ...ofLimit, limit, isWorse: alert?.isWorse ?? ofLimit.isWorse },
+        withheld: undefined,
+        assumedNew: undefined,
+      }
+    if (alert?.own === undefined) return outcome
+    const explanation = `${alert.explanation} The payer's daily limit is ${limitText(limit)}.`
+    return { ...outcome, alert: { ...alert, explanation, limit, isWorse: alert.isWorse ?? ofLimit?.isWorse } }
   }
 
   /** Adds a past transaction to the history, and raises no alert. Returns `false` if the history has it already. */
@@ -228,7 +258,7 @@ export class Pipeline {
     const isAttack = isMarkedAsAttack || this.#rules.lessons.isAttack(transaction.hash)
     if (!isAttack) {
       this.#addPayments(event)
-      this.#addOutflows(event, { isSeeding: true })
+      this.#addOutflows(event)
     }
     // A past payment to a look-alike must not make it trusted.
     const found = this.#state.tentatively(() => this.#rules.find(event))
@@ -242,10 +272,12 @@ export class Pipeline {
     const event = this.#eventOf(read)
     return this.#state.tentatively(() => {
       const subject = this.#addPayments(event)
-      const attack = isBookkeeping(read.transaction) ? undefined : this.#rules.find(event, [this.#addOutflows(event)])
+      const outflow = this.#addOutflows(event, { isPreview: true })
+      const attack = isBookkeeping(read.transaction) ? undefined : this.#rules.find(event, [outflow?.finding])
       const matches = this.#monitors?.inspect(event, this.#rules.surroundings) ?? []
       const isShown = attack !== undefined && this.#isWorthShowing(attack) && !this.#rules.isDismissed(attack, event)
-      return { subject, alert: isShown ? this.#rules.alertOf(attack, event) : undefined, matches }
+      const found = { alert: isShown ? this.#rules.alertOf(attack, event) : undefined }
+      return { subject, alert: (outflow ? this.#withLimit(found, outflow, event) : found).alert, matches }
     })
   }
 
@@ -264,21 +296,29 @@ export class Pipeline {
   #addPayments(event: ChainEvent): FeatureSubject {
     return withPayment(event, this.#assets, {
       habits: this.#habits,
-      ownAddresses: this.#own,
+      own: this.#own,
+      history: this.#history,
       lessons: this.#rules.lessons,
     })
   }
 
-  #addOutflows(event: ChainEvent, options?: Pick<OutflowContext, 'isSeeding'>): Finding | undefined {
+  #addOutflows(event: ChainEvent, options?: Pick<OutflowContext, 'isPreview' | 'onUnjudged'>): Outflow | undefined {
     if (this.#outflows === undefined) return undefined
-    const { lessons, surroundings } = this.#rules
-    return unusualOutflow(event, { outflows: this.#outflows, own: this.#own, lessons, surroundings, ...options })
+    const { lessons, party } = this.#rules
+    return unusualOutflow(event, { ...party, outflows: this.#outflows, lessons, ...options })
   }
 
-  #distrustRecipients(finding: Finding, event: ChainEvent): void {
-    if (this.#outflows === undefined) return
-    const { lessons, surroundings } = this.#rules
-    distrustRecipients(finding, event, { outflows: this.#outflows, own: this.#own, lessons, surroundings })
+  /** Returns the daily limits of each own address at some time. */
+  limitsAt(atSeconds: number, chainId: number | undefined): Omit<AddressLimits, 'source'>[] {
+    if (this.#outflows === undefined) return []
+    this.#readLabels()
+    const { lessons } = this.#rules
+    const context = { outflows: this.#outflows, own: this.#own, lessons, assets: this.#assetsOf(chainId) }
+    return this.#own.listed.map(({ name, address }) => ({
+      name,
+      address: address.toLowerCase(),
+      limits: limitsInForce(parseAddress(address), atSeconds, context),
+    }))
   }
 
   #readLabels(): void {

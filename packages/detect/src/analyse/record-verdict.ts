@@ -42,7 +42,7 @@ export const predictionSchema = modelPredictionSchema.extend({
     .nullable()
     .describe('The history that the verdict is based on; null if there is none'),
   finding: scoredTransactionSchema
-    .pick({ detector: true, explanation: true, nextStep: true, addresses: true, amounts: true, own: true })
+    .pick({ detector: true, explanation: true, nextStep: true, addresses: true, amounts: true, own: true, limit: true })
     .extend({ severity: severitySchema })
     .optional()
     .describe(

@@ -7,7 +7,7 @@ import { type Evidence, isLarge, type Surroundings, weightOf } from './detectors
 import { detectors } from './detectors/detectors.ts'
 import { amountText } from './detectors/words.ts'
 import { type Finding, lessonKinds, modelKind, withAttackerPayment } from './finding.ts'
-import { fullAddress, isSameAddress } from './history/address.ts'
+import { type Address, fullAddress, isSameAddress } from './history/address.ts'
 import type { Assets } from './history/assets.ts'
 import { AttackerPayments } from './history/attacker-payments.ts'
 import type { ChainEvent } from './history/chain-event.ts'
@@ -21,8 +21,10 @@ import { type Report, Reports } from './history/reports.ts'
 import { type Theft, Thefts } from './history/thefts.ts'
 import { isForgeable, Trust } from './history/trust.ts'
 import { Lessons } from './lessons.ts'
+import { lossesOf } from './losses/finding-losses.ts'
 import { isOwnLoss, type LossContext, LossGuard, type LossVerdict } from './losses/loss-guard.ts'
-import { lossesOf, paymentsOf } from './losses/payments.ts'
+import { ownPaymentsIn, type PartyContext } from './losses/own-payments.ts'
+import { paymentsOf } from './losses/payments.ts'
 import { nextStepOf } from './next-steps.ts'
 import type { OwnAddresses } from './own-addresses.ts'
 
@@ -93,6 +95,12 @@ export class Rules {
     return this.#surroundings[0] as Surroundings
   }
 
+  /** What decides which transfers of the own addresses are payments. */
+  get party(): PartyContext {
+    const { assets, history, holdings } = this.surroundings
+    return { own: this.#own, assets, history, holdings }
+  }
+
   useAssets(assets: Assets): void {
     if (assets === this.surroundings.assets) return
     this.#surroundings = this.#surroundings.map((surroundings) => ({ ...surroundings, assets }))
@@ -122,7 +130,7 @@ export class Rules {
 
   /** Adds its losses to a finding. Returns `undefined` if it is only about funds that stay with the user. */
   #withLosses(finding: Finding, event: ChainEvent): Finding | undefined {
-    const losses = lossesOf(finding, event, this.#own)
+    const losses = lossesOf(finding, event, this.party)
     if (losses !== undefined) return losses.length === 0 ? undefined : { ...finding, losses }
     const isInternal = event.movements.length > 0 && event.movements.every((one) => this.#own.isInternal(one))
     return isInternal && !finding.harm ? undefined : finding
@@ -172,7 +180,8 @@ export class Rules {
     if (losses.length === 0) return this.#decide(finding, event)
     const harm = Math.max(...withFallbacks(finding).map((one) => (one.losses && one.harm) ?? 0))
     const verdict = this.#guard.judgeLosses(losses, harm, this.#contextOf(event))
-    const decided = this.#decide(finding, event, verdict)
+    const isOverLimit = withFallbacks(finding).some((one) => one.isOverLimit)
+    const decided = this.#decide(finding, event, isOverLimit ? { ...verdict, decision: 'raise' } : verdict)
     if (decided.alert !== undefined) verdict.markReported?.()
     return decided
   }
@@ -235,7 +244,7 @@ export class Rules {
     if (!this.lessons.verdictOn(detector, actor).isMuted) return false
     if (losses !== undefined) return !losses.some(({ from }) => isOwn(from))
     if (attackKind !== modelKind || !isOwn(actor)) return true
-    return paymentsOf(actor, event).every((one) => one.amount <= this.lessons.allowanceOf(one, assets))
+    return this.#paymentsOf(actor, event).every((one) => one.amount <= this.lessons.allowanceOf(one, assets))
   }
 
   /** Returns whether benign labels cover a finding. Its losses count towards the day's total, as in {@link decide}. */
@@ -267,9 +276,13 @@ export class Rules {
       own: concerned.length > 0 ? concerned : undefined,
       isWorse: finding.isWorse || undefined,
       // A forecast has no roles, and is not about its transaction.
-      payments: roles && paymentsJson(losses.length > 0 ? losses : paymentsOf(actor, event), assets),
+      payments: roles && paymentsJson(losses.length > 0 ? losses : this.#paymentsOf(actor, event), assets),
       ...detailsOf(finding, assets),
     }
+  }
+
+  #paymentsOf(payer: Address, event: ChainEvent): readonly Movement[] {
+    return this.#own.isListed(payer) ? ownPaymentsIn(event, this.party).payments : paymentsOf(payer, event)
   }
 
   #contextOf(event: ChainEvent): LossContext {

@@ -12,17 +12,36 @@ import { sizeOf } from '../store/anomaly-store.ts'
 import type { DegradableCheck } from './health-checks.ts'
 import { joinSources } from './whole-stream.ts'
 
+interface StatusFacts {
+  readonly checks: readonly DegradableCheck[]
+  readonly undelivered: readonly string[]
+  readonly nowMs: number
+}
+
 /** Returns the state of the sources and of the active model, and what is wrong although the detector is ready. */
 export async function streamStatus(
   detector: Detector,
-  checks: readonly DegradableCheck[],
-  undelivered: readonly string[],
+  { checks, undelivered, nowMs }: StatusFacts,
 ): Promise<StreamStatus> {
   const { model, scorer, priceNotes } = detector
   const { current } = model
   const monitors = detector.sight?.statuses
   const sources = joinSources(detector.sources.map((source) => sourceStatus(detector, source)))
-  const notes = [...priceNotes, ...detector.seeder.notes, ...detector.sources.flatMap(({ state }) => state.notes ?? [])]
+  const { histories } = detector
+  // A file is the past, so its limits matter only if nothing else is read.
+  const judging = histories.filter(
+    ({ kind }) => kind === 'live' || detector.sources.every((one) => one.kind === 'blocks'),
+  )
+  const limits = judging.flatMap(({ source, pipeline, chainId }) =>
+    pipeline.limitsAt(nowMs / 1_000, chainId).map((ofAddress) => ({ ...ofAddress, source })),
+  )
+  const unjudged = judging.flatMap(({ pipeline }) => pipeline.unjudged.note ?? [])
+  const notes = [
+    ...priceNotes,
+    ...unjudged,
+    ...detector.seeder.notes,
+    ...detector.sources.flatMap(({ state }) => state.notes ?? []),
+  ]
   const failedChecks = checks.filter(({ isDegraded }) => isDegraded)
   const found = [
     ...failedChecks.flatMap(({ name, reason }) => condition('impaired', `${name}: ${reason}`)),
@@ -41,6 +60,7 @@ export async function streamStatus(
         : { id: current.id, trainedAtMs: current.trainedAtMs, transactions: current.transactions },
     sources,
     monitors,
+    limits: limits.length > 0 ? limits : undefined,
     transactionsScored: sources.reduce((sum, { transactionsScored }) => sum + transactionsScored, 0),
     anomalies: await sizeOf(scorer.anomalies),
     problems: conditions.map(({ text }) => text),

@@ -29,13 +29,13 @@ export async function keepReporting(options: {
   const { name, reports, status, now, signal } = options
   let isFirst = true
   const publish = async () => {
-    const { sources, monitors, problems, conditions, notes } = await status()
+    const { sources, monitors, limits, problems, conditions, notes } = await status()
     await reports.publish({
       version: 1,
       name,
       atMs: now(),
       isLast: signal.aborted,
-      status: { sources, monitors, problems, conditions, notes },
+      status: { sources, monitors, limits, problems, conditions, notes },
     })
     if (!isFirst) return
     // Each new pod has another name, so the reports of earlier ones would accumulate.
@@ -60,6 +60,7 @@ export function withConsumers(own: StreamStatus, reports: readonly ConsumerRepor
   const shown = running.length > 0 ? running : latest
   const sources = joinSources(shown.flatMap(({ status }) => status.sources))
   const monitors = activeMonitors(shown.flatMap(({ status }) => status.monitors ?? []))
+  const limits = shown.flatMap(({ status }) => status.limits ?? [])
   const silence = `no consumer has reported since ${new Date(latestMs).toISOString()}; the lag and the counts are from then`
   const conditions: DetectorCondition[] = isSilent
     ? [{ kind: 'impaired', text: silence }]
@@ -70,6 +71,8 @@ export function withConsumers(own: StreamStatus, reports: readonly ConsumerRepor
     ...own,
     sources: running.length > 0 ? sources : sources.map((source) => ({ ...source, phase: 'away' })),
     monitors: monitors.length > 0 ? monitors : own.monitors,
+    limits:
+      limits.length > 0 ? [...new Map(limits.map((one) => [`${one.source} ${one.address}`, one])).values()] : undefined,
     transactionsScored: sumOf(sources, (source) => source.transactionsScored) ?? 0,
     problems: [...(own.problems ?? []), ...problems],
     notes: notes.length > 0 ? notes : undefined,

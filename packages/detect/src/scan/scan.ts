@@ -17,6 +17,7 @@ import { inTurns } from '../read/waiting/in-turns.ts'
 import { withPauses } from '../read/waiting/wait.ts'
 import { type DetectorSettings, detectorSettingsSchema } from '../schemas/detector-config.ts'
 import { isAddressMonitor, keyNeedingNode } from '../schemas/monitor-config.ts'
+import { unknownLimitUnits } from '../schemas/set-limit.ts'
 import { type Anomaly, isAnomaly, jsonOf, type ScoredTransactionJson } from '../store/scored-transaction.ts'
 import { Deployments } from './deployments.ts'
 import { type FileInput, type NodeInput, scanInputError } from './scan-input.ts'
@@ -62,6 +63,8 @@ export async function* scan(options: ScanOptions): AsyncGenerator<ScanAlert> {
   const watches = await loadWatches(settings.monitors ?? [])
   if (options.monitorsOnly && watches.length === 0)
     throw scanInputError('a scan for monitors only has no monitor', 'Add one, or scan with the built-in rules.')
+  for (const { path } of unknownLimitUnits(settings))
+    throw scanInputError(`${path.join('.')} names no asset`, 'Use `usd`, or list the token under `assets`.')
   const notes = new ScanNotes(watches, options.onNote)
   const input = withLowerCase(options.input)
   const task = { ...options, input, settings, watches, notes }
@@ -105,7 +108,9 @@ async function* scanNode(input: NodeInput, task: ScanTask): AsyncGenerator<Anoma
   if (!access?.urls.length) throw scanInputError('the scan has no node to read from', 'Pass the address of one.')
   for (const [index, url] of access.urls.entries()) validateAddress(url, `address ${index + 1} of the scan`)
   using node = await openNode(access, signal)
-  const monitors = watches.length === 0 ? undefined : new ChainReadings(watches, assetsByChain(settings.assets))
+  const own = task.monitorsOnly ? [] : (settings.ownAddresses ?? [])
+  const monitors =
+    watches.length + own.length === 0 ? undefined : new ChainReadings(watches, assetsByChain(settings.assets), own)
   const onChain = watches.filter((watch) => isOnChain(watch, node.identity.chainId))
   if (task.monitorsOnly && onChain.length === 0)
     throw scanInputError(`no monitor is on the chain of ${node.client.node}`, 'Correct the node or their `chainId`.')
@@ -187,6 +192,8 @@ async function* analyse(source: ScanSource, sight: MonitorSight, task: ScanTask)
   if (asked === undefined) yield* analysis.summaries.takeDue(Number.POSITIVE_INFINITY, Date.now())
   else if (progress.transactions < asked.size)
     notes.miss('not all of the transactions were in the blocks that were read')
+  const unjudged = task.monitorsOnly ? undefined : analysis.pipeline?.unjudged.note
+  if (unjudged !== undefined) notes.remark(unjudged)
   noteBlindMonitors(sight, notes)
 }
 

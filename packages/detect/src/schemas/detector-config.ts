@@ -4,6 +4,7 @@ import { apiRoleSchema, logLevelSchema } from '@windlass/interfaces/service-sett
 import { severitySchema } from '@windlass/interfaces/severity'
 import { z } from 'zod'
 import { keyNeedingNode, monitorSchema } from './monitor-config.ts'
+import { setLimitSchema, unknownLimitUnits } from './set-limit.ts'
 
 /** Certificates of an encrypted connection, each in a PEM file. */
 const tlsSchema = z.strictObject({
@@ -141,7 +142,7 @@ export const detectorSettingsSchema = z.strictObject({
   onlineForest: z.enum(['shadow', 'active']).optional().describe('Accepted for older configurations; it has no effect'),
   accounts: z.int().min(1024).optional().describe('Addresses whose history is kept; 131,072 if left out'),
   ownAddresses: z
-    .array(z.strictObject({ address: addressSchema, name: z.string().min(1) }))
+    .array(z.strictObject({ address: addressSchema, name: z.string().min(1), dailyLimit: setLimitSchema.optional() }))
     .optional()
     .describe('Your own addresses; alerts on them come first and name them'),
   assets: z
@@ -262,7 +263,9 @@ export const detectorConfigSchema = z
       .describe('Receives the errors that this process logs'),
     redis: redisConfigSchema.optional().describe('Where replicas share anomalies; in memory if omitted'),
   })
-  .superRefine(({ role, sources, redis, parallelScoring, rules, monitors = [] }, context) => {
+  .superRefine(({ role, sources, redis, parallelScoring, rules, monitors = [], ownAddresses, assets }, context) => {
+    for (const { path, known } of unknownLimitUnits({ ownAddresses, assets }))
+      context.addIssue({ code: 'custom', message: `usd, or the name of an asset: ${known.join(', ')}`, path })
     if (rules === false && parallelScoring !== true)
       context.addIssue({ code: 'custom', message: 'true, unless parallelScoring is set', path: ['rules'] })
     if (rules === false && monitors.length > 0)

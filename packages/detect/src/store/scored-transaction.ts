@@ -1,4 +1,5 @@
 import { alertSummarySchema, recoverySchema } from '@windlass/interfaces/alert-text'
+import { dailyLimitSchema } from '@windlass/interfaces/daily-limit'
 import { monitorMatchSchema } from '@windlass/interfaces/monitor-match'
 import { z } from 'zod'
 import { digitsSchema } from '../read/transactions/quantity.ts'
@@ -62,6 +63,8 @@ export const scoredTransactionSchema = z.object({
     .array(amountSchema.extend({ from: z.string(), to: z.string() }))
     .readonly()
     .optional(),
+  /** The daily limit of the own address that pays. */
+  limit: dailyLimitSchema.optional(),
   nextStep: z.string().optional(),
   /** Names of the user's own addresses that the alert concerns. */
   own: z.array(z.string()).readonly().optional(),
@@ -105,6 +108,7 @@ export type AlertDetails = Readonly<
     | 'addresses'
     | 'amounts'
     | 'payments'
+    | 'limit'
     | 'nextStep'
     | 'own'
     | 'monitors'

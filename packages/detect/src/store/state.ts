@@ -7,6 +7,7 @@ const revertibleBlocks = 128
 /** 128 MiB. On chains whose blocks change more numbers, fewer blocks can be undone. */
 const maxJournalNumbers = 2 ** 24
 const defaultPageLength = 16
+const keyLength = 4
 
 /** State of one part of the pipeline. Its size is fixed, so memory stays constant. */
 export interface Region {
@@ -29,6 +30,7 @@ interface NamedRegion extends Region {
 /** The complete state of the pipeline in flat arrays. Snapshots copy them, and journals of old numbers undo blocks. */
 export class State {
   readonly #regions: NamedRegion[] = []
+  readonly #migrations = new Map<string, (stored: Float64Array) => void>()
   readonly #isFinal: boolean
   #journals: BlockJournal[] = []
   /** Journal of the current block. The initial one is for changes before the first block. */
@@ -73,6 +75,15 @@ export class State {
     }
     this.#regions.push({ name, numbers, saveOld, savedIn, pageLength, resize })
     return { numbers, saveOld }
+  }
+
+  /** Lets {@link restore} pass each record of an earlier version's table to `convert`, as its key and a reader of its fields. */
+  migrate(name: string, fields: number, convert: (key: Float64Array, read: (field: number) => number) => void): void {
+    this.#migrations.set(name, (stored) => {
+      for (let at = 0; at < stored.length; at += fields)
+        if (stored[at] !== 0 || stored[at + 1] !== 0)
+          convert(stored.subarray(at, at + keyLength), (field) => stored[at + field] as number)
+    })
   }
 
   /** Starts a block: later changes belong to it. Ignores an earlier block, whose changes belong to the current one. */
@@ -170,6 +181,7 @@ export class State {
     for (const { numbers, stored, fits, resize } of kept)
       if (fits) numbers.set(stored)
       else resize?.(stored)
+    for (const { name, numbers } of regions) this.#migrations.get(name)?.(numbers)
     const isResized = kept.some(({ fits }) => !fits)
     this.#settledBlock = (isResized ? journals.at(-1)?.block : undefined) ?? settledBlock
     this.#journals = isResized ? [] : journals.map((journal) => BlockJournal.restore(journal, places))

@@ -6,6 +6,7 @@ import { withDeadline } from '@windlass/facts/clock'
 import type { Unverified } from '@windlass/facts/gate-state'
 import { observeRunningChains } from '@windlass/facts/running-chains'
 import { powerOf } from '@windlass/facts/voting-power'
+import type { AddressLimits } from '@windlass/interfaces/daily-limit'
 import { guardsVote } from '@windlass/target/object-traits'
 import type { Observation } from '@windlass/target/observation'
 import type { Survey, SurveyPart } from '@windlass/target/survey'
@@ -59,6 +60,7 @@ export interface ReleaseSnapshot {
   /** The titles of the watcher's open alarms. */
   readonly alarms?: readonly string[] | undefined
   readonly monitors?: readonly SeenMonitor[] | undefined
+  readonly limits?: readonly AddressLimits[] | undefined
   /** A line for each topic that is scored in parallel. */
   readonly topics?: readonly string[] | undefined
   readonly secondInstances?: readonly Finding[] | undefined
@@ -272,6 +274,7 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
     alarms: ofWatcher?.alarms.length ? ofWatcher.alarms : undefined,
     topics: detectors?.topics.length ? detectors.topics : undefined,
     monitors: detectors?.monitors.length ? detectors.monitors : undefined,
+    limits: detectors?.limits.length ? detectors.limits : undefined,
     versions: await named,
     validators,
     unseenVotes: await unseenVotes,

@@ -77,6 +77,8 @@ export interface ReleaseStatusReport {
   readonly networks?: readonly NetworkStatus[] | undefined
   /** The status of each monitor; omitted if there are none. */
   readonly monitors?: ReleaseSnapshot['monitors']
+  /** The daily limits of the detectors' own addresses; omitted if there are none. */
+  readonly limits?: ReleaseSnapshot['limits']
   readonly alarms?: ReleaseSnapshot['alarms']
   readonly topics?: ReleaseSnapshot['topics']
   readonly deploy?: ReleaseSnapshot['deploy']
@@ -139,6 +141,7 @@ export function statusIn(seen: ReleaseSnapshot, releases = seen.releases ?? []):
     workloads: workloads.length > 0 ? workloads : undefined,
     networks: networks.length > 0 ? networks : undefined,
     monitors: seen.monitors,
+    limits: seen.limits,
     alarms: seen.alarms,
     topics: seen.topics,
     deploy: seen.deploy,

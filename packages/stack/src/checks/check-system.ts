@@ -26,7 +26,7 @@ import { checkNamedSecrets, checkPlainSecrets, checkSecrets, checkTestSecrets } 
 import { checkClusterForms, checkLocalBackups, checkLocalIngress, checkRateLimits } from './server.ts'
 import { checkSideBySide } from './side-by-side.ts'
 import { type Check, listOf, type System } from './system.ts'
-import { checkBrokers, checkConsumers, checkDetectorRules } from './topics.ts'
+import { checkBrokers, checkConsumers, checkDailyLimits, checkDetectorRules } from './topics.ts'
 import { checkWatcher } from './watcher.ts'
 
 const everywhere: readonly Check[] = [
@@ -45,6 +45,7 @@ const everywhere: readonly Check[] = [
   checkWatcher,
   checkReceivers,
   checkDetectorRules,
+  checkDailyLimits,
   checkVariableForms,
   checkOwnPrograms,
   checkOutputs,

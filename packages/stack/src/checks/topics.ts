@@ -1,3 +1,4 @@
+import { unknownLimitUnits } from '@windlass/detect/schemas/set-limit'
 import type { Draft } from '../draft.ts'
 import { alternatives, type StackFinding } from '../finding.ts'
 import { mostReplicas } from '../replicas.ts'
@@ -23,6 +24,17 @@ export const checkDetectorRules = eachComponent(({ draft }) => {
     }
   if (draft.config.parallelScoring === true) return []
   return { path, message: 'is false, but scoring runs with the rules', hint: 'Set `parallelScoring: true` beside it.' }
+})
+
+/** Reports daily limits for assets that do not exist, which would never page. */
+export const checkDailyLimits = eachComponent(({ draft }) => {
+  if (draft.kind !== 'detector') return []
+  return unknownLimitUnits(draft.config ?? {}).map(({ path, unit }) => ({
+    path: ['config', ...path],
+    at: 'key' as const,
+    message: 'names no asset that the detector knows',
+    hint: `Write \`usd\` for dollars, or list ${unit} under \`assets\` with its address and decimals.`,
+  }))
 })
 
 function checkSharing({ role, cache, redis }: DetectorDraft): Findings {

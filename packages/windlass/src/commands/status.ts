@@ -83,6 +83,7 @@ async function fullStatus(options: RunningFlags, context: CommandContext) {
     workloads: report.workloads,
     networks: report.networks,
     monitors: report.monitors,
+    limits: report.limits,
     alarms: report.alarms,
     topics: report.topics,
     deploy: report.deploy,

@@ -11,6 +11,7 @@ import { startLine } from './brief-result.ts'
 import { buildLines } from './build-lines.ts'
 import { roughDurationText } from './duration-text.ts'
 import { keyLines } from './key-lines.ts'
+import { limitLines } from './limit-lines.ts'
 import { monitorLines } from './monitor-lines.ts'
 import { networkLines } from './network-lines.ts'
 import { alarmLines, healthLines } from './status-lines.ts'
@@ -21,7 +22,7 @@ const shownFiles = 5
 
 /** Shows the state and the release, one row for each replica, and each problem with its next step. */
 export function briefStatusLines(overview: Overview, words: CommandWords): readonly string[] {
-  const { health, release, replicas, workloads = [], monitors = [], rolledBack, deploy } = overview
+  const { health, release, replicas, workloads = [], monitors = [], limits = [], rolledBack, deploy } = overview
   const name = release && `${Object(release.description).name ?? 'The stack'} (${release.environment})`
   if (release && overview.isStopped && !deploy) {
     const start = startLine(words.windlass, words.kubectl !== undefined)
@@ -43,6 +44,7 @@ export function briefStatusLines(overview: Overview, words: CommandWords): reado
     ...networkLines(overview),
     ...keyLines(health.keys),
     ...monitorLines(monitors),
+    ...limitLines(limits),
     ...(overview.topics ?? []),
     ...alarmLines(overview),
     ...health.notes.map((note) => `note: ${withCommandWords(note, words.windlass)}`),

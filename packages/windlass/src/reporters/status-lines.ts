@@ -4,6 +4,7 @@ import { versionLines } from '@windlass/rollout/verdict-schema'
 import { type ReportedReadiness, stoppedReason } from '@windlass/target/observation'
 import { durationText } from './duration-text.ts'
 import { keyLines } from './key-lines.ts'
+import { limitLines } from './limit-lines.ts'
 import { monitorLines } from './monitor-lines.ts'
 import { networkLines } from './network-lines.ts'
 import { tableLines } from './text-layout.ts'
@@ -13,7 +14,7 @@ const header = ['REPLICA', 'STATE', 'RELEASE', 'FOR', 'RESTARTS', 'MEMORY', 'HEI
 
 /** The replicas as a table, below the health of the release. */
 export function statusLines(report: ReleaseStatusReport): readonly string[] {
-  const { health, replicas, workloads = [], monitors = [] } = report
+  const { health, replicas, workloads = [], monitors = [], limits = [] } = report
   const workloadRows = workloads.map((workload) => {
     const { name, kind, component, readiness, serving, pods, desired } = workload
     const isDown = readiness?.state === 'ready' && pods.length === 0 && desired > 0
@@ -32,6 +33,7 @@ export function statusLines(report: ReleaseStatusReport): readonly string[] {
     ...(report.networks ? ['', ...networkLines(report)] : []),
     ...keyLines(health.keys),
     ...(monitors.length > 0 ? ['', ...monitorLines(monitors)] : []),
+    ...(limits.length > 0 ? ['', ...limitLines(limits)] : []),
     ...(report.topics ? ['', ...report.topics] : []),
   ]
 }

@@ -1,3 +1,4 @@
+import { type AddressLimits, limitsText } from '@windlass/interfaces/daily-limit'
 import { Fragment } from 'preact'
 import { useState } from 'preact/hooks'
 import type { DetectorState, ShownAlert } from '../../dashboard-state.ts'
@@ -36,14 +37,40 @@ const averagedRates = 20
 
 const lagText = (lag: number | undefined, noun: string) => (lag === undefined ? undefined : countText(lag, noun))
 
+function LimitsPanel({ limits }: { readonly limits: readonly AddressLimits[] }) {
+  return (
+    <Panel title="Daily limits">
+      <table>
+        <thead>
+          <tr>
+            <th scope="col">Own address</th>
+            <th scope="col">Source</th>
+            <th scope="col">Pages from</th>
+          </tr>
+        </thead>
+        <tbody>
+          {limits.map((one) => (
+            <tr key={`${one.source} ${one.address}`}>
+              <td>{one.name}</td>
+              <td>{one.source}</td>
+              <td>{limitsText(one)}</td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </Panel>
+  )
+}
+
 function DetectorPanels({ detector }: { readonly detector: DetectorState }) {
-  const { component, model, sources, transactionsScored, rates, alertsPerDay, alertsToday } = detector
+  const { component, model, sources, transactionsScored, rates, alertsPerDay, alertsToday, limits } = detector
   const latest = rates.slice(-averagedRates)
   const rate =
     latest.reduce((sum, { transactionsPerSecond }) => sum + transactionsPerSecond, 0) / Math.max(1, latest.length)
   return (
     <>
       <AlertsPanel detector={detector} />
+      {limits && <LimitsPanel limits={limits} />}
       <Panel title="How it keeps up" aside={component}>
         <Facts
           facts={{

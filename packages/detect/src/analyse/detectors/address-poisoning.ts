@@ -1,6 +1,7 @@
 import { type Address, isSameAddress, shortAddress } from '../history/address.ts'
 import type { ChainEvent } from '../history/chain-event.ts'
 import type { Movement } from '../history/movement.ts'
+import { isForgeable } from '../history/trust.ts'
 import { type Detector, type Evidence, inspectEach, type Surroundings } from './detector.ts'
 import { findResemblance } from './resemblance.ts'
 
@@ -29,8 +30,11 @@ function inspectWallet(
   surroundings: Surroundings,
 ): Evidence | undefined {
   const { sender } = event
+  const { history, assets } = surroundings
+  // An export of transfers names their first payer as the sender, even if they are forged.
+  const isItsSender = isSameAddress(sender, wallet) && !isForgeable(movement, wallet, { event, history, assets })
   // Contracts and address 0 copy no address, and know thousands of others.
-  if (isSameAddress(sender, wallet) || !surroundings.history.accountOf(wallet).isWallet) return undefined
+  if (isItsSender || !history.accountOf(wallet).isWallet) return undefined
   const stranger = wallet === movement.to ? movement.from : movement.to
   const found = findResemblance({ event, movement, surroundings, wallet, stranger })
   if (found === undefined) return undefined
@@ -42,6 +46,6 @@ function inspectWallet(
     explain: (amountText) =>
       stranger === movement.from
         ? `${shortAddress(wallet)} received ${amountText(movement)} from ${found.text}.`
-        : `${shortAddress(sender)} sent ${amountText(movement)} in the name of ${shortAddress(wallet)} to ${found.text}.`,
+        : `${isSameAddress(sender, wallet) ? 'Somebody' : shortAddress(sender)} sent ${amountText(movement)} in the name of ${shortAddress(wallet)} to ${found.text}.`,
   }
 }

@@ -1,5 +1,6 @@
 import { isSimulatedLookAlike } from '@windlass/interfaces/traffic-config'
 import { isSameAddress, shortAddress } from '../history/address.ts'
+import { isForgeable } from '../history/trust.ts'
 import { type Detector, harmOf, harmOfUsd, lossLevels } from './detector.ts'
 import { findResemblance } from './resemblance.ts'
 
@@ -18,7 +19,8 @@ export const poisonedPayment: Detector = {
     const { sender, movements, subject } = event
     for (const movement of movements) {
       const { from, to, amount } = movement
-      if (amount === 0 || !isSameAddress(from, sender)) continue
+      if (amount === 0 || !isSameAddress(from, sender) || isForgeable(movement, from, { event, history, assets }))
+        continue
       const found = findResemblance({ event, movement, surroundings, wallet: from, stranger: to })
       if (found === undefined || found.suspicion < minSuspicion) continue
       const isSimulated = isSimulatedLookAlike(subject.transaction.to ?? '')

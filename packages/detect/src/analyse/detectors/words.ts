@@ -11,6 +11,13 @@ export function amountText(moved: Amount, assets: Assets): string {
   return units === 0 ? '0 tokens' : `tokens of ${shortAddress(moved.token)}`
 }
 
+/** The owner of a contract knows the decimals of its tokens, so the smallest units are of use. */
+export function ownerAmountText({ amount, token }: Amount, assets: Assets): string {
+  if (token === undefined || assets.named({ amount, token }).name !== null) return amountText({ amount, token }, assets)
+  const units = amount === 1 ? 'unit' : 'units'
+  return `${amount.toLocaleString('en', { maximumSignificantDigits: 15 })} ${units} of ${shortAddress(token)}`
+}
+
 const maxNamedRecipients = 3
 
 /** Lists the first recipients, and counts the rest. */

@@ -19,7 +19,7 @@ export function paymentDescriber(settings: PaymentSettings): (subject: FeatureSu
   const assetsOf = assetsByChain(settings.assets)
   const history = {
     habits: new Habits(new State({ isFinal: true }), records),
-    ownAddresses: new OwnAddresses(settings.ownAddresses),
+    own: new OwnAddresses(settings.ownAddresses),
     lessons: Lessons.from([]),
   }
   return (subject) => {

@@ -1,225 +1,180 @@
 import type { State } from '../../store/state.ts'
-import { type Address, addressZero } from '../history/address.ts'
+import type { Address } from '../history/address.ts'
 import { firstField, groupByLast, RecordTable, seenAtField } from '../history/record-table.ts'
-import { minPayments } from './habits.ts'
 
-const daySeconds = 86_400
-/** A recipient may get this many times its highest earlier day before it counts as a stranger again. */
-const trustFactor = { occasional: 3, regular: 10 }
-const daysOfRegular = 3
-/** Payments that pass only because of trust raise it by at most this factor a day, which doubles it in about a week. */
-const dailyTrustGrowth = 1.1
-/** The highest days that are stored. Up to two of them are ignored as outliers, one for every five days of history. */
-const rankedDays = 3
-const daysPerOutlier = 5
+export const hourSeconds = 3_600
+const dayHours = 24
+export const daySeconds = dayHours * hourSeconds
+const memoryDays = 365
+/** More days are kept than the record needs, because labels and age remove some. */
+const keptDays = 16
+const payerRecords = { least: 2_048, perAddress: 16, most: 32_768 }
 
 /** The payer of the records that all own addresses share. */
 export const allOwnAddresses: Address = { head: -2, tail: -2 }
+/** Stands for all assets with a price, whose sizes are in dollars. */
+export const dollars: Address = { head: 0, tail: -1 }
 
-/** Both tables have these fields. A day begins with the first payment after the previous one has ended. */
-const dayField = { startedAt: firstField, earlierDays: firstField + 1, total: firstField + 2 } as const
+/** All payments to others; the part of them that went to new recipients; and the part that was traded. */
+const totals = ['paid', 'toNew', 'traded'] as const
+export type Totals = Record<(typeof totals)[number], number>
+
+/** A recipient's day begins with its first payment after the previous day has ended. */
 const recipientField = {
-  highest: firstField + 3,
-  /** What the current day will count for once it has ended, unless it is reported. */
-  earned: firstField + 4,
-  isReported: firstField + 5,
-  trustedDays: firstField + 6,
-} as const
+  startedAt: firstField,
+  total: firstField + 1,
+  highest: firstField + 2,
+  isPaged: firstField + 3,
+}
+const hourFields = 1 + totals.length
 const payerField = {
-  toOne: firstField + 3,
-  payments: firstField + 4,
-  earlierPayments: firstField + 5,
-  reportedTotal: firstField + 6,
-  isOverdrawn: firstField + 7,
-  learnedTotal: firstField + 8,
-  firstInternalAt: firstField + 9,
-  /** The number of payments to own addresses, minus that of unreported payments to others. */
-  internalLead: firstField + 10,
-  highestTotals: firstField + 11,
-  highestToOne: firstField + 11 + rankedDays,
-} as const
+  /** The real balance plus 1; 0 if it is unknown. */
+  balance: firstField,
+  /** The hour of the latest page, and the totals then. */
+  paged: firstField + 1,
+  /** A ring of hours, each with its totals. */
+  hours: firstField + 1 + hourFields,
+  /** The highest days, each as its number and what went to new recipients. */
+  days: firstField + 1 + (1 + dayHours) * hourFields,
+}
 
-/** Identifies the outflows of one payer in dollars, or in one asset without a price. */
+/** Identifies the outflows of a payer at some time. The asset is a token, address zero for the coin, or {@link dollars}. */
 export interface OutflowKey {
   readonly payer: Address
-  /** The asset if it has no price, with address zero for the coin. */
-  readonly unpriced: Address | undefined
+  readonly asset: Address
   readonly atSeconds: number
 }
 
-/** What strangers get in a day: all together, and the most that one of them gets. */
-export interface DayOutflow {
-  readonly total: number
-  readonly toOne: number
-}
-
-interface Today extends DayOutflow {
-  /** The part of the total that later limits are based on. */
-  readonly learnedTotal: number
-  /** The total at the day's latest finding about it. */
-  readonly reportedTotal: number
-  /** Whether the payer has ever paid more than its observed balance, which is therefore too low. */
-  readonly isOverdrawn: boolean
-}
-
-export interface PayerOutflows {
-  readonly today: Today & { readonly payments: number }
-  /** The highest earlier day, without outliers. */
-  readonly busyDay: DayOutflow
-  /** Whether earlier days have enough payments to judge others by. */
-  readonly isKnown: boolean
-  /** Whether it has paid own addresses for over a day, and at least as often as others. */
-  readonly isCold: boolean
-}
-
-/** Stores what own addresses pay strangers each day. Sizes are in dollars, or else in the amount of the asset. */
+/** Stores what each own address has paid in the last 24 hours and on its highest days, and what each recipient has got. */
 export class Outflows {
   readonly #payers: RecordTable
   readonly #recipients: RecordTable
 
-  constructor(state: State, records: number) {
-    const common = { state, groupOfKey: groupByLast, importantFields: [dayField.earlierDays] }
-    const fields = payerField.highestToOne + rankedDays
-    this.#payers = new RecordTable({ ...common, name: 'own-outflows', records: records / 8, fields })
+  constructor(state: State, size: { readonly addresses: number; readonly recipients: number }) {
+    const { least, perAddress, most } = payerRecords
+    this.#payers = new RecordTable({
+      state,
+      name: 'outflows-2',
+      records: Math.min(most, Math.max(least, perAddress * size.addresses)),
+      fields: payerField.days + 2 * keptDays,
+      groupOfKey: groupByLast,
+      importantFields: [payerField.days],
+    })
     this.#recipients = new RecordTable({
-      ...common,
-      name: 'own-recipients',
-      records,
-      fields: recipientField.trustedDays + 1,
+      state,
+      name: 'outflow-recipients-2',
+      records: size.recipients,
+      fields: recipientField.isPaged + 1,
+      groupOfKey: groupByLast,
+      importantFields: [recipientField.highest],
     })
   }
 
-  /** Adds a payment to what a recipient got from all own addresses today. Returns that total, and up to which it is trusted. */
-  addToRecipient(key: OutflowKey, to: Address, size: number): { readonly received: number; readonly trusted: number } {
+  /** Adds to what a recipient has got from all own addresses today. Returns that total, and its highest earlier day. */
+  addToRecipient({ asset, atSeconds }: Omit<OutflowKey, 'payer'>, to: Address, size: number) {
     const { numbers } = this.#recipients
-    const at = this.#openRecipient(key, to)
-    const read = (field: number) => numbers[at + field] as number
-    const received = read(dayField.total) + size
-    const highest = read(recipientField.highest)
-    numbers[at + dayField.total] = received
-    numbers[at + recipientField.earned] = Math.max(
-      read(recipientField.earned),
-      Math.min(received, dailyTrustGrowth * highest),
-    )
-    const factor = read(recipientField.trustedDays) >= daysOfRegular ? trustFactor.regular : trustFactor.occasional
-    return { received, trusted: factor * highest }
-  }
-
-  /** Lets all that a recipient has got today count for its trust on later days. */
-  grantTrust(key: OutflowKey, to: Address): void {
-    const { numbers } = this.#recipients
-    const at = this.#openRecipient(key, to)
-    numbers[at + recipientField.earned] = numbers[at + dayField.total] as number
-  }
-
-  /** Lets nothing that a recipient gets today count for its trust. */
-  withholdTrust(key: OutflowKey, to: Address): void {
-    this.#recipients.numbers[this.#openRecipient(key, to) + recipientField.isReported] = 1
-  }
-
-  /** Counts whether a payment stays among own addresses, which shows whether its payer is a cold wallet. */
-  countDestination(key: OutflowKey, destination: 'own' | 'other'): void {
-    const { numbers } = this.#payers
-    const at = this.#recordOf(key)
-    const { internalLead, firstInternalAt } = payerField
-    numbers[at + internalLead] = (numbers[at + internalLead] as number) + (destination === 'own' ? 1 : -1)
-    if (destination === 'own')
-      numbers[at + firstInternalAt] = Math.min(numbers[at + firstInternalAt] || Infinity, key.atSeconds)
-  }
-
-  /** Returns the outflows of a payer, after starting a new day if one is due. */
-  of(key: OutflowKey): PayerOutflows {
-    const at = this.#open(key)
-    const read = (field: number) => this.#payers.numbers[at + field] as number
-    const rank = Math.min(rankedDays - 1, Math.floor(read(dayField.earlierDays) / daysPerOutlier))
-    const internalSeconds = key.atSeconds - (read(payerField.firstInternalAt) || Infinity)
-    return {
-      today: {
-        learnedTotal: read(payerField.learnedTotal),
-        total: read(dayField.total),
-        toOne: read(payerField.toOne),
-        payments: read(payerField.payments),
-        reportedTotal: read(payerField.reportedTotal),
-        isOverdrawn: read(payerField.isOverdrawn) === 1,
-      },
-      busyDay: { total: read(payerField.highestTotals + rank), toOne: read(payerField.highestToOne + rank) },
-      isKnown: read(payerField.earlierPayments) >= minPayments,
-      isCold: internalSeconds > daySeconds && read(payerField.internalLead) >= 0,
-    }
-  }
-
-  /** Counts a payment to a stranger, and raises the day's figures. The shared record gets the highest of any payer. */
-  addToPayer(key: OutflowKey, today: Today): void {
-    const { numbers } = this.#payers
-    for (const payer of [key.payer, allOwnAddresses]) {
-      const at = this.#open({ ...key, payer })
-      const raise = (field: number, value: number) => {
-        numbers[at + field] = Math.max(numbers[at + field] as number, value)
-      }
-      raise(dayField.total, today.total)
-      raise(payerField.learnedTotal, today.learnedTotal)
-      raise(payerField.toOne, today.toOne)
-      raise(payerField.reportedTotal, today.reportedTotal)
-      raise(payerField.isOverdrawn, Number(today.isOverdrawn))
-      numbers[at + payerField.payments] = (numbers[at + payerField.payments] as number) + 1
-    }
-  }
-
-  #openRecipient({ unpriced, atSeconds }: OutflowKey, to: Address): number {
-    const { numbers } = this.#recipients
-    const key = [allOwnAddresses.head, allOwnAddresses.tail, assetKey(unpriced) || to.head, to.head + to.tail] as const
+    const key = [allOwnAddresses.head, allOwnAddresses.tail, assetKey(asset) || to.head, to.head + to.tail] as const
     const at = this.#recipients.open(groupByLast(...key), atSeconds, ...key)
-    if (startDayIfDue(numbers, at, atSeconds) === 0) return at
-    const read = (field: number) => numbers[at + field] as number
-    const { highest, earned, isReported, trustedDays } = recipientField
-    if (read(isReported) === 0) {
-      numbers[at + highest] = Math.max(read(highest), read(earned))
-      numbers[at + trustedDays] = read(trustedDays) + 1
+    const [startedAt = 0, total = 0, highest = 0] = numbers.subarray(at + firstField, at + recipientField.isPaged)
+    // The next day may be an earlier one, since files are added while the chain is read.
+    if (Math.abs(atSeconds - startedAt) >= daySeconds) {
+      const isForgotten = atSeconds - startedAt > memoryDays * daySeconds
+      numbers.set([atSeconds, 0, isForgotten ? 0 : Math.max(highest, total), 0], at + firstField)
+      numbers[at + seenAtField] = Math.max(numbers[at + seenAtField] as number, atSeconds)
     }
-    numbers[at + earned] = 0
-    numbers[at + isReported] = 0
-    return at
+    numbers[at + recipientField.total] = (numbers[at + recipientField.total] as number) + size
+    return {
+      total: numbers[at + recipientField.total] as number,
+      highest: numbers[at + recipientField.highest] as number,
+      isPaged: numbers[at + recipientField.isPaged] === 1,
+      markPaged: () => numbers.set([1], at + recipientField.isPaged),
+    }
   }
 
-  #recordOf({ payer, unpriced, atSeconds }: OutflowKey): number {
-    const key = [payer.head, payer.tail, (unpriced ?? addressZero).head, assetKey(unpriced)] as const
-    return this.#payers.open(groupByLast(...key), atSeconds, ...key)
-  }
-
-  #open(key: OutflowKey): number {
+  addToHour(key: OutflowKey, added: Totals): void {
     const { numbers } = this.#payers
-    const at = this.#recordOf(key)
-    if (startDayIfDue(numbers, at, key.atSeconds) === 0) return at
-    const read = (field: number) => numbers[at + field] as number
-    insertRanked(numbers, at + payerField.highestTotals, read(payerField.learnedTotal))
-    insertRanked(numbers, at + payerField.highestToOne, read(payerField.toOne))
-    // A day with only reported payments is no part of the payer's history.
-    if (read(payerField.learnedTotal) === 0) numbers[at + dayField.earlierDays] = read(dayField.earlierDays) - 1
-    else numbers[at + payerField.earlierPayments] = read(payerField.earlierPayments) + read(payerField.payments)
-    for (const field of [payerField.toOne, payerField.payments, payerField.reportedTotal, payerField.learnedTotal])
-      numbers[at + field] = 0
+    const hour = hourOf(key)
+    const at = this.#open(key) + payerField.hours + (hour % dayHours) * hourFields
+    if (hour < (numbers[at] as number)) return
+    const sums = totals.map((name, index) => added[name] + (hour === numbers[at] ? Number(numbers[at + 1 + index]) : 0))
+    numbers.set([hour, ...sums], at)
+  }
+
+  /** Adds to what new recipients have got on a UTC day. A new day replaces the lowest one, or one that is forgotten. */
+  addToDay(key: OutflowKey, size: number): void {
+    const first = this.#open(key) + payerField.days
+    const today = Math.floor(key.atSeconds / daySeconds)
+    const days = this.#daysOf(key)
+    const sizes = days.map((one) => (one.day > today - memoryDays ? one.size : 0))
+    const known = days.findIndex(({ day }) => day === today)
+    const index = known < 0 ? sizes.indexOf(Math.min(...sizes)) : known
+    this.#payers.numbers.set([today, (sizes[known] ?? 0) + size], first + 2 * index)
+  }
+
+  /** Returns the highest days of the year before the current day, in no order. */
+  earlierDays(key: OutflowKey): { readonly day: number; readonly size: number }[] {
+    const today = Math.floor(key.atSeconds / daySeconds)
+    return this.#daysOf(key).filter(({ day }) => day < today && day > today - memoryDays)
+  }
+
+  /** Returns the totals of the current hour and the 23 before it. */
+  lastDay(key: OutflowKey): Totals {
+    return this.#sumOfHours(key, payerField.hours, dayHours)
+  }
+
+  /** Returns the totals at the latest page; they are 0 once it is a day old. */
+  atLastPage(key: OutflowKey): Totals {
+    return this.#sumOfHours(key, payerField.paged, 1)
+  }
+
+  markPaged(key: OutflowKey, then: Totals): void {
+    this.#payers.numbers.set([hourOf(key), ...totals.map((name) => then[name])], this.#open(key) + payerField.paged)
+  }
+
+  /** Returns the real balance after the latest transaction, if a node has reported it at a payment. */
+  balanceOf(key: OutflowKey): number | undefined {
+    const stored = this.#read(key)[payerField.balance]
+    return stored ? stored - 1 : undefined
+  }
+
+  setBalance(key: OutflowKey, balance: number): void {
+    this.#payers.numbers[this.#open(key) + payerField.balance] = Math.max(0, balance) + 1
+  }
+
+  #sumOfHours(key: OutflowKey, first: number, count: number): Totals {
+    const record = this.#read(key)
+    const sums = { paid: 0, toNew: 0, traded: 0 }
+    for (let at = first; at < first + count * hourFields; at += hourFields)
+      if (Math.abs(hourOf(key) - (record[at] as number)) < dayHours)
+        for (const [index, name] of totals.entries()) sums[name] += record[at + 1 + index] as number
+    return sums
+  }
+
+  #daysOf(key: OutflowKey): { readonly day: number; readonly size: number }[] {
+    const days = this.#read(key).subarray(payerField.days)
+    return Array.from({ length: keptDays }, (_, at) => ({ day: days[2 * at] ?? 0, size: days[2 * at + 1] ?? 0 }))
+  }
+
+  /** Returns the numbers of a record; none if it does not exist. */
+  #read({ payer, asset }: OutflowKey): Float64Array {
+    const key = [payer.head, payer.tail, asset.head, assetKey(asset)] as const
+    const at = this.#payers.find(groupByLast(...key), ...key)
+    return at < 0 ? new Float64Array() : this.#payers.numbers.subarray(at, at + payerField.days + 2 * keptDays)
+  }
+
+  #open({ payer, asset, atSeconds }: OutflowKey): number {
+    const key = [payer.head, payer.tail, asset.head, assetKey(asset)] as const
+    const at = this.#payers.open(groupByLast(...key), atSeconds, ...key)
+    this.#payers.numbers[at + seenAtField] = Math.max(this.#payers.numbers[at + seenAtField] as number, atSeconds)
     return at
   }
 }
 
-/** The keys of unpriced assets are negative, so that no fake token can reach the records of real money. */
-function assetKey(unpriced: Address | undefined): number {
-  return unpriced === undefined ? 0 : -1 - unpriced.tail
+/** The key of dollars is 0 and those of single assets are negative, so that no fake token can reach the records of real money. */
+function assetKey({ tail }: Address): number {
+  return -1 - tail
 }
 
-/** Returns the total of the day that has ended, or 0. The next day may be earlier, since files are added while the chain is read. */
-function startDayIfDue(numbers: Float64Array, at: number, atSeconds: number): number {
-  if (Math.abs(atSeconds - (numbers[at + dayField.startedAt] as number)) < daySeconds) return 0
-  const total = numbers[at + dayField.total] as number
-  if (total > 0) numbers[at + dayField.earlierDays] = (numbers[at + dayField.earlierDays] as number) + 1
-  numbers[at + seenAtField] = Math.max(numbers[at + seenAtField] as number, atSeconds)
-  numbers[at + dayField.startedAt] = atSeconds
-  numbers[at + dayField.total] = 0
-  return total
-}
-
-/** Inserts a value into a descending list of the highest ones. */
-function insertRanked(numbers: Float64Array, at: number, value: number): void {
-  const ranked = [...numbers.subarray(at, at + rankedDays), value].sort((one, other) => other - one)
-  numbers.set(ranked.slice(0, rankedDays), at)
+function hourOf({ atSeconds }: OutflowKey): number {
+  return Math.floor(atSeconds / hourSeconds)
 }

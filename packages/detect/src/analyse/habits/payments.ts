@@ -8,8 +8,9 @@ import type { Assets } from '../history/assets.ts'
 import type { ChainEvent } from '../history/chain-event.ts'
 import { netOf, partyIn } from '../history/ledger.ts'
 import type { Movement } from '../history/movement.ts'
+import { isForgeable } from '../history/trust.ts'
 import type { Lessons } from '../lessons.ts'
-import type { OwnAddresses } from '../own-addresses.ts'
+import { ownPaymentsIn, type PartyContext } from '../losses/own-payments.ts'
 import type { Habits } from './habits.ts'
 
 const weiPerCoin = 1e18
@@ -24,9 +25,8 @@ const minShareOfUsual = 0.01
 const tradeShare = 0.5
 
 /** What payments are compared with. */
-export interface PaymentHistory {
+export interface PaymentHistory extends Pick<PartyContext, 'own' | 'history'> {
   readonly habits: Habits
-  readonly ownAddresses: OwnAddresses
   readonly lessons: Lessons
 }
 
@@ -36,9 +36,8 @@ export function withPayment(event: ChainEvent, assets: Assets, history?: Payment
   let payment: Payment | undefined
   let highest = 0
   const endowment = endowmentOf(event)
-  for (const movement of endowment ? [endowment, ...movements] : movements) {
-    const { from, to, token } = movement
-    const amount = movement === endowment ? movement.amount : paidAmount(movement, event)
+  const paid = paymentsIn(event, assets, history)
+  for (const { from, to, token, amount } of endowment ? [endowment, ...paid] : paid) {
     if (amount <= 0) continue
     const usd = assets.usdOf({ token, amount })
     const { habit, wasPaidBefore = false } = history
@@ -74,8 +73,24 @@ export function withPayment(event: ChainEvent, assets: Assets, history?: Payment
   } satisfies Required<FeatureSubject>
 }
 
+/** Returns the payments of the own addresses as one party, and those of every other address by its single transfers. */
+function paymentsIn(event: ChainEvent, assets: Assets, known: PaymentHistory | undefined): Movement[] {
+  const paid = event.movements.map((one) => ({
+    from: one.from,
+    to: one.to,
+    token: one.token,
+    amount: paidAmount(one, event),
+  }))
+  if (known === undefined || known.own.listed.length === 0) return paid
+  const { own, history } = known
+  const { payments } = ownPaymentsIn(event, { own, history, assets })
+  // A transfer among own addresses stands for a transaction that pays nothing, so that the model finds it usual.
+  const isKept = (one: Movement) => !own.isListed(one.from) || (payments.length === 0 && own.isInternal(one))
+  return [...payments.filter((one) => !isForgeable(one, one.from, { event, history, assets })), ...paid.filter(isKept)]
+}
+
 function addTo(
-  { habits, ownAddresses, lessons }: PaymentHistory,
+  { habits, own, lessons }: PaymentHistory,
   movement: Movement,
   { assets, atSeconds }: { readonly assets: Assets; readonly atSeconds: number },
 ): ReturnType<Habits['add']> {
@@ -88,8 +103,8 @@ function addTo(
     unpriced: usd === undefined ? token : undefined,
     size,
     atSeconds,
-    isKept: ownAddresses.has(from),
-    isInternal: ownAddresses.isInternal(movement),
+    isKept: own.has(from),
+    isInternal: own.isInternal(movement),
     allowance: (lessons.allowanceOf(movement, assets) * size) / amount,
     isToAttacker: lessons.tracks(to),
   })
@@ -102,7 +117,7 @@ function endowmentOf({ sender, target, subject: { transaction } }: ChainEvent): 
 }
 
 /** Returns how much of a transfer its payer loses: nothing if the money only passes through, or if it is part of a trade. */
-export function paidAmount({ from, token, amount }: Movement, { ledger }: ChainEvent): number {
+function paidAmount({ from, token, amount }: Movement, { ledger }: ChainEvent): number {
   const payer = partyIn(ledger, from)
   if (payer === undefined || payer.gainedUsd > tradeShare * payer.lostUsd) return 0
   return Math.min(amount, -netOf(payer, token))

@@ -1,162 +1,250 @@
+import { readFileSync } from 'node:fs'
 import { isAtLeast } from '@windlass/interfaces/alert-choice'
 import { describe, expect, test } from 'vitest'
-import { alertsOf, call, coin, token } from '../../../testing/small-chain.ts'
+import { scoredJson } from '../../../testing/scored-json.ts'
+import {
+  type alertsOf,
+  call,
+  coin,
+  smallPipeline,
+  subjectsOfChain,
+  token,
+  transferLog,
+} from '../../../testing/small-chain.ts'
 import { addressFrom } from '../../../testing/wallet-chain.ts'
-import { seededRandom } from '../../models/random.ts'
+import type { Label } from '../../store/label.ts'
+import type { ListedAddress } from '../own-addresses.ts'
 
 type Chain = Parameters<typeof alertsOf>[0]
 
-const unpriced = addressFrom('token without a price')
-const settings = {
-  alertsPerDay: 50,
-  accounts: 8_192,
-  ownAddresses: ['hot', 'cold', 'fresh'].map((name) => ({ name, address: addressFrom(name) })),
-  tokens: [
-    { address: token, name: 'USDX', decimals: 0, usd: 1 },
-    { address: unpriced, name: 'EXT', decimals: 0 },
-  ],
-}
-const pay = (from: string, to: string, amount: number, after = 12) => ({
+const day = 86_400
+const [unpriced, fake] = [addressFrom('token without a price'), addressFrom('fake token')]
+const tokens = [
+  { address: token, name: 'USDX', decimals: 0, usd: 1 },
+  { address: unpriced, name: 'EXT', decimals: 0 },
+]
+const pay = (to: string, amount: number, after = 12, from = 'hot') => ({
   from: addressFrom(from),
   to: token,
   input: call('a9059cbb', addressFrom(to), amount),
   after,
 })
-const split = (from: string, parts: number, amount: number) =>
-  Array.from({ length: parts }, (_, part) => pay(from, `thief ${part}`, amount))
-
-/** Returns withdrawals with a log-normal size: a median of 300 dollars, and at most 20,000. */
-function withdrawals(from: string, count: number, seed: number, after = 12): Chain {
-  const random = seededRandom({ seed, stream: 0 })
-  return Array.from({ length: count }, (_, index) => {
-    const normal = Math.sqrt(-2 * Math.log(1 - random())) * Math.cos(2 * Math.PI * random())
-    return pay(from, `customer ${seed} ${index}`, Math.min(20_000, Math.ceil(300 * Math.exp(1.4 * normal))), after)
-  })
+const payCoins = (to: string, coins: bigint) => ({
+  from: addressFrom('hot'),
+  to: addressFrom(to),
+  wei: coins * coin,
+  after: 12,
+})
+const logOf = (from: string, to: string, amount: number, asset = token) =>
+  transferLog(asset, addressFrom(from), addressFrom(to), amount)
+const callWith = (contract: string, logs: ReturnType<typeof logOf>[], after = 12) => ({
+  from: addressFrom('hot'),
+  to: addressFrom(contract),
+  input: '0x12345678',
+  logs,
+  after,
+})
+const batch = (via: string, amounts: Record<string, number>, after = 12) => {
+  const total = Object.values(amounts).reduce((sum, amount) => sum + amount)
+  return callWith(
+    via,
+    [logOf('hot', via, total), ...Object.entries(amounts).map(([to, amount]) => logOf(via, to, amount))],
+    after,
+  )
 }
+const times = <Item>(count: number, itemAt: (index: number) => Item) =>
+  Array.from({ length: count }, (_, index) => itemAt(index))
 
-const month = Array.from({ length: 30 }, (_, day) => [
-  pay('treasury', 'hot', 500_000),
-  pay('hot', 'market maker', 150_000),
-  pay('hot', 'cold', 200_000),
-  ...withdrawals('hot', 24, day, 3_600),
+/** Twelve days, each with 24,000 dollars for customers and a sweep of 200,000. The learned limit is 48,000 dollars. */
+const past = times(12, (index) => [
+  pay('custodian', 200_000, day - 6 * 600),
+  ...times(6, (customer) => pay(`customer ${index} ${customer}`, 4_000, 600)),
 ]).flat()
 
-/** Returns the positions of those later transactions that page. */
-function pages(past: Chain, later: Chain): number[] {
-  return alertsOf([...past, ...later], settings)
-    .filter(({ index, severity, own }) => index >= past.length && own !== undefined && isAtLeast(severity, 'high'))
-    .map(({ index }) => index - past.length)
+/** Starts a detector that has read a past, and to which later transactions and labels can be added. */
+function watch(earlier: Chain = past, dailyLimit?: ListedAddress['dailyLimit']) {
+  let labels: readonly Label[] = []
+  const ownAddresses = ['hot', 'cold', 'own batch'].map((name) => ({
+    name,
+    address: addressFrom(name),
+    dailyLimit: name === 'hot' ? dailyLimit : undefined,
+  }))
+  const pipeline = smallPipeline({ alertsPerDay: 50, accounts: 8_192, ownAddresses, tokens, labels: () => labels })
+  // The later transactions begin on a quiet day.
+  const sent = [...earlier, pay('nobody', 1, 2 * day, 'somebody')]
+  pipeline.analyze(subjectsOfChain(sent))
+  const pagesOf = (later: Chain) => {
+    const subjects = subjectsOfChain([...sent, ...later]).slice(sent.length)
+    sent.push(...later)
+    return pipeline.analyze(subjects).flatMap((analysis, index) => {
+      const alert = analysis?.alert
+      return analysis && alert?.own && isAtLeast(alert.severity, 'high')
+        ? { ...alert, index, subject: analysis.subject }
+        : []
+    })
+  }
+  return {
+    pipeline,
+    pagesOf,
+    pages: (later: Chain) => pagesOf(later).map(({ index }) => index),
+    predict: (next: Chain[number]) =>
+      subjectsOfChain([...sent, next])
+        .slice(-1)
+        .map((one) => pipeline.preview(one).alert)[0],
+    limits: () =>
+      pipeline.limitsAt(Number(subjectsOfChain(sent).at(-1)?.transaction.timestampSeconds), undefined)[0]?.limits,
+    label(label: Label['label'], pages: ReturnType<typeof pagesOf>) {
+      const transactions = pages.map(({ subject, index, ...alert }) => ({ ...scoredJson(subject, index), ...alert }))
+      labels = [
+        ...labels,
+        ...transactions.map((transaction) => ({ hash: transaction.hash, label, labelledAtMs: 0, transaction })),
+      ]
+    },
+  }
 }
 
-describe('without a history', () => {
-  const funded = [pay('treasury', 'cold', 800_000), pay('treasury', 'fresh', 20_000)]
+describe('the own addresses as one party', () => {
+  test.each(['batch', 'own batch'])('a theft through the %s names its recipient, and the wallet that lost', (via) => {
+    const payouts = times(12, (index) => batch(via, { [`one ${index}`]: 9_000, [`other ${index}`]: 9_000 }, day))
+    const theft = batch(via, { customer: 1_000, thief: 40_000 })
+    const { pagesOf, predict } = watch(payouts)
+    expect(predict(theft)).toMatchObject({ severity: 'high' })
+    const [page] = pagesOf([theft])
+    expect(page?.addresses).toContainEqual({ role: 'thief', address: addressFrom('thief') })
+    expect(page?.payments).toMatchObject([
+      { from: addressFrom('hot'), to: addressFrom('thief'), amount: '40000' },
+      { from: addressFrom('hot'), to: addressFrom('customer'), amount: '1000' },
+    ])
+  })
+
+  test('a contract that is paid coins without a trace earns no allowance', () => {
+    const payout = (coins: bigint) => ({ ...payCoins('batch', coins), input: '0x12345678', after: day })
+    expect(watch(times(12, () => payout(10n))).pages([payout(19n), payout(21n)])).toEqual([1])
+  })
+
+  test.each<[string, Chain[number], string | undefined]>([
+    ['a refill', pay('cold', 9e6), undefined],
+    ['a refill through a contract', batch('batch', { cold: 9e6 }), undefined],
+    ['a transfer of nothing', pay('thief', 0), undefined],
+    ['a fair trade', { ...callWith('pool', [logOf('pool', 'hot', 250_000)]), wei: 100n * coin }, undefined],
+    ['a trade that returns 60 %', { ...callWith('pool', [logOf('pool', 'hot', 150_000)]), wei: 100n * coin }, '40'],
+    [
+      'a return without a price',
+      callWith('pool', [logOf('hot', 'pool', 90_000), logOf('pool', 'hot', 1e9, fake)]),
+      '90000',
+    ],
+    ['a burn', callWith('issuer', [transferLog(token, addressFrom('hot'), `0x${'0'.repeat(40)}`, 90_000)]), '90000'],
+  ])('%s', (_, transaction, amount) => {
+    expect(watch([], 0).pagesOf([transaction])[0]?.payments?.[0]?.amount).toBe(amount)
+  })
+
+  test('forged transfers in an export page nobody, teach nothing, and are named as not judged', () => {
+    const custodian = addressFrom('custodian')
+    const lookAlike = (digit: number) => `${custodian.slice(0, 6)}${`${digit}`.repeat(32)}${custodian.slice(-4)}`
+    const forged = (digit: number) => ({
+      ...callWith('fake token', [transferLog(fake, addressFrom('hot'), lookAlike(digit), 200_000)], day),
+      isSenderAssumed: true,
+    })
+    const { pages, predict, pipeline } = watch(past, 0)
+    expect(pages([forged(1), forged(1), forged(2), forged(3)])).toEqual([])
+    expect(pipeline.unjudged.note).toContain(fake)
+    expect(predict({ ...pay('', 5_000), input: call('a9059cbb', lookAlike(1), 5_000) })).toMatchObject({
+      detector: 'poisoned-payment',
+      addresses: expect.arrayContaining([{ role: 'original', address: custodian }]),
+    })
+  })
+})
+
+describe('the learned limit', () => {
+  const split = (parts: number, amount: number) => times(parts, (part) => pay(`thief ${part}`, amount))
 
   test.each<[string, Chain, number[]]>([
-    ['each large theft', [pay('cold', 'thief', 500_000), pay('cold', 'other thief', 100_000)], [0, 1]],
-    ['most of a small balance', [pay('fresh', 'thief', 19_000)], [0]],
-    ['coins of an unknown balance', [{ from: addressFrom('cold'), to: addressFrom('thief'), wei: 99n * coin }], [0]],
-    ['tokens without a price', [{ ...pay('cold', 'thief', 2_900_000), to: unpriced }], [0]],
-    ['a split theft', split('cold', 60, 10_000), [24, 49]],
-  ])('%s pages', (_, later, expected) => {
-    expect(pages(funded, later)).toEqual(expected)
+    ['a theft', [pay('thief', 48_000)], [0]],
+    ['a theft in parts, at each doubling', split(50, 4_000), [11, 23, 47]],
+    ['a smaller theft after a large sweep', [pay('vault', 5e6), pay('customer', 500), pay('thief', 50_000)], [0, 2]],
+    ['a theft after dust', [pay('thief', 10), pay('thief', 50_000, 2 * day)], [1]],
+    ['a new partner, once', times(20, () => pay('partner', 60_000, day)), [0]],
+    ['twice the usual sweep, and more customers', [pay('custodian', 400_000), ...split(11, 4_000)], []],
+    [
+      'a wallet without a history, from the floor',
+      [pay('thief', 9_000, 12, 'cold'), pay('other', 1_000, 12, 'cold')],
+      [1],
+    ],
+  ])('%s', (_, later, expected) => {
+    expect(watch().pages(later)).toEqual(expected)
   })
 
-  test.each<[string, Chain]>([
-    ['a refill', [pay('cold', 'hot', 800_000)]],
-    ['a first day of withdrawals', [pay('cold', 'hot', 500_000), ...withdrawals('hot', 100, 99)]],
-    ['a small payment of tokens without a price', [{ ...pay('hot', 'customer', 300), to: unpriced }]],
-  ])('%s does not page', (_, later) => {
-    expect(pages(funded, later)).toEqual([])
+  test('is not raised by one large sweep', () => {
+    const withoutSweeps = past.filter((_, index) => index % 7 > 0).map((one, index) => ({ ...one, after: index % 6 ? 60 : day }))
+    expect(watch(withoutSweeps).pages([pay('vault', 5e6), pay('thief', 50_000, 2 * day)])).toEqual([0, 1])
+  })
+
+  test('is named in the alert and the status, and is forgotten after a year', () => {
+    const { pagesOf, limits } = watch()
+    const limit = { amount: 48_000, unit: 'dollars', origin: 'record' }
+    expect(limits()).toEqual([limit])
+    for (const page of pagesOf([...split(12, 4_000), pay('thief', 9e6)]))
+      expect(page).toMatchObject({
+        limit,
+        explanation: expect.stringContaining('48,000 dollars (twice its second highest day)'),
+      })
+    pagesOf([pay('customer', 1, 366 * day)])
+    expect(limits()).toEqual([{ amount: 10_000, unit: 'dollars', origin: 'floor' }])
+  })
+
+  test.each(['attack', 'benign'] as const)('is raised by two large payments, until they are labelled %s', (verdict) => {
+    const { pagesOf, pages, label, limits } = watch()
+    const large = pagesOf([pay('first', 1e6), pay('second', 1e6, day), pay('customer', 1, day)])
+    expect(limits()).toMatchObject([{ amount: 2e6 }])
+    label(verdict, large)
+    expect(limits()).toMatchObject([{ amount: 48_000 }])
+    expect(pages([pay('first', 1e6)])).toEqual(verdict === 'attack' ? [0] : [])
+  })
+
+  test('is not used up by a sweep that is labelled benign', () => {
+    const { pagesOf, pages, label } = watch()
+    label('benign', pagesOf([pay('vault', 1e6)]))
+    expect(pages(split(12, 4_000))).toEqual([11])
+  })
+
+  test('of a token without a price needs a record or a balance', () => {
+    const payTokens = (to: string, amount: number) => ({ ...pay(to, amount, day), to: unpriced })
+    const { pages, pipeline } = watch([])
+    expect(
+      pages([payTokens('one', 20), payTokens('other', 20), payTokens('third', 30), payTokens('thief', 500_000)]),
+    ).toEqual([3])
+    expect(pipeline.unjudged.note).toContain('not judged: EXT;')
   })
 })
 
-describe('after a month', () => {
-  test.each([
-    [60, 15_000],
-    [200, 2_600],
-  ])('%i thefts of %i dollars page before half is gone, and whenever the total doubles', (parts, amount) => {
-    const found = pages(month, split('hot', parts, amount))
-    expect(found[0]).toBeLessThan(parts / 2)
-    expect([2, 3]).toContain(found.length)
+describe('a set limit', () => {
+  test.each<[ListedAddress['dailyLimit'], Chain, number[]]>([
+    [5_000, times(12, () => pay('custodian', 1_000)), [5, 11]],
+    [5_000, times(6, () => pay('custodian', 5_000, day)), []],
+    [100_000, times(25, (index) => pay(`new ${index}`, 4_000)), []],
+    [
+      0,
+      [pay('cold', 1e6), pay('custodian', 9), pay('custodian', 2), { ...pay('custodian', 1), to: unpriced }],
+      [1, 2, 3],
+    ],
+    [{ ETH: 20 }, [pay('custodian', 200_000), payCoins('custodian', 20n), payCoins('custodian', 1n)], [2]],
+    [{ usd: 1e6, EXT: 100 }, [{ ...pay('custodian', 101), to: unpriced }], [0]],
+  ])('of %j pages when it is crossed, and at each doubling (%#)', (dailyLimit, later, expected) => {
+    expect(watch(past, dailyLimit).pages(later)).toEqual(expected)
   })
 
-  test.each([12, 200_000])('a large withdrawal hides no smaller theft %i seconds later', (after) => {
-    const later = [pay('hot', 'vip', 300_000), pay('hot', 'customer', 5_000), pay('hot', 'thief', 150_000, after)]
-    expect(pages(month, later)).toEqual([0, 2])
-  })
-
-  test.each([
-    [450_000, [1]],
-    [20_000, []],
-  ])('%i dollars for a customer who once got 5,000 page at %j', (amount, expected) => {
-    expect(pages(month, [pay('hot', 'customer', 5_000), pay('hot', 'customer', amount, 180_000)])).toEqual(expected)
-  })
-
-  test('a new wallet takes over the business without a page, until it is robbed', () => {
-    const business = [pay('hot', 'fresh', 2e6), pay('fresh', 'market maker', 150_000), ...withdrawals('fresh', 10, 99)]
-    expect(pages(month, [...business, pay('fresh', 'thief', 200_000)])).toEqual([business.length])
-  })
-
-  test('a day with four times the business does not page', () => {
-    expect(pages(month, [...withdrawals('hot', 96, 99), pay('hot', 'market maker', 600_000)])).toEqual([])
-  })
-
-  test('the daily withdrawals are no fan-out', () => {
-    const fanOuts = alertsOf(month, settings).filter(({ detector }) => detector === 'fan-out')
-    expect(fanOuts.filter(({ index }) => index > month.length / 10)).toEqual([])
+  test('is not lifted by a label, and holds back each further prediction', () => {
+    const { pagesOf, label, predict } = watch(past, 100_000)
+    label('benign', pagesOf([pay('vault', 150_000)]))
+    expect(pagesOf([pay('vault', 150_000, day)])).toMatchObject([{ limit: { amount: 100_000, origin: 'set' } }])
+    expect(predict(pay('customer', 5))).toMatchObject({ severity: 'high', limit: { origin: 'set' } })
   })
 })
 
-describe('a wallet that has paid at most 5,000 dollars', () => {
-  const nextDay = 26 * 3_600
-  const past = Array.from({ length: 480 }, (_, hour) => pay('hot', `customer ${hour}`, 500 * (1 + (hour % 10)), 3_600))
-  const daily = (to: string, amounts: number[]) => amounts.map((amount) => pay('hot', to, amount, nextDay))
-  const payCoins = (to: string, wei: bigint) => ({ from: addressFrom('hot'), to: addressFrom(to), wei, after: 600 })
-
-  test.each([
-    [
-      [400_000, 1e6, 400_000, 400_000, 30_000],
-      [0, 1, 2, 3, 4],
-    ],
-    [
-      [9_000, 25_000, 70_000, 600_000, 5e6],
-      [2, 3, 4],
-    ],
-    [
-      [5_000, 5_000, 5_000, 45_000, 400_000, 3.5e6],
-      [4, 5],
-    ],
-  ])('daily payments of %j to one address page at %j', (amounts, expected) => {
-    expect(pages(past, daily('thief', amounts))).toEqual(expected)
-  })
-
-  test('payments just below the limit do not multiply it by five', () => {
-    const thefts = [24_000, 24_000, 24_000, 60_000].map((amount, day) => pay('hot', `thief ${day}`, amount, nextDay))
-    expect(pages(past, thefts)).toEqual([3])
-  })
-
-  test('a partner whose business grows by a tenth a day does not page', () => {
-    const amounts = Array.from({ length: 40 }, (_, day) => Math.round(9_000 * 1.1 ** day))
-    expect(pages(past, daily('partner', amounts))).toEqual([])
-  })
-
-  test('its limits apply to a new wallet, but not to a cold one, even after a test payment', () => {
-    const later = [pay('fresh', 'customer', 20_000), pay('cold', 'thief', 10), pay('cold', 'thief', 20_000)]
-    expect(pages([pay('cold', 'hot', 2e6), ...past], later)).toEqual([2])
-  })
-
-  test('coins page for a stranger, but neither for the next customer nor for the custodian of its tokens', () => {
-    const usual = Array.from({ length: 300 }, (_, index) => payCoins(`customer ${index}`, coin))
-    const before = [...daily('custodian', Array(10).fill(250_000)), ...past, ...usual]
-    expect(pages(before, [payCoins('thief', 160n * coin), payCoins('customer', coin / 3n)])).toEqual([0])
-    expect(pages(before, [payCoins('custodian', 100n * coin)])).toEqual([])
-  })
-
-  test("an address that only ends like a customer's pages only after a poisoning transfer", () => {
-    const original = addressFrom('customer 100')
-    const similar = `${original.slice(0, 3)}${'0'.repeat(34)}${original.slice(-5)}`
-    const payment = { ...pay('hot', 'customer', 3_000), input: call('a9059cbb', similar, 3_000) }
-    expect(pages(past, [payment])).toEqual([])
-    expect(pages([...past, { from: similar, to: addressFrom('hot'), wei: 1n }], [payment])).toEqual([0])
-  })
+test('a history of 0.5.0 keeps its limit and its recipients', () => {
+  // That version has read the same past.
+  const { pipeline, pages, limits } = watch()
+  pipeline.restore(readFileSync(new URL('../fixtures/outflows-0.5.0.bin', import.meta.url)))
+  expect(limits()).toEqual([{ amount: 48_000, unit: 'dollars', origin: 'record' }])
+  expect(pages([...past.slice(0, 7), pay('thief', 48_000, day)])).toEqual([7])
 })

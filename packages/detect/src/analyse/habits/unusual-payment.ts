@@ -8,7 +8,7 @@ import { lossLevels, type Surroundings } from '../detectors/detector.ts'
 import { type Finding, modelKind } from '../finding.ts'
 import { parseAddress, shortAddress } from '../history/address.ts'
 import type { ChainEvent } from '../history/chain-event.ts'
-import { isForgeable } from '../history/trust.ts'
+import { partyIn } from '../history/ledger.ts'
 
 /** Below that of the rules, which explain the same loss better. */
 const suspicion = 2
@@ -17,7 +17,7 @@ const suspicion = 2
 export function unusualPayment(
   { model, payment }: { readonly model: Model; readonly payment: Payment | undefined },
   event: ChainEvent,
-  { isListed, history, assets }: Surroundings,
+  { isListed }: Surroundings,
 ): Finding | undefined {
   const score = payment?.habit === undefined ? 0 : paymentScore(payment)
   if (score < unusualScore || !isScoreOfHabit(model, score, payment)) return undefined
@@ -26,8 +26,9 @@ export function unusualPayment(
   const to = parseAddress(payment.recipient)
   const token = payment.token === undefined ? undefined : parseAddress(payment.token)
   const movement = { from, to, token, amount }
-  if (!isListed(from) || usd < lossLevels.theft || isForgeable(movement, from, { event, history, assets }))
-    return undefined
+  if (!isListed(from) || usd < lossLevels.theft) return undefined
+  // The daily limit judges trades, because it knows the real balance.
+  if (partyIn(event.ledger, from)?.changes.some((change) => change.amount > 0)) return undefined
   return {
     detector: model.id,
     attackKind: modelKind,

@@ -18,6 +18,8 @@ export class Assets {
   /** Address of the token that wraps the coin. */
   readonly wrapper: string
   readonly parsedWrapper: Address
+  /** All assets with a name; address zero stands for the coin. */
+  readonly addresses: readonly Address[]
   readonly #byTail: ReadonlyMap<number, readonly (Token & { readonly parsed: Address })[]>
 
   /** @param own Tokens besides the common ones. One that is also common keeps its price unless it has its own. */
@@ -31,6 +33,7 @@ export class Assets {
       tokens.set(address, { ...token, usd: token.usd ?? tokens.get(address)?.usd })
     }
     const all = [...tokens.values()].map((token) => ({ ...token, parsed: parseAddress(token.address) }))
+    this.addresses = all.map(({ parsed }) => parsed)
     this.#byTail = Map.groupBy(all, ({ parsed }) => parsed.tail)
   }
 
@@ -38,6 +41,11 @@ export class Assets {
   named({ amount, token }: Amount): { readonly units: number; readonly name: string | null } {
     const { name = null, decimals = 0 } = this.#find(token) ?? {}
     return { units: token === undefined ? amount : amount / 10 ** decimals, name }
+  }
+
+  /** Returns whether a label or a limit means an asset by a name. */
+  isNamed(token: Address | undefined, name: string): boolean {
+    return this.#find(token)?.name === name
   }
 
   /** Returns the rough value of an amount in dollars; `undefined` if its token has no price. */

@@ -214,7 +214,9 @@ export class History {
   add(event: ChainEvent, doubts?: { readonly isAttack: boolean; readonly isForged: (one: Movement) => boolean }): void {
     const { target, movements, approvals } = event
     this.#cache.fill(undefined)
-    if (target !== undefined) this.#addCall(event, target)
+    // An export of forged transfers must not show that their supposed payer has called the token.
+    const isCallForged = event.subject.transaction.isSenderAssumed && movements.some((one) => doubts?.isForged(one))
+    if (target !== undefined && !isCallForged) this.#addCall(event, target)
     for (const movement of movements) {
       this.#addMovement(movement, event, doubts?.isAttack || doubts?.isForged(movement))
       if (movement.token === undefined) this.#amounts.add(positionOfAmount(movement.amount))

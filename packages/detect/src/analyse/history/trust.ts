@@ -65,11 +65,6 @@ export class Trust {
     )
   }
 
-  /** Returns how long before a time the first transaction was added. */
-  ageSeconds(atSeconds: number): number {
-    return atSeconds - (this.#since.numbers[0] || atSeconds)
-  }
-
   /** Adds those payments of a transaction that its sender or one of the user's addresses has made. */
   add(payments: readonly Movement[], event: ChainEvent, assets: Assets): void {
     const { sender, atSeconds } = event
@@ -100,14 +95,17 @@ export class Trust {
  * never called it, and nothing shows that the party took part in the transaction.
  */
 export function isForgeable(
-  movement: Movement,
+  { token }: Pick<Movement, 'token'>,
   party: Address,
-  { event, history, assets }: { readonly event: ChainEvent; readonly history: History; readonly assets: Assets },
+  {
+    event,
+    history,
+    assets,
+  }: { readonly event: ChainEvent; readonly history?: History | undefined; readonly assets: Assets },
 ): boolean {
-  const { token } = movement
-  if (token === undefined || assets.named(movement).name !== null) return false
+  if (token === undefined || assets.named({ token, amount: 1 }).name !== null) return false
   const { isSenderAssumed, logs = [] } = event.subject.transaction
   if (!isSenderAssumed && (isSameAddress(party, event.sender) || isSameAddress(party, event.target))) return false
   const address = fullAddress(party)
-  return !history.relationOf(party, token)?.calledInBlock && !logs.some((log) => log.address === address)
+  return !history?.relationOf(party, token)?.calledInBlock && !logs.some((log) => log.address === address)
 }

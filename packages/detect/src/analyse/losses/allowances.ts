@@ -1,13 +1,13 @@
 import type { Label } from '../../store/label.ts'
 import { type Address, isSameAddress, parseAddress } from '../history/address.ts'
-import type { Assets } from '../history/assets.ts'
+import type { Amount, Assets } from '../history/assets.ts'
 import type { Movement } from '../history/movement.ts'
 import { payerRoleOf } from './payments.ts'
 
 /** A benign label covers this many times its amount a day. */
 export const allowanceFactor = 3
 
-type LabelledPayment = NonNullable<Label['transaction']['payments']>[number]
+export type LabelledPayment = NonNullable<Label['transaction']['payments']>[number]
 
 /** The payments that benign labels cover. */
 export class Allowances {
@@ -24,16 +24,19 @@ export class Allowances {
 
   /** Returns the largest labelled amount of a payer in an asset; to any recipient if `to` is left out. */
   largest({ from, to, token }: Pick<Movement, 'from' | 'token'> & { readonly to?: Address }, assets: Assets): number {
-    const unit = assets.named({ token, amount: 1 })
-    let largest = 0
-    for (const labelled of this.#byPair.get(keyOf(from, to)) ?? []) {
-      if (!isSameAddress(token, labelled.token === null ? undefined : parseAddress(labelled.token))) continue
-      // An amount without a name is in the smallest units. One with another name is of another chain's asset.
-      if (labelled.name === null) largest = Math.max(largest, Number(labelled.amount))
-      else if (labelled.name === unit.name) largest = Math.max(largest, Number(labelled.amount) / unit.units)
-    }
-    return largest
+    const amounts = (this.#byPair.get(keyOf(from, to)) ?? []).map((labelled) => labelledAmount(labelled, assets))
+    return amounts.reduce(
+      (largest, one) => (isSameAddress(one.token, token) ? Math.max(largest, one.amount) : largest),
+      0,
+    )
   }
+}
+
+/** Reads a stored amount. One without a name is in the smallest units; one with another name is of another chain, and 0. */
+export function labelledAmount({ token: address, name, amount }: LabelledPayment, assets: Assets): Amount {
+  const token = address === null ? undefined : parseAddress(address)
+  if (name === null) return { token, amount: Number(amount) }
+  return { token, amount: assets.isNamed(token, name) ? Number(amount) / assets.named({ token, amount: 1 }).units : 0 }
 }
 
 /** Returns the payments of a labelled transaction. Up to 0.4.0, only its roles were stored, which may show a single one. */

@@ -122,14 +122,15 @@ test('each look-alike raises an alert, also one that has sent transactions befor
 
 test('a flood raises an alert whenever its total doubles, and the original can still be paid', () => {
   const flood = Array.from({ length: 100 }, () => pay(lookAlike('1'), 2_000))
-  expect(indexesAfter([...flood, pay(shop, 9_000)])).toEqual([0, 1, 3, 7, 15, 31, 63])
+  // The fifth payment crosses the daily limit.
+  expect(indexesAfter([...flood, pay(shop, 9_000)])).toEqual([0, 1, 3, 4, 9, 19, 39, 79])
 })
 
 test('a dismissed fan-out stays silent for new customers, but not for far larger payments', () => {
   const payouts = (amount: number) =>
     Array.from({ length: 40 }, (_, index) => pay(`0x${`${index + 10}`.repeat(20)}`, amount))
   const fanOuts = (amount: number, options = {}) =>
-    alertsAfter(payouts(amount), options).filter(({ detector }) => detector === 'fan-out')
+    alertsAfter(payouts(amount), { ...options, ownAddresses: [{ ...hot, dailyLimit: 1e6 }] }).filter(({ detector }) => detector === 'fan-out')
   const options = labelled('benign', fanOuts(600)[0])
   expect([1_200, 4_000].map((amount) => fanOuts(amount, options).length)).toEqual([0, 1])
 })

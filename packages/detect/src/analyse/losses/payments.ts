@@ -1,10 +1,8 @@
-import type { Finding } from '../finding.ts'
 import { type Address, addressZero, isSameAddress } from '../history/address.ts'
 import type { ChainEvent } from '../history/chain-event.ts'
 import { largestOf, netOf, partyIn } from '../history/ledger.ts'
 import type { Movement } from '../history/movement.ts'
 import { recipientsOf } from '../history/recipients.ts'
-import type { OwnAddresses } from '../own-addresses.ts'
 
 /** Amounts are doubles: a smaller share of a loss is an error of rounding. */
 const roundingShare = 1e-9
@@ -42,23 +40,4 @@ export function paymentsOf(from: Address, event: ChainEvent): Movement[] {
       { from, to: largestOf(others, ({ amount }) => amount)?.to ?? addressZero, token, amount: rest },
     ]
   })
-}
-
-/**
- * Returns the losses that a finding is about: those of its victim, and those of the user's addresses that got nothing in
- * return, since a rule names only one victim. The list is empty if all funds stay with the user, and `undefined` if the
- * finding is about no loss.
- */
-export function lossesOf(finding: Finding, event: ChainEvent, own: OwnAddresses): Movement[] | undefined {
-  const { detector, roles = {}, movement } = finding
-  const from = roles[payerRoleOf(detector) ?? '']
-  if (from === undefined) return undefined
-  // No transfer shows a fee, or the coins that a contract pays without a trace.
-  const unseen = { from, to: roles['thief'] ?? addressZero, token: movement?.token, amount: movement?.amount ?? 0 }
-  if (detector === 'excess-fee') return [unseen]
-  const seen = paymentsOf(from, event)
-  const ofOthers = event.ledger
-    .filter(({ address, gainedUsd }) => gainedUsd === 0 && own.has(address) && !isSameAddress(address, from))
-    .flatMap(({ address }) => paymentsOf(address, event))
-  return [...(seen.length > 0 ? seen : [unseen]), ...ofOthers].filter((payment) => !own.isInternal(payment))
 }

@@ -9,10 +9,12 @@ import { type Address, fullAddress, parseAddress } from '../history/address.ts'
 import type { AssetsOfChain } from '../history/assets.ts'
 import { chainEventOf } from '../history/chain-event.ts'
 import { netOf, type Party, partyIn } from '../history/ledger.ts'
+import type { NamedAddress } from '../own-addresses.ts'
 import { causeOfLoss, involves } from './causes.ts'
 import { controlRequests } from './control-readings.ts'
 import { replayRequests } from './failure-replays.ts'
 import { balanceKey } from './monitors.ts'
+import { OwnBalances, touchesIn } from './own-readings.ts'
 import { implementationRequests, multiSendRequests } from './safe-wallet.ts'
 import { StateQueries } from './state-queries.ts'
 import { type Block, type Memory, noReadings, type Request } from './state-request.ts'
@@ -31,19 +33,23 @@ interface Step {
   readonly party: Party | undefined
 }
 
-/** Reads from a node what monitors need and transactions do not show: balances, views and controls, all in one batch. */
+/** Reads from a node what monitors and own addresses need and transactions do not show: balances, views and controls. */
 export class ChainReadings implements StateReader {
   readonly addresses: readonly string[]
   readonly needsTraces: boolean
   readonly #watches: readonly Watch[]
   readonly #assetsOf: AssetsOfChain
+  readonly #own: ReadonlySet<string>
+  readonly #ownBalances: OwnBalances
   /**
    * There is one memory for each of the latest blocks with transactions, so that a reorganisation can return to an
    * earlier one.
    */
   #memories: readonly Memory[] = []
 
-  constructor(watches: readonly Watch[], assetsOf: AssetsOfChain) {
+  constructor(watches: readonly Watch[], assetsOf: AssetsOfChain, own: readonly NamedAddress[] = []) {
+    this.#own = new Set(own.map(({ address }) => address.toLowerCase()))
+    this.#ownBalances = new OwnBalances(this.#own)
     this.addresses = [...new Set(watches.map(({ address }) => address))]
     this.needsTraces = watches.some(watchesCalls)
     this.#watches = watches
@@ -102,18 +108,22 @@ export class ChainReadings implements StateReader {
     const requests = this.#watches
       .filter((watch) => isOnChain(watch, chainId))
       .flatMap((watch) => this.#requestsOf(watch, block))
+    const touches = touchesIn(block, this.#own)
+    requests.push(...this.#ownBalances.requests(touches, block))
     const queries = requests.flatMap((request) => request.queries)
     await state.send(queries)
     await state.confirm(requests.flatMap((request) => (request.isDecisive() ? request.queries : [])))
     const failed = queries.filter(([query, at]) => !query.isOptional && state.problemOf(query, at) !== undefined)
     if (mayApproximate) await state.send(failed.map(([query]) => [query, 'latest']))
     for (const { apply } of requests) apply()
+    await this.#ownBalances.addCoins(touches, block)
     const isPruned =
       mayApproximate && failed.length > 0 && failed.every(([query]) => state.problemOf(query, 'latest') === undefined)
     // Old state is not missed in a block that leaves the contracts alone: the next reading shows what has changed.
     const isMissed =
       !isPruned ||
       isPast ||
+      touches.size > 0 ||
       subjects.some(({ transaction }) => this.addresses.some((address) => involves(transaction, address)))
     return {
       subjects: subjects.map((one) => (readings.has(one) ? { ...one, readings: readings.get(one) } : one)),

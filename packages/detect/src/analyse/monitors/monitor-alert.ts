@@ -49,6 +49,7 @@ export function withMatches({ alert, withheld }: Outcome, all: readonly Match[],
     monitors,
     isWorse: matches.some((match) => match.isWorse) || found?.isWorse,
     payments: alert?.payments,
+    limit: alert?.limit,
     conditions: conditions.length > 0 ? conditions : undefined,
     ...limitMatches(matches.flatMap((match) => match.details)),
     addresses: distinct(

@@ -7,7 +7,7 @@ import type { State } from '../../store/state.ts'
 import { detailsOf } from '../alert-details.ts'
 import { type Evidence, lossLevels, type Surroundings } from '../detectors/detector.ts'
 import { maxShareOfBalance } from '../detectors/profit.ts'
-import { amountText, percentText, recipientsText } from '../detectors/words.ts'
+import { amountText, ownerAmountText, percentText, recipientsText } from '../detectors/words.ts'
 import { type Address, fullAddress, isSameAddress, parseAddress, shortAddress } from '../history/address.ts'
 import type { Amount, Assets } from '../history/assets.ts'
 import type { ChainEvent } from '../history/chain-event.ts'
@@ -318,13 +318,6 @@ export class Monitors {
 /** Identifies the balance of a contract in a token, or in the coin. */
 export function balanceKey(address: string, token: Address | undefined): string {
   return `${address} ${token === undefined ? '' : fullAddress(token)}`
-}
-
-/** The owner of a contract knows the decimals of its tokens, so the smallest units are of use. */
-export function ownerAmountText({ amount, token }: Amount, assets: Assets): string {
-  if (token === undefined || assets.named({ amount, token }).name !== null) return amountText({ amount, token }, assets)
-  const units = amount === 1 ? 'unit' : 'units'
-  return `${amount.toLocaleString('en', { maximumSignificantDigits: 15 })} ${units} of ${shortAddress(token)}`
 }
 
 /** Names the recipients of a loss, with their parts unless they also gained from other payers. */

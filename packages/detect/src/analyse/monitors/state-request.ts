@@ -8,6 +8,8 @@ export const noReadings = () => ({
   balances: new Map<string, number>(),
   unread: new Set<string>(),
   unseenLosses: new Map<string, { readonly coins: number; readonly when: string }>(),
+  ownBalances: new Map<string, number>(),
+  unseenOwnCoins: [] as { readonly owner: string; readonly amount: number }[],
   changes: new Map<string, StateChange>(),
   recoveries: new Map<string, string>(),
   multiSends: new Set<string>(),

@@ -54,6 +54,10 @@ export interface Readings {
   readonly unread: ReadonlySet<string>
   /** Coins that left a contract and that no transaction shows, by its address. `when` names the blocks in words. */
   readonly unseenLosses: ReadonlyMap<string, { readonly coins: number; readonly when: string }>
+  /** The balances of own addresses before the transaction, by owner and asset. */
+  readonly ownBalances: ReadonlyMap<string, number>
+  /** The changes in the coins of own addresses that no transaction shows, and that do not cancel out. */
+  readonly unseenOwnCoins: readonly { readonly owner: string; readonly amount: number }[]
   /** The changes of views, balances and implementations, by their monitor. */
   readonly changes: ReadonlyMap<string, StateChange>
   /** The results in words of the views and balances whose condition may just have ended, by their monitor. */

@@ -14,7 +14,14 @@ const reportSchema = z.object({
   atMs: z.number(),
   /** Whether this is the last report of a consumer that was stopped. */
   isLast: z.boolean(),
-  status: streamStatusSchema.pick({ sources: true, monitors: true, problems: true, conditions: true, notes: true }),
+  status: streamStatusSchema.pick({
+    sources: true,
+    monitors: true,
+    limits: true,
+    problems: true,
+    conditions: true,
+    notes: true,
+  }),
 })
 
 export type ConsumerReport = z.output<typeof reportSchema>

@@ -2,6 +2,7 @@ import { detectorMetrics } from '@windlass/detect/schemas/detector-metrics'
 import { callReplica, jsonBody } from '@windlass/facts/replica-call'
 import { alertBounds } from '@windlass/interfaces/alert-bounds'
 import type { CallReply } from '@windlass/interfaces/caller'
+import type { AddressLimits } from '@windlass/interfaces/daily-limit'
 import {
   conditionsOf,
   type DetectorCondition,
@@ -194,6 +195,7 @@ export type SeenMonitor = MonitorStatus & { readonly replica: string }
 export async function askDetectors(options: AskedRelease): Promise<{
   readonly findings: readonly Finding[]
   readonly monitors: readonly SeenMonitor[]
+  readonly limits: readonly AddressLimits[]
   readonly topics: readonly string[]
 }> {
   const statuses = await askStatuses(options)
@@ -207,7 +209,8 @@ export async function askDetectors(options: AskedRelease): Promise<{
   const monitors = streams.flatMap(({ replica, status }) => (status.monitors ?? []).map((one) => ({ ...one, replica })))
   const relayed = streams.flatMap((api) => relayedFindings(api, statuses, options.observation))
   const topics = [...new Set(streams.flatMap(({ status }) => topicLines(status)))]
-  return { findings: [...own, ...relayed], monitors, topics }
+  const limits = streams.flatMap(({ status }) => status.limits ?? [])
+  return { findings: [...own, ...relayed], monitors, limits, topics }
 }
 
 /** Returns the problems that a replica of the API reports for those consumers that were not asked themselves. */

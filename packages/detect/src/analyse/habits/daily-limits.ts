@@ -1,0 +1,96 @@
+import type { DailyLimit } from '@windlass/interfaces/daily-limit'
+import { lossLevels } from '../detectors/detector.ts'
+import { type Address, addressZero, fullAddress } from '../history/address.ts'
+import type { Assets } from '../history/assets.ts'
+import type { Lessons } from '../lessons.ts'
+import type { OwnAddresses } from '../own-addresses.ts'
+import { daySeconds, dollars, type OutflowKey, type Outflows } from './outflows.ts'
+
+/** A recipient may get, and a wallet may pay new recipients, this many times its record. */
+export const recordFactor = 2
+/** The record is the second highest day, so that one sweep or one theft does not set it. */
+const recordRank = 2
+const balanceShare = 0.5
+/** The floor of an asset without a price, as a share of the real balance. */
+const floorShare = 0.01
+
+export interface LimitContext {
+  readonly outflows: Outflows
+  readonly own: OwnAddresses
+  readonly lessons: Lessons
+  readonly assets: Assets
+}
+
+/** A size in dollars, in coins or in the smallest units of a token. A set limit counts all payments, any other those to new recipients. */
+export interface Limit extends Pick<DailyLimit, 'origin'> {
+  readonly key: OutflowKey
+  readonly size: number
+}
+
+/**
+ * Returns the limits for a payer's payments of one asset, the lowest first. There are none if nothing can judge it.
+ *
+ * @param held The real balance before the payments of the last day to new recipients.
+ */
+export function limitsOf(key: OutflowKey, held: number | undefined, context: LimitContext): Limit[] {
+  const { own, assets } = context
+  const token = tokenOf(key.asset)
+  const unitUsd = key.asset === dollars ? 1 : assets.usdOf({ token, amount: 1 })
+  const pooled = unitUsd === undefined ? key : { ...key, asset: dollars }
+  const limits: Limit[] = []
+  for (const [unit, size] of Object.entries(own.dailyLimitOf(key.payer))) {
+    if (unit === 'usd' && (unitUsd !== undefined || size === 0)) limits.push({ key: pooled, size, origin: 'set' })
+    else if (key.asset !== dollars && assets.isNamed(token, unit))
+      limits.push({ key, size: size / assets.named({ token, amount: 1 }).units, origin: 'set' })
+  }
+  const floor = unitUsd === undefined ? floorShare * (held ?? 0) : lossLevels.large
+  const atLeast = (least: number, limit: Limit): Limit =>
+    limit.size > least ? limit : { ...limit, size: least, origin: 'floor' }
+  if (limits.length === 0) {
+    const learned = atLeast(floor, { key: pooled, size: recordFactor * recordOf(pooled, context), origin: 'record' })
+    if (learned.size > 0) limits.push(learned)
+  }
+  if (held) limits.push(atLeast(floor / (unitUsd ?? 1), { key, size: balanceShare * held, origin: 'balance' }))
+  const rankOf = (limit: Limit) => limit.size * (limit.key.asset === dollars ? 1 : (unitUsd ?? 1))
+  return limits.sort((one, other) => rankOf(one) - rankOf(other))
+}
+
+function recordOf(key: OutflowKey, context: LimitContext): number {
+  const days = context.outflows.earlierDays(key).map(({ day, size }) => {
+    const hasAttack = context.lessons.labelledDays.hasAttack(key.payer, day)
+    return hasAttack ? 0 : size - dismissedSince(day * daySeconds, key, context)
+  })
+  return Math.max(0, days.sort((one, other) => other - one)[recordRank - 1] ?? 0)
+}
+
+/** Returns the size of the payments within a day from some time whose alerts are labelled benign. */
+export function dismissedSince(seconds: number, { payer, asset }: OutflowKey, context: LimitContext): number {
+  const { lessons, assets } = context
+  return lessons.labelledDays.dismissed(payer, seconds, assets).reduce((sum, payment) => {
+    if (asset === dollars) return sum + (assets.usdOf(payment) ?? 0)
+    return sum + ((payment.token ?? addressZero).tail === asset.tail ? payment.amount : 0)
+  }, 0)
+}
+
+/** Describes a limit, or another size in its unit, as alerts and the status have it. */
+export function limitJson({ key: { asset }, size, origin }: Limit, assets: Assets): DailyLimit {
+  const { units, name } =
+    asset === dollars ? { units: size, name: 'dollars' } : assets.named({ token: tokenOf(asset), amount: size })
+  return { amount: Number(units.toPrecision(12)), unit: name ?? `units of ${fullAddress(asset)}`, origin }
+}
+
+/** Returns the limits in force for an own address: that in dollars, and those of the named assets that have their own. */
+export function limitsInForce(payer: Address, atSeconds: number, context: LimitContext): DailyLimit[] {
+  const { outflows, assets } = context
+  const limits = [dollars, ...assets.addresses].flatMap((asset) => {
+    const key = { payer, asset, atSeconds }
+    const balance = outflows.balanceOf(key)
+    const all = limitsOf(key, balance && balance + outflows.lastDay(key).toNew, context)
+    return all.filter((limit, rank) => limit.key.asset === asset && (rank === 0 || limit.origin === 'set'))
+  })
+  return limits.map((limit) => limitJson(limit, assets))
+}
+
+function tokenOf(asset: Address): Address | undefined {
+  return asset.head === 0 && asset.tail === 0 ? undefined : asset
+}

@@ -1,0 +1,45 @@
+import { ethereum } from '../../read/transactions/public-chains.ts'
+import type { State } from '../../store/state.ts'
+import { type Address, addressZero } from '../history/address.ts'
+import { allOwnAddresses, daySeconds, dollars, type Outflows } from './outflows.ts'
+
+/** The layouts of 0.5.0. A record begins with the four numbers of its key. */
+const payer = { startedAt: 5, total: 7, reportedTotal: 11, learnedTotal: 13, highestTotals: 16, fields: 22 }
+const recipient = { startedAt: 5, total: 7, highest: 8, fields: 12 }
+const rankedDays = 3
+
+/** Lets a snapshot of 0.5.0 fill the outflows. Its highest days have no dates, so they count as the days before its last. */
+export function migrateOutflows(state: State, outflows: Outflows): void {
+  state.migrate('own-outflows', payer.fields, ([head = 0, tail = 0, assetHead = 0, assetKey = 0], read) => {
+    if (head === allOwnAddresses.head) return
+    for (const { asset, scale } of assetsOf(assetHead, assetKey)) {
+      const key = { payer: { head, tail }, asset, atSeconds: read(payer.startedAt) }
+      const totalsOf = (field: number) => ({ paid: scale * read(field), toNew: scale * read(field), traded: 0 })
+      outflows.addToHour(key, totalsOf(payer.total))
+      outflows.markPaged(key, totalsOf(payer.reportedTotal))
+      outflows.addToDay(key, scale * read(payer.learnedTotal))
+      for (let rank = 0; rank < rankedDays; rank++) {
+        const atSeconds = key.atSeconds - (1 + rank) * daySeconds
+        outflows.addToDay({ ...key, atSeconds }, scale * read(payer.highestTotals + rank))
+      }
+    }
+  })
+  state.migrate('own-recipients', recipient.fields, ([, , assetKeyOrHead = 0, headAndTail = 0], read) => {
+    const head = Math.max(0, assetKeyOrHead)
+    const to = { head, tail: headAndTail - head }
+    const atSeconds = read(recipient.startedAt)
+    for (const { asset, scale } of assetsOf(0, Math.min(0, assetKeyOrHead))) {
+      outflows.addToRecipient({ asset, atSeconds: atSeconds - daySeconds }, to, scale * read(recipient.highest))
+      outflows.addToRecipient({ asset, atSeconds }, to, scale * read(recipient.total))
+    }
+  })
+}
+
+/** 0.5.0 priced the coin of an unknown chain as ether. That coin now has no price, so dollars are also stored as coins. */
+function assetsOf(head: number, assetKey: number): { readonly asset: Address; readonly scale: number }[] {
+  if (assetKey !== 0) return [{ asset: { head, tail: -1 - assetKey }, scale: 1 }]
+  return [
+    { asset: dollars, scale: 1 },
+    { asset: addressZero, scale: 1 / ethereum.coin.usd },
+  ]
+}

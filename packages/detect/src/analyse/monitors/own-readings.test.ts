@@ -1,0 +1,157 @@
+import { isAtLeast } from '@windlass/interfaces/alert-choice'
+import { describe, expect, test } from 'vitest'
+import { coin, smallPipeline, subjectsOfChain, transferLog } from '../../../testing/small-chain.ts'
+import { addressFrom, hashFrom, usdc } from '../../../testing/wallet-chain.ts'
+import type { AskNode } from '../../read/sources/block-reader.ts'
+import { assetsByChain } from '../history/assets.ts'
+import { ChainReadings } from './chain-readings.ts'
+
+type Sent = Parameters<typeof subjectsOfChain>[0][number]
+/** Balances before and after a block by `OWNER` or `OWNER TOKEN`, in wei or the smallest units. */
+type Balances = Record<string, readonly [bigint, bigint]>
+
+const [hot, safe, batch, cold, thief, pool, link] = ['hot', 'safe', 'batch', 'cold', 'thief', 'pool', 'link'].map(
+  addressFrom,
+) as [string, string, string, string, string, string, string]
+const fee = 21_000n * 10n ** 9n
+const calling = (to: string, more: Partial<Sent> = {}): Sent => ({
+  from: hot,
+  to,
+  input: '0x12345678',
+  logs: [],
+  ...more,
+})
+const bySigner = calling(safe, { from: addressFrom('signer') })
+
+/** Returns a function that reads a block from a node with given balances, and returns its pages. */
+function watch(dailyLimit?: number) {
+  const ownAddresses = Object.entries({ hot, safe, batch, cold }).map(([name, address]) => ({
+    name,
+    address,
+    dailyLimit,
+  }))
+  const pipeline = smallPipeline({ ownAddresses })
+  const readings = new ChainReadings([], assetsByChain(undefined), ownAddresses)
+  const all: Sent[] = []
+  const reads: string[] = []
+  const mine = async (sent: readonly Sent[], balances: Balances) => {
+    all.push(...sent.map((one, index) => ({ ...one, after: index === 0 ? 12 : 0 })))
+    const transactions = subjectsOfChain(all)
+      .slice(-sent.length)
+      .map(({ transaction }) => transaction)
+    const { blockNumber: number = 0n, timestampSeconds = 0n } = transactions[0] ?? {}
+    const ask: AskNode = async (calls) =>
+      calls.map(({ method, params: [first, height] }) => {
+        const { to, data = '' } = Object(first)
+        reads.push(method)
+        if (method === 'eth_getCode') return { result: first === safe || first === batch ? '0x60' : '0x' }
+        const [before, after] = balances[
+          method === 'eth_getBalance' ? String(first) : `0x${data.slice(-40)} ${to}`
+        ] ?? [0n, 0n]
+        return { result: `0x${(Number(height) < number ? before : after).toString(16)}` }
+      })
+    const block = {
+      number,
+      timestampSeconds,
+      transactions,
+      hash: hashFrom(`${number}`),
+      parentHash: hashFrom('parent'),
+    }
+    const read = await readings.read(block, ask, { mayApproximate: false, isLast: false })
+    read.accept()
+    const alerts = pipeline.analyze(read.subjects).flatMap((analysis) => analysis?.alert ?? [])
+    return alerts.filter(({ own, severity }) => own && isAtLeast(severity, 'high'))
+  }
+  return { mine, reads, pipeline }
+}
+
+describe('with a limit of 0', () => {
+  test.each<[string, Sent[], Balances, object[]]>([
+    [
+      'coins that leave a Safe unseen',
+      [bySigner],
+      { [safe]: [1_000n * coin, 10n * coin] },
+      [{ from: safe, amount: '990' }],
+    ],
+    [
+      'coins that two calls of a batch contract pass on',
+      [calling(batch, { wei: 7n * coin }), calling(batch, { wei: 5n * coin })],
+      { [hot]: [100n * coin, 88n * coin - 2n * fee] },
+      [
+        { from: hot, amount: '7' },
+        { from: hot, amount: '5' },
+      ],
+    ],
+    ['a sweep to a wallet that nothing names', [bySigner], { [safe]: [90n * coin, 0n], [cold]: [0n, 90n * coin] }, []],
+    [
+      'a top-up that its recipient sends',
+      [calling(safe)],
+      { [safe]: [90n * coin, 0n], [hot]: [coin, 91n * coin - fee / 2n] },
+      [],
+    ],
+    [
+      'a deposit',
+      [calling(batch, { wei: 7n * coin })],
+      { [hot]: [9n * coin, 2n * coin - fee], [batch]: [0n, 7n * coin] },
+      [],
+    ],
+    ['the fees of a rollup', [calling(pool)], { [hot]: [coin, coin - 50n * fee] }, []],
+    [
+      'a sale for coins that no trace shows',
+      [calling(pool, { logs: [transferLog(usdc, hot, pool, 24_000e6)] })],
+      { [hot]: [coin, 11n * coin - fee], [`${hot} ${usdc}`]: [24_000_000_000n, 0n] },
+      [],
+    ],
+  ])('%s', async (_, sent, balances, payments) => {
+    const pages = await watch(0).mine(sent, balances)
+    expect(pages.map((page) => page.payments?.[0])).toMatchObject(payments)
+  })
+})
+
+describe('a token without a price', () => {
+  const taken = (amount: number) => calling(pool, { from: pool, logs: [transferLog(link, cold, thief, amount)] })
+
+  test.each([
+    [9_000, []],
+    [10_000, [{ limit: { amount: 10_000, origin: 'floor' } }]],
+  ])('pages from a hundredth of the real balance: %i', async (amount, pages) => {
+    expect(
+      await watch().mine([taken(amount)], { [`${cold} ${link}`]: [1_000_000n, BigInt(1e6 - amount)] }),
+    ).toMatchObject(pages)
+  })
+
+  test('is no payment if its balance has not fallen, or if it only arrived as spam', async () => {
+    const { mine } = watch(0)
+    expect(await mine([taken(500)], { [`${cold} ${link}`]: [500n, 500n] })).toEqual([])
+    await mine([calling(pool, { from: pool, logs: [transferLog(link, pool, cold, 500)] })], {})
+    expect(await mine([taken(500)], { [`${cold} ${link}`]: [500n, 0n] })).toEqual([])
+  })
+})
+
+test('half of the real balance pages below a higher limit, but not below the floor', async () => {
+  const send = (coins: bigint, held: bigint) =>
+    watch(1e9).mine([{ from: hot, to: thief, wei: coins * coin }], {
+      [hot]: [held * coin, (held - coins) * coin - fee],
+    })
+  expect(await send(50n, 100n)).toMatchObject([{ limit: { amount: 50, unit: 'ETH', origin: 'balance' } }])
+  expect([await send(49n, 100n), await send(3n, 4n)]).toEqual([[], []])
+})
+
+test('deposits with a return that has no price page once they reach a twentieth of the balance', async () => {
+  const { mine } = watch()
+  const deposit = (held: bigint) =>
+    mine([calling(pool, { logs: [transferLog(usdc, hot, pool, 40_000e6), transferLog(link, pool, hot, 7_000)] })], {
+      [`${hot} ${usdc}`]: [held * 10n ** 6n, (held - 40_000n) * 10n ** 6n],
+    })
+  expect(await deposit(1_000_000n)).toEqual([])
+  expect(await deposit(960_000n)).toMatchObject([{ explanation: expect.stringContaining('returned 7,000 units of') }])
+})
+
+test('a block that touches no own address is not read, and made-up tokens cannot multiply the reads', async () => {
+  const { mine, reads } = watch()
+  await mine([{ from: thief, to: pool, wei: coin }], {})
+  expect(reads).toEqual([])
+  const logs = Array.from({ length: 500 }, (_, index) => transferLog(addressFrom(`spam ${index}`), cold, thief, 5))
+  await mine([calling(pool, { from: thief, logs })], {})
+  expect(reads.length).toBeLessThan(2 * 64 + 10)
+})

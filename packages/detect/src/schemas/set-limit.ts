@@ -1,0 +1,28 @@
+import { z } from 'zod'
+import { commonAssets, publicChains } from '../read/transactions/public-chains.ts'
+
+const amountSchema = z.number().min(0)
+
+export const setLimitSchema = z
+  .union([amountSchema, z.record(z.string(), amountSchema)], {
+    error: 'expected dollars from 0, or amounts by `usd` and the names of assets: { usd: 50000, ETH: 20 }',
+  })
+  .describe(
+    'What it may pay to others in a day: dollars, or amounts by `usd` and the names of assets; 0 pages for any payment',
+  )
+
+interface LimitSettings {
+  readonly ownAddresses?: readonly { readonly dailyLimit?: z.output<typeof setLimitSchema> | undefined }[] | undefined
+  readonly assets?: readonly { readonly name: string }[] | undefined
+}
+
+/** Returns the places of limits that name no asset of any chain, and so could never page, with the names that exist. */
+export function unknownLimitUnits({ ownAddresses = [], assets = [] }: LimitSettings) {
+  const named = [...assets, ...[...publicChains.values()].flatMap(commonAssets)]
+  const known = [...new Set(named.map(({ name }) => name))]
+  return ownAddresses.flatMap(({ dailyLimit = {} }, index) =>
+    Object.keys(dailyLimit)
+      .filter((unit) => unit !== 'usd' && !known.includes(unit))
+      .map((unit) => ({ unit, path: ['ownAddresses', index, 'dailyLimit', unit], known })),
+  )
+}

@@ -1,0 +1,45 @@
+import { z } from 'zod'
+
+/** What an own address may pay in a day before it pages. */
+export const dailyLimitSchema = z.object({
+  amount: z.number(),
+  /** `dollars`, the name of an asset, or the smallest units of a token. */
+  unit: z.string(),
+  /** A limit that is `set` counts all payments to others, and any other one those to new recipients. */
+  origin: z.enum(['set', 'record', 'balance', 'floor']),
+})
+
+/** The limits in force for one own address on one source. */
+export const addressLimitsSchema = z.object({
+  name: z.string(),
+  address: z.string(),
+  source: z.string(),
+  limits: z.array(dailyLimitSchema),
+})
+
+export type DailyLimit = z.output<typeof dailyLimitSchema>
+export type AddressLimits = z.output<typeof addressLimitsSchema>
+
+const origins: Readonly<Record<DailyLimit['origin'], string>> = {
+  set: 'set by dailyLimit',
+  record: 'twice its second highest day',
+  balance: 'half of its real balance',
+  floor: 'the floor',
+}
+
+export function limitAmountText({ amount, unit }: Pick<DailyLimit, 'amount' | 'unit'>): string {
+  const digits = amount < 1_000 ? { maximumSignificantDigits: 4 } : { maximumFractionDigits: 0 }
+  return `${amount.toLocaleString('en', digits)} ${unit}`
+}
+
+/** Names a limit and where it came from: `27,000 dollars (twice its second highest day)`. */
+export function limitText(limit: DailyLimit): string {
+  return `${limitAmountText(limit)} (${origins[limit.origin]})`
+}
+
+/** Lists the limits of an address, each with the payments that it counts. */
+export function limitsText({ limits }: Pick<AddressLimits, 'limits'>): string {
+  return limits
+    .map((one) => `${limitText(one)} to ${one.origin === 'set' ? 'anyone else' : 'new recipients'}`)
+    .join('; ')
+}
