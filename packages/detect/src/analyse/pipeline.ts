@@ -236,18 +236,15 @@ export class Pipeline {
   #withLimit(outcome: Outcome, { limit, finding }: Outflow, event: ChainEvent): Outcome {
     const { alert } = outcome
     const ofLimit = finding && this.#rules.alertOf(finding, event)
-    if (
-      ofLimit &&
-      (alert === undefined || alert.detector === ofLimit.detector || !isAtLeast(alert.severity, ofLimit.severity))
-    )
-      return {
-        alert: { ...ofLimit, limit, isWorse: alert?.isWorse ?? ofLimit.isWorse },
-        withheld: undefined,
-        assumedNew: undefined,
-      }
+    const isLimitWorse = ofLimit !== undefined && !(alert && isAtLeast(alert.severity, ofLimit.severity))
+    // A wrong recipient explains a payment better than its amount does.
+    if (isLimitWorse && !aboutRecipient.has(alert?.detector ?? ''))
+      return { alert: { ...ofLimit, limit }, withheld: undefined, assumedNew: undefined }
     if (alert?.own === undefined) return outcome
-    const explanation = `${alert.explanation} The payer's daily limit is ${limitText(limit)}.`
-    return { ...outcome, alert: { ...alert, explanation, limit, isWorse: alert.isWorse ?? ofLimit?.isWorse } }
+    const severity = isLimitWorse ? ofLimit.severity : alert.severity
+    const named = alert.detector === ofLimit?.detector ? '' : ` The payer's daily limit is ${limitText(limit)}.`
+    const isWorse = alert.isWorse ?? ofLimit?.isWorse
+    return { ...outcome, alert: { ...alert, severity, explanation: `${alert.explanation}${named}`, limit, isWorse } }
   }
 
   /** Adds a past transaction to the history, and raises no alert. Returns `false` if the history has it already. */
