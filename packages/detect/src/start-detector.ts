@@ -73,10 +73,13 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
   const stores = started.use(await openStores({ config, logger, now, onEvicted }))
   const { anomalies, labels, redisState, reports } = stores
   const { registry, followed } = await openRegistry(config, logger, signal)
+  const isStackChain = (chainId: number | undefined): boolean =>
+    sources.some((one) => one instanceof NodeFollower && one.identity?.isOfStack && one.identity.chainId === chainId)
+  const assetsOf = assetsByChain(config.assets, isStackChain)
   const model = new ActiveModel({
     settings: config,
     registry,
-    describe: (subjects) => describePayments(subjects, config),
+    describe: (subjects) => describePayments(subjects, { ...config, isStackChain }),
     logger,
     now,
   })
@@ -96,12 +99,12 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
   const cursors = join(config.dataDir, 'cursors')
   const readings: ChainReadings[] = []
   const createMonitors = () => {
-    const reader = new ChainReadings(watches, assetsByChain(config.assets), config.ownAddresses)
+    const reader = new ChainReadings(watches, assetsOf, config.ownAddresses)
     readings.push(reader)
     // A view is compared with its last result, which the head has already done across a gap.
     const withoutViews = watches.filter((watch) => keyNeedingNode(watch) === undefined)
     const gapMonitors =
-      withoutViews.length === 0 ? undefined : new ChainReadings(withoutViews, assetsByChain(config.assets))
+      withoutViews.length === 0 ? undefined : new ChainReadings(withoutViews, assetsOf)
     return { monitors: reader, gapMonitors }
   }
   const sources = await createSources({
@@ -111,7 +114,7 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
     topicWork: topicWorkOf(config),
     isHistoryShared: config.redis !== undefined,
     callTraces,
-    createSuspects: config.traceSuspects ? () => rationedSuspects(assetsByChain(config.assets)) : undefined,
+    createSuspects: config.traceSuspects ? () => rationedSuspects(assetsOf) : undefined,
     directory: cursors,
     assets: config.assets,
     onFileNote: (source, note) => logger.warn({ source }, note),
@@ -133,7 +136,7 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
     sight,
     explorer: config.explorer,
     addsFeatures: config.role === 'all',
-    assetsOf: assetsByChain(config.assets),
+    assetsOf,
     droppedBlocks: stores.droppedBlocks,
     storeScores: async (scored) => scoreLog?.write?.(scored),
     async publish({ scored, alerts, isUndone }) {
@@ -150,7 +153,7 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
       ),
   })
   const { alertsPerDay, accounts, ownAddresses, assets: tokens } = config
-  const rules = { alertsPerDay, accounts, ownAddresses, tokens, watches, labels: () => labels.list() }
+  const rules = { alertsPerDay, accounts, ownAddresses, tokens, isStackChain, watches, labels: () => labels.list() }
   const createAnalysis = (source: Source) => {
     const { name, kind } = source
     const pipeline = { ...rules, isRulesOnly: workOf(source) === 'rules' }
@@ -164,6 +167,7 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
       accounts: gapAccounts,
       ownAddresses: config.ownAddresses,
       tokens: config.assets,
+      isStackChain,
       watches: searched,
       hasOnlyMonitors: true,
     }
@@ -172,6 +176,7 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
   const detector = new Detector({
     sight,
     createGapAnalysis,
+    assetsOf,
     readings,
     sources,
     isRead,

@@ -14,6 +14,9 @@ const budgetShare = 0.02
 /** More consecutive blocks without transactions probably mean that blocks are missing in the source. */
 const maxEmptyBlocks = 10
 
+/** A file with fewer transactions for each block that it spans is an export of some addresses, and skips blocks. */
+const minTransactionsInBlock = 2
+
 const weiPerGwei = 1e9
 
 /** Each series with the start of its explanation, and the unit of its forecast. */
@@ -35,6 +38,12 @@ const gasPriceLogs = 7
 const hasAssumedBlocks = 8
 const counters = 16
 
+interface ForecastOptions {
+  readonly state: State
+  readonly alertsPerDay: number
+  readonly isFile?: boolean | undefined
+}
+
 /** An unusual value of a series of the whole chain. */
 export interface Deviation extends Evidence {
   readonly detector: Forecast['series']
@@ -47,14 +56,16 @@ export interface Deviation extends Evidence {
  *
  * A value covers the blocks of five minutes and is evaluated with the first transaction after them. Blocks that are
  * missing in the source are not a deviation: the block time follows from the blocks around them, and volume and fees
- * are skipped.
+ * are skipped. An export of some addresses gets no forecasts.
  */
 export class ChainForecast {
   readonly #window: Region
   readonly #forecasts: readonly SeriesForecast[]
   readonly #minSuspicion: number
+  readonly #isFile: boolean
 
-  constructor({ state, alertsPerDay }: { readonly state: State; readonly alertsPerDay: number }) {
+  constructor({ state, alertsPerDay, isFile = false }: ForecastOptions) {
+    this.#isFile = isFile
     this.#window = state.region('forecast-window', counters)
     const region = state.region('forecasts', series.length * SeriesForecast.length)
     this.#forecasts = series.map((_, index) => new SeriesForecast({ region, start: index * SeriesForecast.length }))
@@ -111,9 +122,11 @@ export class ChainForecast {
   #evaluate(): Deviation | undefined {
     const { numbers } = this.#window
     const [last = 0, lastSeconds = 0, first = 0, sinceSeconds = 0, gap = 0, count = 0, payments = 0, logs = 0] = numbers
+    const skipsBlocks = numbers[hasAssumedBlocks] || (this.#isFile && count < minTransactionsInBlock * (last - first))
+    if (skipsBlocks) return undefined
     const seconds = lastSeconds - sinceSeconds
     const values = [
-      numbers[hasAssumedBlocks] ? undefined : seconds / (last - first),
+      seconds / (last - first),
       gap > 0 ? undefined : (60 * count) / seconds,
       gap > 0 || payments === 0 ? undefined : Math.exp(logs / payments),
     ]

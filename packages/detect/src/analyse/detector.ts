@@ -19,6 +19,7 @@ import { type OnFailure, retryDelayMs, retryUntilDone, withPauses } from '../rea
 import type { BatchScorer, DetectorMetrics } from './batch-scorer.ts'
 import type { ChainAnalysis } from './chain-analysis.ts'
 import { interimModel, SharedBlocks } from './first-training.ts'
+import type { AssetsOfChain } from './history/assets.ts'
 import type { ChainReadings } from './monitors/chain-readings.ts'
 import type { MonitorSight } from './monitors/monitor-sight.ts'
 import { summaryCheckMs } from './monitors/summaries.ts'
@@ -43,6 +44,7 @@ export interface DetectorOptions {
   readonly createGapAnalysis: (source: Source) => ChainAnalysis
   /** The sight is absent without monitors. */
   readonly sight?: MonitorSight | undefined
+  readonly assetsOf?: AssetsOfChain
   /** Reads the balances and views of monitors, for each source that is a node. */
   readonly readings?: readonly ChainReadings[]
   /** The callback runs before a commit, to store all scores: committed transactions are not delivered again. */
@@ -148,10 +150,11 @@ export class Detector {
 
   /** Names the sources whose chain has no prices of its own, each in one sentence. */
   get priceNotes(): string[] {
-    const unknown = [...this.#chainIds].filter(([, id = 0]) => !publicChains.has(id))
-    return unknown.map(([source, id]) => {
+    return [...this.#chainIds].flatMap(([source, id]) => {
+      if (publicChains.has(id ?? 0)) return []
       const chain = id === undefined ? 'names no chain ID' : `has the unknown chain ID ${id}`
-      return `source ${source} ${chain}, so the prices of Ethereum and of \`assets\` are used`
+      const prices = this.#options.assetsOf?.(id).priceNote ?? 'the prices of Ethereum and of `assets` are used'
+      return `source ${source} ${chain}, so ${prices}`
     })
   }
 

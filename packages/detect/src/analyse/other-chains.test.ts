@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { hashOf, rpcBlock } from '../../testing/rpc-blocks.ts'
-import { alertsOf, coin, shop, stranger, transferLog, wallet } from '../../testing/small-chain.ts'
+import { alertsOf, coin, shop, smallPipeline, stranger, subjectsOfChain, transferLog, wallet } from '../../testing/small-chain.ts'
 import { readBlock } from '../read/transactions/read-block.ts'
 import { readTransaction } from '../read/transactions/read-transaction.ts'
 import { transactionOf } from '../read/transactions/transaction-json.ts'
@@ -16,6 +16,31 @@ test('the chain ID chooses the prices, and `assets` take precedence', () => {
   expect(alertsOf(onBnbChain)).toMatchObject([{ severity: 'high', amounts: [{ amount: '50000', name: 'USDT' }] }])
   expect(alertsOf([{ ...theft, chainId: 31_337 }])).toEqual([])
   expect(alertsOf(onBnbChain, { tokens: [{ address: usdtOfBnbChain, name: 'X', decimals: 18, usd: 0 }] })).toEqual([])
+})
+
+test.each([
+  [100, {}, []],
+  [100, { tokens: [{ address: `0x${'0'.repeat(40)}`, name: 'xDAI', decimals: 18, usd: 1 }] }, []],
+  [100, { isStackChain: () => true }, ['30,000 dollars']],
+  [1337, {}, ['30,000 dollars']],
+])('the coin of the chain %i with %j counts as %j', (chainId, options, expected) => {
+  const ownAddresses = [{ name: 'treasury', address: wallet }]
+  const alerts = alertsOf([{ from: wallet, to: thief, wei: 12n * coin, chainId }], { ...options, ownAddresses })
+  expect(alerts.flatMap(({ explanation }) => /30,000 dollars/.exec(explanation) ?? [])).toEqual(expected)
+})
+
+test('an export of one wallet gets no forecasts, although its blocks follow one another', () => {
+  const payments = Array.from({ length: 400 }, (_, index) => ({ from: wallet, to: shop, wei: coin, after: index % 40 ? 400 : 70_000 }))
+  const subjects = subjectsOfChain(payments).map(({ transaction }, index) => ({
+    transaction: { ...transaction, blockNumber: BigInt(1 + index) },
+  }))
+  const [ofFile, ofNode] = [true, false].map((isFinal) => {
+    const pipeline = smallPipeline({ isFinal })
+    pipeline.analyze(subjects)
+    return pipeline.forecasts
+  })
+  expect(ofFile).toEqual([])
+  expect(ofNode).not.toEqual([])
 })
 
 test.each([

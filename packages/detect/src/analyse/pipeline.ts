@@ -22,7 +22,7 @@ import { type Outflow, type OutflowContext, unusualOutflow } from './habits/unus
 import { unusualPayment } from './habits/unusual-payment.ts'
 import { isService } from './history/account.ts'
 import { parseAddress } from './history/address.ts'
-import { type Assets, type AssetsOfChain, assetsByChain, type Token } from './history/assets.ts'
+import { type Assets, type AssetsOfChain, assetsByChain, type IsStackChain, type Token } from './history/assets.ts'
 import { type ChainEvent, chainEventOf } from './history/chain-event.ts'
 import { History } from './history/history.ts'
 import { SeenTransactions } from './history/seen-transactions.ts'
@@ -76,6 +76,7 @@ export interface PipelineOptions {
   readonly ownAddresses?: readonly ListedAddress[] | undefined
   /** Tokens that alerts name and value, besides the common ones. */
   readonly tokens?: readonly Token[] | undefined
+  readonly isStackChain?: IsStackChain | undefined
   /** The monitors of the user's contracts. */
   readonly watches?: readonly Watch[] | undefined
   /** Whether no block will leave the chain, so that none has to be undone. */
@@ -137,7 +138,7 @@ export class Pipeline {
     this.useModels(models)
     this.#labels = labels
     this.#hasOnlyMonitors = options.hasOnlyMonitors ?? false
-    this.#assetsOf = assetsByChain(options.tokens)
+    this.#assetsOf = assetsByChain(options.tokens, options.isStackChain)
     this.#assets = this.#assetsOf(undefined)
     // Relations, holdings and counts take most of the memory. Beyond the default they grow with the square root.
     const active = Math.min(accounts, Math.ceil(Math.sqrt(accounts * defaultAccounts)))
@@ -150,7 +151,7 @@ export class Pipeline {
     this.#outflows = addresses > 0 ? new Outflows(state, { addresses, recipients: active }) : undefined
     if (this.#outflows) migrateOutflows(state, this.#outflows)
     this.counted = new CountedTransactions(state)
-    this.#forecast = new ChainForecast({ state, alertsPerDay })
+    this.#forecast = new ChainForecast({ state, alertsPerDay, isFile: options.isFinal })
     this.#ranks = Array.from({ length: maxModels }, (_, index) => new RankSketch(state, `model-ranks-${index}`, 1))
     this.#seen = new SeenTransactions({ state, isRulesOnly: options.isRulesOnly })
     this.#scoreRanks = new RankSketch(state, 'score-ranks', maxScoredSuspicion)

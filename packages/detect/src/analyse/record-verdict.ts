@@ -249,7 +249,7 @@ function missingParties(request: TransactionJson): string[] {
   return parties.filter((party) => request[party] === unknownParties[party])
 }
 
-/** A source that names no chain is priced as Ethereum, as is a private chain. */
+/** A source that names no chain may follow Ethereum, or a private chain. */
 function mayBeOfChain(history: KnownHistory, chainId: number | undefined): boolean {
   if (chainId === undefined) return true
   return history.chainId === undefined

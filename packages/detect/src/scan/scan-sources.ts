@@ -58,7 +58,7 @@ export async function nodeSource(
 ): Promise<ScanSource> {
   const { node, access, monitors, onlyWatches, settings, notes } = options
   const name = 'node'
-  const suspects = suspectsOf(input, settings)
+  const suspects = suspectsOf(input, options)
   const reading = { monitors, callTraces: settings.callTraces, suspects }
   if (input.kind === 'follow')
     return new NodeFollower({
@@ -107,8 +107,9 @@ export async function nodeSource(
   }
 }
 
-function suspectsOf(input: NodeInput, { assets, traceSuspects }: NodeSourceOptions['settings']): Suspects | undefined {
-  const assetsOf = assetsByChain(assets)
+function suspectsOf(input: NodeInput, { node, settings }: NodeSourceOptions): Suspects | undefined {
+  const { assets, traceSuspects } = settings
+  const assetsOf = assetsByChain(assets, () => node.identity.isOfStack === true)
   if (input.kind === 'transactions') return namedSuspects(input.hashes, assetsOf)
   return traceSuspects === false ? undefined : rationedSuspects(assetsOf)
 }

@@ -2,7 +2,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { cannotMatchText } from '@windlass/interfaces/stream-status'
 import type { z } from 'zod'
 import { ChainAnalysis } from '../analyse/chain-analysis.ts'
-import { assetsByChain } from '../analyse/history/assets.ts'
+import { assetsByChain, type IsStackChain } from '../analyse/history/assets.ts'
 import { ChainReadings } from '../analyse/monitors/chain-readings.ts'
 import { innerCallsUnseen, MonitorSight } from '../analyse/monitors/monitor-sight.ts'
 import { summaryCheckMs } from '../analyse/monitors/summaries.ts'
@@ -13,6 +13,7 @@ import { sampleName, theftSampleName } from '../read/sources/block-files.ts'
 import { type NodeAccess, openNode, validateAddress } from '../read/sources/node-access.ts'
 import { readSampleRows } from '../read/sources/sample-rows.ts'
 import { batchesOf } from '../read/sources/source.ts'
+import { chainText } from '../read/transactions/public-chains.ts'
 import { inTurns } from '../read/waiting/in-turns.ts'
 import { withPauses } from '../read/waiting/wait.ts'
 import { type DetectorSettings, detectorSettingsSchema } from '../schemas/detector-config.ts'
@@ -84,6 +85,7 @@ interface ScanTask extends ScanOptions {
   readonly watches: readonly Watch[]
   readonly notes: ScanNotes
   readonly deployments?: Deployments | undefined
+  readonly isStackChain?: IsStackChain | undefined
 }
 
 function withLowerCase(input: ScanInput): ScanInput {
@@ -108,9 +110,14 @@ async function* scanNode(input: NodeInput, task: ScanTask): AsyncGenerator<Anoma
   if (!access?.urls.length) throw scanInputError('the scan has no node to read from', 'Pass the address of one.')
   for (const [index, url] of access.urls.entries()) validateAddress(url, `address ${index + 1} of the scan`)
   using node = await openNode(access, signal)
+  const { chainId, isOfStack = false } = node.identity
+  const isStackChain = () => isOfStack
+  const assetsOf = assetsByChain(settings.assets, isStackChain)
+  const { priceNote } = assetsOf(chainId)
+  if (priceNote && chainId) notes.remark(`${chainText(chainId)} is unknown, so ${priceNote}`)
   const own = task.monitorsOnly ? [] : (settings.ownAddresses ?? [])
   const monitors =
-    watches.length + own.length === 0 ? undefined : new ChainReadings(watches, assetsByChain(settings.assets), own)
+    watches.length + own.length === 0 ? undefined : new ChainReadings(watches, assetsOf, own)
   const onChain = watches.filter((watch) => isOnChain(watch, node.identity.chainId))
   if (task.monitorsOnly && onChain.length === 0)
     throw scanInputError(`no monitor is on the chain of ${node.client.node}`, 'Correct the node or their `chainId`.')
@@ -124,7 +131,7 @@ async function* scanNode(input: NodeInput, task: ScanTask): AsyncGenerator<Anoma
       notes.remark(`monitor ${name}: ${address} has no code, so it is a wallet or a wrong address`)
   if (input.kind === 'follow') noteBlindMonitors(sight, notes)
   const deployments = input.kind === 'transactions' ? undefined : new Deployments(node, onChain, notes)
-  yield* analyse(source, sight, { ...task, deployments })
+  yield* analyse(source, sight, { ...task, deployments, isStackChain })
   for (const problem of monitors?.problems ?? []) notes.miss(problem)
 }
 
@@ -138,6 +145,7 @@ async function* analyse(source: ScanSource, sight: MonitorSight, task: ScanTask)
     accounts,
     ownAddresses,
     tokens,
+    isStackChain: task.isStackChain,
     watches,
     hasOnlyMonitors: task.monitorsOnly === true,
   }

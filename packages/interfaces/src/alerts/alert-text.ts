@@ -54,12 +54,18 @@ export const testAlertPath = '/api/v1/alerts/test'
 
 export const testAlertSchema = z.object({ alert: shownAlertSchema, receivers: testOutcomesSchema })
 
+/** Names a role for a person. An amount alone, as a limit or a model sees it, shows no theft. */
+export function roleText(role: string, detector = ''): string {
+  const isAboutAmount = detector === 'unusual-outflow' || detector.startsWith('model-')
+  return (isAboutAmount && { thief: 'recipient', victim: 'payer' }[role]) || role
+}
+
 /** Returns the chain, the link and the whole addresses of an alert, one in each line. */
-export function evidenceLines({ chain, link, addresses = [] }: z.infer<typeof shownAlertSchema>): string[] {
+export function evidenceLines({ chain, link, detector, addresses = [] }: z.infer<typeof shownAlertSchema>): string[] {
   const byAddress = Map.groupBy(addresses, ({ address }) => address)
   return [
     ...(chain === undefined ? [] : [`chain: ${chain}`]),
     ...(link === undefined ? [] : [`link: ${link}`]),
-    ...[...byAddress].map(([address, entries]) => `${entries.map(({ role }) => role).join(', ')}: ${address}`),
+    ...[...byAddress].map(([address, entries]) => `${entries.map(({ role }) => roleText(role, detector)).join(', ')}: ${address}`),
   ]
 }

@@ -1,3 +1,4 @@
+import { roleText } from '@windlass/interfaces/alert-text'
 import { useState } from 'preact/hooks'
 import type { ShownAlert } from '../../dashboard-state.ts'
 import { ask, type Refusal, useAnswer } from '../ask.ts'
@@ -56,7 +57,7 @@ function AlertDetail({ alert, component }: { readonly alert: ShownAlert; readonl
       <Facts
         facts={{
           ...subject,
-          ...Object.fromEntries(addresses.map(({ role, address }) => [`As ${role}`, shown(address)])),
+          ...Object.fromEntries(addresses.map(({ role, address }) => [`As ${roleText(role, detector)}`, shown(address)])),
           Raised: <Ago atMs={atMs} />,
           'Found by': detector,
           Score: score.toFixed(2),

@@ -1,5 +1,5 @@
 import { isService } from '../history/account.ts'
-import { type Address, isSameAddress, sharedDigits, shortAddresses } from '../history/address.ts'
+import { type Address, isSameAddress, shortAddresses } from '../history/address.ts'
 import { type ChainEvent, isDust } from '../history/chain-event.ts'
 import type { Movement } from '../history/movement.ts'
 import type { Surroundings } from './detector.ts'
@@ -10,8 +10,6 @@ const perDigit = Math.log10(16)
 const minSuspicion = 3
 /** Suspicion to subtract for ordinary payments, which are 100 times as common as dust. */
 const usualPayment = 2
-/** With fewer common digits at the start, two addresses resemble each other only at the end. */
-const minLeadingDigits = 2
 
 export interface Resemblance {
   readonly suspicion: number
@@ -49,10 +47,8 @@ export function findResemblance(options: {
   if (account.earlierSent > history.accountOf(known.address).earlierSent && !isConvincing) return undefined
   // Dust from a stranger is unusual, and so are transfers that the owner did not send.
   const isUsual = isSameAddress(movement.from, event.sender) && (isPayment || !isDust(movement, event))
-  const matchesOnlyEnd = sharedDigits(stranger, known.address).leading < minLeadingDigits
-  const mayBeChance = isPayment && isOwn(wallet) && matchesOnlyEnd && !mayHavePoisoned(stranger, surroundings)
   // The counts of peers decay within days, but any address that the wallet has ever paid can match by chance.
-  const candidates = Math.max(recipients + senders, mayBeChance ? payments : 0)
+  const candidates = Math.max(recipients + senders, payments)
   const suspicion = perDigit * known.digits - Math.log10(1 + candidates) - (isUsual ? usualPayment : 0)
   if (suspicion < minSuspicion) return undefined
   const { paid, paidAt, firstAt } = known.relation
@@ -61,10 +57,4 @@ export function findResemblance(options: {
   const dealings = paid > 0 ? 'which this wallet paid' : 'which paid this wallet'
   const text = `${like}, an address that resembles ${original}, ${dealings} ${when}`
   return { suspicion, original: history.inFull(wallet, known.address), text }
-}
-
-/** Returns whether an address has sent anything, or has received only dust and forged transfers. */
-function mayHavePoisoned(address: Address, { history }: Surroundings): boolean {
-  const { payments, received } = history.accountOf(address)
-  return payments > 0 || (received > 0 && history.sourcesOf(address).length === 0)
 }

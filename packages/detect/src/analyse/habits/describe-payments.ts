@@ -1,6 +1,6 @@
 import type { FeatureSubject } from '../../read/features/feature-subject.ts'
 import { State } from '../../store/state.ts'
-import { assetsByChain, type Token } from '../history/assets.ts'
+import { assetsByChain, type IsStackChain, type Token } from '../history/assets.ts'
 import { chainEventOf } from '../history/chain-event.ts'
 import { Lessons } from '../lessons.ts'
 import { type NamedAddress, OwnAddresses } from '../own-addresses.ts'
@@ -11,12 +11,13 @@ const records = 131_072
 
 export interface PaymentSettings {
   readonly assets?: readonly Token[] | undefined
+  readonly isStackChain?: IsStackChain | undefined
   readonly ownAddresses?: readonly NamedAddress[] | undefined
 }
 
 /** Returns a function that gives transactions their payments as a pipeline does. It remembers those that it has seen. */
 export function paymentDescriber(settings: PaymentSettings): (subject: FeatureSubject) => FeatureSubject {
-  const assetsOf = assetsByChain(settings.assets)
+  const assetsOf = assetsByChain(settings.assets, settings.isStackChain)
   const history = {
     habits: new Habits(new State({ isFinal: true }), records),
     own: new OwnAddresses(settings.ownAddresses),

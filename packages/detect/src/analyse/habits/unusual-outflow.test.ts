@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { isAtLeast } from '@windlass/interfaces/alert-choice'
+import { evidenceLines } from '@windlass/interfaces/alert-text'
 import { describe, expect, test } from 'vitest'
 import { scoredJson } from '../../../testing/scored-json.ts'
 import {
@@ -239,6 +240,20 @@ describe('a set limit', () => {
     expect(pagesOf([pay('vault', 150_000, day)])).toMatchObject([{ limit: { amount: 100_000, origin: 'set' } }])
     expect(predict(pay('customer', 5))).toMatchObject({ severity: 'high', limit: { origin: 'set' } })
   })
+})
+
+test('a chance resemblance to one of many earlier customers does not page', () => {
+  const original = addressFrom('customer 398')
+  const similar = (end: number) => `${original.slice(0, 5)}${'0'.repeat(37 - end)}${original.slice(-end)}`
+  const payTo = (to: string) => ({ ...pay('', 3_000), input: call('a9059cbb', to, 3_000) })
+  const { pages } = watch(times(400, (index) => pay(`customer ${index}`, 100, day / 2)))
+  expect(pages([payTo(similar(3)), payTo(similar(5))])).toEqual([1])
+})
+
+test('an alert of a limit calls nobody a thief', () => {
+  const [page] = watch([]).pagesOf([pay('partner', 20_000)])
+  const lines = page && evidenceLines({ ...page, hash: page.subject.transaction.hash })
+  expect(lines).toContain(`recipient: ${addressFrom('partner')}`)
 })
 
 test('a history of 0.5.0 keeps its limit and its recipients', () => {

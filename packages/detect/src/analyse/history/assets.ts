@@ -1,4 +1,4 @@
-import { commonAssets, ethereum, type PublicChain, publicChains } from '../../read/transactions/public-chains.ts'
+import { chainWithId, commonAssets, ethereum, type PublicChain, unknownChain } from '../../read/transactions/public-chains.ts'
 import { type Address, addressZero, isSameAddress, parseAddress } from './address.ts'
 import type { Movement } from './movement.ts'
 
@@ -20,6 +20,8 @@ export class Assets {
   readonly parsedWrapper: Address
   /** All assets with a name; address zero stands for the coin. */
   readonly addresses: readonly Address[]
+  /** Says which prices apply if the chain is unknown, as the end of a sentence. */
+  readonly priceNote: string | undefined
   readonly #byTail: ReadonlyMap<number, readonly (Token & { readonly parsed: Address })[]>
 
   /** @param own Tokens besides the common ones. One that is also common keeps its price unless it has its own. */
@@ -35,6 +37,9 @@ export class Assets {
     const all = [...tokens.values()].map((token) => ({ ...token, parsed: parseAddress(token.address) }))
     this.addresses = all.map(({ parsed }) => parsed)
     this.#byTail = Map.groupBy(all, ({ parsed }) => parsed.tail)
+    const hasCoinPrice = this.usdOf({ token: undefined, amount: 1 }) !== undefined
+    const note = hasCoinPrice ? 'only `assets` have prices' : 'its coin has no price; give address zero one under `assets`'
+    this.priceNote = chain === unknownChain ? note : undefined
   }
 
   /** Returns an amount in whole coins or tokens, with their name; in the smallest units if the token is unknown. */
@@ -45,7 +50,9 @@ export class Assets {
 
   /** Returns whether a label or a limit means an asset by a name. */
   isNamed(token: Address | undefined, name: string): boolean {
-    return this.#find(token)?.name === name
+    const known = this.#find(token)?.name
+    // Up to 0.5.0, labels called every unknown coin ETH, and on a test network so does everybody.
+    return known === name || (known === unknownChain.coin.name && name === ethereum.coin.name)
   }
 
   /** Returns the rough value of an amount in dollars; `undefined` if its token has no price. */
@@ -60,14 +67,19 @@ export class Assets {
   }
 }
 
-/** Returns the assets for a chain ID; those of Ethereum if the ID is unknown or missing. */
+/** Returns the assets for a chain ID; those of Ethereum if it is missing. */
 export type AssetsOfChain = (chainId: number | undefined) => Assets
 
+/** Returns whether a node of Windlass has been seen to serve a chain. */
+export type IsStackChain = (chainId: number | undefined) => boolean
+
 /** @param own Tokens of the user, which take precedence on every chain. */
-export function assetsByChain(own: readonly Token[] | undefined): AssetsOfChain {
-  const usual = new Assets(own)
-  const known = new Map(
-    [...publicChains].map(([id, chain]) => [id, chain === ethereum ? usual : new Assets(own, chain)]),
-  )
-  return (chainId = 0) => known.get(chainId) ?? usual
+export function assetsByChain(own: readonly Token[] | undefined, isStackChain?: IsStackChain): AssetsOfChain {
+  const byChain = new Map<PublicChain, Assets>()
+  return (chainId) => {
+    const chain = chainWithId(chainId, isStackChain?.(chainId))
+    const assets = byChain.get(chain) ?? new Assets(own, chain)
+    byChain.set(chain, assets)
+    return assets
+  }
 }

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { hexHeight } from '../../read/sources/block-answers.ts'
 import type { OpenNode } from '../../read/sources/node-access.ts'
 import { logSchema } from '../../read/transactions/hex.ts'
-import { publicChains } from '../../read/transactions/public-chains.ts'
+import { chainWithId, publicChains } from '../../read/transactions/public-chains.ts'
 import type { TransactionLog } from '../../read/transactions/transaction.ts'
 import { ownerAmountText } from '../detectors/words.ts'
 import { parseAddress } from '../history/address.ts'
@@ -36,7 +36,7 @@ export async function readContractFacts(
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, ContractFacts>> {
   const chain = publicChains.get(node.identity.chainId ?? 0)
-  const assets = new Assets(tokens, chain)
+  const assets = new Assets(tokens, chainWithId(node.identity.chainId, node.identity.isOfStack))
   const byAddress = Map.groupBy(watches, ({ address }) => address)
   const common =
     chain && byAddress.size <= maxContractsWithCommonTokens

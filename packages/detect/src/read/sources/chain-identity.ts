@@ -1,5 +1,5 @@
 import { CodedError } from '@windlass/errors/coded-error'
-import { chainText } from '../transactions/public-chains.ts'
+import { chainText, chainWithId, unknownChain } from '../transactions/public-chains.ts'
 import { chainIdOf } from '../transactions/transaction-json.ts'
 import { blockCall, hashIn, headCall } from './block-answers.ts'
 import type { JsonRpcClient } from './json-rpc-client.ts'
@@ -8,6 +8,8 @@ import type { JsonRpcClient } from './json-rpc-client.ts'
 export interface ChainIdentity {
   readonly genesisHash?: string | undefined
   readonly chainId?: number | undefined
+  /** Whether the node is that of Windlass. Only the node of an unknown chain is asked. */
+  readonly isOfStack?: boolean | undefined
 }
 
 /**
@@ -41,7 +43,10 @@ export async function readIdentity(
   if (genesis == null && chainId !== undefined) return { chainId }
   // A node that refuses both calls is asked once more, so that the error has its reason.
   const [block] = genesis === undefined ? await client.batch([blockCall(0, false)], signal) : [genesis]
-  return { genesisHash: hashIn(client.node, block, 0), chainId }
+  const versionCall = { method: 'web3_clientVersion', params: [], isOptional: true }
+  const [version] = chainWithId(chainId) === unknownChain ? await client.batch([versionCall], signal) : []
+  const isOfStack = String(version).startsWith('Windlass/') || undefined
+  return { genesisHash: hashIn(client.node, block, 0), chainId, isOfStack }
 }
 
 /** Returns whether nothing that both know tells them apart. */

@@ -7,6 +7,8 @@ import {
   ethereum,
   findChainId,
   publicChains,
+  chainWithId,
+  unknownChain,
   zeroAddress,
 } from '../transactions/public-chains.ts'
 import { Cells } from './cells.ts'
@@ -170,15 +172,14 @@ export class ExportContext {
     return this.chainId === chainId ? this.assetAt(zeroAddress) : undefined
   }
 
-  /** Reports if the names and prices of Ethereum were used for lack of better ones. */
+  /** Reports if the chain is not named, or has no prices. */
   noteAssumedChain(): void {
     if (publicChains.has(this.chainId ?? 0) || this.#options.assets?.some(({ address }) => address === zeroAddress))
       return
-    this.note(
-      this.chainId === undefined
-        ? 'the export names no chain, so the coin, tokens and prices of Ethereum are assumed; --chain selects another'
-        : `the coin of ${chainText(this.chainId)} is unknown, so it is named and priced as ETH; \`assets\` changes that`,
-    )
+    if (this.chainId === undefined)
+      this.note('the export names no chain, so the coin, tokens and prices of Ethereum are assumed; --chain selects another')
+    else if (chainWithId(this.chainId) === unknownChain)
+      this.note(`the coin of ${chainText(this.chainId)} is unknown, so it has no price; \`assets\` changes that`)
   }
 
   #useChain(chainId: number | undefined): void {

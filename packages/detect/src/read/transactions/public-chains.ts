@@ -137,6 +137,18 @@ export const publicChains: ReadonlyMap<number, PublicChain> = new Map([
   [43114, avalanche],
 ])
 
+/** The ID of a stack's own chain, unless its stack file sets another. */
+export const defaultStackChainId = 1337
+
+/** Stands for any other chain. Its coin has no price. */
+export const unknownChain: PublicChain = { ...ethereum, coin: { ...ethereum.coin, name: 'coins', usd: 0 }, tokens: [] }
+
+/** Returns the assets of a chain. Input without a chain ID, and a stack's own chain, have those of Ethereum. */
+export function chainWithId(chainId: number | undefined, isOfStack = false): PublicChain {
+  if (chainId === undefined) return ethereum
+  return publicChains.get(chainId) ?? (isOfStack || chainId === defaultStackChainId ? ethereum : unknownChain)
+}
+
 /** Names a chain for a person: `Base (chain ID 8453)`. */
 export function chainText(chainId: number): string {
   const known = publicChains.get(chainId)
