@@ -19,6 +19,15 @@ test('the chain ID chooses the prices, and `assets` take precedence', () => {
 })
 
 test.each([
+  ['token', usdtOfBnbChain, ['token']],
+  ['router', program, ['router']],
+  ['bystander', wallet, undefined],
+])('a theft from a pool concerns a monitored %s, at the same severity', async (name, address, own) => {
+  const [alert] = alertsOf([{ ...theft, chainId: 56 }], { watches: await loadWatches([{ name, address }]) })
+  expect([alert?.severity, alert?.own]).toEqual(['high', own])
+})
+
+test.each([
   [100, {}, []],
   [100, { tokens: [{ address: `0x${'0'.repeat(40)}`, name: 'xDAI', decimals: 18, usd: 1 }] }, []],
   [100, { isStackChain: () => true }, ['30,000 dollars']],

@@ -19,6 +19,8 @@ interface MonitoredAddress extends NamedAddress {
   readonly expectedRecipients?: readonly string[] | undefined
 }
 
+const exploitRules: ReadonlySet<string> = new Set(['flash-loan', 'drained-contract'])
+
 type AddressIndex = ReadonlyMap<number, readonly (Address & Omit<ListedAddress & MonitoredAddress, 'address'>)[]>
 
 /** The user's addresses: those listed under `ownAddresses`, and those that monitors watch. */
@@ -69,6 +71,14 @@ export class OwnAddresses {
     // A forecast has no roles, and is not about its transaction.
     if (this.#listed.size === 0 || roles === undefined) return []
     return namesIn(this.#listed, [...Object.values(roles), ...movements.flatMap(({ from, to }) => [from, to])])
+  }
+
+  /** Returns the names of the listed and monitored addresses through which an exploit ran, whoever lost the money. */
+  exploitedNames({ detector }: Finding, { target, movements, subject }: ChainEvent): string[] {
+    if (!exploitRules.has(detector)) return []
+    const loggers = (subject.transaction.logs ?? []).map(({ address }) => parseAddress(address))
+    const movers = movements.filter(({ amount }) => amount > 0).flatMap(({ from, to }) => [from, to])
+    return [this.#listed, this.#monitored].flatMap((index) => namesIn(index, [target, ...loggers, ...movers]))
   }
 
   /** Returns the names of the monitors that watch the victims of a finding, or else its contract. */

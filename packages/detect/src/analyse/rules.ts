@@ -197,7 +197,8 @@ export class Rules {
     const isMuted = () => decision === 'label' || (decision === undefined && this.#isMuted(finding, event))
     const isOwn = this.#own.involvedNames(finding, event).length > 0
     // Every transaction has a finding of a model, and most of them mean nothing.
-    const isUrgent = attackKind !== undefined && (isConfirmed || isOwn)
+    const isTheftThroughOwn = (finding.harm ?? 0) >= 2 && this.#own.exploitedNames(finding, event).length > 0
+    const isUrgent = attackKind !== undefined && (isConfirmed || isOwn || isTheftThroughOwn)
     const harm = raisedHarm(finding, isOwn)
     const report = { actor, kind: attackKind ?? modelKind, harm, atSeconds }
     const theft = theftOf(finding, atSeconds)
@@ -265,8 +266,10 @@ export class Rules {
     const facts = [explain((amount) => amountText(amount, assets)).replace(/\.$/, '')]
     if (addresses > routineAddresses) facts.push(`${addresses - 1} other addresses raised the same suspicion before`)
     const own = this.#own.involvedNames(finding, event)
-    const concerned = own.length > 0 ? own : this.#own.monitoredNames(finding)
-    for (const name of concerned) facts.push(`this concerns your ${name}`)
+    const affected = own.length > 0 ? own : this.#own.monitoredNames(finding)
+    const concerned = [...new Set([...affected, ...this.#own.exploitedNames(finding, event)])]
+    for (const name of concerned)
+      facts.push(affected.includes(name) ? `this concerns your ${name}` : `your ${name} was involved`)
     const losses = allLossesOf(finding)
     return {
       severity: severities[raisedHarm(finding, own.length > 0)] ?? 'low',
