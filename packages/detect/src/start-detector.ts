@@ -104,7 +104,7 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
     // A view is compared with its last result, which the head has already done across a gap.
     const withoutViews = watches.filter((watch) => keyNeedingNode(watch) === undefined)
     const gapMonitors =
-      withoutViews.length === 0 ? undefined : new ChainReadings(withoutViews, assetsOf)
+      withoutViews.length === 0 ? undefined : new ChainReadings(withoutViews, assetsOf, config.ownAddresses)
     return { monitors: reader, gapMonitors }
   }
   const sources = await createSources({
@@ -177,6 +177,7 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
     sight,
     createGapAnalysis,
     assetsOf,
+    hasOwnAddresses: Boolean(ownAddresses?.length),
     readings,
     sources,
     isRead,

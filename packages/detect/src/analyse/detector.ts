@@ -45,6 +45,7 @@ export interface DetectorOptions {
   /** The sight is absent without monitors. */
   readonly sight?: MonitorSight | undefined
   readonly assetsOf?: AssetsOfChain
+  readonly hasOwnAddresses?: boolean
   /** Reads the balances and views of monitors, for each source that is a node. */
   readonly readings?: readonly ChainReadings[]
   /** The callback runs before a commit, to store all scores: committed transactions are not delivered again. */
@@ -165,14 +166,14 @@ export class Detector {
 
   /**
    * Runs until every source has ended or `signal` aborts. Reads all live sources at once, and beside them the files, one
-   * after the other. Monitors do not wait for the first training.
+   * after the other. Monitors and own addresses do not wait for the first training.
    *
    * @throws the errors of {@link ActiveModel.loadOrTrain}.
    */
   async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
     const nodes = this.sources.filter((source): source is BlockSource => source.kind === 'node')
     const starts = nodes.map((node) => node.noteStart?.(signal))
-    const shared = new Map<Source, SharedBlocks>(this.sight && nodes.map((node) => [node, new SharedBlocks(node)]))
+    const shared = new Map<Source, SharedBlocks>(this.#isWatching ? nodes.map((node) => [node, new SharedBlocks(node)]) : [])
     const trainable = this.#options.sources.filter((source) => source.kind !== 'kafka')
     const training = this.model.loadOrTrain({ sources: trainable.map((one) => shared.get(one)?.copy ?? one), signal })
     const blocksOf = async (source: BlockSource) => {
@@ -187,12 +188,16 @@ export class Detector {
       await this.seeder.keepSeeded(signal)
     }
     const follow = async (source: Source) => {
-      if (this.sight === undefined) await training
+      if (!this.#isWatching) await training
       await this.#read(source, blocksOf, signal).finally(() => shared.get(source)?.end())
     }
     const all = [readFiles(), ...this.sources.filter(({ kind }) => kind !== 'blocks').map(follow), ...starts]
     // At a shutdown, each source still stores its results.
     await Promise.all(all).finally(() => signal.aborted && Promise.allSettled(all))
+  }
+
+  get #isWatching(): boolean {
+    return this.sight !== undefined || this.#options.hasOwnAddresses === true
   }
 
   /** Restores the history of a source, and scores its transactions and those of the blocks that it skips. */
@@ -240,7 +245,7 @@ export class Detector {
     let failures = 0
     let retryAtMs = 0
     try {
-      for await (const batch of this.sight === undefined ? batches : withPauses(batches, summaryCheckMs)) {
+      for await (const batch of this.#isWatching ? withPauses(batches, summaryCheckMs) : batches) {
         if (batch === undefined) {
           await this.scorer.publishSummaries(analysis.summaries.takeDue(0, now()), signal)
           await this.scorer.storeAnomalies().catch((error: unknown) => onFailure(error, { isRepeated: true }))

@@ -29,7 +29,7 @@ import { SeenTransactions } from './history/seen-transactions.ts'
 import { beneficiaryOf, Lessons } from './lessons.ts'
 import { withMatches } from './monitors/monitor-alert.ts'
 import { type Match, Monitors, type Recovery } from './monitors/monitors.ts'
-import type { Watch } from './monitors/watches.ts'
+import { controlWatches, type Watch } from './monitors/watches.ts'
 import { type ListedAddress, OwnAddresses } from './own-addresses.ts'
 import { RankSketch } from './rank-sketch.ts'
 import { Rules } from './rules.ts'
@@ -85,6 +85,8 @@ export interface PipelineOptions {
   readonly isRulesOnly?: boolean
   /** Whether only monitors raise alerts. The other rules would misjudge a history that lacks most blocks. */
   readonly hasOnlyMonitors?: boolean
+  /** Whether own addresses get no watch for their control, because the user has chosen some monitors. */
+  readonly ignoresOwnControl?: boolean
 }
 
 const defaultAccounts = 131_072
@@ -155,7 +157,9 @@ export class Pipeline {
     this.#ranks = Array.from({ length: maxModels }, (_, index) => new RankSketch(state, `model-ranks-${index}`, 1))
     this.#seen = new SeenTransactions({ state, isRulesOnly: options.isRulesOnly })
     this.#scoreRanks = new RankSketch(state, 'score-ranks', maxScoredSuspicion)
-    this.#monitors = options.watches?.length ? new Monitors(state, options.watches) : undefined
+    const { watches = [] } = options
+    const ofOwn = controlWatches(options.ignoresOwnControl ? [] : own.listed, watches)
+    this.#monitors = watches.length + ofOwn.size > 0 ? new Monitors(state, watches, ofOwn) : undefined
     this.#multiSends = new Set(
       options.watches?.flatMap(({ multiSend = [] }) => multiSend.map((one) => one.toLowerCase())),
     )

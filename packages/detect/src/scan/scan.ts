@@ -148,6 +148,7 @@ async function* analyse(source: ScanSource, sight: MonitorSight, task: ScanTask)
     isStackChain: task.isStackChain,
     watches,
     hasOnlyMonitors: task.monitorsOnly === true,
+    ignoresOwnControl: task.monitorsOnly === true,
   }
   const analysis = new ChainAnalysis({ source: source.name, kind: source.kind, pipeline, namedMatches: Infinity })
   const scoring = { explorer, raisesAlerts: true, addsFeatures: false, now: Date.now }

@@ -14,12 +14,12 @@ import { causeOfLoss, involves } from './causes.ts'
 import { controlRequests } from './control-readings.ts'
 import { replayRequests } from './failure-replays.ts'
 import { balanceKey } from './monitors.ts'
-import { OwnBalances, touchesIn } from './own-readings.ts'
+import { maxOwnReads, OwnBalances, touchesIn } from './own-readings.ts'
 import { implementationRequests, multiSendRequests } from './safe-wallet.ts'
 import { StateQueries } from './state-queries.ts'
 import { type Block, type Memory, noReadings, type Request } from './state-request.ts'
 import { revertsBeforeAlert, viewRequest } from './view-readings.ts'
-import { callOfBalance, isOnChain, type Watch, watchesCalls } from './watches.ts'
+import { callOfBalance, controlWatches, isOnChain, type Watch, watchesCalls } from './watches.ts'
 
 const weiPerCoin = 1e18
 /** Anyone can log transfers of ever more tokens in the name of a contract. */
@@ -41,6 +41,7 @@ export class ChainReadings implements StateReader {
   readonly #assetsOf: AssetsOfChain
   readonly #own: ReadonlySet<string>
   readonly #ownBalances: OwnBalances
+  readonly #ownControls: ReadonlyMap<string, Watch>
   /**
    * There is one memory for each of the latest blocks with transactions, so that a reorganisation can return to an
    * earlier one.
@@ -50,7 +51,8 @@ export class ChainReadings implements StateReader {
   constructor(watches: readonly Watch[], assetsOf: AssetsOfChain, own: readonly NamedAddress[] = []) {
     this.#own = new Set(own.map(({ address }) => address.toLowerCase()))
     this.#ownBalances = new OwnBalances(this.#own)
-    this.addresses = [...new Set(watches.map(({ address }) => address))]
+    this.#ownControls = controlWatches(own, watches)
+    this.addresses = [...new Set([...watches.map(({ address }) => address), ...this.#own])]
     this.needsTraces = watches.some(watchesCalls)
     this.#watches = watches
     this.#assetsOf = assetsOf
@@ -109,7 +111,7 @@ export class ChainReadings implements StateReader {
       .filter((watch) => isOnChain(watch, chainId))
       .flatMap((watch) => this.#requestsOf(watch, block))
     const touches = touchesIn(block, this.#own)
-    requests.push(...this.#ownBalances.requests(touches, block))
+    requests.push(...this.#ownBalances.requests(touches, block), ...this.#ownControlRequests(touches.keys(), block))
     const queries = requests.flatMap((request) => request.queries)
     await state.send(queries)
     await state.confirm(requests.flatMap((request) => (request.isDecisive() ? request.queries : [])))
@@ -134,6 +136,15 @@ export class ChainReadings implements StateReader {
         this.#memories = [...this.#memories, next].slice(-rememberedBlocks)
       },
     }
+  }
+
+  /** Anyone can submit a wallet's authorisation without naming it, so a block with one may touch any own address. */
+  #ownControlRequests(touched: Iterable<string>, block: Block): Request[] {
+    const mayDelegate = block.subjects.some(({ transaction }) => transaction.authorizations)
+    const addresses = [...new Set([...touched, ...(mayDelegate ? this.#own : [])])].slice(0, maxOwnReads.addresses)
+    return addresses
+      .flatMap((address) => this.#ownControls.get(address) ?? [])
+      .flatMap((watch) => [...multiSendRequests(watch, block), ...implementationRequests(watch, block), ...controlRequests(watch, block)])
   }
 
   #requestsOf(watch: Watch, block: Block): Request[] {

@@ -26,7 +26,7 @@ import { limitOfObserved, limitOfOverdraft } from './observed-balance.ts'
 import { OpenConditions } from './open-conditions.ts'
 import { delegatedPrograms } from './safe-wallet.ts'
 import { Silences } from './silences.ts'
-import { hasLastingCondition, isOnChain, readingKey, type Watch } from './watches.ts'
+import { addressOfReading, hasLastingCondition, isOnChain, readingKey, type Watch } from './watches.ts'
 
 const defaultOutflowShare = 0.2
 const criticalOutflowShare = 0.5
@@ -70,28 +70,25 @@ type Known = Pick<Surroundings, 'history' | 'holdings' | 'assets' | 'isListed'>
 /** Watches the user's own contracts. It knows no budget and no warm-up. */
 export class Monitors {
   readonly #watches: readonly Prepared[]
+  /** The watches for the control of own addresses, by address. There may be thousands. */
+  readonly #ofOwn: ReadonlyMap<string | null | undefined, Prepared>
   readonly #folding: Folding
   readonly #conditions: OpenConditions
   readonly #silences: Silences | undefined
   readonly #controlEvents = controlEvents()
 
-  constructor(state: State, watches: readonly Watch[]) {
+  constructor(state: State, watches: readonly Watch[], ofOwn: ReadonlyMap<string, Watch> = new Map()) {
     this.#folding = new Folding(state)
     this.#conditions = new OpenConditions(state)
     this.#silences = watches.some(({ silentSeconds }) => silentSeconds) ? new Silences(state) : undefined
-    this.#watches = watches.map((watch) => ({
-      ...watch,
-      contract: parseAddress(watch.address),
-      key: keyOf(JSON.stringify({ ...watch, ...notInKeys })),
-      addressKey: keyOf(JSON.stringify({ ...watch, ...notInKeys, watched: undefined })),
-      isAddressOnly: isAddressMonitor(watch),
-    }))
+    this.#watches = watches.map(prepare)
+    this.#ofOwn = new Map([...ofOwn].map(([address, watch]) => [address, prepare(watch)]))
   }
 
   /** Returns what the monitors see in a transaction. Must be called before it is added to the history. */
   inspect(event: ChainEvent, known: Known): Match[] {
     const { transaction } = event.subject
-    const matches: Match[] = []
+    const matches = this.#inspectOwn(event, known)
     for (const watch of this.#watches) {
       if (!isOnChain(watch, transaction.chainId)) continue
       const { watched, address } = watch
@@ -114,12 +111,28 @@ export class Monitors {
   /** Returns the silences that a block completes, and the changes in it without a known cause. Follows its transactions. */
   inspectBlock(event: ChainEvent, known: Known, isComplete: boolean): Match[] {
     const context = { atSeconds: event.atSeconds, assets: known.assets }
-    return this.#watches.flatMap((watch) => {
+    const matches = this.#watches.flatMap((watch) => {
       if (!isOnChain(watch, event.subject.transaction.chainId)) return []
       const seen = watch.silentSeconds ? this.#silence(watch, event, isComplete) : changesOfState(watch, event)
       if (watch.isAddressOnly) seen.push(...this.#outflows(watch, event, known))
       return seen.map((one) => this.#matchOf(watch, one, context))
     })
+    return [...this.#inspectOwn(event, known), ...matches]
+  }
+
+  /** Returns the changes in the control of own addresses. */
+  #inspectOwn(event: ChainEvent, { assets }: Known): Match[] {
+    if (this.#ofOwn.size === 0) return []
+    const { subject, atSeconds, sender } = event
+    const { to, logs = [], innerCalls = [], isSenderAssumed } = subject.transaction
+    const changed = [...(subject.readings?.changes.keys() ?? [])].map(addressOfReading)
+    const addresses = [to, ...logs.map((log) => log.address), ...innerCalls.map((call) => call.to), ...changed]
+    const caller = isSenderAssumed || isVoid(sender) ? undefined : sender
+    return [...new Set(addresses.flatMap((address) => this.#ofOwn.get(address) ?? []))].flatMap((watch) =>
+      [...changesOfState(watch, event), ...this.#changesOfControl(watch, event)].map((one) =>
+        this.#matchOf(watch, { ...one, roles: { caller, ...one.roles } }, { atSeconds, assets }),
+      ),
+    )
   }
 
   /** Returns the conditions that have ended by a block. Must follow {@link inspectBlock}. */
@@ -312,6 +325,16 @@ export class Monitors {
         },
       ]
     })
+  }
+}
+
+function prepare(watch: Watch): Prepared {
+  return {
+    ...watch,
+    contract: parseAddress(watch.address),
+    key: keyOf(JSON.stringify({ ...watch, ...notInKeys })),
+    addressKey: keyOf(JSON.stringify({ ...watch, ...notInKeys, watched: undefined })),
+    isAddressOnly: isAddressMonitor(watch),
   }
 }
 

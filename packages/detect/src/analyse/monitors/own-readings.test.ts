@@ -1,10 +1,12 @@
 import { isAtLeast } from '@windlass/interfaces/alert-choice'
+import * as AbiEvent from 'ox/AbiEvent'
 import { describe, expect, test } from 'vitest'
-import { coin, smallPipeline, subjectsOfChain, transferLog } from '../../../testing/small-chain.ts'
+import { alertsOf, coin, smallPipeline, subjectsOfChain, transferLog, word } from '../../../testing/small-chain.ts'
 import { addressFrom, hashFrom, usdc } from '../../../testing/wallet-chain.ts'
 import type { AskNode } from '../../read/sources/block-reader.ts'
 import { assetsByChain } from '../history/assets.ts'
 import { ChainReadings } from './chain-readings.ts'
+import { loadWatches } from './watches.ts'
 
 type Sent = Parameters<typeof subjectsOfChain>[0][number]
 /** Balances before and after a block by `OWNER` or `OWNER TOKEN`, in wei or the smallest units. */
@@ -147,11 +149,20 @@ test('deposits with a return that has no price page once they reach a twentieth 
   expect(await deposit(960_000n)).toMatchObject([{ explanation: expect.stringContaining('returned 7,000 units of') }])
 })
 
+test('a new owner of a Safe pages once, also if a monitor watches it too', async () => {
+  const topics = [AbiEvent.getSelector('event AddedOwner(address)'), `0x${word(thief)}`]
+  const takeover = { ...bySigner, logs: [{ address: safe, topics, data: '0x' }] }
+  const expected = [{ own: ['safe'], matches: [{ address: safe }], explanation: expect.stringContaining('changed its owners') }]
+  expect(await watch().mine([takeover], {})).toMatchObject(expected)
+  const ownAddresses = [{ name: 'safe', address: safe }]
+  expect(alertsOf([takeover], { ownAddresses, watches: await loadWatches(ownAddresses) })).toMatchObject(expected)
+})
+
 test('a block that touches no own address is not read, and made-up tokens cannot multiply the reads', async () => {
   const { mine, reads } = watch()
   await mine([{ from: thief, to: pool, wei: coin }], {})
   expect(reads).toEqual([])
   const logs = Array.from({ length: 500 }, (_, index) => transferLog(addressFrom(`spam ${index}`), cold, thief, 5))
   await mine([calling(pool, { from: thief, logs })], {})
-  expect(reads.length).toBeLessThan(2 * 64 + 10)
+  expect(reads.length).toBeLessThan(2 * 64 + 20)
 })

@@ -10,7 +10,7 @@ import type { Query } from './state-queries.ts'
 import type { Block, Request } from './state-request.ts'
 
 /** The most own addresses, and the most of their tokens, that are read for one block. */
-const maxOwnReads = { addresses: 100, tokens: 64 }
+export const maxOwnReads = { addresses: 100, tokens: 64 }
 const weiPerCoin = 1e18
 /** Amounts are doubles: a smaller share of a balance is an error of rounding. */
 const roundingShare = 1e-12

@@ -4,8 +4,9 @@ import * as AbiParameters from 'ox/AbiParameters'
 import { decodeParameters, type Fields } from '../../schemas/abi-data.ts'
 import { decodingItems } from '../../schemas/decoding-items.ts'
 import { comparedParameters, valueAs, type Watched } from '../../schemas/monitor-abi.ts'
-import type { Monitor, MonitorValue } from '../../schemas/monitor-config.ts'
+import { isAddressMonitor, type Monitor, type MonitorValue } from '../../schemas/monitor-config.ts'
 import { resolveItems } from '../../schemas/monitor-items.ts'
+import type { NamedAddress } from '../own-addresses.ts'
 import type { ControlKind } from './controls.ts'
 import { Decoder } from './decoder.ts'
 
@@ -72,6 +73,18 @@ export async function loadWatches(monitors: readonly Monitor[]): Promise<Watch[]
   return watches
 }
 
+/**
+ * Returns a watch for the control of each own address that has no default monitor for all chains, by its address. It has no rule for
+ * outflows, because the daily limit judges those.
+ */
+export function controlWatches(own: readonly NamedAddress[], watches: readonly Watch[]): ReadonlyMap<string, Watch> {
+  const covered = new Set(watches.filter((one) => isAddressMonitor(one) && !one.chainId).map(({ address }) => address))
+  const decoder = watches[0]?.decoder ?? new Decoder()
+  const common = { watched: undefined, monitorIndex: -1, decoder }
+  const all = own.map(({ name, address }): Watch => ({ ...common, name, address: address.toLowerCase() }))
+  return new Map(all.filter(({ address }) => !covered.has(address)).map((watch) => [watch.address, watch]))
+}
+
 /** Returns whether a monitor applies to a chain. It does if either of them has no chain ID. */
 export function isOnChain(watch: Watch, chainId: number | undefined): boolean {
   return watch.chainId === undefined || chainId === undefined || watch.chainId === chainId
@@ -90,6 +103,11 @@ export function hasLastingCondition({ watched, when }: Watch): boolean {
 /** Identifies one address of a monitor, or one of its controls, as the readings of a block do. */
 export function readingKey({ monitorIndex, address }: Watch, control?: ControlKind): string {
   return control === undefined ? `${monitorIndex} ${address}` : `${monitorIndex} ${address} ${control}`
+}
+
+/** Returns the address in a {@link readingKey}. */
+export function addressOfReading(key: string): string | undefined {
+  return key.split(' ')[1]
 }
 
 /** Decodes the arguments of a call or the result of a view; `undefined` if the data has another form. */
