@@ -173,7 +173,9 @@ export class Detector {
   async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
     const nodes = this.sources.filter((source): source is BlockSource => source.kind === 'node')
     const starts = nodes.map((node) => node.noteStart?.(signal))
-    const shared = new Map<Source, SharedBlocks>(this.#isWatching ? nodes.map((node) => [node, new SharedBlocks(node)]) : [])
+    const shared = new Map<Source, SharedBlocks>(
+      this.#isWatching ? nodes.map((node) => [node, new SharedBlocks(node)]) : [],
+    )
     const trainable = this.#options.sources.filter((source) => source.kind !== 'kafka')
     const training = this.model.loadOrTrain({ sources: trainable.map((one) => shared.get(one)?.copy ?? one), signal })
     const blocksOf = async (source: BlockSource) => {

@@ -1,6 +1,15 @@
 import { expect, test } from 'vitest'
 import { hashOf, rpcBlock } from '../../testing/rpc-blocks.ts'
-import { alertsOf, coin, shop, smallPipeline, stranger, subjectsOfChain, transferLog, wallet } from '../../testing/small-chain.ts'
+import {
+  alertsOf,
+  coin,
+  shop,
+  smallPipeline,
+  stranger,
+  subjectsOfChain,
+  transferLog,
+  wallet,
+} from '../../testing/small-chain.ts'
 import { readBlock } from '../read/transactions/read-block.ts'
 import { readTransaction } from '../read/transactions/read-transaction.ts'
 import { transactionOf } from '../read/transactions/transaction-json.ts'
@@ -39,7 +48,12 @@ test.each([
 })
 
 test('an export of one wallet gets no forecasts, although its blocks follow one another', () => {
-  const payments = Array.from({ length: 400 }, (_, index) => ({ from: wallet, to: shop, wei: coin, after: index % 40 ? 400 : 70_000 }))
+  const payments = Array.from({ length: 400 }, (_, index) => ({
+    from: wallet,
+    to: shop,
+    wei: coin,
+    after: index % 40 ? 400 : 70_000,
+  }))
   const subjects = subjectsOfChain(payments).map(({ transaction }, index) => ({
     transaction: { ...transaction, blockNumber: BigInt(1 + index) },
   }))

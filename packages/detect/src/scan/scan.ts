@@ -116,8 +116,7 @@ async function* scanNode(input: NodeInput, task: ScanTask): AsyncGenerator<Anoma
   const { priceNote } = assetsOf(chainId)
   if (priceNote && chainId) notes.remark(`${chainText(chainId)} is unknown, so ${priceNote}`)
   const own = task.monitorsOnly ? [] : (settings.ownAddresses ?? [])
-  const monitors =
-    watches.length + own.length === 0 ? undefined : new ChainReadings(watches, assetsOf, own)
+  const monitors = watches.length + own.length === 0 ? undefined : new ChainReadings(watches, assetsOf, own)
   const onChain = watches.filter((watch) => isOnChain(watch, node.identity.chainId))
   if (task.monitorsOnly && onChain.length === 0)
     throw scanInputError(`no monitor is on the chain of ${node.client.node}`, 'Correct the node or their `chainId`.')

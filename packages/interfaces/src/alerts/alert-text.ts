@@ -66,6 +66,8 @@ export function evidenceLines({ chain, link, detector, addresses = [] }: z.infer
   return [
     ...(chain === undefined ? [] : [`chain: ${chain}`]),
     ...(link === undefined ? [] : [`link: ${link}`]),
-    ...[...byAddress].map(([address, entries]) => `${entries.map(({ role }) => roleText(role, detector)).join(', ')}: ${address}`),
+    ...[...byAddress].map(
+      ([address, entries]) => `${entries.map(({ role }) => roleText(role, detector)).join(', ')}: ${address}`,
+    ),
   ]
 }

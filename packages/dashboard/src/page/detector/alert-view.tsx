@@ -57,7 +57,9 @@ function AlertDetail({ alert, component }: { readonly alert: ShownAlert; readonl
       <Facts
         facts={{
           ...subject,
-          ...Object.fromEntries(addresses.map(({ role, address }) => [`As ${roleText(role, detector)}`, shown(address)])),
+          ...Object.fromEntries(
+            addresses.map(({ role, address }) => [`As ${roleText(role, detector)}`, shown(address)]),
+          ),
           Raised: <Ago atMs={atMs} />,
           'Found by': detector,
           Score: score.toFixed(2),

@@ -176,7 +176,9 @@ describe('the learned limit', () => {
   })
 
   test('is not raised by one large sweep', () => {
-    const withoutSweeps = past.filter((_, index) => index % 7 > 0).map((one, index) => ({ ...one, after: index % 6 ? 60 : day }))
+    const withoutSweeps = past
+      .filter((_, index) => index % 7 > 0)
+      .map((one, index) => ({ ...one, after: index % 6 ? 60 : day }))
     expect(watch(withoutSweeps).pages([pay('vault', 5e6), pay('thief', 50_000, 2 * day)])).toEqual([0, 1])
   })
 

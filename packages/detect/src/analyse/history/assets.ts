@@ -1,4 +1,10 @@
-import { chainWithId, commonAssets, ethereum, type PublicChain, unknownChain } from '../../read/transactions/public-chains.ts'
+import {
+  chainWithId,
+  commonAssets,
+  ethereum,
+  type PublicChain,
+  unknownChain,
+} from '../../read/transactions/public-chains.ts'
 import { type Address, addressZero, isSameAddress, parseAddress } from './address.ts'
 import type { Movement } from './movement.ts'
 
@@ -38,7 +44,9 @@ export class Assets {
     this.addresses = all.map(({ parsed }) => parsed)
     this.#byTail = Map.groupBy(all, ({ parsed }) => parsed.tail)
     const hasCoinPrice = this.usdOf({ token: undefined, amount: 1 }) !== undefined
-    const note = hasCoinPrice ? 'only `assets` have prices' : 'its coin has no price; give address zero one under `assets`'
+    const note = hasCoinPrice
+      ? 'only `assets` have prices'
+      : 'its coin has no price; give address zero one under `assets`'
     this.priceNote = chain === unknownChain ? note : undefined
   }
 

@@ -130,7 +130,9 @@ test('a dismissed fan-out stays silent for new customers, but not for far larger
   const payouts = (amount: number) =>
     Array.from({ length: 40 }, (_, index) => pay(`0x${`${index + 10}`.repeat(20)}`, amount))
   const fanOuts = (amount: number, options = {}) =>
-    alertsAfter(payouts(amount), { ...options, ownAddresses: [{ ...hot, dailyLimit: 1e6 }] }).filter(({ detector }) => detector === 'fan-out')
+    alertsAfter(payouts(amount), { ...options, ownAddresses: [{ ...hot, dailyLimit: 1e6 }] }).filter(
+      ({ detector }) => detector === 'fan-out',
+    )
   const options = labelled('benign', fanOuts(600)[0])
   expect([1_200, 4_000].map((amount) => fanOuts(amount, options).length)).toEqual([0, 1])
 })

@@ -144,7 +144,11 @@ export class ChainReadings implements StateReader {
     const addresses = [...new Set([...touched, ...(mayDelegate ? this.#own : [])])].slice(0, maxOwnReads.addresses)
     return addresses
       .flatMap((address) => this.#ownControls.get(address) ?? [])
-      .flatMap((watch) => [...multiSendRequests(watch, block), ...implementationRequests(watch, block), ...controlRequests(watch, block)])
+      .flatMap((watch) => [
+        ...multiSendRequests(watch, block),
+        ...implementationRequests(watch, block),
+        ...controlRequests(watch, block),
+      ])
   }
 
   #requestsOf(watch: Watch, block: Block): Request[] {

@@ -152,7 +152,9 @@ test('deposits with a return that has no price page once they reach a twentieth 
 test('a new owner of a Safe pages once, also if a monitor watches it too', async () => {
   const topics = [AbiEvent.getSelector('event AddedOwner(address)'), `0x${word(thief)}`]
   const takeover = { ...bySigner, logs: [{ address: safe, topics, data: '0x' }] }
-  const expected = [{ own: ['safe'], matches: [{ address: safe }], explanation: expect.stringContaining('changed its owners') }]
+  const expected = [
+    { own: ['safe'], matches: [{ address: safe }], explanation: expect.stringContaining('changed its owners') },
+  ]
   expect(await watch().mine([takeover], {})).toMatchObject(expected)
   const ownAddresses = [{ name: 'safe', address: safe }]
   expect(alertsOf([takeover], { ownAddresses, watches: await loadWatches(ownAddresses) })).toMatchObject(expected)

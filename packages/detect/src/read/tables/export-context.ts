@@ -177,7 +177,9 @@ export class ExportContext {
     if (publicChains.has(this.chainId ?? 0) || this.#options.assets?.some(({ address }) => address === zeroAddress))
       return
     if (this.chainId === undefined)
-      this.note('the export names no chain, so the coin, tokens and prices of Ethereum are assumed; --chain selects another')
+      this.note(
+        'the export names no chain, so the coin, tokens and prices of Ethereum are assumed; --chain selects another',
+      )
     else if (chainWithId(this.chainId) === unknownChain)
       this.note(`the coin of ${chainText(this.chainId)} is unknown, so it has no price; \`assets\` changes that`)
   }
