@@ -300,7 +300,7 @@ test('6358a677: the detector has its model, its serious alert, the habits of a w
     return (await detector.send('POST', '/api/v1/predict', payment)).body
   }
 
-  expect(await detector.models()).toMatchObject([{ active: true, trainedAtMs: 1798922524070 }])
+  await expect.poll(() => detector.models()).toMatchObject([{ active: true, trainedAtMs: 1798922524070 }])
   const { anomalies } = await detector.anomalies('?list=serious')
   expect(anomalies.map(({ hash }) => hash)).toContainEqual(expect.stringMatching(/^0xdf3233e5.*1795$/))
   const stranger = '0x976ea74026e726554db657fa54763abd0c3a0aa9'

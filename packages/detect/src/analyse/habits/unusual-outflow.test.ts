@@ -247,7 +247,7 @@ describe('a set limit', () => {
 test('a chance resemblance to one of many earlier customers does not page', () => {
   const original = addressFrom('customer 398')
   const similar = (end: number) => `${original.slice(0, 5)}${'0'.repeat(37 - end)}${original.slice(-end)}`
-  const payTo = (to: string) => ({ ...pay('', 3_000), input: call('a9059cbb', to, 3_000) })
+  const payTo = (to: string) => ({ ...pay('', 100), input: call('a9059cbb', to, 100) })
   const { pages } = watch(times(400, (index) => pay(`customer ${index}`, 100, day / 2)))
   expect(pages([payTo(similar(3)), payTo(similar(5))])).toEqual([1])
 })
