@@ -73,8 +73,11 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
   const stores = started.use(await openStores({ config, logger, now, onEvicted }))
   const { anomalies, labels, redisState, reports } = stores
   const { registry, followed } = await openRegistry(config, logger, signal)
-  const isStackChain = (chainId: number | undefined): boolean =>
-    sources.some((one) => one instanceof NodeFollower && one.identity?.isOfStack && one.identity.chainId === chainId)
+  const isStackChain = (chainId: number | undefined): boolean | undefined => {
+    const identities = sources.flatMap((one) => (one instanceof NodeFollower && one.identity) || [])
+    const ofChain = identities.filter((identity) => identity.chainId === chainId)
+    return ofChain.length === 0 ? undefined : ofChain.some(({ isOfStack }) => isOfStack)
+  }
   const assetsOf = assetsByChain(config.assets, isStackChain)
   const model = new ActiveModel({
     settings: config,
@@ -176,7 +179,6 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
   const detector = new Detector({
     sight,
     createGapAnalysis,
-    assetsOf,
     hasOwnAddresses: Boolean(ownAddresses?.length),
     readings,
     sources,

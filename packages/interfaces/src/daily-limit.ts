@@ -5,8 +5,8 @@ export const dailyLimitSchema = z.object({
   amount: z.number(),
   /** `dollars`, the name of an asset, or the smallest units of a token. */
   unit: z.string(),
-  /** A limit that is `set` counts all payments to others, and any other one those to new recipients. */
-  origin: z.enum(['set', 'record', 'balance', 'floor']),
+  /** A limit that is `set` counts all payments to others, `recipient` those to one new recipient, and any other those to all new ones. */
+  origin: z.enum(['set', 'record', 'recipient', 'balance', 'floor']),
 })
 
 /** The limits in force for one own address on one source. */
@@ -23,6 +23,7 @@ export type AddressLimits = z.output<typeof addressLimitsSchema>
 const origins: Readonly<Record<DailyLimit['origin'], string>> = {
   set: 'set by dailyLimit',
   record: 'twice its second highest day',
+  recipient: 'five times its record for one recipient',
   balance: 'half of its real balance',
   floor: 'the floor',
 }
@@ -37,9 +38,14 @@ export function limitText(limit: DailyLimit): string {
   return `${limitAmountText(limit)} (${origins[limit.origin]})`
 }
 
+const counted: Partial<Record<DailyLimit['origin'], string>> = { set: 'others', recipient: 'one new recipient' }
+
 /** Lists the limits of an address, each with the payments that it counts. */
 export function limitsText({ limits }: Pick<AddressLimits, 'limits'>): string {
-  return limits
-    .map((one) => `${limitText(one)} to ${one.origin === 'set' ? 'anyone else' : 'new recipients'}`)
-    .join('; ')
+  return limits.map((one) => `${limitText(one)} to ${countedText(one)}`).join('; ')
+}
+
+/** Names the recipients whose payments a limit counts. */
+export function countedText({ origin }: Pick<DailyLimit, 'origin'>): string {
+  return counted[origin] ?? 'new recipients'
 }

@@ -19,7 +19,6 @@ import { type OnFailure, retryDelayMs, retryUntilDone, withPauses } from '../rea
 import type { BatchScorer, DetectorMetrics } from './batch-scorer.ts'
 import type { ChainAnalysis } from './chain-analysis.ts'
 import { interimModel, SharedBlocks } from './first-training.ts'
-import type { AssetsOfChain } from './history/assets.ts'
 import type { ChainReadings } from './monitors/chain-readings.ts'
 import type { MonitorSight } from './monitors/monitor-sight.ts'
 import { summaryCheckMs } from './monitors/summaries.ts'
@@ -44,7 +43,6 @@ export interface DetectorOptions {
   readonly createGapAnalysis: (source: Source) => ChainAnalysis
   /** The sight is absent without monitors. */
   readonly sight?: MonitorSight | undefined
-  readonly assetsOf?: AssetsOfChain
   readonly hasOwnAddresses?: boolean
   /** Reads the balances and views of monitors, for each source that is a node. */
   readonly readings?: readonly ChainReadings[]
@@ -154,7 +152,8 @@ export class Detector {
     return [...this.#chainIds].flatMap(([source, id]) => {
       if (publicChains.has(id ?? 0)) return []
       const chain = id === undefined ? 'names no chain ID' : `has the unknown chain ID ${id}`
-      const prices = this.#options.assetsOf?.(id).priceNote ?? 'the prices of Ethereum and of `assets` are used'
+      const { pipeline } = [...this.#analyses].find(([{ name }]) => name === source)?.[1] ?? {}
+      const prices = pipeline?.prices.assetsOf(id).priceNote ?? 'the prices of Ethereum and of `assets` are used'
       return `source ${source} ${chain}, so ${prices}`
     })
   }

@@ -1,5 +1,5 @@
 import { isAtLeast } from '@windlass/interfaces/alert-choice'
-import { type AddressLimits, limitText } from '@windlass/interfaces/daily-limit'
+import type { AddressLimits } from '@windlass/interfaces/daily-limit'
 import type { Forecast } from '@windlass/interfaces/stream-status'
 import { type Model, scoreTransactions } from '../models/model.ts'
 import type { BlockSubject, FeatureSubject } from '../read/features/feature-subject.ts'
@@ -15,6 +15,7 @@ import { type Finding, forecastKind, modelFinding, type ScoredByModel } from './
 import { limitsInForce } from './habits/daily-limits.ts'
 import { migrateOutflows } from './habits/earlier-outflows.ts'
 import { Habits } from './habits/habits.ts'
+import { aboutRecipient, withLimit } from './habits/limit-alert.ts'
 import { allOwnAddresses, Outflows } from './habits/outflows.ts'
 import { withPayment } from './habits/payments.ts'
 import { UnjudgedAssets } from './habits/unjudged-assets.ts'
@@ -22,8 +23,9 @@ import { type Outflow, type OutflowContext, unusualOutflow } from './habits/unus
 import { unusualPayment } from './habits/unusual-payment.ts'
 import { isService } from './history/account.ts'
 import { parseAddress } from './history/address.ts'
-import { type Assets, type AssetsOfChain, assetsByChain, type IsStackChain, type Token } from './history/assets.ts'
+import type { Assets, IsStackChain, Token } from './history/assets.ts'
 import { type ChainEvent, chainEventOf } from './history/chain-event.ts'
+import { ChainPrices } from './history/chain-prices.ts'
 import { History } from './history/history.ts'
 import { SeenTransactions } from './history/seen-transactions.ts'
 import { beneficiaryOf, Lessons } from './lessons.ts'
@@ -93,8 +95,6 @@ const defaultAccounts = 131_072
 
 const maxModels = 4
 
-/** These rules find a wrong recipient, whom no amount should be paid. */
-export const aboutRecipient: ReadonlySet<string> = new Set(['poisoned-payment', 'known-attacker'])
 /** A preview has no budget that holds back weak evidence about strangers, so that needs this suspicion. */
 const minPreviewSuspicion = 4
 
@@ -112,6 +112,7 @@ const maxScoredSuspicion = 20
  */
 export class Pipeline {
   readonly counted: CountedTransactions
+  readonly prices: ChainPrices
   readonly unjudged = new UnjudgedAssets()
   readonly #state: State
   readonly #own: OwnAddresses
@@ -125,7 +126,6 @@ export class Pipeline {
   readonly #seen: SeenTransactions
   readonly #scoreRanks: RankSketch
   readonly #labels: PipelineOptions['labels']
-  readonly #assetsOf: AssetsOfChain
   /** The assets of the chain of the current transaction. */
   #assets: Assets
   readonly #monitors: Monitors | undefined
@@ -140,8 +140,8 @@ export class Pipeline {
     this.useModels(models)
     this.#labels = labels
     this.#hasOnlyMonitors = options.hasOnlyMonitors ?? false
-    this.#assetsOf = assetsByChain(options.tokens, options.isStackChain)
-    this.#assets = this.#assetsOf(undefined)
+    this.prices = new ChainPrices(state, options.tokens, options.isStackChain)
+    this.#assets = this.prices.assetsOf(undefined)
     // Relations, holdings and counts take most of the memory. Beyond the default they grow with the square root.
     const active = Math.min(accounts, Math.ceil(Math.sqrt(accounts * defaultAccounts)))
     this.#history = new History(state, accounts, 2 * active)
@@ -237,19 +237,8 @@ export class Pipeline {
     return { subject, score, alert, modelScore, withheld, assumedNew, folded, beneficiary: beneficiaryOf(event) }
   }
 
-  /** Names the daily limit in an alert. A payment that crosses it pages, whatever the budget and the labels say. */
   #withLimit(outcome: Outcome, { limit, finding }: Outflow, event: ChainEvent): Outcome {
-    const { alert } = outcome
-    const ofLimit = finding && this.#rules.alertOf(finding, event)
-    const isLimitWorse = ofLimit !== undefined && !(alert && isAtLeast(alert.severity, ofLimit.severity))
-    // A wrong recipient explains a payment better than its amount does.
-    if (isLimitWorse && !aboutRecipient.has(alert?.detector ?? ''))
-      return { alert: { ...ofLimit, limit }, withheld: undefined, assumedNew: undefined }
-    if (alert?.own === undefined) return outcome
-    const severity = isLimitWorse ? ofLimit.severity : alert.severity
-    const named = alert.detector === ofLimit?.detector ? '' : ` The payer's daily limit is ${limitText(limit)}.`
-    const isWorse = alert.isWorse ?? ofLimit?.isWorse
-    return { ...outcome, alert: { ...alert, severity, explanation: `${alert.explanation}${named}`, limit, isWorse } }
+    return withLimit(outcome, limit, finding && this.#rules.alertOf(finding, event))
   }
 
   /** Adds a past transaction to the history, and raises no alert. Returns `false` if the history has it already. */
@@ -315,7 +304,7 @@ export class Pipeline {
     if (this.#outflows === undefined) return []
     this.#readLabels()
     const { lessons } = this.#rules
-    const context = { outflows: this.#outflows, own: this.#own, lessons, assets: this.#assetsOf(chainId) }
+    const context = { outflows: this.#outflows, own: this.#own, lessons, assets: this.prices.assetsOf(chainId) }
     return this.#own.listed.map(({ name, address }) => ({
       name,
       address: address.toLowerCase(),
@@ -345,7 +334,7 @@ export class Pipeline {
   }
 
   #useAssetsOf({ chainId }: Transaction): void {
-    this.#assets = this.#assetsOf(chainId)
+    this.#assets = this.prices.assetsOf(chainId)
     this.#rules.useAssets(this.#assets)
   }
 
@@ -381,6 +370,7 @@ export class Pipeline {
    */
   restore(snapshot: Uint8Array): void {
     this.#state.restore(snapshot)
+    this.prices.afterRestore(this.counted.chain?.id)
   }
 }
 

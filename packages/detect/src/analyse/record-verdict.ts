@@ -14,9 +14,10 @@ import { type Severity, severities } from '../store/severity.ts'
 import { lossLevels } from './detectors/detector.ts'
 import { sentByExchange } from './detectors/drained-wallet.ts'
 import { minPayments } from './habits/habits.ts'
+import { aboutRecipient } from './habits/limit-alert.ts'
 import { isPlainPayment } from './habits/payments.ts'
 import { limitMatches } from './monitors/match-details.ts'
-import { aboutRecipient, Pipeline, type PipelineOptions, type Preview } from './pipeline.ts'
+import { Pipeline, type PipelineOptions, type Preview } from './pipeline.ts'
 
 const severitySchema = z.enum(severities)
 

@@ -4,12 +4,14 @@ import { type Address, addressZero, fullAddress } from '../history/address.ts'
 import type { Assets } from '../history/assets.ts'
 import type { Lessons } from '../lessons.ts'
 import type { OwnAddresses } from '../own-addresses.ts'
-import { daySeconds, dollars, type OutflowKey, type Outflows } from './outflows.ts'
+import { type Day, daySeconds, dollars, type OutflowKey, type Outflows } from './outflows.ts'
 
 /** A recipient may get, and a wallet may pay new recipients, this many times its record. */
 export const recordFactor = 2
 /** The record is the second highest day, so that one sweep or one theft does not set it. */
 const recordRank = 2
+/** Single payments vary more than days do. */
+const oneRecipientFactor = 5
 const balanceShare = 0.5
 /** The floor of an asset without a price, as a share of the real balance. */
 const floorShare = 0.01
@@ -47,20 +49,28 @@ export function limitsOf(key: OutflowKey, held: number | undefined, context: Lim
   const atLeast = (least: number, limit: Limit): Limit =>
     limit.size > least ? limit : { ...limit, size: least, origin: 'floor' }
   if (limits.length === 0) {
-    const learned = atLeast(floor, { key: pooled, size: recordFactor * recordOf(pooled, context), origin: 'record' })
+    const { toAll, toOne } = recordsOf(pooled, context)
+    const learned = atLeast(floor, { key: pooled, size: recordFactor * toAll, origin: 'record' })
     if (learned.size > 0) limits.push(learned)
+    const size = Math.max(floor, oneRecipientFactor * toOne)
+    if (size > 0 && size < learned.size) limits.push({ key: pooled, size, origin: 'recipient' })
   }
   if (held) limits.push(atLeast(floor / (unitUsd ?? 1), { key, size: balanceShare * held, origin: 'balance' }))
   const rankOf = (limit: Limit) => limit.size * (limit.key.asset === dollars ? 1 : (unitUsd ?? 1))
   return limits.sort((one, other) => rankOf(one) - rankOf(other))
 }
 
-function recordOf(key: OutflowKey, context: LimitContext): number {
-  const days = context.outflows.earlierDays(key).map(({ day, size }) => {
-    const hasAttack = context.lessons.labelledDays.hasAttack(key.payer, day)
-    return hasAttack ? 0 : size - dismissedSince(day * daySeconds, key, context)
-  })
-  return Math.max(0, days.sort((one, other) => other - one)[recordRank - 1] ?? 0)
+function recordsOf(key: OutflowKey, context: LimitContext): Omit<Day, 'day'> {
+  const days = context.outflows
+    .earlierDays(key)
+    .filter(({ day }) => !context.lessons.labelledDays.hasAttack(key.payer, day))
+    .map(({ day, toAll, toOne }) => {
+      const dismissed = dismissedSince(day * daySeconds, key, context)
+      return { toAll: toAll - dismissed, toOne: toOne - dismissed }
+    })
+  const recordOf = (kind: 'toAll' | 'toOne') =>
+    Math.max(0, days.map((day) => day[kind]).sort((one, other) => other - one)[recordRank - 1] ?? 0)
+  return { toAll: recordOf('toAll'), toOne: recordOf('toOne') }
 }
 
 /** Returns the size of the payments within a day from some time whose alerts are labelled benign. */
@@ -86,7 +96,11 @@ export function limitsInForce(payer: Address, atSeconds: number, context: LimitC
     const key = { payer, asset, atSeconds }
     const balance = outflows.balanceOf(key)
     const all = limitsOf(key, balance && balance + outflows.lastDay(key).toNew, context)
-    return all.filter((limit, rank) => limit.key.asset === asset && (rank === 0 || limit.origin === 'set'))
+    return all.filter(
+      (limit, rank) =>
+        limit.key.asset === asset &&
+        (rank === 0 || asset === dollars || limit.origin === 'set' || limit.origin === 'record'),
+    )
   })
   return limits.map((limit) => limitJson(limit, assets))
 }

@@ -4,7 +4,16 @@ import { type Address, addressZero } from '../history/address.ts'
 import { allOwnAddresses, daySeconds, dollars, type Outflows } from './outflows.ts'
 
 /** The layouts of 0.5.0. A record begins with the four numbers of its key. */
-const payer = { startedAt: 5, total: 7, reportedTotal: 11, learnedTotal: 13, highestTotals: 16, fields: 22 }
+const payer = {
+  startedAt: 5,
+  total: 7,
+  toOne: 8,
+  reportedTotal: 11,
+  learnedTotal: 13,
+  highestTotals: 16,
+  highestToOne: 19,
+  fields: 22,
+}
 const recipient = { startedAt: 5, total: 7, highest: 8, fields: 12 }
 const rankedDays = 3
 
@@ -17,10 +26,11 @@ export function migrateOutflows(state: State, outflows: Outflows): void {
       const totalsOf = (field: number) => ({ paid: scale * read(field), toNew: scale * read(field), traded: 0 })
       outflows.addToHour(key, totalsOf(payer.total))
       outflows.markPaged(key, totalsOf(payer.reportedTotal))
-      outflows.addToDay(key, scale * read(payer.learnedTotal))
+      const dayOf = (toAll: number, toOne: number) => ({ toAll: scale * read(toAll), toOne: scale * read(toOne) })
+      outflows.addToDay(key, dayOf(payer.learnedTotal, payer.toOne))
       for (let rank = 0; rank < rankedDays; rank++) {
         const atSeconds = key.atSeconds - (1 + rank) * daySeconds
-        outflows.addToDay({ ...key, atSeconds }, scale * read(payer.highestTotals + rank))
+        outflows.addToDay({ ...key, atSeconds }, dayOf(payer.highestTotals + rank, payer.highestToOne + rank))
       }
     }
   })

@@ -26,6 +26,7 @@ const recipientField = {
   highest: firstField + 2,
   isPaged: firstField + 3,
 }
+const dayFields = 3
 const hourFields = 1 + totals.length
 const payerField = {
   /** The real balance plus 1; 0 if it is unknown. */
@@ -34,7 +35,7 @@ const payerField = {
   paged: firstField + 1,
   /** A ring of hours, each with its totals. */
   hours: firstField + 1 + hourFields,
-  /** The highest days, each as its number and what went to new recipients. */
+  /** The highest days, each with the fields of a {@link Day}. */
   days: firstField + 1 + (1 + dayHours) * hourFields,
 }
 
@@ -43,6 +44,13 @@ export interface OutflowKey {
   readonly payer: Address
   readonly asset: Address
   readonly atSeconds: number
+}
+
+/** What new recipients got on a UTC day, counted from 1970: all together, and the most that one of them got. */
+export interface Day {
+  readonly day: number
+  readonly toAll: number
+  readonly toOne: number
 }
 
 /** Stores what each own address has paid in the last 24 hours and on its highest days, and what each recipient has got. */
@@ -56,7 +64,7 @@ export class Outflows {
       state,
       name: 'outflows-2',
       records: Math.min(most, Math.max(least, perAddress * size.addresses)),
-      fields: payerField.days + 2 * keptDays,
+      fields: payerField.days + dayFields * keptDays,
       groupOfKey: groupByLast,
       importantFields: [payerField.days],
     })
@@ -101,18 +109,19 @@ export class Outflows {
   }
 
   /** Adds to what new recipients have got on a UTC day. A new day replaces the lowest one, or one that is forgotten. */
-  addToDay(key: OutflowKey, size: number): void {
+  addToDay(key: OutflowKey, added: Omit<Day, 'day'>): void {
     const first = this.#open(key) + payerField.days
     const today = Math.floor(key.atSeconds / daySeconds)
     const days = this.#daysOf(key)
-    const sizes = days.map((one) => (one.day > today - memoryDays ? one.size : 0))
+    const sizes = days.map((one) => (one.day > today - memoryDays ? one.toAll : 0))
     const known = days.findIndex(({ day }) => day === today)
     const index = known < 0 ? sizes.indexOf(Math.min(...sizes)) : known
-    this.#payers.numbers.set([today, (sizes[known] ?? 0) + size], first + 2 * index)
+    const { toAll = 0, toOne = 0 } = days[known] ?? {}
+    this.#payers.numbers.set([today, toAll + added.toAll, Math.max(toOne, added.toOne)], first + dayFields * index)
   }
 
   /** Returns the highest days of the year before the current day, in no order. */
-  earlierDays(key: OutflowKey): { readonly day: number; readonly size: number }[] {
+  earlierDays(key: OutflowKey): Day[] {
     const today = Math.floor(key.atSeconds / daySeconds)
     return this.#daysOf(key).filter(({ day }) => day < today && day > today - memoryDays)
   }
@@ -150,16 +159,19 @@ export class Outflows {
     return sums
   }
 
-  #daysOf(key: OutflowKey): { readonly day: number; readonly size: number }[] {
+  #daysOf(key: OutflowKey): Day[] {
     const days = this.#read(key).subarray(payerField.days)
-    return Array.from({ length: keptDays }, (_, at) => ({ day: days[2 * at] ?? 0, size: days[2 * at + 1] ?? 0 }))
+    return Array.from({ length: keptDays }, (_, index) => {
+      const at = dayFields * index
+      return { day: days[at] ?? 0, toAll: days[at + 1] ?? 0, toOne: days[at + 2] ?? 0 }
+    })
   }
 
   /** Returns the numbers of a record; none if it does not exist. */
   #read({ payer, asset }: OutflowKey): Float64Array {
     const key = [payer.head, payer.tail, asset.head, assetKey(asset)] as const
     const at = this.#payers.find(groupByLast(...key), ...key)
-    return at < 0 ? new Float64Array() : this.#payers.numbers.subarray(at, at + payerField.days + 2 * keptDays)
+    return at < 0 ? new Float64Array() : this.#payers.numbers.subarray(at, at + payerField.days + dayFields * keptDays)
   }
 
   #open({ payer, asset, atSeconds }: OutflowKey): number {

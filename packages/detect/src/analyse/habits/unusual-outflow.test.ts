@@ -56,11 +56,13 @@ const batch = (via: string, amounts: Record<string, number>, after = 12) => {
 const times = <Item>(count: number, itemAt: (index: number) => Item) =>
   Array.from({ length: count }, (_, index) => itemAt(index))
 
-/** Twelve days, each with 24,000 dollars for customers and a sweep of 200,000. The learned limit is 48,000 dollars. */
+/** Twelve days, each with 24,000 dollars for customers and a sweep of 200,000. The limits are 48,000 dollars, and 20,000 for one. */
 const past = times(12, (index) => [
   pay('custodian', 200_000, day - 6 * 600),
   ...times(6, (customer) => pay(`customer ${index} ${customer}`, 4_000, 600)),
 ]).flat()
+
+const forOne = { amount: 20_000, unit: 'dollars', origin: 'recipient' }
 
 /** Starts a detector that has read a past, and to which later transactions and labels can be added. */
 function watch(earlier: Chain = past, dailyLimit?: ListedAddress['dailyLimit']) {
@@ -160,7 +162,7 @@ describe('the learned limit', () => {
   const split = (parts: number, amount: number) => times(parts, (part) => pay(`thief ${part}`, amount))
 
   test.each<[string, Chain, number[]]>([
-    ['a theft', [pay('thief', 48_000)], [0]],
+    ['one recipient', [pay('large customer', 19_000), pay('thief', 20_000)], [1]],
     ['a theft in parts, at each doubling', split(50, 4_000), [11, 23, 47]],
     ['a smaller theft after a large sweep', [pay('vault', 5e6), pay('customer', 500), pay('thief', 50_000)], [0, 2]],
     ['a theft after dust', [pay('thief', 10), pay('thief', 50_000, 2 * day)], [1]],
@@ -185,12 +187,11 @@ describe('the learned limit', () => {
   test('is named in the alert and the status, and is forgotten after a year', () => {
     const { pagesOf, limits } = watch()
     const limit = { amount: 48_000, unit: 'dollars', origin: 'record' }
-    expect(limits()).toEqual([limit])
-    for (const page of pagesOf([...split(12, 4_000), pay('thief', 9e6)]))
-      expect(page).toMatchObject({
-        limit,
-        explanation: expect.stringContaining('48,000 dollars (twice its second highest day)'),
-      })
+    expect(limits()).toEqual([forOne, limit])
+    expect(pagesOf([...split(12, 4_000), pay('thief', 9e6)])).toMatchObject([
+      { limit, explanation: expect.stringContaining('48,000 dollars (twice its second highest day)') },
+      { limit: forOne, detector: 'drained-wallet', explanation: expect.stringContaining('limit is 20,000 dollars') },
+    ])
     pagesOf([pay('customer', 1, 366 * day)])
     expect(limits()).toEqual([{ amount: 10_000, unit: 'dollars', origin: 'floor' }])
   })
@@ -200,7 +201,7 @@ describe('the learned limit', () => {
     const large = pagesOf([pay('first', 1e6), pay('second', 1e6, day), pay('customer', 1, day)])
     expect(limits()).toMatchObject([{ amount: 2e6 }])
     label(verdict, large)
-    expect(limits()).toMatchObject([{ amount: 48_000 }])
+    expect(limits()).toMatchObject([forOne, { amount: 48_000 }])
     expect(pages([pay('first', 1e6)])).toEqual(verdict === 'attack' ? [0] : [])
   })
 
@@ -262,6 +263,6 @@ test('a history of 0.5.0 keeps its limit and its recipients', () => {
   // That version has read the same past.
   const { pipeline, pages, limits } = watch()
   pipeline.restore(readFileSync(new URL('../fixtures/outflows-0.5.0.bin', import.meta.url)))
-  expect(limits()).toEqual([{ amount: 48_000, unit: 'dollars', origin: 'record' }])
-  expect(pages([...past.slice(0, 7), pay('thief', 48_000, day)])).toEqual([7])
+  expect(limits()).toEqual([forOne, { amount: 48_000, unit: 'dollars', origin: 'record' }])
+  expect(pages([...past.slice(0, 7), pay('thief', 20_000, day)])).toEqual([7])
 })

@@ -1,4 +1,4 @@
-import { type DailyLimit, limitAmountText, limitText } from '@windlass/interfaces/daily-limit'
+import { countedText, type DailyLimit, limitAmountText, limitText } from '@windlass/interfaces/daily-limit'
 import { lossLevels } from '../detectors/detector.ts'
 import { ownerAmountText, recipientsText } from '../detectors/words.ts'
 import { type Finding, modelKind } from '../finding.ts'
@@ -92,7 +92,9 @@ function judge(
   const hasOwnLimit = limits.some((limit) => limit.origin === 'set' && limit.key === key)
   const pooledToNew = hasOwnLimit && pooled !== key ? 0 : unitSize * toNew
   if (pooled !== key) outflows.addToHour(pooled, { paid: unitSize * paid, toNew: pooledToNew, traded: 0 })
-  if (pooledToNew > 0 && !payments.some(({ to }) => lessons.tracks(to))) outflows.addToDay(pooled, pooledToNew)
+  const toOne = unitSize * Math.max(...parts.map(({ beyond }) => beyond))
+  if (pooledToNew > 0 && !payments.some(({ to }) => lessons.tracks(to)))
+    outflows.addToDay(pooled, { toAll: pooledToNew, toOne })
   if (limits.length === 0 && !isExempt) context.onUnjudged?.({ from, token, amount: paid })
 
   const crossed = limits.flatMap((limit) => {
@@ -101,7 +103,8 @@ function judge(
     const measure = isSet ? 'paid' : 'toNew'
     const firstHourSeconds = (Math.floor(key.atSeconds / hourSeconds) + 1) * hourSeconds - daySeconds
     const dismissed = isSet ? 0 : dismissedSince(firstHourSeconds, limit.key, context)
-    const total = outflows.lastDay(limit.key)[measure] - dismissed
+    const isForOne = limit.origin === 'recipient'
+    const total = isForOne ? toOne : outflows.lastDay(limit.key)[measure] - dismissed
     const reaches = (size: number) => size > limit.size * (isSet ? 1 + rounding : 1 - rounding)
     if (!reaches(total) || (!isSet && toNew === 0)) return []
     const alone = parts
@@ -109,14 +112,15 @@ function judge(
       .filter(({ payment, beyond }) => reaches(scale * (isSet ? payment.amount : beyond)))
     const pagedTotal = outflows.atLastPage(limit.key)[measure] - dismissed
     const isNews =
-      total >= 2 * pagedTotal * (1 - rounding) ||
+      (!isForOne && total >= 2 * pagedTotal * (1 - rounding)) ||
       alone.some(({ recipient }) => isPreview || !recipient.isPaged) ||
       (isSet && (isPreview || limit.size === 0))
     return { limit, total, isNews, alone, isWorse: pagedTotal > 0, usd: unitUsd && (total / scale) * unitUsd }
   })
   const page = crossed.find(({ isNews }) => isNews)
   const markPaged = () => {
-    for (const { limit } of crossed) outflows.markPaged(limit.key, outflows.lastDay(limit.key))
+    for (const { limit } of crossed)
+      if (limit.origin !== 'recipient') outflows.markPaged(limit.key, outflows.lastDay(limit.key))
     for (const { recipient } of crossed.flatMap(({ alone }) => alone)) recipient.markPaged()
   }
   if (page === undefined) return limits[0] && { limit: limitJson(crossed[0]?.limit ?? limits[0], assets), markPaged }
@@ -171,6 +175,6 @@ function explain(
   const what = got
     ? `lost ${amount} to ${recipientsText(names)} in a trade that returned ${got}`
     : `sent ${amount} to ${recipientsText(names)}`
-  const sum = `${limitAmountText(limitJson({ ...limit, size: total }, assets))} to ${limit.origin === 'set' ? 'others' : 'new recipients'}`
+  const sum = `${limitAmountText(limitJson({ ...limit, size: total }, assets))} to ${countedText(limit)}`
   return `${shortAddress(from)} ${what}. That makes ${sum} within a day, and its daily limit is ${limitText(limitJson(limit, assets))}.`
 }

@@ -8,7 +8,7 @@ import { lossLevels, type Surroundings } from '../detectors/detector.ts'
 import { type Finding, modelKind } from '../finding.ts'
 import { parseAddress, shortAddress } from '../history/address.ts'
 import type { ChainEvent } from '../history/chain-event.ts'
-import { partyIn } from '../history/ledger.ts'
+import { isVoid, partyIn } from '../history/ledger.ts'
 
 /** Below that of the rules, which explain the same loss better. */
 const suspicion = 2
@@ -36,7 +36,7 @@ export function unusualPayment(
     suspicion,
     harm: Number(usd >= lossLevels.large && isAtLeast(severityOf(score), 'high')),
     lossUsd: payment.usd,
-    roles: { victim: from, thief: to, token },
+    roles: { victim: from, thief: isVoid(to) ? undefined : to, token },
     movement,
     explain: (amountText) =>
       `${shortAddress(from)} sent ${amountText(movement)} to ${shortAddress(to)}: ${habitWords(habit)}.`,

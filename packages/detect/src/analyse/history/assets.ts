@@ -78,14 +78,14 @@ export class Assets {
 /** Returns the assets for a chain ID; those of Ethereum if it is missing. */
 export type AssetsOfChain = (chainId: number | undefined) => Assets
 
-/** Returns whether a node of Windlass has been seen to serve a chain. */
-export type IsStackChain = (chainId: number | undefined) => boolean
+/** Returns whether a node of Windlass serves a chain; `undefined` if no node of that chain has answered. */
+export type IsStackChain = (chainId: number | undefined) => boolean | undefined
 
 /** @param own Tokens of the user, which take precedence on every chain. */
 export function assetsByChain(own: readonly Token[] | undefined, isStackChain?: IsStackChain): AssetsOfChain {
   const byChain = new Map<PublicChain, Assets>()
   return (chainId) => {
-    const chain = chainWithId(chainId, isStackChain?.(chainId))
+    const chain = chainWithId(chainId, chainWithId(chainId) === unknownChain && isStackChain?.(chainId))
     const assets = byChain.get(chain) ?? new Assets(own, chain)
     byChain.set(chain, assets)
     return assets

@@ -119,10 +119,14 @@ export class Seeder {
     return {
       add: ({ transactions }) => {
         for (const { analysis, live } of intact()) {
-          const liveId = this.#chainOf(live)?.id ?? ethereumId
+          const id = this.#chainOf(live)?.id
+          const liveId = id ?? ethereumId
+          // A row without a chain ID gets the prices of the history that it joins.
           for (const transaction of transactions)
             if ((transaction.chainId ?? liveId) === liveId)
-              added += Number(analysis.seed(transaction, attacks.has(transaction.hash)))
+              added += Number(
+                analysis.seed({ ...transaction, chainId: transaction.chainId ?? id }, attacks.has(transaction.hash)),
+              )
         }
       },
       finish: () => {
@@ -148,7 +152,8 @@ export class Seeder {
 
   /** A file that names no chain belongs to the chain of the live sources, if they have only one. */
   #belongsTo(chainId: number | undefined, live: Source): boolean {
-    if (chainId === undefined && this.#live.length === 1) return true
+    if (chainId === undefined && this.#live.length === 1)
+      return live.kind !== 'node' || this.#chainOf(live) !== undefined
     const idOf = (source: Source) => this.#chainOf(source) && (this.#chainOf(source)?.id ?? ethereumId)
     if (chainId !== undefined) return chainId === idOf(live)
     return idOf(live) !== undefined && this.#live.every((other) => idOf(other) === idOf(live))
