@@ -84,8 +84,10 @@ export async function startNode(options: {
       logger.error({ err: error }, 'cannot import a block')
     },
   }
-  const ledger = opened.use(await openNodeLedger({ ...config, clock, observer }))
+  const signsAlone = config.signerKeyFile !== undefined && config.mining.enabled && config.bootstrapPeers.length === 0
+  const ledger = opened.use(await openNodeLedger({ ...config, clock, observer, signsAlone }))
   signal.throwIfAborted()
+  for (const warning of ledger.genesisWarnings) logger.warn(warning)
   if (ledger.rewind !== undefined) logger.warn({ rewind: ledger.rewind }, 'removed blocks at startup')
   streamSnapshot = () => ledger.snapshot()
   const checkpoints = await openCheckpoints(ledger)

@@ -63,6 +63,8 @@ export interface Ledger {
   readonly rules: ConsensusRules
   /** Blocks that were removed at startup; `undefined` if there were none. */
   readonly rewind: Rewind | undefined
+  /** Sentences about forks that the genesis file skips, and about its keys that have no effect. */
+  readonly genesisWarnings: readonly string[]
   /** EVM rules by height and time, for decoding blocks. */
   readonly forks: ForkSchedule
   /** EVM rules of the next block, for decoding transactions. */

@@ -6,6 +6,7 @@ import { type GenesisAccount, genesisBlock } from '../consensus/genesis.ts'
 import { parseGenesisFile } from '../consensus/genesis-file.ts'
 import { firstUpgradeDifference, genesisDifferences } from '../consensus/rules-difference.ts'
 import type { GenesisConfig, GenesisFile } from '../schemas/genesis.ts'
+import { genesisWarnings, withoutUnusedKeys } from '../schemas/genesis-notes.ts'
 import { Ancestors } from './ancestors.ts'
 import {
   blockRecords,
@@ -37,6 +38,7 @@ export interface StoredChain extends AsyncDisposable {
   readonly chain: ChainDefinition
   readonly rules: ConsensusRules
   readonly genesisText: string | undefined
+  readonly genesisWarnings: readonly string[]
   readonly store: ChainStore
   /** Returns the accounts of genesis once, so that they do not stay in memory. `chain` has none. */
   takeGenesisAccounts(): readonly GenesisAccount[]
@@ -77,6 +79,7 @@ export async function openStoredChain(options: Omit<OpenLedgerOptions, 'clock'>)
     chain,
     rules,
     genesisText,
+    genesisWarnings: file ? genesisWarnings(file) : [],
     store,
     takeGenesisAccounts,
     [Symbol.asyncDispose]: () => resources.disposeAsync(),
@@ -122,7 +125,7 @@ export async function openLedger(options: OpenLedgerOptions): Promise<Ledger & A
   const states = await openKeptStates(store, database, { head, evm: options.evm })
   const resources = opened.move()
   const storage = { store, database, states, logIndex, reportedHead, resources }
-  const start = { genesis, head, headTotalDifficulty, rewind }
+  const start = { genesis, head, headTotalDifficulty, rewind, genesisWarnings: storedChain.genesisWarnings }
   const { observer } = options
   const ledger = createStoredLedger({ chain, rules, clock, executor, senders, observer, ...storage, ...start })
   const windowBlocks = BigInt(options.stateWindowBlocks ?? 0)
@@ -222,8 +225,8 @@ async function reconcileGenesisFile(
   if (genesisText === undefined || stored.genesisText === genesisText) return undefined
   if (stored.genesisText === undefined) throw otherGenesis(dataDir, ['genesis file (none there)'])
   const head = await storedHead(store, dataDir)
-  const before = parseGenesisFile(stored.genesisText, dataDir)
-  const now = parseGenesisFile(genesisText, dataDir)
+  const before = withoutUnusedKeys(parseGenesisFile(stored.genesisText, dataDir))
+  const now = withoutUnusedKeys(parseGenesisFile(genesisText, dataDir))
   const differences = differencesOf(before, now, head.header)
   if (differences.length > 0) throw otherGenesis(dataDir, differences)
   const height = firstSignerDifference(before.config, now.config)

@@ -34,6 +34,7 @@ interface StoredLedgerParts {
   readonly head: Block
   readonly headTotalDifficulty: bigint
   readonly rewind: Rewind | undefined
+  readonly genesisWarnings: readonly string[]
   readonly reportedHead: ReportedHead
   readonly observer: ImportObserver | undefined
   /** Closes the store and everything else that was opened for this ledger. */
@@ -134,6 +135,7 @@ export function createStoredLedger(parts: StoredLedgerParts): Ledger & PrunableL
   return {
     rules,
     rewind,
+    genesisWarnings: parts.genesisWarnings,
     forks,
     engine,
     genesis,

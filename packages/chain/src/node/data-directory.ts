@@ -20,6 +20,7 @@ export async function importChain(options: {
   readonly file: string
   readonly signal: AbortSignal
   readonly onBlock?: (height: bigint) => void
+  readonly onWarning?: (warning: string) => void
 }) {
   const { dataDir, genesisFile } = options
   const isNew = !(await hasLedger(dataDir))
@@ -31,6 +32,7 @@ export async function importChain(options: {
   }
   try {
     await using ledger = await openNodeLedger({ dataDir, genesisFile, clock: Date.now })
+    for (const warning of ledger.genesisWarnings) options.onWarning?.(warning)
     const counts = await importChainFile({ ...options, ledger, onBlock })
     const { genesis, head } = ledger
     const hashes = { genesisHash: bytesToHex(genesis.hash()), hash: bytesToHex(head.hash()) }

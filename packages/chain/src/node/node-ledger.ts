@@ -1,8 +1,11 @@
 import { access } from 'node:fs/promises'
 import { join } from 'node:path'
-import { readGenesisText } from '../consensus/genesis-file.ts'
+import { CodedError } from '@windlass/errors/coded-error'
+import { parseGenesisFile, readGenesisText } from '../consensus/genesis-file.ts'
 import type { ImportObserver, Ledger } from '../ledger/ledger.ts'
 import { openLedger } from '../ledger/open-ledger.ts'
+import { cliqueSettingsOf, type GenesisConfig } from '../schemas/genesis.ts'
+import { describeGap, missingForkLines } from '../schemas/genesis-notes.ts'
 import type { NodeConfig } from '../schemas/node-config.ts'
 
 export async function hasLedger(dataDir: string): Promise<boolean> {
@@ -22,15 +25,29 @@ export async function openNodeLedger(
     /** Returns the time in milliseconds since the epoch. */
     readonly clock: () => number
     readonly observer?: ImportObserver
+    /** Whether the node signs and has no peer to sync from, so that it begins a new chain unless it has data. */
+    readonly signsAlone?: boolean
   },
 ): Promise<Ledger & AsyncDisposable> {
   const { dataDir, consensus: rules, genesis, genesisFile, signerVotes: votes } = options
   const genesisText =
     genesisFile === undefined ? genesis && JSON.stringify(genesis) : await readGenesisText(genesisFile)
+  if (options.signsAlone && genesisText !== undefined && !(await hasLedger(dataDir)))
+    refuseGap(parseGenesisFile(genesisText, genesisFile ?? dataDir).config)
   const before = process.memoryUsage.rss()
   const ledger = await openLedger({ ...options, dataDir: join(dataDir, 'ledger'), rules, genesisText, votes })
   if (process.memoryUsage.rss() - before > largeGrowthBytes) await releaseMemory()
   return ledger
+}
+
+/** A gap in the forks cannot be closed once the chain has blocks. */
+function refuseGap(config: GenesisConfig): void {
+  const lines = missingForkLines(config)
+  if (lines.length === 0 || cliqueSettingsOf(config) === undefined) return
+  throw new CodedError('CHAIN_FORKS_MISSING', `no chain is begun from a genesis file that ${describeGap(lines)}`, {
+    hint: `Add to its config: ${lines.join(', ')}. To continue an existing chain, name a peer, or import or restore it first.`,
+    details: { lines },
+  })
 }
 
 /** Only reading a large genesis takes that much. */

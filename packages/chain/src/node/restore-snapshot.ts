@@ -43,6 +43,7 @@ export async function restoreSnapshot(options: {
   /** Required hash of the last block. */
   readonly trustedHash?: string | undefined
   readonly signal: AbortSignal
+  readonly onWarning?: (warning: string) => void
 }): Promise<RestoredHead> {
   const { dataDir, file, signal } = options
   const directory = join(dataDir, 'ledger')
@@ -62,6 +63,7 @@ export async function restoreSnapshot(options: {
     await createGenesis(partial, definition)
     {
       await using stored = await openStoredChain({ dataDir: partial })
+      for (const warning of stored.genesisWarnings) options.onWarning?.(warning)
       const head = await readBlocks({ ...definition, stored, items, signal })
       await readState({ stored, items, head, signal })
     }

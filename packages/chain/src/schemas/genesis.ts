@@ -48,12 +48,12 @@ const blobSchema = z.object({ target: z.int().min(0), max: z.int().min(1), baseF
 
 const defaultEpochBlocks = 30_000
 
-const cliqueSchema = likeGo(
-  z.object({
-    period: smallQuantity.default(0),
-    epoch: smallQuantity.default(0).transform((blocks) => blocks || defaultEpochBlocks),
-  }),
-)
+const cliqueShape = {
+  period: smallQuantity.default(0),
+  epoch: smallQuantity.default(0).transform((blocks) => blocks || defaultEpochBlocks),
+}
+
+const cliqueSchema = likeGo(z.looseObject(cliqueShape))
 
 /** Signers that operators agreed on, in place of those that were voted in: Besu's `transitions`, for Clique. */
 const signerTransitionSchema = z.strictObject(
@@ -169,11 +169,7 @@ function hasSigners(genesis: { readonly config: GenesisConfig; readonly extraDat
 /** Gas limit that go-ethereum gives a genesis block without one. */
 const defaultGasLimit = 4_712_388n
 
-/** A `genesis.json` as go-ethereum and other clients write it. */
-export const genesisFileSchema = likeGo(
-  z
-    .looseObject(
-      {
+const fileShape = {
         config: configSchema,
         number: quantity.refine((height) => height === 0n, 'must be 0').optional(),
         parentHash: hexBytes(32).optional(),
@@ -190,9 +186,11 @@ export const genesisFileSchema = likeGo(
         blobGasUsed: quantity.optional(),
         slotNumber: quantity.optional(),
         alloc: z.record(address, accountSchema, missingSection),
-      },
-      missingSection,
-    )
+      }
+
+/** A `genesis.json` as go-ethereum and other clients write it. */
+export const genesisFileSchema = likeGo(
+  z.looseObject(fileShape, missingSection)
     .refine(hasSigners, {
       path: ['extraData'],
       message: 'for Clique, expected 32 bytes, the addresses of the signers, and 65 zero bytes',
@@ -231,4 +229,17 @@ export function genesisChainId(genesis: GenesisJson): number {
 /** Seconds between blocks; `undefined` if no signers make them or the genesis is not valid. */
 export function genesisPeriodSeconds(genesis: GenesisJson): number | undefined {
   return genesisSummarySchema.safeParse(genesis).data?.config.clique?.period
+}
+
+/** Returns the section `config` of a genesis; `undefined` if it is not valid. */
+export function genesisConfigOf(genesis: GenesisJson): GenesisConfig | undefined {
+  return likeGo(z.object({ config: configSchema })).safeParse(genesis).data?.config
+}
+
+/** The keys that a node reads, by the section that has them. */
+export const genesisKeys: Readonly<Record<string, readonly string[]>> = {
+  '': Object.keys(fileShape),
+  config: Object.keys(configShape),
+  'config.clique': Object.keys(cliqueShape),
+  'config.transitions': Object.keys(transitionsSchema.shape),
 }

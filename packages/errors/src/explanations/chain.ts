@@ -44,6 +44,11 @@ export const chainErrors = {
     '`.gz`, it is compressed. The message names the byte of the problem. The blocks before it are imported; with a',
     'corrected file, the import continues after them.',
   ],
+  CHAIN_FORKS_MISSING: [
+    'A signer would begin a new chain whose genesis schedules a fork, but not all the earlier ones that it builds on.',
+    'Those would stay off for good, and compiled contracts could fail. Add the lines in the hint to `config`. A node',
+    'that syncs, imports or restores an existing chain only warns.',
+  ],
   CHAIN_GENESIS_DIFFERS: [
     'The configured rules differ from the stored chain in a value that determines the genesis block (chain ID, genesis',
     'time, balances, initial difficulty), so they describe another chain. The node does not start and nothing is',

@@ -7,13 +7,14 @@ import {
   checkCustomChains,
   checkDevelopmentAccounts,
   checkTraffic,
-  checkUpgrades,
+  checkUpgrades ,
   checkValidators,
 } from './chains.ts'
 import { checkImages, checkWritable } from './containers.ts'
 import { checkClientVersions, checkNetworkFiles } from './ethereum.ts'
 import { checkExposure, checkRights } from './exposure.ts'
 import { checkFormerNames } from './former-names.ts'
+import { checkGenesis } from './genesis.ts'
 import { checkIngresses } from './ingress.ts'
 import { checkOutputs } from './job-outputs.ts'
 import { checkLocalForm, checkLocalPorts, checkVariableForms } from './local-form.ts'
@@ -38,6 +39,7 @@ const everywhere: readonly Check[] = [
   checkSecrets,
   checkNamedSecrets,
   checkUpgrades,
+  checkGenesis,
   checkTraffic,
   checkChainSize,
   checkCustomChains,

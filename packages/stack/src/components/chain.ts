@@ -46,7 +46,8 @@ export const chainSchema = z
     genesis: genesisSchema
       .refine((genesis) => genesisPeriodSeconds(genesis) !== 0, {
         path: ['config', 'clique', 'period'],
-        message: 'expected at least 1: with 0 no block follows without transactions, and a release waits for blocks',
+        message:
+          "expected at least 1: if it is 0 or missing, no block follows without transactions, and a release waits for blocks. Besu's `blockperiodseconds` has no effect",
       })
       .optional()
       .describe(

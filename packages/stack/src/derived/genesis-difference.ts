@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
+import { withoutUnusedKeys } from '@windlass/chain/schemas/genesis-notes'
 import { isRecord, jsonIn } from '@windlass/interfaces/json-text'
 import type { ComponentOf } from '../component.ts'
 import { valueAt } from '../path.ts'
@@ -26,7 +27,7 @@ export function genesisFiles(texts: readonly (readonly [path: string, text: unkn
 /** Returns what the stack file says about the genesis of a chain. `consensusDifference` covers the setting `consensus`. */
 export function describedGenesis({ genesis, network, mounts = {} }: ComponentOf<'chain'>): GenesisDocuments {
   return {
-    genesis,
+    genesis: genesis && withoutUnusedKeys(genesis),
     network: typeof network === 'object' ? { chainId: network.chainId, slotSeconds: network.slotSeconds } : network,
     ...genesisFiles(Object.entries(mounts).map(([path, { text }]) => [path, text])),
   }

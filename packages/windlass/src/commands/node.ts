@@ -19,6 +19,7 @@ export async function nodeImport(flags: NodeImportFlags, context: CommandContext
     file: resolve(context.directory, flags.file),
     signal: context.interruption.drain,
     onBlock: importProgress(context.terminal.stderr.write, Date.now),
+    onWarning: (warning) => warn(warning, context),
   })
   const { imported, known, height, hash } = result
   const earlier = known === 0 ? '' : `, ${known} already existed`
@@ -26,6 +27,10 @@ export async function nodeImport(flags: NodeImportFlags, context: CommandContext
     `imported ${imported} blocks into ${flags.dataDir}${earlier}`,
     `the head is block ${height} (${hash})`,
   ])
+}
+
+function warn(message: string, { terminal, format }: CommandContext): void {
+  terminal.stderr.write(`${format === 'json' ? JSON.stringify({ type: 'warning', message }) : `warning: ${message}`}\n`)
 }
 
 const progressIntervalMs = 8_000
@@ -119,7 +124,8 @@ export async function nodeRestore(flags: NodeRestoreFlags, context: CommandConte
   const dataDir = resolve(context.directory, flags.dataDir)
   const file = resolve(context.directory, flags.file)
   const signal = context.interruption.drain
-  const head = await restoreSnapshot({ dataDir, file, trustedHash: flags.trust, signal })
+  const onWarning = (warning: string) => warn(warning, context)
+  const head = await restoreSnapshot({ dataDir, file, trustedHash: flags.trust, signal, onWarning })
   return done({ dataDir, ...head }, [
     `restored ${flags.dataDir} up to block ${head.height} (${head.hash})`,
     'start the node: it compares this block with its peers and downloads the later ones',

@@ -1,10 +1,13 @@
+import { CodedError } from '@windlass/errors/coded-error'
 import type { ObservedChain } from '@windlass/facts/ask-chains'
 import { majorityOf, signerName, signersOf } from '@windlass/facts/clique-signers'
 import { configFileVariable, variableOfKey } from '@windlass/interfaces/process-environment'
 import type { ComponentOf } from '@windlass/stack/component'
+import { cliqueForkGapOf } from '@windlass/stack/fork-gap'
 import { valueAt } from '@windlass/stack/path'
-import { peersOfVariable, peersVariable } from '@windlass/stack/peers'
+import { outsidePeersOf, peersOfVariable, peersVariable } from '@windlass/stack/peers'
 import type { Stack } from '@windlass/stack/stack'
+import { hasData } from '../read-situation.ts'
 import type { StackRule } from './release-facts.ts'
 
 /** Lists the chains of a stack that run Windlass's own node. */
@@ -33,6 +36,29 @@ export const overwrittenVariables: StackRule = {
         })
     })
     return { unverified: [], warnings }
+  },
+}
+
+/**
+ * Refuses to begin a Clique chain with a gap in its forks. A single node does so itself, but several cannot tell their
+ * siblings from the peers of an existing chain.
+ */
+export const newChainHasAllForks: StackRule = {
+  consent: 'consensus-risk',
+  exempts: ['rollback', 'halt'],
+  async riskOf({ stack, rendered, description, changeContext, observation }) {
+    for (const [name, chain] of ownChainsOf(stack)) {
+      const gap = chain.signers && cliqueForkGapOf(chain)
+      const mayJoin = outsidePeersOf(chain).length > 0 || stack.elsewhere?.[name]?.length
+      const exists = observation.resources.some(({ component }) => component === name)
+      if (gap === undefined || mayJoin || exists || chain.formerName !== undefined) continue
+      if (await hasData(changeContext, { rendered, description }, name)) continue
+      return new CodedError('CHAIN_FORKS_MISSING', `The genesis of ${name} ${gap.what}.`, {
+        hint: `Nothing was changed. Add to ${name}.genesis.config: ${gap.lines.join(', ')}. To continue an existing chain, list its \`peers\`, or restore it first.`,
+        details: { component: name, lines: gap.lines },
+      })
+    }
+    return undefined
   },
 }
 

@@ -22,7 +22,7 @@ import {
 import { imagesExist } from './image-rule.ts'
 import { mountsStay } from './moved-mounts.ts'
 import { renameRule, sameStackRule } from './name-rules.ts'
-import { overwrittenVariables, signerVotesNeeded } from './own-node-rules.ts'
+import { newChainHasAllForks, overwrittenVariables, signerVotesNeeded } from './own-node-rules.ts'
 import { placeholderRule } from './placeholder-rule.ts'
 import { programsExist } from './program-rule.ts'
 import type { Occasion, ReleaseFacts, ReleaseRule, StackRule } from './release-facts.ts'
@@ -40,6 +40,7 @@ const stackRules: readonly StackRule[] = [
   networkRule,
   consensusRule,
   genesisRule,
+  newChainHasAllForks,
   difficultyRule,
   difficultyForecast,
   signerVotesNeeded,
