@@ -5,6 +5,8 @@ import { Reader, readGuide } from './runner/reader.ts'
 import type { Step } from './runner/steps.ts'
 
 const names = ['A', 'B', 'C', 'D']
+/** Three members deploy the fork in this time, one after the other. */
+const forkLeadSeconds = 240
 
 /** Groups consecutive steps under the same heading, such as `On A and B`. */
 function sectionsOf(steps: readonly Step[]): readonly { readonly heading: string; readonly steps: Step[] }[] {
@@ -22,7 +24,7 @@ async function call(reader: Reader, method: string, ...params: unknown[]) {
   return JSON.parse(await reader.run(line)).result
 }
 
-test('three stacks form a Clique network that grows while signers are added, removed and updated', async () => {
+test('three stacks form a Clique network that grows while signers are added, miss a fork, are removed and updated', async () => {
   const launchers = await closedNetwork(names.length)
   const servers = names.map((name, index) => {
     const key = generatePrivateKey()
@@ -32,7 +34,13 @@ test('three stacks form a Clique network that grows while signers are added, rem
   const placeholders = Object.fromEntries(servers.map(({ name, address }) => [`SIGNER_${name}`, address.slice(2)]))
 
   // Each deploy passes only if the chain adds blocks.
-  for (const { heading, steps } of sectionsOf(readGuide('docs/chains/clique.md', placeholders))) {
+  const sectionsWith = (forkSeconds: number) =>
+    sectionsOf(readGuide('docs/chains/clique.md', { ...placeholders, FORK_TIME: String(forkSeconds) }))
+  const forkSection = sectionsWith(0).findIndex(({ steps }) => JSON.stringify(steps).includes('pragueTime'))
+  let forkSeconds = 0
+  for (const index of sectionsWith(0).keys()) {
+    if (index === forkSection) forkSeconds = Math.floor(Date.now() / 1_000) + forkLeadSeconds
+    const { heading = '', steps = [] } = sectionsWith(forkSeconds)[index] ?? {}
     const chosen = servers.filter(({ name }) => heading.split(/\W+/).includes(name))
     expect(chosen, heading).not.toEqual([])
     for (const { reader } of chosen) await reader.follow(steps)
@@ -42,6 +50,7 @@ test('three stacks form a Clique network that grows while signers are added, rem
   const signers = remaining.map(({ address }) => address.toLowerCase()).toSorted()
   for (const { reader } of remaining) {
     expect(await call(reader, 'clique_getSigners')).toEqual(signers)
+    expect(Number((await call(reader, 'eth_getBlockByNumber', 'latest', false)).gasLimit)).toBeGreaterThan(30_000_000)
     const height = Number(await call(reader, 'eth_blockNumber'))
     await expect
       .poll(async () => Number(await call(reader, 'eth_blockNumber')), { interval: 1_000 })

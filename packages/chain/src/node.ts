@@ -20,10 +20,11 @@ import {
   readAtScrape,
 } from './node/feed-metrics.ts'
 import { startMining } from './node/mining.ts'
-import { createNodeHealth } from './node/node-health.ts'
+import { createNodeHealth, lastRefusalOf } from './node/node-health.ts'
 import { openNodeLedger } from './node/node-ledger.ts'
 import type { ProgramSettings } from './node/program-settings.ts'
 import { createProductionReader } from './node/recent-blocks.ts'
+import { openRemovedData, type RemovedData } from './node/removed-data.ts'
 import { serveJsonRpc } from './node/serve-json-rpc.ts'
 import { addSnapshotRoute } from './node/serve-snapshot.ts'
 import { openPoolJournal } from './pool/journal.ts'
@@ -73,8 +74,10 @@ export async function startNode(options: {
   addSnapshotRoute(metricsServer, () => streamSnapshot?.())
   const metricsAddress = await metricsServer.listen({ signal })
 
+  let removedData: RemovedData | undefined
   const observer: ImportObserver = {
     onImport(source, result) {
+      if (source !== 'mined' && result.state === 'imported') removedData?.onPeerBlock()
       health.wrote(undefined)
       countImport(metrics, source, result)
     },
@@ -89,6 +92,7 @@ export async function startNode(options: {
   signal.throwIfAborted()
   for (const warning of ledger.genesisWarnings) logger.warn(warning)
   if (ledger.rewind !== undefined) logger.warn({ rewind: ledger.rewind }, 'removed blocks at startup')
+  removedData = opened.use(await openRemovedData({ dataDir, ledger, logger, signal }))
   streamSnapshot = () => ledger.snapshot()
   const checkpoints = await openCheckpoints(ledger)
   const unsubscribe = ledger.onHead((change) => {
@@ -204,7 +208,8 @@ async function describeNode(options: {
   readonly mining: boolean
 }): Promise<NodeStatus> {
   const { name, ledger, pool, network, mining } = options
-  const { head, genesis, rules, lastRefusal, rewind } = ledger
+  const { head, genesis, rules, rewind } = ledger
+  const lastRefusal = lastRefusalOf(options)
   const { agreement } = network
   return {
     name,

@@ -32,6 +32,11 @@ export class ChainStore implements AsyncDisposable {
     this.#forks = forks
   }
 
+  /** Returns a view of the same database that decodes blocks under other forks. It is closed with this store. */
+  under(forks: ForkSchedule): ChainStore {
+    return new ChainStore(this.#database, forks)
+  }
+
   /** Writes all records or none. They are on disk when the promise resolves. */
   async write(writes: readonly RecordWrite[]): Promise<void> {
     if (this.#mustReopen) await this.#reopen()

@@ -51,6 +51,12 @@ export interface Rewind {
   readonly detail: string
 }
 
+/** A range of canonical blocks that is about to be removed. */
+export interface RemovedBlocks extends Pick<Ledger, 'blockByNumber'> {
+  readonly from: bigint
+  readonly to: bigint
+}
+
 /** A block without its seal, such as the nonce that a miner searches. */
 export interface BlockTemplate {
   readonly block: Block
@@ -140,6 +146,11 @@ export interface OpenLedgerOptions {
   readonly stateWindowBlocks?: number | undefined
   /** The engine that executes contracts; by default the node's own interpreter. */
   readonly evm?: EvmImplementation | undefined
+  /**
+   * Saves the blocks that contradict the genesis file, before they are removed. Without this consent, a ledger with such
+   * blocks is not opened.
+   */
+  readonly keepRemoved?: ((blocks: RemovedBlocks) => Promise<void>) | undefined
   /** Path of the genesis file, for error messages. */
   readonly genesisFile?: string | undefined
   /** Returns milliseconds since the epoch. */

@@ -1,12 +1,10 @@
-import type { Block, BlockHeader } from '@ethereumjs/block'
-import { CodedError } from '@windlass/errors/coded-error'
 import { type ConsensusRules, consensusRulesSchema } from '@windlass/interfaces/consensus-rules'
 import { type ChainDefinition, defineChain } from '../consensus/chain-definition.ts'
 import { type GenesisAccount, genesisBlock } from '../consensus/genesis.ts'
 import { parseGenesisFile } from '../consensus/genesis-file.ts'
 import { firstUpgradeDifference, genesisDifferences } from '../consensus/rules-difference.ts'
-import type { GenesisConfig, GenesisFile } from '../schemas/genesis.ts'
-import { genesisWarnings, withoutUnusedKeys } from '../schemas/genesis-notes.ts'
+import type { GenesisFile } from '../schemas/genesis.ts'
+import { genesisWarnings } from '../schemas/genesis-notes.ts'
 import { Ancestors } from './ancestors.ts'
 import {
   blockRecords,
@@ -21,11 +19,12 @@ import {
 import { ChainStore, readDefinition } from './chain-store.ts'
 import { openDatabase } from './database.ts'
 import { Executor } from './executor.ts'
+import { otherGenesis, reconcileGenesisFile } from './genesis-change.ts'
 import type { Ledger, OpenLedgerOptions, Rewind } from './ledger.ts'
 import { LogIndex } from './log-index.ts'
 import { newLogIndexRecord } from './log-index-records.ts'
 import { openReportedHead } from './reported-head.ts'
-import { lastWholeBlock, removeFrom } from './rewind.ts'
+import { damaged, lastWholeBlock, removeFrom, storedHead } from './rewind.ts'
 import { Senders } from './senders.ts'
 import { writeGenesisState } from './state/genesis-state.ts'
 import { openKeptStates } from './state/kept-states.ts'
@@ -93,7 +92,7 @@ export async function openStoredChain(options: Omit<OpenLedgerOptions, 'clock'>)
  * {@link Ledger.rewind} reports them, and those that the directory has lost; the node fetches them from its peers.
  *
  * @throws CodedError `CHAIN_DATA_LOCKED` if another process has it open, `CHAIN_GENESIS_DIFFERS` if it holds another
- * chain, `CHAIN_DATA_UNREADABLE` if it cannot be read.
+ * chain or blocks of other forks, `CHAIN_DATA_UNREADABLE` if it cannot be read.
  */
 export async function openLedger(options: OpenLedgerOptions): Promise<Ledger & AsyncDisposable> {
   const { dataDir, clock } = options
@@ -112,7 +111,7 @@ export async function openLedger(options: OpenLedgerOptions): Promise<Ledger & A
     evm: options.evm,
   })
   await writeGenesisIfMissing(storedChain, database)
-  const replaced = await reconcileGenesisFile(store, dataDir, storedChain.genesisText)
+  const replaced = await reconcileGenesisFile({ ...options, store, genesisText: storedChain.genesisText })
   const reconciled = (await reconcile(store, dataDir, rules)) ?? replaced
   const genesis = await store.canonicalBlock(0n)
   if (!genesis) throw damaged(dataDir)
@@ -182,94 +181,4 @@ async function reconcile(store: ChainStore, dataDir: string, rules: ConsensusRul
     : `the state after height ${allowed.header.number} is incomplete`
   const reason = isRuleChange ? 'rules-changed' : 'state-missing'
   return { from: before.header.number, to: whole.header.number, reason, detail }
-}
-
-async function storedHead(store: ChainStore, dataDir: string): Promise<Block> {
-  const hash = await store.headHash()
-  const block = hash && (await store.block(hash))
-  if (!block) throw damaged(dataDir)
-  return block
-}
-
-function otherGenesis(dataDir: string, differences: readonly string[]): CodedError {
-  return new CodedError(
-    'CHAIN_GENESIS_DIFFERS',
-    `${dataDir} holds a chain with another genesis: it differs in ${differences.join(', ')}`,
-    {
-      hint: 'Start with the rules that the chain was created with and put changes into upgrades, or use an empty directory.',
-      details: { dataDir, differences },
-    },
-  )
-}
-
-function damaged(dataDir: string): CodedError {
-  return new CodedError('CHAIN_DATA_UNREADABLE', `${dataDir} holds a chain whose head cannot be read`, {
-    hint: 'Remove the data directory and let the node sync again.',
-  })
-}
-
-/** Maximum number of blocks that newly agreed signers may replace: deeper ones are final by default. */
-const maxBlocksReplaced = 64n
-
-/**
- * Compares a genesis file with that of the stored chain. The file may change forks that the chain has not reached. It may
- * also name other signers from a block on, and then the stored blocks from there on are removed. Everything else must be
- * the same.
- */
-async function reconcileGenesisFile(
-  store: ChainStore,
-  dataDir: string,
-  genesisText: string | undefined,
-): Promise<Rewind | undefined> {
-  const stored = await store.definition()
-  if (genesisText === undefined || stored.genesisText === genesisText) return undefined
-  if (stored.genesisText === undefined) throw otherGenesis(dataDir, ['genesis file (none there)'])
-  const head = await storedHead(store, dataDir)
-  const before = withoutUnusedKeys(parseGenesisFile(stored.genesisText, dataDir))
-  const now = withoutUnusedKeys(parseGenesisFile(genesisText, dataDir))
-  const differences = differencesOf(before, now, head.header)
-  if (differences.length > 0) throw otherGenesis(dataDir, differences)
-  const height = firstSignerDifference(before.config, now.config)
-  // Blocks on other branches may be higher than the head.
-  const left = height === undefined ? head : await removeFrom(store, head, BigInt(height))
-  await store.write([genesisFileRecord(genesisText)])
-  if (left === head) return undefined
-  const detail = `the genesis file names other signers from block ${height}`
-  return { from: head.header.number, to: left.header.number, reason: 'rules-changed', detail }
-}
-
-function differencesOf(before: GenesisFile, now: GenesisFile, head: BlockHeader): readonly string[] {
-  const { config: oldConfig, ...oldBlock } = before
-  const { config: newConfig, ...newBlock } = now
-  const isReached = (key: string): boolean => {
-    const reached = key.endsWith('Time') ? head.timestamp : head.number
-    const starts = [oldConfig[key], newConfig[key]].filter((start) => typeof start === 'number')
-    return starts.some((start) => BigInt(start) <= reached)
-  }
-  const signersDifferFrom = firstSignerDifference(oldConfig, newConfig) ?? Number.POSITIVE_INFINITY
-  const inConfig = differentKeys(oldConfig, newConfig).filter((key) => {
-    if (key === 'transitions') return signersDifferFrom + Number(maxBlocksReplaced) <= head.number
-    if (key !== 'blobSchedule') return !/(Block|Time)$/.test(key) || isReached(key)
-    const forks = differentKeys(oldConfig.blobSchedule ?? {}, newConfig.blobSchedule ?? {})
-    return forks.some((fork) => isReached(`${fork}Time`))
-  })
-  return [...differentKeys(oldBlock, newBlock), ...inConfig.map((key) => `config.${key}`)]
-}
-
-/** Returns the lowest block from which the `transitions` of two genesis files name other signers. */
-function firstSignerDifference(before: GenesisConfig, now: GenesisConfig): number | undefined {
-  const entriesOf = ({ transitions }: GenesisConfig): string[] =>
-    (transitions?.clique ?? []).map(({ block, validators }) => `${block} ${validators.toSorted()}`)
-  const [old, wanted] = [entriesOf(before), entriesOf(now)]
-  const changed = [...old, ...wanted].filter((entry) => !old.includes(entry) || !wanted.includes(entry))
-  const heights = changed.map((entry) => Number.parseInt(entry, 10))
-  return heights.length === 0 ? undefined : Math.min(...heights)
-}
-
-function differentKeys(before: Readonly<Record<string, unknown>>, now: Readonly<Record<string, unknown>>): string[] {
-  const text = (value: unknown): string | undefined =>
-    JSON.stringify(value, (_key, part: unknown) => (typeof part === 'bigint' ? `${part}` : part))
-  return [...new Set([...Object.keys(before), ...Object.keys(now)])].filter(
-    (key) => text(before[key]) !== text(now[key]),
-  )
 }

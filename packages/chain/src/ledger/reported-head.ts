@@ -1,4 +1,4 @@
-import { constants, open } from 'node:fs/promises'
+import { constants, open, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Block } from '@ethereumjs/block'
 import { bytesToHex } from '../crypto/bytes-to-hex.ts'
@@ -18,8 +18,16 @@ export interface ReportedHead extends AsyncDisposable {
 const heightBytes = 8
 const recordBytes = heightBytes + 32
 
+const fileName = 'reported-head'
+
+/** Returns the height of a ledger without opening it; `undefined` if it has reported none. */
+export async function reportedHeightIn(directory: string): Promise<bigint | undefined> {
+  const record = await readFile(join(directory, fileName)).catch(() => undefined)
+  return record?.length === recordBytes ? record.readBigUInt64BE() : undefined
+}
+
 export async function openReportedHead(directory: string): Promise<ReportedHead> {
-  const file = await open(join(directory, 'reported-head'), constants.O_RDWR | constants.O_CREAT)
+  const file = await open(join(directory, fileName), constants.O_RDWR | constants.O_CREAT)
   return {
     async write(head) {
       const record = Buffer.alloc(recordBytes)

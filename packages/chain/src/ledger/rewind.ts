@@ -56,3 +56,18 @@ async function requireBlock(store: ChainStore, number: bigint): Promise<Block> {
     hint: 'The database is damaged: remove the data directory and let the node sync again.',
   })
 }
+
+/** Returns the head of a stored chain. Throws `CHAIN_DATA_UNREADABLE` if it is missing. */
+export async function storedHead(store: ChainStore, dataDir: string): Promise<Block> {
+  const hash = await store.headHash()
+  const block = hash && (await store.block(hash))
+  if (!block) throw damaged(dataDir)
+  return block
+}
+
+/** Returns the error for a chain that lacks its first records. */
+export function damaged(dataDir: string): CodedError {
+  return new CodedError('CHAIN_DATA_UNREADABLE', `${dataDir} holds a chain whose head cannot be read`, {
+    hint: 'Remove the data directory and let the node sync again.',
+  })
+}

@@ -19,22 +19,31 @@ export interface Agreement {
   readonly bestTotalDifficulty: bigint
 }
 
+interface Comparison extends Pick<ConsensusEngine, 'prefers'> {
+  readonly own: ChainWeight
+  /** Whether our head was made only a few block times ago. */
+  readonly isAdvancing?: boolean
+}
+
 /**
  * Compares our head with the announced heads of peers.
  *
  * A peer on a chain that we refuse counts only while we are outvoted, so that one node with other rules cannot make the
- * rest of the network seem to lag. A peer that did not deliver its announced blocks does not count.
+ * rest of the network seem to lag. A peer that did not deliver its announced blocks does not count. While our chain
+ * advances, it takes two peers to show that there is a better one, because anyone can announce any head.
  */
 export function agreementWith(
   peers: readonly Peer[],
-  { own, prefers }: { readonly own: ChainWeight } & Pick<ConsensusEngine, 'prefers'>,
+  { own, prefers, isAdvancing }: Comparison,
 ): Agreement {
-  const heavier = peers.filter(({ head }) => prefers(head, own))
+  const heavier = peers.filter(({ head }) => prefers(head, own)).toSorted((a, b) => Number(b.head.height - a.head.height))
+  const believed = (claimants: readonly Peer[]) => claimants.slice(isAdvancing ? 1 : 0)
   const shared = peers.filter(({ chain }) => chain === 'shared').length
   const refused = peers.filter(({ chain }) => chain === 'refused').length
   const following = shared + 1
-  const outvoted = refused > following || (refused === following && heavier.some(({ chain }) => chain === 'refused'))
-  const counted = heavier.filter(({ chain, undelivered }) => !undelivered && (chain !== 'refused' || outvoted))
+  const isRefusedHeavier = believed(heavier.filter(({ chain }) => chain === 'refused')).length > 0
+  const outvoted = refused > following || (refused === following && isRefusedHeavier)
+  const counted = believed(heavier.filter(({ chain, undelivered }) => !undelivered && (chain !== 'refused' || outvoted)))
   return {
     shared,
     refused,

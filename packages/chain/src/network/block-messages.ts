@@ -1,4 +1,5 @@
 import { RLP } from '@ethereumjs/rlp'
+import { BlockOfOtherForks } from './block-codec.ts'
 import { malformed, readHash, readInteger, readList, readMessage } from './rlp-fields.ts'
 
 export const blocksProtocol = '/windlass/blocks/1'
@@ -41,9 +42,16 @@ export function encodeBlocksResponse(blocks: readonly Uint8Array[]): Uint8Array 
   return RLP.encode([...blocks])
 }
 
+/** Decodes the items before the first block of other forks, and throws for that block only if the response begins with it. */
 export function decodeBlocksResponse<Item>(bytes: Uint8Array, decode: (bytes: Uint8Array) => Item): Item[] {
-  return readMessage(bytes, { max: maxHeadersPerRequest, levels: 1 }).map((item) => {
-    if (!(item instanceof Uint8Array)) throw malformed('a block was expected')
-    return decode(item)
-  })
+  const items: Item[] = []
+  try {
+    for (const item of readMessage(bytes, { max: maxHeadersPerRequest, levels: 1 })) {
+      if (!(item instanceof Uint8Array)) throw malformed('a block was expected')
+      items.push(decode(item))
+    }
+  } catch (error) {
+    if (items.length === 0 || !(error instanceof BlockOfOtherForks)) throw error
+  }
+  return items
 }

@@ -5,6 +5,7 @@ import type { Wakeup } from '@windlass/interfaces/wakeup'
 import { type ChainWeight, type ConsensusEngine, weightOf } from '../consensus/engine.ts'
 import { checkBody } from '../ledger/execution-rules.ts'
 import type { Ledger, Refusal } from '../ledger/ledger.ts'
+import { BlockOfOtherForks } from './block-codec.ts'
 import type { BlockExchange } from './block-exchange.ts'
 import { type BlocksRequest, maxBlocksPerRequest, maxHeadersPerRequest } from './block-messages.ts'
 import type { NetworkLedger } from './network-ledger.ts'
@@ -113,6 +114,7 @@ const retryMs = 1_000
 export function startSyncLoop(options: SyncLoopOptions) {
   const { ledger, peers, wakeup, now, signal } = options
   let syncingWith: string | undefined
+  let lastUndecodable: Refusal | undefined
 
   const run = async (): Promise<void> => {
     while (!signal.aborted) {
@@ -124,7 +126,9 @@ export function startSyncLoop(options: SyncLoopOptions) {
         continue
       }
       syncingWith = peer.id
-      await syncWith(peer, options)
+      await syncWith(peer, options, (refusal) => {
+        lastUndecodable = refusal
+      })
       syncingWith = undefined
     }
   }
@@ -133,6 +137,10 @@ export function startSyncLoop(options: SyncLoopOptions) {
     get syncingWith(): string | undefined {
       return syncingWith
     },
+    /** The last block of a peer that belongs to other forks, and so never reached the ledger. */
+    get lastUndecodable(): Refusal | undefined {
+      return lastUndecodable
+    },
     /** Resolves when the loop has ended, after `signal` aborted. */
     stopped: run().catch((error: unknown) => {
       if (!signal.aborted) options.logger.error({ err: error }, 'block sync ended')
@@ -140,7 +148,7 @@ export function startSyncLoop(options: SyncLoopOptions) {
   }
 }
 
-async function syncWith(peer: Peer, options: SyncLoopOptions): Promise<void> {
+async function syncWith(peer: Peer, options: SyncLoopOptions, onUndecodable: (refusal: Refusal) => void): Promise<void> {
   const { ledger, peers, refusedBlocks, peerBans, logger, signal } = options
   const refusedHead = refusedBlocks.find(peer.head.hash)
   if (refusedHead) return peers.refused(peer.id, refusedHead.validAtMs)
@@ -185,6 +193,14 @@ async function syncWith(peer: Peer, options: SyncLoopOptions): Promise<void> {
     if (delivered) {
       logger.error({ err: error }, 'cannot import blocks of a peer')
       await pause(retryMs, signal)
+      return
+    }
+    if (error instanceof BlockOfOtherForks) {
+      // The block is not remembered as refused, because another peer may have its genuine body.
+      const { height, reason, detail } = error.refusal
+      onUndecodable({ ...error.refusal, atMs: options.now() })
+      peers.refused(peer.id)
+      logger.warn({ peer: peer.id, height: Number(height), reason, detail }, 'refused the chain of a peer')
       return
     }
     peers.undelivered(peer.id)

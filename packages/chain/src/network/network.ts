@@ -1,9 +1,12 @@
 import { setMaxListeners } from 'node:events'
 import { describeError } from '@windlass/errors/describe-error'
+import { rulesAt } from '@windlass/interfaces/consensus-rules'
 import type { OtherChain } from '@windlass/interfaces/node-status'
 import { createWakeup, type Wakeup } from '@windlass/interfaces/wakeup'
 import type { Logger } from '@windlass/service/logger'
+import { isClique } from '../consensus/clique-engine.ts'
 import { weightOf } from '../consensus/engine.ts'
+import type { Refusal } from '../ledger/ledger.ts'
 import { type Agreement, agreementWith } from './agreement.ts'
 import { startBlockExchange } from './block-exchange.ts'
 import { startSyncLoop } from './block-sync.ts'
@@ -154,7 +157,11 @@ export async function joinNetwork(options: NetworkOptions) {
     /** Comparison of our chain with those of the peers. */
     get agreement(): Agreement {
       const own = weightOf(ledger.head, ownTotalDifficulty)
-      return agreementWith(peers.list(), { own, prefers: ledger.engine.prefers })
+      return agreementWith(peers.list(), { own, prefers: ledger.engine.prefers, isAdvancing: hasFreshHead(ledger, now()) })
+    },
+    /** The last block of a peer that belongs to other forks. */
+    get lastUndecodable(): Refusal | undefined {
+      return sync.lastUndecodable
     },
     get syncing(): boolean {
       return sync.syncingWith !== undefined
@@ -170,6 +177,16 @@ export async function joinNetwork(options: NetworkOptions) {
       return disposed
     },
   }
+}
+
+/** A head is fresh for this many block times, but at least for the minimum. */
+const freshBlocks = 5
+const minFreshSeconds = 10
+
+function hasFreshHead({ head: { header }, engine, rules }: NetworkLedger, nowMs: number): boolean {
+  const blockSeconds = isClique(engine) ? engine.periodSeconds : rulesAt(rules, Number(header.number)).blockTimeSeconds
+  const ageSeconds = nowMs / 1_000 - Number(header.timestamp)
+  return header.number > 0n && ageSeconds < Math.max(minFreshSeconds, freshBlocks * blockSeconds)
 }
 
 interface ConnectionsOptions extends Omit<NetworkParts, 'ledger' | 'refusedBlocks'> {

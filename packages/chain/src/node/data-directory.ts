@@ -69,6 +69,14 @@ export async function exportChain(options: {
   return { from, to }
 }
 
+/** Gives a data directory a genesis file, and moves the blocks that contradict it to a chain file. Returns how many those are. */
+export async function rewindChain(options: { readonly dataDir: string; readonly genesisFile: string }) {
+  if (!(await hasLedger(options.dataDir))) throw noChain(options.dataDir)
+  await using ledger = await openNodeLedger({ ...options, mayRewind: true, clock: Date.now })
+  const { from = 0n, to = 0n } = ledger.rewind ?? {}
+  return { removedBlocks: Number(from - to), height: Number(ledger.head.header.number) }
+}
+
 interface DirectoryCheck extends ChainCheck {
   /** Whether the blocks above `wholeTo` were removed. */
   readonly repaired: boolean

@@ -140,6 +140,12 @@ interface WatchedParts {
   readonly listeners: () => readonly HealthCheck[]
 }
 
+/** Returns the block that the node refused last, whether or not it could decode it. */
+export function lastRefusalOf({ ledger, network }: Pick<WatchedParts, 'ledger' | 'network'>): Refusal | undefined {
+  const refusals = [ledger.lastRefusal, network.lastUndecodable].filter((refusal) => refusal !== undefined)
+  return refusals.toSorted((a, b) => a.atMs - b.atMs).at(-1)
+}
+
 /** Creates the health checks of a node. */
 export function createNodeHealth(config: ProgramSettings, clock: () => number) {
   let writeFailure: unknown
@@ -189,7 +195,7 @@ export function createNodeHealth(config: ProgramSettings, clock: () => number) {
         progress: progress.read(),
         headAgeMs: clock() - Number(ledger.head.header.timestamp) * 1_000,
         clockAheadMs: network.clockAheadMs,
-        lastRefusal: ledger.lastRefusal,
+        lastRefusal: lastRefusalOf(watched),
       })
       return [...live(), ...watched.listeners(), ...checks]
     },

@@ -1,12 +1,17 @@
-import { access } from 'node:fs/promises'
+import { access, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
+import { deleteOwn } from '@windlass/data/own-files'
+import { jsonIn } from '@windlass/interfaces/json-text'
+import { rewindConsentFile } from '@windlass/interfaces/rewind-consent'
 import { CodedError } from '@windlass/errors/coded-error'
 import { parseGenesisFile, readGenesisText } from '../consensus/genesis-file.ts'
-import type { ImportObserver, Ledger } from '../ledger/ledger.ts'
+import type { ImportObserver, Ledger, RemovedBlocks } from '../ledger/ledger.ts'
 import { openLedger } from '../ledger/open-ledger.ts'
 import { cliqueSettingsOf, type GenesisConfig } from '../schemas/genesis.ts'
 import { describeGap, missingForkLines } from '../schemas/genesis-notes.ts'
 import type { NodeConfig } from '../schemas/node-config.ts'
+import { keepRemovedBlocks } from './removed-data.ts'
 
 export async function hasLedger(dataDir: string): Promise<boolean> {
   return access(join(dataDir, 'ledger')).then(
@@ -27,6 +32,8 @@ export async function openNodeLedger(
     readonly observer?: ImportObserver
     /** Whether the node signs and has no peer to sync from, so that it begins a new chain unless it has data. */
     readonly signsAlone?: boolean
+    /** Whether to remove the blocks that contradict the genesis file, even without the consent of a deploy. */
+    readonly mayRewind?: boolean
   },
 ): Promise<Ledger & AsyncDisposable> {
   const { dataDir, consensus: rules, genesis, genesisFile, signerVotes: votes } = options
@@ -34,8 +41,14 @@ export async function openNodeLedger(
     genesisFile === undefined ? genesis && JSON.stringify(genesis) : await readGenesisText(genesisFile)
   if (options.signsAlone && genesisText !== undefined && !(await hasLedger(dataDir)))
     refuseGap(parseGenesisFile(genesisText, genesisFile ?? dataDir).config)
+  const consentFile = join(dataDir, rewindConsentFile)
+  const consent = await readFile(consentFile, 'utf8').then(jsonIn, () => undefined)
+  const mayRewind = options.mayRewind || (consent !== undefined && isDeepStrictEqual(consent, genesis?.['config']))
+  const keep = (blocks: RemovedBlocks) => keepRemovedBlocks(dataDir, blocks, options.clock())
+  const keepRemoved = mayRewind ? keep : undefined
   const before = process.memoryUsage.rss()
-  const ledger = await openLedger({ ...options, dataDir: join(dataDir, 'ledger'), rules, genesisText, votes })
+  const ledger = await openLedger({ ...options, dataDir: join(dataDir, 'ledger'), rules, genesisText, votes, keepRemoved })
+  deleteOwn(consentFile)
   if (process.memoryUsage.rss() - before > largeGrowthBytes) await releaseMemory()
   return ledger
 }

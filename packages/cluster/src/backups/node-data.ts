@@ -29,7 +29,7 @@ export async function workOnData(
     like,
     task: { ...task, directory: '/present' },
     claims: { present },
-    isReadOnly: task.kind !== 'reset',
+    isReadOnly: task.kind !== 'reset' && task.kind !== 'write',
     nodes: machine ? { nodeSelectorTerms: [onMachine] } : undefined,
   })
 }

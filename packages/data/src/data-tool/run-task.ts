@@ -1,4 +1,5 @@
-import { statSync, writeSync } from 'node:fs'
+import { statSync, writeSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { carry, setOwnership } from './carry.ts'
 import { copyData, serveData } from './donor.ts'
 import { fingerprint } from './fingerprint.ts'
@@ -52,6 +53,9 @@ async function perform(task: DataTask, report: Report): Promise<DataResult> {
       return { fingerprint: fingerprint(task.directories) }
     case 'measure':
       return measure(task)
+    case 'write':
+      writeFileSync(join(task.directory, task.name), task.text, { flush: true })
+      return {}
     case 'reset':
       reset(task)
       return {}

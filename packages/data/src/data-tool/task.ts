@@ -68,6 +68,8 @@ export interface CarryTask extends Carried {
 export type NodeDataTask =
   | { readonly kind: 'survey'; readonly files: NodeFiles }
   | { readonly kind: 'measure'; readonly name: string }
+  /** Leaves a small file for the node. */
+  | { readonly kind: 'write'; readonly name: string; readonly text: string }
   | {
       readonly kind: 'reset'
       readonly name: string

@@ -231,13 +231,14 @@ function forkFinding({ component, spec }: ObservedChain, conflict: RuleConflict)
   )
   const hashes = nodes.filter(({ hashes }) => hashes[height] !== undefined)
   const names = (side: typeof minority) => listed(side.map(({ name }) => name))
-  const departure = `${names(minority)} ${minority.length === 1 ? 'has' : 'have'} different rules than ${names(majority)} and left the chain at height ${height}${isUpgrade ? ', where rules change' : ''}`
+  const departure = `${names(minority)} ${minority.length === 1 ? 'has' : 'have'} different rules than ${names(majority) || 'most peers'} and left the chain at height ${height}${isUpgrade ? ', where rules change' : ''}`
   const rejection = `${refusedBy.name} rejects block ${refusal.hash} (${refusal.reason}: ${refusal.detail})`
   const facts = `${departure}: ${rejection}`
   const compared = hashes.map((node) => `${node.name} ${node.hashes[height]}`).join(', ')
   const [first] = minority
   return {
     cause: 'forked',
+    state: majority.length === 0 ? 'unhealthy' : undefined,
     component,
     replica: first?.name,
     facts: shortHashes(hashes.length > 1 ? `${facts}. At that height: ${compared}` : facts),

@@ -1,4 +1,4 @@
-import { answeringNodes } from '../judge/chain-facts.ts'
+import { answeringNodes, isOutvoted } from '../judge/chain-facts.ts'
 import { majorityOf, signerName, signersOf } from '../judge/clique-signers.ts'
 import { spanText } from '../judge/node-phase.ts'
 import { describeOtherChains, whyNotJoined } from '../judge/outside-peers.ts'
@@ -24,8 +24,8 @@ function peerFindings(chain: ObservedChain): readonly NodeFinding[] {
 function signerFindings(chain: ObservedChain): readonly NodeFinding[] {
   const signers = signersOf(chain) ?? []
   const absent = signers.filter(({ state }) => state === 'absent')
-  // The finding of a stall names them already.
-  if (absent.length === 0 || stallFindings(chain).length > 0) return []
+  // The finding of a stall names them already. Nodes that have left their network do not see who signs in it.
+  if (absent.length === 0 || stallFindings(chain).length > 0 || isOutvoted(chain.facts)) return []
   const names = listed(absent.map(signerName))
   const who = absent.length === 1 ? `the signer ${names} is` : `the signers ${names} are`
   const facts = `${who} absent: ${signers.length - absent.length} of ${signers.length} sign, and the chain needs ${majorityOf(signers)}`

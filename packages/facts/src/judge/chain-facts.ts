@@ -149,3 +149,9 @@ export interface NodeProgress {
   /** Time since which the node has continuously had peers but other hashes than most nodes. */
   readonly divergingSinceMs: number | undefined
 }
+
+/** Whether every node that answers says that most of its peers follow a chain that it refuses. Their network may well advance. */
+export function isOutvoted(facts: ChainFacts): boolean {
+  const nodes = answeringNodes(facts)
+  return nodes.length > 0 && nodes.every(({ status }) => status.outvoted)
+}

@@ -6,6 +6,7 @@ import {
   answeringNodes,
   type ChainFacts,
   type ChainProgress,
+  isOutvoted,
   type NodeFacts,
 } from './chain-facts.ts'
 import { chainSpanMs } from './chain-times.ts'
@@ -71,8 +72,8 @@ function onOneChain(facts: ChainFacts, spec: ChainGateSpec): boolean {
   if (nodes.every(({ status }) => (status.custom?.missingBlocks ?? 0) > spec.maxLagBlocks)) return false
   // Others may make the blocks, and nodes without peers cannot see them.
   if (sourceOf(spec).hasStrangers && nodes.every(({ status }) => status.peers.length < spec.minPeers)) return false
-  // Nodes that a reference node has left behind are stuck by themselves.
-  if (isLeftBehind(facts)) return false
+  // Nodes that a reference node or their peers have left behind are stuck by themselves.
+  if (isLeftBehind(facts) || isOutvoted(facts)) return false
   return nodes.every((node) => compareChains(node, nodes) === 'agrees')
 }
 
@@ -173,6 +174,7 @@ export function findRuleConflict(facts: ChainFacts, suspects: readonly number[])
     if (!refusal) continue
     const { height } = refusal
     const rest = nodes.filter((node) => node !== refusedBy)
+    if (isOutvoted(facts)) return { height, minority: nodes, majority: [], refusal, refusedBy }
     if (refusedBy.status.outvoted) return { height, minority: [refusedBy], majority: rest, refusal, refusedBy }
     const holders = rest.filter((node) => node.hashes[height] === refusal.hash)
     if (holders.length === 0 || refusedBy.hashes[height] === refusal.hash) continue

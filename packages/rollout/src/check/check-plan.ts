@@ -79,8 +79,18 @@ export function checkPlan<Plan extends RunnablePlan & Partial<Pick<Checked, 'obs
     obstacles: [...refusals, ...(plan.obstacles ?? [])],
     refusals,
     leftBehind: sentencesOf(warned.filter(({ kind }) => kind === 'data-left')),
-    clearance: { operations: new Map(cleared), signers: situation.signers, mayLoseQuorum: consents.has('quorum-loss') },
+    clearance: {
+      operations: new Map(cleared),
+      signers: situation.signers,
+      mayLoseQuorum: consents.has('quorum-loss'),
+      // An automatic rollback has the consents of its deploy, which were given for another genesis.
+      rewinds: consents.has('consensus-risk') && !effects.revivesRelease ? disputedForks(situation) : undefined,
+    },
   }
+}
+
+function disputedForks({ ownChains = new Map() }: Situation): ReadonlyMap<string, string> {
+  return new Map([...ownChains].flatMap(([id, { disputedForks: forks }]) => (forks ? [[id, forks] as const] : [])))
 }
 
 function warningOf(risk: Risk, situation: Situation): string {

@@ -20,6 +20,7 @@ import type { TargetContext } from '../store/target-context.ts'
 import { findLeftMigrations } from './data/migration-rule.ts'
 import { decodeStops } from './decode-stops.ts'
 import { asPastSigner } from './keys/past-signers.ts'
+import { ownChainChanges } from './own-chain-changes.ts'
 import { dataOf, keySources, replicasOf, type Situation } from './situation.ts'
 
 interface Known {
@@ -93,6 +94,7 @@ export async function readSituation(
     wantsNothing: described.rendered.resources.length === 0,
     deployed,
     chains,
+    ownChains: ownChainChanges(described, good, observation),
     present,
     absent,
     latest: latest ? holdersOf(latest) : [],

@@ -15,6 +15,7 @@ import type { Release } from '../records/release.ts'
 import type { PastSigner } from '../store/signer-record.ts'
 import type { ReplicaStop } from '../store/stop-record.ts'
 import type { LeftMigration } from './data/migration-rule.ts'
+import type { OwnChainChange } from './own-chain-changes.ts'
 
 /** Everything that the safety rules know besides the plan. */
 export interface Situation {
@@ -45,6 +46,8 @@ export interface Situation {
   readonly migrations?: readonly LeftMigration[] | undefined
   /** The nodes' responses by resource id, for chains where readiness alone does not show which nodes the quorum needs. */
   readonly chains: ReadonlyMap<string, AskedChain>
+  /** What the desired state changes in the chains of Windlass's own node that have a genesis, by resource id. */
+  readonly ownChains?: ReadonlyMap<string, OwnChainChange> | undefined
   readonly observation: Observation
   /** The recent history, oldest first. */
   readonly releases?: readonly Release[]

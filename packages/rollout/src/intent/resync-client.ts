@@ -1,11 +1,15 @@
 import { type DataResult, sizeText } from '@windlass/data/data-task'
 import { CodedError } from '@windlass/errors/coded-error'
+import { storedStack } from '@windlass/stack/stored-stack'
+import type { Rendered } from '@windlass/target/resource'
+import type { BackedUpComponent } from '@windlass/target/volumes'
 import type { ChangeContext } from '../change/change-context.ts'
 import { headingOf } from '../change/hold-locks.ts'
 import type { ProposedStep } from '../change/intent.ts'
 import type { AnyOperation, AnyOperationOf, RunnablePlan } from '../plan/action-operation.ts'
+import { chainGateOf } from '../plan/chain-gate.ts'
 import { type Action, actionJournalRecord, readActions } from '../records/action-history.ts'
-import { latestRelease } from '../records/history.ts'
+import { latestRelease, readRecentReleases } from '../records/history.ts'
 import { journalEntrySchema } from '../records/release.ts'
 import { volumesOf } from '../run/choose-backups.ts'
 import { commandOf } from '../store/command.ts'
@@ -14,26 +18,30 @@ import { type ActionFacts, type ActionIntent, actionIntent, type WantedAction } 
 import { appliedRendered } from './applied-rendered.ts'
 import { findNode } from './find-node.ts'
 import { inSequence, operationOnVolumes } from './plan-restore.ts'
-import { cannotResync, gatesOf, stateOf } from './plan-resync.ts'
+import { cannotResync, type DataNode, gatesOf, stateOf } from './plan-resync.ts'
 import type { FilesOf } from './release/release-context.ts'
 
 /** The new database grows to about the size of the old one, and the other client keeps growing meanwhile. */
 const roomFactor = 1.25
 
+/** Windlass's own node keeps its chain in this directory of its data. */
+const ledgerDirectory = 'ledger'
+
 export interface ClientResync extends Pick<WantedAction, 'agrees'> {
   readonly node: string
-  /** Each client of an Ethereum node has a directory of this name. */
-  readonly client: 'execution' | 'consensus'
+  /** Each client of an Ethereum node has a directory of this name. If omitted, the node is Windlass's own, with its ledger. */
+  readonly client?: 'execution' | 'consensus' | undefined
   readonly isUndo: boolean
   readonly toolImage?: string | undefined
-  /** Reads the files of the nodes that Windlass runs with two clients from a stored stack. */
+  /** Reads the files of the nodes that can sync again in this way from a stored stack. */
   readonly filesIn: (description: unknown) => FilesOf
 }
 
-/** Makes the intent to let one client of an Ethereum node sync again, while the other keeps its database. */
+/** Makes the intent to let Windlass's own node sync again, or one client of an Ethereum node while the other keeps its database. */
 export function clientResyncIntent(context: ChangeContext, request: ClientResync): ActionIntent {
   const { client, isUndo, toolImage, agrees } = request
-  const heading = headingOf('resync', request.node, '--client', client, ...(isUndo ? ['--undo'] : []))
+  const directory = client ?? ledgerDirectory
+  const heading = headingOf('resync', request.node, ...(client ? ['--client', client] : []), ...(isUndo ? ['--undo'] : []))
 
   async function plan(facts: ActionFacts): Promise<RunnablePlan> {
     const { observation, signal } = facts
@@ -49,12 +57,15 @@ export function clientResyncIntent(context: ChangeContext, request: ClientResync
     const work = { rendered, component: backedUp.component, replica: name, toolImage, report() {}, signal }
     const mayMeasure = !facts.isDryRun || volumes.listsWithoutPod
     const measured = mayMeasure
-      ? await volumes.workOnData?.({ ...work, task: { kind: 'measure', name: client } })
+      ? await volumes.workOnData?.({ ...work, task: { kind: 'measure', name: directory } })
       : undefined
-    const { how, reason } = resetOf(`the ${client} database of ${name}`, measured?.measure, isUndo)
+    const { how, reason } = resetOf(`the ${client ? `${client} database` : 'chain'} of ${name}`, measured?.measure, isUndo)
+    if (client === undefined && how === 'delete')
+      throw cannotResync(`The disk of ${name} has no room for its chain and a new one.`, 'Free space, or grow the volume.')
+    if (client === undefined && !isUndo) requirePeers(rendered, node)
     const fields = <Kind extends AnyOperation['kind']>(kind: Kind) => operationOnVolumes(rendered, backedUp, kind)
     const own = [...(filesOf(backedUp.component)?.own ?? [])]
-    const reset = { ...fields('reset-directory'), reason, replica: name, name: client, how, own, toolImage }
+    const reset = { ...fields('reset-directory'), reason, replica: name, name: directory, how, own, toolImage }
     if (stateOf(observation, node) === 'stopped') return { rendered, operations: [reset], warnings: [] }
     const replicas = [{ name, ordinal }]
     const operations = inSequence([
@@ -83,6 +94,39 @@ export function clientResyncIntent(context: ChangeContext, request: ClientResync
   }
 }
 
+/** Refuses to empty a node that has nobody to sync from. It would begin a new chain. */
+function requirePeers(rendered: Rendered, { backedUp, replica }: DataNode): void {
+  const workload = rendered.workloads.find(({ resource }) => resource === backedUp.resource)
+  if (workload === undefined || workload.replicas > 1 || chainGateOf(workload)?.outsidePeers?.length) return
+  throw cannotResync(
+    `${replica.name} has neither siblings nor \`peers\` to sync from, so it would begin a new chain.`,
+    'List another node of the chain under `peers` and deploy, or restore a backup.',
+  )
+}
+
+/**
+ * Whether a resync without a source concerns the ledger of Windlass's own node. An undo does so only if the node's last
+ * resync had no source either.
+ */
+export async function concernsLedger(
+  { target, signal }: Pick<ChangeContext, 'target' | 'signal'>,
+  { node, isUndo }: Pick<ClientResync, 'node' | 'isUndo'>,
+): Promise<boolean> {
+  const stored = { records: target.records, signal }
+  const release = latestRelease(await readRecentReleases(stored))
+  if (release === undefined) return false
+  const { components } = storedStack(release.description)
+  const isNamed = ({ component, replicas }: BackedUpComponent) =>
+    node === component || replicas.some(({ name, ordinal }) => [name, `${component}-${ordinal}`].includes(node))
+  const { component = '' } = target.volumes?.withData(release.rendered).find(isNamed) ?? {}
+  if (components[component]?.client !== 'windlass') return false
+  if (!isUndo) return true
+  const last = (await readActions(stored))
+    .flatMap(({ operations }) => operations)
+    .findLast((one) => one.component === component && ['reset-directory', 'exchange-volumes'].includes(one.kind))
+  return last?.kind === 'reset-directory'
+}
+
 /** Once the database is exchanged, the same command would discard the sync so far, and `--undo` would return to that part. */
 async function stepsAfterReset(
   { target, signal }: ChangeContext,
@@ -109,7 +153,7 @@ export async function undoNeedsClient(
     .flatMap(({ operations }) => operations)
     .filter((operation) => operation.kind === 'reset-directory')
     .findLast((operation) => operation.replica === replica)
-  if (reset?.how !== 'keep') return undefined
+  if (reset?.how !== 'keep' || reset.name === ledgerDirectory) return undefined
   return new CodedError('CLUSTER_NO_RESTORE', `Only the ${reset.name} client of ${replica} has a resync to undo.`, {
     hint: `Run \`windlass resync ${replica} --client ${reset.name} --undo\`.`,
   })

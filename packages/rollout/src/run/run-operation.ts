@@ -11,6 +11,7 @@ import { restoredOrdinals } from '../plan/stops.ts'
 import { holdClient, releaseClient } from '../store/held-clients.ts'
 import { runAnyGate } from '../traffic/canary-gates.ts'
 import { backUpNodes } from './back-up-nodes.ts'
+import { allowRewind } from './allow-rewind.ts'
 import { volumesOf } from './choose-backups.ts'
 import { drillBackup } from './drill-backup.ts'
 import { fetchSource } from './fetch-source.ts'
@@ -98,6 +99,7 @@ async function runApply(operation: OperationOf<'apply'>, context: OperationConte
   if (!resource) return { state: 'failed', detail: `${operation.resource} is not part of the release` }
   const serving = operation.replicas === 'all' ? await quorumTakenByApply(resource, context) : undefined
   if (serving) return { state: 'failed', detail: `${serving}: deploy again to replace them one by one` }
+  if (operation.replicas === 'all') await allowRewind(operation, { ...context, signal: context.stopSignal })
   await rememberNodes(operation, context)
   const { replicas, takes = [], joins: adopts, hasRun } = operation
   const signal = context.abandonSignal
@@ -216,6 +218,7 @@ async function runReplacement(
     if (decision.state === 'unneeded') return { state: 'skipped', reason: decision.reason }
     await rememberNodes(operation, context)
     if (operation.kind === 'restart-replica') return runRestart(operation, context)
+    await allowRewind(operation, { ...context, signal: stopSignal })
     const isHalted = context.plan.halted?.has(id)
     const keepsStrategy = !context.plan.rendered.workloads.some(({ resource }) => resource === id)
     const replica = { id, ordinal, isHalted, keepsStrategy, migration: context.migrationJobs?.get(id), signal }

@@ -86,7 +86,7 @@ function chooseNode(kind: keyof typeof tasks, name: string, { releases, observat
   if (!release || !resource || !replica || !isAble)
     throw usageError(
       `Cannot ${kind} ${name}.`,
-      `Name one replica of a chain with ${clients.join(', ')}.${kind === 'resync' ? ' Any other node needs --from.' : ''}`,
+      `Name one replica of a chain with ${clients.join(', ')}.${kind === 'resync' ? " Any other node but Windlass's own needs --from." : ''}`,
     )
   return { rendered: release.rendered, resource, replica }
 }

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path'
 import { backUpNode } from '@windlass/chain/back-up'
-import { checkDataDirectory, exportChain, importChain } from '@windlass/chain/data-directory'
+import { checkDataDirectory, exportChain, importChain, rewindChain } from '@windlass/chain/data-directory'
 import { restoreSnapshot } from '@windlass/chain/restore-snapshot'
 import { type CommandContext, type CommandResult, done, exitCode } from '../command.ts'
 
@@ -68,6 +68,21 @@ export async function nodeExport(flags: NodeExportFlags, context: CommandContext
   return done({ file: flags.file, ...exported }, [
     `exported blocks ${exported.from} to ${exported.to} to ${flags.file}`,
   ])
+}
+
+/** Removes the blocks of a data directory that contradict a genesis file. */
+export async function nodeRewind(
+  flags: { readonly dataDir: string; readonly genesis: string },
+  context: CommandContext,
+): Promise<CommandResult> {
+  const dataDir = resolve(context.directory, flags.dataDir)
+  const result = await rewindChain({ dataDir, genesisFile: resolve(context.directory, flags.genesis) })
+  const { removedBlocks, height } = result
+  const lines = [
+    `removed the blocks ${height + 1} to ${height + removedBlocks}; they stay in ${flags.dataDir} until a peer has supplied a longer chain`,
+    `start the node with ${flags.genesis}: it syncs from there`,
+  ]
+  return done({ dataDir, ...result }, removedBlocks === 0 ? [`no block contradicts ${flags.genesis}`] : lines)
 }
 
 /** Verifies a data directory: every block, and the state after the head. */

@@ -2,7 +2,7 @@ import type { AnyOperationOf, RunnablePlan } from '@windlass/rollout/action-oper
 import { change } from '@windlass/rollout/change'
 import { consentsOf } from '@windlass/rollout/consent'
 import type { FilesOf } from '@windlass/rollout/release-context'
-import { type ClientResync, clientResyncIntent } from '@windlass/rollout/resync-client'
+import { clientResyncIntent } from '@windlass/rollout/resync-client'
 import { nodeFilesOf } from '@windlass/stack/node-files'
 import { parseStack } from '@windlass/stack/stack'
 import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
@@ -14,9 +14,9 @@ import { procedureOf } from '../operate/procedure.ts'
 import { stepReporter } from '../reporters/rollout/step-reporter.ts'
 import type { ResyncFlags } from './resync-source.ts'
 
-/** Lets one client of an Ethereum node sync again, or gives it its old database back. */
+/** Lets Windlass's own node or one client of an Ethereum node sync again, or gives it its old database back. */
 export async function resyncClient(
-  options: ResyncFlags & Pick<ClientResync, 'client'>,
+  options: ResyncFlags,
   context: CommandContext,
 ): Promise<CommandResult> {
   const { replica: node, client, undo: isUndo } = options
@@ -27,7 +27,7 @@ export async function resyncClient(
     ...options,
     node,
     isUndo,
-    filesIn: nodesWithTwoClients,
+    filesIn: client ? nodesWithTwoClients : ownNodes,
     agrees: (plan) =>
       agrees([...plan.warnings, `${node} stops, and ${resetIn(plan)?.reason}. Go on?`].join(' '), options.yes, context),
   })
@@ -35,13 +35,15 @@ export async function resyncClient(
   reporter.rest()
   throwFailure(result, `If ${node} is stopped now, run \`windlass start ${node}\`.`)
   const how = resetIn(result.plan)?.how ?? 'keep'
-  const undo = commandWords(options, undefined, context).windlass(`resync ${node} --client ${client} --undo`)
+  const undo = commandWords(options, undefined, context).windlass(`resync ${node}${client ? ` --client ${client}` : ''} --undo`)
+  const directory = client ?? 'ledger'
+  const until = client ? 'you delete it' : 'a peer has supplied a longer chain'
   const rest = {
-    keep: `its old database stays in its data as ${client}.replaced-… until you delete it; to return to it: ${undo}`,
+    keep: `its old database stays in its data as ${directory}.replaced-… until ${until}; to return to it: ${undo}`,
     delete: 'its old database was deleted, because the disk has no room for two',
-    undo: `the newer database stays in its data as ${client}.rejected-… until you delete it`,
+    undo: `the newer database stays in its data as ${directory}.rejected-… until you delete it`,
   }
-  const summary = `the ${client} client of ${node} ${isUndo ? 'has its old database again' : 'begins with an empty database'}`
+  const summary = `${client ? `the ${client} client of ${node}` : node} ${isUndo ? 'has its old database again' : 'begins with an empty database'}`
   const data = { target: target.description, state: result.state, node, client, canUndo: how === 'keep' }
   const shown = actionResult(result, target, done(data, [summary]))
   return result.state === 'done' || result.state === 'failed' ? { ...shown, lines: [...shown.lines, rest[how]] } : shown
@@ -49,6 +51,11 @@ export async function resyncClient(
 
 function resetIn({ operations }: RunnablePlan): AnyOperationOf<'reset-directory'> | undefined {
   return operations.find((operation) => operation.kind === 'reset-directory')
+}
+
+function ownNodes(description: unknown): FilesOf {
+  const stack = parseStack(description)
+  return (name) => nodeFilesOf(stack, name)
 }
 
 function nodesWithTwoClients(description: unknown): FilesOf {

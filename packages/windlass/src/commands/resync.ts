@@ -1,5 +1,6 @@
 import type { FilesOf } from '@windlass/rollout/release-context'
 import { replacedName, restoredName } from '@windlass/rollout/restore-record'
+import { concernsLedger } from '@windlass/rollout/resync-client'
 import { type ResyncOutcome, resyncNode } from '@windlass/rollout/resync-node'
 import { verified, withUnverifiedChecks } from '@windlass/rollout/verdict-schema'
 import { nodeFilesOf } from '@windlass/stack/node-files'
@@ -16,12 +17,13 @@ import { nodeTask } from './node-task.ts'
 import { resyncClient } from './resync-client.ts'
 import { type ResyncFlags, sourceOf } from './resync-source.ts'
 
-/** Gives a node the data of a sibling or of an archive. Without either, an Ethereum node deletes its chain and syncs again. */
+/** Gives a node the data of a sibling or of an archive. Without either, it syncs again from its peers. */
 export async function resync(options: ResyncFlags, context: CommandContext): Promise<CommandResult> {
   const { replica: node, undo, yes } = options
   const source = sourceOf(options, context.directory)
-  if (options.client) return resyncClient({ ...options, client: options.client }, context)
-  if (source.from === undefined && source.choices === undefined && !undo) return nodeTask('resync')(options, context)
+  const hasSource = source.from !== undefined || source.choices !== undefined
+  if (options.client || (!hasSource && (await isOfLedger(options, context)))) return resyncClient(options, context)
+  if (!hasSource && !undo) return nodeTask('resync')(options, context)
   await using target = await openRunningTarget(options, context, 'resync', node)
   using reporter = stepReporter(context)
   const question = undo ? `Return to the data that ${node} had before the resync?` : `Replace the data of ${node}?`
@@ -37,6 +39,11 @@ export async function resync(options: ResyncFlags, context: CommandContext): Pro
   })
   reporter.rest()
   return resultOf(outcome, target, { options, context })
+}
+
+async function isOfLedger(options: ResyncFlags, context: CommandContext): Promise<boolean> {
+  await using target = await openRunningTarget(options, context)
+  return await concernsLedger({ target, signal: context.interruption.drain }, { node: options.replica, isUndo: options.undo })
 }
 
 function filesIn(description: unknown, { keep = [] }: ResyncFlags): FilesOf {

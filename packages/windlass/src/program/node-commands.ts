@@ -31,8 +31,8 @@ export function addNodeCommands(program: Command, run: Run): void {
     .option('--keep <path>', 'a further key or setting of the node, as under `ownFiles`; may be repeated', collect)
     .option('--data-path <path>', 'for a compose service with several mounts: the one that has the chain')
     .option('--tool-image <image>', 'in a cluster: image with Node.js 24 for the pods that move the data')
-    .option('--undo', 'return to the data from before the last resync with --from or --client', false)
-    .description('rebuild a node from a sibling or an archive, or let an Ethereum node sync again')
+    .option('--undo', 'return to the data from before the last resync, if that kept it', false)
+    .description('rebuild a node from a sibling or an archive, or let it sync again from its peers')
     .action(run(async () => (await import('../commands/resync.ts')).resync))
   task('prune')
     .argument('[arguments...]', 'for the client, after --: --history.chain=postmerge')
@@ -91,6 +91,13 @@ export function addNodeCommands(program: Command, run: Run): void {
     .option('--to <height>', 'last block (default: the head)', wholeNumber)
     .description('write blocks into a chain file that `geth import` reads')
     .action(run(async () => (await import('../commands/node.ts')).nodeExport))
+
+  node
+    .command('rewind')
+    .requiredOption('--data-dir <directory>', 'data directory of the node')
+    .requiredOption('--genesis <file>', 'genesis.json with the forks that the network follows')
+    .description('set the blocks aside that contradict a genesis file, after a missed fork')
+    .action(run(async () => (await import('../commands/node.ts')).nodeRewind))
 
   node
     .command('check')

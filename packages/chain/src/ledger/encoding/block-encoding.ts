@@ -9,7 +9,7 @@ import {
 import type { Common } from '@ethereumjs/common'
 import { RLP } from '@ethereumjs/rlp'
 import { bytesToBigInt } from '@ethereumjs/util'
-import type { ForkSchedule } from '../../consensus/fork-schedule.ts'
+import type { ForkPoint, ForkSchedule } from '../../consensus/fork-schedule.ts'
 import { blockWith } from '../../consensus/header-fields.ts'
 import { decodeBlockTransaction } from './transaction-encoding.ts'
 
@@ -49,7 +49,12 @@ const maxShortListPrefix = 0xf7
 const baseFeePosition = 15
 
 function commonOf(headerFields: BlockHeaderBytes, forks: ForkSchedule): Common {
+  return forks.at(forkPointOf(headerFields))
+}
+
+/** Reads the fields of a header that determine its fork. */
+export function forkPointOf(headerFields: BlockHeaderBytes): ForkPoint {
   const field = (index: number): bigint => bytesToBigInt(headerFields[index] ?? new Uint8Array())
   const baseFeePerGas = headerFields.length > baseFeePosition ? field(baseFeePosition) : undefined
-  return forks.at({ difficulty: field(7), number: field(8), timestamp: field(11), baseFeePerGas })
+  return { difficulty: field(7), number: field(8), timestamp: field(11), baseFeePerGas }
 }

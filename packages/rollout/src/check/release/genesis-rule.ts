@@ -1,4 +1,5 @@
 import { CodedError } from '@windlass/errors/coded-error'
+import { isOutvoted } from '@windlass/facts/chain-facts'
 import {
   describedGenesis,
   type GenesisDocuments,
@@ -15,6 +16,9 @@ import type { ReleaseFacts, StackRule } from './release-facts.ts'
 import { rolloutEndOf } from './rule-changes.ts'
 
 const never: RolloutEnd = { height: Number.POSITIVE_INFINITY, timeSeconds: Number.POSITIVE_INFINITY }
+
+const returnHint =
+  'Its peers follow other rules. If this is their genesis, pass --accept-consensus-risk: the nodes then set their blocks since the fork aside, and sync again.'
 
 /**
  * Refuses to change the genesis or the network of a running chain node by node, whatever its client. Forks that lie far enough
@@ -35,11 +39,12 @@ export const genesisRule: StackRule = {
       const [key] = changesBefore(end)
       if (key === undefined) continue
       const { component } = workload
-      const remedy = `Schedule a fork well after height ${end.height} or Unix time ${end.timeSeconds}, or pass --accept-consensus-risk.`
+      const remedy = `Schedule a fork well after height ${end.height} or Unix time ${end.timeSeconds}, or pass --accept-consensus-risk. To change all nodes together, run \`windlass down\` first.`
+      const hasLeftNetwork = (await chains()).some((chain) => chain.component === component && isOutvoted(chain.facts))
       const gasHint = key === 'genesis (gasLimit)' ? ' On a Clique chain, set `config.targetGasLimit` instead.' : ''
       const message = `The ${key} of ${component} would change, but the chain is already at ${end.head}: nodes with the old and the new rules would fork.`
       return new CodedError('WINDLASS_CONSENSUS_CHANGE', message, {
-        hint: `Nothing was changed.${gasHint} ${remedy} To change all nodes together, run \`windlass down\` first.`,
+        hint: `Nothing was changed.${gasHint} ${hasLeftNetwork ? returnHint : remedy}`,
         details: { component, key, head: end.head },
       })
     }

@@ -29,6 +29,8 @@ export function withStallRemedy(
   switch (finding.cause) {
     case 'stalled-network':
       return { ...finding, ...(signerRemedy(chain, stoppedNames) ?? difficultyRemedy(chain, allReleases)) }
+    case 'forked':
+      return signersOf(chain) ? { ...finding, ...missedForkRemedy } : finding
     case 'signer-absent':
     case 'cannot-peer':
       return stopped.length > 0 ? { ...finding, ...signerRemedy(chain, stoppedNames) } : finding
@@ -38,6 +40,16 @@ export function withStallRemedy(
     default:
       return finding
   }
+}
+
+const missedForkRemedy: Remedy = {
+  likely: 'It has missed a fork, or its `genesis` differs from that of the other members in another way.',
+  remedy: [
+    {
+      what: 'Copy `genesis` from a member whose chain advances, and deploy it. The node sets its blocks since the fork aside, and syncs again.',
+      command: { ...commandOf('deploy'), consents: ['consensus-risk'] },
+    },
+  ],
 }
 
 function signerRemedy(chain: ObservedChain, stopped: readonly string[]): Remedy | undefined {

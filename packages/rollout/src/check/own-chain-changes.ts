@@ -1,0 +1,38 @@
+import { isDeepStrictEqual } from 'node:util'
+import { storedStack } from '@windlass/stack/stored-stack'
+import type { DescribedRelease } from '@windlass/target/holders-of'
+import type { Observation } from '@windlass/target/observation'
+
+/** What a release changes in a chain of Windlass's own node that has a genesis. */
+export interface OwnChainChange {
+  /** The `config` of the wanted genesis as JSON, if stored blocks may contradict it: it changes, or a node is not ready. */
+  readonly disputedForks: string | undefined
+  /** The signers that the nodes begin to vote against, in lower case. */
+  readonly newVotesAgainst: readonly string[]
+}
+
+/** Compares the wanted chains with those of the last good release. Returns the changes by resource id. Pure. */
+export function ownChainChanges(
+  wanted: DescribedRelease,
+  deployed: DescribedRelease | undefined,
+  observation: Observation,
+): ReadonlyMap<string, OwnChainChange> {
+  const changes = wanted.rendered.workloads.flatMap(({ resource, component }) => {
+    const [now, before] = [wanted, deployed].map((release) => storedStack(release?.description).components[component])
+    if (now?.kind !== 'chain' || now.genesis === undefined) return []
+    const replicas = observation.resources.find(({ id }) => id === resource)?.replicas ?? []
+    const isReady = replicas.length > 0 && replicas.every(({ readiness }) => readiness.state === 'ready')
+    const isDisputed = !isReady || !isDeepStrictEqual(now.genesis, before?.genesis)
+    const earlier = before?.kind === 'chain' ? opposedBy(before.config.signerVotes) : []
+    const change: OwnChainChange = {
+      disputedForks: isDisputed ? JSON.stringify(now.genesis['config']) : undefined,
+      newVotesAgainst: opposedBy(now.config.signerVotes).filter((address) => !earlier.includes(address)),
+    }
+    return [[resource, change] as const]
+  })
+  return new Map(changes)
+}
+
+function opposedBy(votes: Readonly<Record<string, boolean>> = {}): readonly string[] {
+  return Object.entries(votes).flatMap(([address, isFor]) => (isFor ? [] : address.toLowerCase()))
+}
