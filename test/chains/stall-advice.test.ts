@@ -49,7 +49,11 @@ test('a needed signer stops only with consent, and the advice starts it', async 
   expect(await scale('2', '--accept-quorum-loss')).toContain(`signerVotes.${signers[2]?.address}=false`)
   expect(await scale('4')).toContain('until 3 of the 4 signers vote for it')
   expect(await scale('5')).toContain('signers/node-4')
-  await place.done(['restart', 'node-2', '--yes'])
+  expect(await outcomeOf(place, ['restart', 'node-2', '--yes'])).toEqual(refusal)
+  const setting = (word: string) => outcomeOf(place, ['set', 'config', 'node', word, '--dry-run'])
+  expect(await setting('maxPeers=40')).toEqual(refusal)
+  expect(await setting(`signerVotes.${signers[3]?.address}=false`)).toEqual([0, expect.stringContaining('pauses')])
+  await place.done(['restart', 'node-2', '--yes', '--accept-quorum-loss'])
 
   await place.done(['stop', 'node-2', '--yes', '--accept-quorum-loss'])
   expect(await followDiagnosis(place, 'the network is stalled')).toContain('start')

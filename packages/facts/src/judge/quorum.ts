@@ -24,12 +24,14 @@ export interface Group {
   readonly returning?: readonly number[] | undefined
   /** If set, a Clique signer outside the group counts only if it has signed after this time. */
   readonly signedAfterMs?: number | undefined
+  /** Whether a restart may pause a Clique chain that lacks a signer, because it is a way back or a remedy. */
+  readonly mayPause?: boolean | undefined
 }
 
 /** A need says why a group cannot spare some members. */
 export interface Need {
-  /** `unknown-power` means that no node has said how the power is shared. */
-  readonly of: 'power' | 'unknown-power' | 'replicas'
+  /** `unknown-power` means that no node has said how the power is shared. `signers` is a restart that pauses a Clique chain. */
+  readonly of: 'power' | 'signers' | 'unknown-power' | 'replicas'
   readonly reason: string
   /** Whether the return of other members would help. */
   readonly mayPass: boolean
@@ -59,7 +61,7 @@ export function whyNeeded(group: Group, stop: Leaving): Need | undefined {
   const signers = chain && isLasting(stop) ? signersOf(chain) : undefined
   if (chain && signers) return lostSigners(group, { ...chain, signers }, stop)
   const lost = chain && countsPower(chain.spec) ? lostPower(group, chain, stop) : lostMajority(group, stop)
-  return lost ?? lostAvailability(group, stop)
+  return lost ?? lostAvailability(group, stop) ?? avoidablePause(group, stop)
 }
 
 /** A chain that makes blocks must keep the voting power for that. */
@@ -125,10 +127,7 @@ function lostSigners(
   if (!takesSigner || remaining >= needed) return undefined
   const missing = signers.filter((one) => !proven.includes(one) && !kept.includes(one) && !holds(leaving, one))
   const reason = [
-    `${remaining} of ${signers.length} signers would remain, and the chain needs ${needed}`,
-    ...missing.map(
-      (signer) => `${signerName(signer)} ${signer.state === 'absent' ? 'is absent' : 'has yet to sign again'}`,
-    ),
+    ...describeLoss({ remaining, total: signers.length, needed }, missing),
     ...staying.flatMap((member) => whyAbsent(member, group) ?? []),
   ].join('; ')
   return {
@@ -136,6 +135,50 @@ function lostSigners(
     reason,
     mayPass: remaining + missing.filter(({ state }) => state !== 'absent').length >= needed,
   }
+}
+
+/** Divides the signers of a Clique chain that makes blocks; `undefined` unless the stop takes one that signs. */
+function signersBeside(group: Group, stop: Leaving) {
+  const { chain } = group
+  const signers = chain && !isBlockOverdue(chain) ? signersOf(chain) : undefined
+  const leaving = divide(group, stop).leaving.map(({ name }) => name)
+  const isTaken = ({ replicas }: SignerState) => replicas.length > 0 && replicas.every((name) => leaving.includes(name))
+  if (!signers?.some((signer) => isTaken(signer) && signer.state !== 'absent')) return undefined
+  return { total: signers.length, needed: majorityOf(signers), others: signers.filter((signer) => !isTaken(signer)) }
+}
+
+/** A restart must not halt a Clique chain that could spare the node if its other signers were at work, wherever they run. */
+function avoidablePause(group: Group, stop: Leaving): Need | undefined {
+  const { members, returning = [], mayPause } = group
+  const { total = 0, needed = 0, others = [] } = (!mayPause && signersBeside(group, stop)) || {}
+  const missing = others.filter(({ state }) => state !== 'signing')
+  const remaining = others.length - missing.length
+  if (remaining >= needed || others.length < needed) return undefined
+  // A node of this stack that serves, or is about to, will sign at its next turn.
+  const expected =
+    missing.filter(({ state, replicas }) => state === 'unproven' || replicas.length > 0).length +
+    members.filter((member) => returning.includes(member.ordinal) && !mayServe(member)).length
+  const reason = describeLoss({ remaining, total, needed }, missing).join('; ')
+  return { of: 'signers', reason, mayPass: remaining + expected >= needed }
+}
+
+/** Says why a Clique chain pauses during a restart even if all its signers are at work; `undefined` if it does not. */
+export function whyEveryRestartPauses(group: Group, stop: Leaving): string | undefined {
+  const { total, needed = 0, others = [] } = (!isLasting(stop) && signersBeside(group, stop)) || {}
+  if (others.length >= needed) return undefined
+  return total === 1 ? 'it has only one signer' : `it needs ${needed} of its ${total} signers`
+}
+
+function describeLoss(
+  { remaining, total, needed }: Readonly<Record<'remaining' | 'total' | 'needed', number>>,
+  missing: readonly SignerState[],
+): readonly string[] {
+  return [
+    `${remaining} of ${total} signers would remain, and the chain needs ${needed}`,
+    ...missing.map(
+      (signer) => `${signerName(signer)} ${signer.state === 'absent' ? 'is absent' : 'has yet to sign again'}`,
+    ),
+  ]
 }
 
 /** A chain without voting power must keep the number of its nodes that it needs, if it has them now. */

@@ -11,7 +11,7 @@ import { PlanEffects, startsReplicas } from './plan-effects.ts'
 import { type Risk, riskInWords } from './risk.ts'
 import { rules } from './rules.ts'
 import { hasStopped, mayHaveVoted, replicasOf, type Situation } from './situation.ts'
-import { type StopRisk, stopRules } from './stop-rules.ts'
+import { mayPause, type StopRisk, stopRules, unavoidablePauses } from './stop-rules.ts'
 
 export interface Checked {
   readonly clearance: Clearance
@@ -72,6 +72,7 @@ export function checkPlan<Plan extends RunnablePlan & Partial<Pick<Checked, 'obs
       ...situation.warnings,
       ...sentencesOf(warned),
       ...ofStops.filter(isTaken).map(({ warning }) => warning),
+      ...unavoidablePauses(effects, situation),
       ...deletedVotes(plan, situation),
       ...keptKeys(plan, situation),
       ...unguardedHistories(effects, situation),
@@ -83,6 +84,7 @@ export function checkPlan<Plan extends RunnablePlan & Partial<Pick<Checked, 'obs
       operations: new Map(cleared),
       signers: situation.signers,
       mayLoseQuorum: consents.has('quorum-loss'),
+      pausing: plan.rendered.workloads.map(({ resource }) => resource).filter((id) => mayPause(id, effects, situation)),
       // An automatic rollback has the consents of its deploy, which were given for another genesis.
       rewinds: consents.has('consensus-risk') && !effects.revivesRelease ? disputedForks(situation) : undefined,
     },

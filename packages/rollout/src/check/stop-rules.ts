@@ -1,5 +1,6 @@
 import { countsPower } from '@windlass/facts/chain-spec'
-import { type Member, mayServe, type Need, whyNeeded } from '@windlass/facts/quorum'
+import { signersOf } from '@windlass/facts/clique-signers'
+import { type Member, mayServe, type Need, whyEveryRestartPauses, whyNeeded } from '@windlass/facts/quorum'
 import type { Workload } from '@windlass/target/resource'
 import { membersOf, quorumOf } from '../plan/members.ts'
 import type { Obstacle } from '../plan/plan.ts'
@@ -40,7 +41,7 @@ export const stopRules: Record<'abandoned-migration' | 'lost-quorum', StopRule> 
     for (const workload of plan.rendered.workloads) {
       const stops = plan.stops.filter((stop) => needsQuorum(stop, workload))
       const risks = stops.flatMap(
-        (stop, index) => quorumRisk(stop, stops.slice(0, index), { workload, situation }) ?? [],
+        (stop, index) => quorumRisk(stop, stops.slice(0, index), { workload, plan, situation }) ?? [],
       )
       // Report only the first replica, because the others have the same risk.
       yield* risks.slice(0, 1)
@@ -81,11 +82,34 @@ function migrationRisk({ resource, replica, lastLine }: LeftMigration, isIntende
   }
 }
 
+/** Whether a plan may pause a Clique chain that lacks a signer: it is a rollback, or it begins to vote that signer out. */
+export function mayPause(resource: string, plan: PlanEffects, { chains, ownChains }: Situation): boolean {
+  const chain = chains.get(resource)
+  const opposed = ownChains?.get(resource)?.newVotesAgainst ?? []
+  const missing = (chain && signersOf(chain))?.filter(({ state }) => state !== 'signing') ?? []
+  return plan.revivesRelease || missing.some(({ address }) => opposed.includes(address))
+}
+
+/** Announces the Clique chains that have too few signers to get through any restart without a pause. */
+export function unavoidablePauses(plan: PlanEffects, { chains, observation }: Situation): readonly string[] {
+  return plan.rendered.workloads.flatMap((workload) => {
+    const members = membersOf(
+      workload,
+      observation.resources.find(({ id }) => id === workload.resource),
+    )
+    const group = { members, chain: chains.get(workload.resource), quorum: quorumOf(workload) }
+    const [why] = plan.stops
+      .filter((stop) => needsQuorum(stop, workload))
+      .flatMap((stop) => whyEveryRestartPauses(group, stop) ?? [])
+    return why === undefined ? [] : `The chain of ${workload.component} halts while a signer restarts, because ${why}.`
+  })
+}
+
 /** Judges a stop in the state that the `earlier` stops of its workload will leave. */
 function quorumRisk(
   stop: PlannedStop,
   earlier: readonly PlannedStop[],
-  { workload, situation }: { readonly workload: Workload; readonly situation: Situation },
+  { workload, plan, situation }: { readonly workload: Workload; readonly plan: PlanEffects; readonly situation: Situation },
 ): StopRisk | undefined {
   const members = membersOf(
     workload,
@@ -104,9 +128,13 @@ function quorumRisk(
   // A user who runs a single node expects no quorum of nodes.
   const quorum = members.length === 1 ? 0 : quorumOf(workload)
   const need = whyNeeded({ members, chain, returning, quorum }, { ...stop, ordinals })
+  // The runner waits for a signer that is about to sign again.
+  if (need?.of === 'signers' && need.mayPass) return undefined
   // Do not refuse a release over one failed request. The runner checks again before each stop.
   if (need === undefined || (need.of === 'unknown-power' && stop.outcome === 'updated')) return undefined
   const risk = quorumInWords(need, { ...stop, ordinals }, { workload, members })
+  if (need.of === 'signers' && mayPause(stop.resource, plan, situation))
+    return { ...risk, isIntended: true, warning: `The chain pauses during the restart, because ${risk.obstacle.why}.` }
   // Scripts expect a separate error code when a task on an Ethereum node is refused.
   const isTask = stop.operation.kind === 'restart-replica' && stop.operation.task !== undefined
   return isTask ? { ...risk, obstacle: { ...risk.obstacle, code: 'WINDLASS_QUORUM' } } : risk
@@ -119,9 +147,13 @@ function quorumInWords(
 ): StopRisk {
   const { component, replicas } = workload
   const leaving = members.filter(({ ordinal }) => ordinals.includes(ordinal))
-  const loss = need.of === 'power' ? 'would halt' : 'would lose its quorum'
+  const loss = need.of === 'power' || need.of === 'signers' ? 'would halt' : 'would lose its quorum'
   const why = `${component} ${loss}: without ${leaving.map(({ name }) => name).join(', ')}, ${need.reason}`
   const serving = members.filter((member) => mayServe(member) && !leaving.includes(member)).length
+  const remedy =
+    need.of === 'signers'
+      ? 'Have the absent signer started or vote it out first'
+      : 'Bring back the absent nodes or add others first'
   return {
     warning: `You have accepted that ${why}.`,
     obstacle: {
@@ -129,7 +161,7 @@ function quorumInWords(
       code: 'ROLLOUT_QUORUM',
       consent: 'quorum-loss',
       why,
-      hint: `Bring back the absent nodes or add others first, or pass ${flagOf('quorum-loss')}.`,
+      hint: `${remedy}, or pass ${flagOf('quorum-loss')}.`,
       details: { component, replicas, ordinals, serving, quorum: quorumOf(workload) },
     },
   }

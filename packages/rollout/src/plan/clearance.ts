@@ -8,6 +8,8 @@ export interface Clearance {
   readonly operations: ReadonlyMap<string, ClearedOperation>
   /** Whether the user has accepted the loss of a quorum. Otherwise the runner asks again just before each stop. */
   readonly mayLoseQuorum: boolean
+  /** The resources whose restart may pause a Clique chain that lacks a signer. */
+  readonly pausing?: readonly string[] | undefined
   /** The forks under which the nodes of a chain may remove stored blocks, as the `config` of its genesis, by resource id. */
   readonly rewinds?: ReadonlyMap<string, string> | undefined
   /** These signers were known when the plan was checked. */

@@ -1,4 +1,4 @@
-import { isLasting, type Leaving } from '@windlass/facts/quorum'
+import { type Leaving } from '@windlass/facts/quorum'
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered, Workload } from '@windlass/target/resource'
 import type { AnyOperation, RunnablePlan } from './action-operation.ts'
@@ -27,7 +27,7 @@ export function stopsOf(operation: AnyOperation, rendered: Rendered, observation
       const isRolling = operation.replicas === 'hold'
       return [
         ...stop(surplus, 'removed', isRolling || isSingleNode(workload)),
-        ...stop(isRolling ? [] : all, 'updated', false),
+        ...stop(isRolling ? [] : all, 'updated', isSingleNode(workload) && operation.effect === 'restart'),
       ]
     }
     case 'replace-replica':
@@ -63,7 +63,7 @@ export function stopsOf(operation: AnyOperation, rendered: Rendered, observation
 /** Whether the quorum rule judges a stop of this workload. */
 export function needsQuorum(stop: Stop, workload: Workload): boolean {
   if (stop.resource !== workload.resource || !stop.keepsQuorum) return false
-  return (isSingleNode(workload) && isLasting(stop)) || takesTurns(workload)
+  return (isSingleNode(workload) && stop.outcome !== 'get-other-data') || takesTurns(workload)
 }
 
 /** Lists the replicas of a resource that a rollback replaces one by one; `undefined` for any other plan. */

@@ -116,8 +116,9 @@ async function needNow(
   if (!(spec && countsPower(spec)) && (isAlone || !leaving.some(mayServe))) return undefined
   const members = isUpdate ? markUnreliable(observed, operation, { plan, observation }) : observed
   const chain = await askMembers(context, workload, members)
+  const mayPause = plan.clearance?.mayLoseQuorum || plan.clearance?.pausing?.includes(stop.resource)
   const need = whyNeeded(
-    { members, chain, signedAfterMs, quorum: isUpdate ? operation.quorum : quorumOf(workload) },
+    { members, chain, signedAfterMs, mayPause, quorum: isUpdate ? operation.quorum : quorumOf(workload) },
     stop,
   )
   return need && { ...need, reason: needInWords(need, leaving.map(({ name }) => name).join(', ')) }

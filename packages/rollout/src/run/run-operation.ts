@@ -5,7 +5,7 @@ import { askEarlierNodes } from '../gates/earlier-nodes.ts'
 import { mayFailEarly } from '../gates/early-exits.ts'
 import type { AnyOperation, AnyOperationOf, VolumeOperation } from '../plan/action-operation.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
-import { membersOf } from '../plan/members.ts'
+import { isSingleNode, membersOf } from '../plan/members.ts'
 import type { OperationOf } from '../plan/plan.ts'
 import { restoredOrdinals } from '../plan/stops.ts'
 import { holdClient, releaseClient } from '../store/held-clients.ts'
@@ -99,6 +99,8 @@ async function runApply(operation: OperationOf<'apply'>, context: OperationConte
   if (!resource) return { state: 'failed', detail: `${operation.resource} is not part of the release` }
   const serving = operation.replicas === 'all' ? await quorumTakenByApply(resource, context) : undefined
   if (serving) return { state: 'failed', detail: `${serving}: deploy again to replace them one by one` }
+  const workload = rendered.workloads.find((candidate) => candidate.resource === resource.id)
+  if (isSingleNode(workload) && operation.effect === 'restart') await untilSpared(operation, context)
   if (operation.replicas === 'all') await allowRewind(operation, { ...context, signal: context.stopSignal })
   await rememberNodes(operation, context)
   const { replicas, takes = [], joins: adopts, hasRun } = operation

@@ -1,6 +1,6 @@
 import { heightAfter, secondsUntil } from '@windlass/facts/block-pace'
 import { ownNodeFindings } from '@windlass/facts/own-node-findings'
-import { type Leaving, type Member, whyNeeded } from '@windlass/facts/quorum'
+import { type Leaving, type Member, whyEveryRestartPauses, whyNeeded } from '@windlass/facts/quorum'
 import { consensusRulesSchema } from '@windlass/interfaces/consensus-rules'
 import type { NodeDetails } from '@windlass/interfaces/node-status'
 import { expect, test } from 'vitest'
@@ -35,8 +35,13 @@ test.each<[string, string, Leaving['outcome'], boolean]>([
   ['abc', 'abcd', 'stay-stopped', false],
   ['abc', 'abcD', 'stay-stopped', true],
   ['abc', 'abcD', 'removed', true],
-  ['abc', 'abcD', 'restarted', false],
-  ['abc', 'abcD', 'updated', false],
+  ['abc', 'abcD', 'restarted', true],
+  ['abc', 'abcD', 'updated', true],
+  ['abc', 'abcd', 'updated', false],
+  ['a', 'abcD', 'updated', true],
+  ['a', 'abcdE', 'updated', false],
+  ['a', 'Abc', 'updated', false],
+  ['x', 'abC', 'updated', false],
   ['ab-', 'abc', 'stay-stopped', true],
   ['axy', 'a', 'stay-stopped', true],
   ['xa', 'a', 'stay-stopped', false],
@@ -53,6 +58,17 @@ test.each<[string, string, Leaving['outcome'], boolean]>([
 test('a stop waits for new blocks of outside signers, but not on a halted chain', () => {
   expect(whyNeeded({ ...clique('a', 'abc'), signedAfterMs: 5_000 }, stop)).toMatchObject({ mayPass: true })
   expect(whyNeeded(clique('a', 'abC', 600_000), stop)).toBeUndefined()
+})
+
+test('a restart that is a remedy may pause the chain, and a pause that nothing avoids has a reason', () => {
+  const restart: Leaving = { ordinals: [0], outcome: 'updated' }
+  expect(whyNeeded({ ...clique('a', 'abC'), mayPause: true }, restart)).toBeUndefined()
+  expect(whyNeeded(clique('a', 'abC', 600_000), restart)).toBeUndefined()
+  expect(['a', 'ab', 'abC'].map((signers) => whyEveryRestartPauses(clique('a', signers), restart))).toEqual([
+    'it has only one signer',
+    'it needs 2 of its 2 signers',
+    undefined,
+  ])
 })
 
 test('health reports only an absent signer', () => {
