@@ -6,7 +6,7 @@ import type { Step } from './runner/steps.ts'
 
 const names = ['A', 'B', 'C', 'D']
 /** Three members deploy the fork in this time, one after the other. */
-const forkLeadSeconds = 240
+const forkLeadSeconds = 300
 
 /** Groups consecutive steps under the same heading, such as `On A and B`. */
 function sectionsOf(steps: readonly Step[]): readonly { readonly heading: string; readonly steps: Step[] }[] {

@@ -42,6 +42,13 @@ describe('agreement with peers', () => {
     expect(agreementWith([peer('refused', 9n)], own).outvoted).toBe(false)
   })
 
+  test('while the own chain advances, the claim of one peer counts for nothing, and that of two does', () => {
+    const advancing = { ...own, isAdvancing: true }
+    expect(agreementWith([peer('refused', 99n)], advancing)).toMatchObject({ outvoted: false, lagBlocks: 0 })
+    expect(agreementWith([peer('unknown', 11n), peer('unknown', 99n)], advancing).lagBlocks).toBe(1)
+    expect(agreementWith([peer('refused', 40n), peer('refused', 41n)], advancing).outvoted).toBe(true)
+  })
+
   test('a head that was announced but not delivered does not count', () => {
     expect(agreementWith([peer('unknown', 99n, { undelivered: true })], own).lagBlocks).toBe(0)
   })

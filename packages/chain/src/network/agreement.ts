@@ -32,18 +32,19 @@ interface Comparison extends Pick<ConsensusEngine, 'prefers'> {
  * rest of the network seem to lag. A peer that did not deliver its announced blocks does not count. While our chain
  * advances, it takes two peers to show that there is a better one, because anyone can announce any head.
  */
-export function agreementWith(
-  peers: readonly Peer[],
-  { own, prefers, isAdvancing }: Comparison,
-): Agreement {
-  const heavier = peers.filter(({ head }) => prefers(head, own)).toSorted((a, b) => Number(b.head.height - a.head.height))
+export function agreementWith(peers: readonly Peer[], { own, prefers, isAdvancing }: Comparison): Agreement {
+  const heavier = peers
+    .filter(({ head }) => prefers(head, own))
+    .toSorted((a, b) => Number(b.head.height - a.head.height))
   const believed = (claimants: readonly Peer[]) => claimants.slice(isAdvancing ? 1 : 0)
   const shared = peers.filter(({ chain }) => chain === 'shared').length
   const refused = peers.filter(({ chain }) => chain === 'refused').length
   const following = shared + 1
   const isRefusedHeavier = believed(heavier.filter(({ chain }) => chain === 'refused')).length > 0
   const outvoted = refused > following || (refused === following && isRefusedHeavier)
-  const counted = believed(heavier.filter(({ chain, undelivered }) => !undelivered && (chain !== 'refused' || outvoted)))
+  const counted = believed(
+    heavier.filter(({ chain, undelivered }) => !undelivered && (chain !== 'refused' || outvoted)),
+  )
   return {
     shared,
     refused,

@@ -148,7 +148,11 @@ export function startSyncLoop(options: SyncLoopOptions) {
   }
 }
 
-async function syncWith(peer: Peer, options: SyncLoopOptions, onUndecodable: (refusal: Refusal) => void): Promise<void> {
+async function syncWith(
+  peer: Peer,
+  options: SyncLoopOptions,
+  onUndecodable: (refusal: Refusal) => void,
+): Promise<void> {
   const { ledger, peers, refusedBlocks, peerBans, logger, signal } = options
   const refusedHead = refusedBlocks.find(peer.head.hash)
   if (refusedHead) return peers.refused(peer.id, refusedHead.validAtMs)

@@ -157,7 +157,11 @@ export async function joinNetwork(options: NetworkOptions) {
     /** Comparison of our chain with those of the peers. */
     get agreement(): Agreement {
       const own = weightOf(ledger.head, ownTotalDifficulty)
-      return agreementWith(peers.list(), { own, prefers: ledger.engine.prefers, isAdvancing: hasFreshHead(ledger, now()) })
+      return agreementWith(peers.list(), {
+        own,
+        prefers: ledger.engine.prefers,
+        isAdvancing: hasFreshHead(ledger, now()),
+      })
     },
     /** The last block of a peer that belongs to other forks. */
     get lastUndecodable(): Refusal | undefined {

@@ -6,7 +6,7 @@ import { temporaryDirectory } from '../../testing/start-test-node.ts'
 import { importChain } from './data-directory.ts'
 import { hasLedger, openNodeLedger } from './node-ledger.ts'
 
-const genesisWith = (config: object) => cliqueGenesis({ signers: cliqueSigners(1), timestampSeconds: 0, config })
+const genesisWith = (config: Record<string, unknown>) => cliqueGenesis({ signers: cliqueSigners(1), timestampSeconds: 0, config })
 const genesis = genesisWith({ istanbulBlock: null, berlinBlock: null, zeroBaseFee: true })
 
 test('a lone signer begins no chain with a gap in its forks, but continues an imported one', async () => {
@@ -35,7 +35,7 @@ test('a lone signer begins no chain with a gap in its forks, but continues an im
 
 test('a chain stays the same without a key that has no effect', async () => {
   await using directory = await temporaryDirectory()
-  const open = (config: object) =>
+  const open = (config: Record<string, unknown>) =>
     openNodeLedger({ dataDir: directory.path, genesis: genesisWith(config), clock: Date.now })
   await (await open({ zeroBaseFee: true, clique: { period: 5, epochlength: 9 } }))[Symbol.asyncDispose]()
   await using ledger = await open({})

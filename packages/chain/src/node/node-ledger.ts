@@ -2,9 +2,9 @@ import { access, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { deleteOwn } from '@windlass/data/own-files'
+import { CodedError } from '@windlass/errors/coded-error'
 import { jsonIn } from '@windlass/interfaces/json-text'
 import { rewindConsentFile } from '@windlass/interfaces/rewind-consent'
-import { CodedError } from '@windlass/errors/coded-error'
 import { parseGenesisFile, readGenesisText } from '../consensus/genesis-file.ts'
 import type { ImportObserver, Ledger, RemovedBlocks } from '../ledger/ledger.ts'
 import { openLedger } from '../ledger/open-ledger.ts'
@@ -47,7 +47,14 @@ export async function openNodeLedger(
   const keep = (blocks: RemovedBlocks) => keepRemovedBlocks(dataDir, blocks, options.clock())
   const keepRemoved = mayRewind ? keep : undefined
   const before = process.memoryUsage.rss()
-  const ledger = await openLedger({ ...options, dataDir: join(dataDir, 'ledger'), rules, genesisText, votes, keepRemoved })
+  const ledger = await openLedger({
+    ...options,
+    dataDir: join(dataDir, 'ledger'),
+    rules,
+    genesisText,
+    votes,
+    keepRemoved,
+  })
   deleteOwn(consentFile)
   if (process.memoryUsage.rss() - before > largeGrowthBytes) await releaseMemory()
   return ledger

@@ -3,9 +3,9 @@ import { cliqueGenesis, cliqueSigners } from '../../testing/clique-chain.ts'
 import { genesisFileSchema } from './genesis.ts'
 import { missingForkLines, unusedKeys, withoutUnusedKeys } from './genesis-notes.ts'
 
-const genesisWith = (config: object) => cliqueGenesis({ signers: cliqueSigners(1), timestampSeconds: 0, config })
+const genesisWith = (config: Record<string, unknown>) => cliqueGenesis({ signers: cliqueSigners(1), timestampSeconds: 0, config })
 
-test.each<[object, string[]]>([
+test.each<[Record<string, unknown>, string[]]>([
   [{}, []],
   [{ berlinBlock: null, londonBlock: null }, []],
   [{ petersburgBlock: null, eip155Block: null }, []],

@@ -170,31 +170,30 @@ function hasSigners(genesis: { readonly config: GenesisConfig; readonly extraDat
 const defaultGasLimit = 4_712_388n
 
 const fileShape = {
-        config: configSchema,
-        number: quantity.refine((height) => height === 0n, 'must be 0').optional(),
-        parentHash: hexBytes(32).optional(),
-        nonce: quantity.default(0n),
-        timestamp: quantity.default(0n),
-        extraData: bytes.default(new Uint8Array()),
-        gasLimit: quantity.transform((gas) => gas || defaultGasLimit),
-        gasUsed: quantity.optional(),
-        difficulty: quantity,
-        mixHash: hexBytes(32).optional(),
-        coinbase: address.optional(),
-        baseFeePerGas: quantity.optional(),
-        excessBlobGas: quantity.optional(),
-        blobGasUsed: quantity.optional(),
-        slotNumber: quantity.optional(),
-        alloc: z.record(address, accountSchema, missingSection),
-      }
+  config: configSchema,
+  number: quantity.refine((height) => height === 0n, 'must be 0').optional(),
+  parentHash: hexBytes(32).optional(),
+  nonce: quantity.default(0n),
+  timestamp: quantity.default(0n),
+  extraData: bytes.default(new Uint8Array()),
+  gasLimit: quantity.transform((gas) => gas || defaultGasLimit),
+  gasUsed: quantity.optional(),
+  difficulty: quantity,
+  mixHash: hexBytes(32).optional(),
+  coinbase: address.optional(),
+  baseFeePerGas: quantity.optional(),
+  excessBlobGas: quantity.optional(),
+  blobGasUsed: quantity.optional(),
+  slotNumber: quantity.optional(),
+  alloc: z.record(address, accountSchema, missingSection),
+}
 
 /** A `genesis.json` as go-ethereum and other clients write it. */
 export const genesisFileSchema = likeGo(
-  z.looseObject(fileShape, missingSection)
-    .refine(hasSigners, {
-      path: ['extraData'],
-      message: 'for Clique, expected 32 bytes, the addresses of the signers, and 65 zero bytes',
-    }),
+  z.looseObject(fileShape, missingSection).refine(hasSigners, {
+    path: ['extraData'],
+    message: 'for Clique, expected 32 bytes, the addresses of the signers, and 65 zero bytes',
+  }),
 )
 
 export type GenesisConfig = z.output<typeof configSchema>

@@ -1,4 +1,4 @@
-import { statSync, writeSync, writeFileSync } from 'node:fs'
+import { statSync, writeFileSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
 import { carry, setOwnership } from './carry.ts'
 import { copyData, serveData } from './donor.ts'

@@ -109,7 +109,11 @@ export function unavoidablePauses(plan: PlanEffects, { chains, observation }: Si
 function quorumRisk(
   stop: PlannedStop,
   earlier: readonly PlannedStop[],
-  { workload, plan, situation }: { readonly workload: Workload; readonly plan: PlanEffects; readonly situation: Situation },
+  {
+    workload,
+    plan,
+    situation,
+  }: { readonly workload: Workload; readonly plan: PlanEffects; readonly situation: Situation },
 ): StopRisk | undefined {
   const members = membersOf(
     workload,

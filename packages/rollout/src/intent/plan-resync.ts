@@ -42,7 +42,10 @@ export function planResync(options: ResyncPlanOptions): RunnablePlan {
 
   const warnings: string[] = []
   const spec = chainGateOf(rendered.workloads.find(({ resource }) => resource === node.backedUp.resource))
-  if (stoppedDonor) warnings.push(`${stoppedDonor.replica.name} is stopped while its data is copied. A validator that has no other working sentry misses blocks meanwhile.`)
+  if (stoppedDonor)
+    warnings.push(
+      `${stoppedDonor.replica.name} is stopped while its data is copied. A validator that has no other working sentry misses blocks meanwhile.`,
+    )
   if (!hasSiblings && spec?.reference === undefined && resync.restore.source?.kind === 'archive')
     warnings.push(`${name} has no sibling and no \`reference\`, so no other node confirms the blocks of the archive.`)
   return {

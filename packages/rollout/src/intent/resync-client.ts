@@ -41,7 +41,12 @@ export interface ClientResync extends Pick<WantedAction, 'agrees'> {
 export function clientResyncIntent(context: ChangeContext, request: ClientResync): ActionIntent {
   const { client, isUndo, toolImage, agrees } = request
   const directory = client ?? ledgerDirectory
-  const heading = headingOf('resync', request.node, ...(client ? ['--client', client] : []), ...(isUndo ? ['--undo'] : []))
+  const heading = headingOf(
+    'resync',
+    request.node,
+    ...(client ? ['--client', client] : []),
+    ...(isUndo ? ['--undo'] : []),
+  )
 
   async function plan(facts: ActionFacts): Promise<RunnablePlan> {
     const { observation, signal } = facts
@@ -59,9 +64,16 @@ export function clientResyncIntent(context: ChangeContext, request: ClientResync
     const measured = mayMeasure
       ? await volumes.workOnData?.({ ...work, task: { kind: 'measure', name: directory } })
       : undefined
-    const { how, reason } = resetOf(`the ${client ? `${client} database` : 'chain'} of ${name}`, measured?.measure, isUndo)
+    const { how, reason } = resetOf(
+      `the ${client ? `${client} database` : 'chain'} of ${name}`,
+      measured?.measure,
+      isUndo,
+    )
     if (client === undefined && how === 'delete')
-      throw cannotResync(`The disk of ${name} has no room for its chain and a new one.`, 'Free space, or grow the volume.')
+      throw cannotResync(
+        `The disk of ${name} has no room for its chain and a new one.`,
+        'Free space, or grow the volume.',
+      )
     if (client === undefined && !isUndo) requirePeers(rendered, node)
     const fields = <Kind extends AnyOperation['kind']>(kind: Kind) => operationOnVolumes(rendered, backedUp, kind)
     const own = [...(filesOf(backedUp.component)?.own ?? [])]

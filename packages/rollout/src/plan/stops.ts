@@ -1,4 +1,4 @@
-import { type Leaving } from '@windlass/facts/quorum'
+import type { Leaving } from '@windlass/facts/quorum'
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered, Workload } from '@windlass/target/resource'
 import type { AnyOperation, RunnablePlan } from './action-operation.ts'

@@ -10,8 +10,8 @@ import type { OperationOf } from '../plan/plan.ts'
 import { restoredOrdinals } from '../plan/stops.ts'
 import { holdClient, releaseClient } from '../store/held-clients.ts'
 import { runAnyGate } from '../traffic/canary-gates.ts'
-import { backUpNodes } from './back-up-nodes.ts'
 import { allowRewind } from './allow-rewind.ts'
+import { backUpNodes } from './back-up-nodes.ts'
 import { volumesOf } from './choose-backups.ts'
 import { drillBackup } from './drill-backup.ts'
 import { fetchSource } from './fetch-source.ts'
@@ -100,7 +100,8 @@ async function runApply(operation: OperationOf<'apply'>, context: OperationConte
   const serving = operation.replicas === 'all' ? await quorumTakenByApply(resource, context) : undefined
   if (serving) return { state: 'failed', detail: `${serving}: deploy again to replace them one by one` }
   const workload = rendered.workloads.find((candidate) => candidate.resource === resource.id)
-  if (isSingleNode(workload) && operation.effect === 'restart') await untilSpared(operation, context)
+  const mayPause = context.plan.clearance.pausing?.includes(resource.id)
+  if (isSingleNode(workload) && operation.effect === 'restart' && !mayPause) await untilSpared(operation, context)
   if (operation.replicas === 'all') await allowRewind(operation, { ...context, signal: context.stopSignal })
   await rememberNodes(operation, context)
   const { replicas, takes = [], joins: adopts, hasRun } = operation

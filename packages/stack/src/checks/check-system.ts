@@ -7,7 +7,7 @@ import {
   checkCustomChains,
   checkDevelopmentAccounts,
   checkTraffic,
-  checkUpgrades ,
+  checkUpgrades,
   checkValidators,
 } from './chains.ts'
 import { checkImages, checkWritable } from './containers.ts'

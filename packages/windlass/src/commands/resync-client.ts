@@ -15,10 +15,7 @@ import { stepReporter } from '../reporters/rollout/step-reporter.ts'
 import type { ResyncFlags } from './resync-source.ts'
 
 /** Lets Windlass's own node or one client of an Ethereum node sync again, or gives it its old database back. */
-export async function resyncClient(
-  options: ResyncFlags,
-  context: CommandContext,
-): Promise<CommandResult> {
+export async function resyncClient(options: ResyncFlags, context: CommandContext): Promise<CommandResult> {
   const { replica: node, client, undo: isUndo } = options
   await using target = await openRunningTarget(options, context, 'resync', node)
   using reporter = stepReporter(context)
@@ -35,7 +32,9 @@ export async function resyncClient(
   reporter.rest()
   throwFailure(result, `If ${node} is stopped now, run \`windlass start ${node}\`.`)
   const how = resetIn(result.plan)?.how ?? 'keep'
-  const undo = commandWords(options, undefined, context).windlass(`resync ${node}${client ? ` --client ${client}` : ''} --undo`)
+  const undo = commandWords(options, undefined, context).windlass(
+    `resync ${node}${client ? ` --client ${client}` : ''} --undo`,
+  )
   const directory = client ?? 'ledger'
   const until = client ? 'you delete it' : 'a peer has supplied a longer chain'
   const rest = {

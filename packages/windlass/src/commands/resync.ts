@@ -43,7 +43,10 @@ export async function resync(options: ResyncFlags, context: CommandContext): Pro
 
 async function isOfLedger(options: ResyncFlags, context: CommandContext): Promise<boolean> {
   await using target = await openRunningTarget(options, context)
-  return await concernsLedger({ target, signal: context.interruption.drain }, { node: options.replica, isUndo: options.undo })
+  return await concernsLedger(
+    { target, signal: context.interruption.drain },
+    { node: options.replica, isUndo: options.undo },
+  )
 }
 
 function filesIn(description: unknown, { keep = [] }: ResyncFlags): FilesOf {

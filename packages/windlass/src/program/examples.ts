@@ -70,7 +70,7 @@ export const examples: Readonly<Record<string, readonly [string, string]>> = {
   'node backup': ['--from http://127.0.0.1:9090 --to backups', '--from URL --to backups --keep 7'],
   'node restore': ['FILE --data-dir data', 'FILE --data-dir data --trust HASH'],
   'node import': ['chain.rlp --data-dir data', 'chain.rlp --data-dir data --genesis genesis.json'],
-  'node rewind': ['--data-dir data --genesis genesis.json'],
+  'node rewind': ['--data-dir data --genesis genesis.json', '--data-dir data --genesis genesis.json --json'],
   'node export': ['chain.rlp --data-dir data', 'chain.rlp --data-dir data --to 1000'],
   'node check': ['--data-dir data', '--data-dir data --repair'],
 }

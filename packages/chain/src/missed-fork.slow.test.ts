@@ -1,0 +1,97 @@
+import { mkdir, readdir, rename, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { rewindConsentFile } from '@windlass/interfaces/rewind-consent'
+import { expect, onTestFinished, test } from 'vitest'
+import { blockBy, cliqueGenesis, cliqueSigners } from '../testing/clique-chain.ts'
+import { startTestNode, temporaryDirectory } from '../testing/start-test-node.ts'
+import { rewindChain } from './node/data-directory.ts'
+import { openNodeLedger } from './node/node-ledger.ts'
+
+const signers = cliqueSigners(1)
+const timestampSeconds = 1_700_000_000
+const withoutFork = cliqueGenesis({ signers, timestampSeconds })
+/** The forks begin with block 4. */
+const forkSeconds = timestampSeconds + 18
+const withFork = cliqueGenesis({
+  signers,
+  timestampSeconds,
+  config: { shanghaiTime: forkSeconds, cancunTime: forkSeconds },
+})
+type Genesis = typeof withFork
+
+/** The member has five blocks without the forks, and its partner nine with them. */
+async function consortium() {
+  const opened = new AsyncDisposableStack()
+  onTestFinished(() => opened.disposeAsync())
+  const { path } = opened.use(await temporaryDirectory())
+  const fill = async (name: string, genesis: Genesis, height: bigint) => {
+    await using ledger = await openNodeLedger({ dataDir: join(path, name), genesis, clock: Date.now })
+    while (ledger.head.header.number < height)
+      for (const signer of signers)
+        await ledger.importBlock({ block: await blockBy(signer, { ledger }), source: 'mined' })
+  }
+  await fill('member', withoutFork, 5n)
+  await fill('partner', withFork, 9n)
+  const start = (name: string, genesis: Genesis, bootstrapPeers: readonly string[] = []) =>
+    startTestNode({ name, dataDir: join(path, name), bootstrapPeers, mining: false, settings: { genesis } })
+  const dataDir = join(path, 'member')
+  return {
+    dataDir,
+    start,
+    startPartner: async () => opened.use(await start('partner', withFork)).network.addresses,
+    consentTo: ({ config }: Genesis) => writeFile(join(dataDir, rewindConsentFile), JSON.stringify(config)),
+    removedData: async () => (await readdir(dataDir)).filter((name) => /^(removed-|ledger\.replaced-)/.test(name)),
+  }
+}
+
+test('a member that has missed a fork says so, and returns with a consent for that genesis', async () => {
+  const { start, startPartner, consentTo, removedData } = await consortium()
+  const peers = await startPartner()
+  {
+    await using member = await start('member', withoutFork, peers)
+    const { lastRefusal } = await member.until(({ outvoted }) => outvoted)
+    expect(lastRefusal).toMatchObject({ height: 4, reason: 'fork', detail: expect.stringContaining('Cancun') })
+    expect(await member.notReadyFor()).toContain('agreement')
+  }
+  await consentTo(withoutFork)
+  await expect(start('member', withFork, peers)).rejects.toThrow(
+    /2 stored blocks contradict the genesis file, from block 4 on: .* config.shanghaiTime, config.cancunTime/,
+  )
+
+  await consentTo(withFork)
+  {
+    await using member = await start('member', withFork, peers)
+    expect((await member.until(({ height }) => height === 9)).rewind).toMatchObject({ from: 5, to: 3 })
+    await expect.poll(removedData).toEqual([])
+  }
+  await expect(start('member', withoutFork, peers)).rejects.toThrow('6 stored blocks contradict')
+})
+
+test('a rewind for a mistyped fork is undone by the old genesis', async () => {
+  const { dataDir, start, removedData } = await consortium()
+  const genesisFile = join(dataDir, 'genesis.json')
+  await writeFile(genesisFile, JSON.stringify(withFork))
+  expect(await rewindChain({ dataDir, genesisFile })).toEqual({ removedBlocks: 2, height: 3 })
+  await (await start('member', withFork))[Symbol.asyncDispose]()
+  expect(await removedData()).toHaveLength(1)
+
+  await using member = await start('member', withoutFork)
+  expect(await member.status()).toMatchObject({ height: 5 })
+  expect(await removedData()).toEqual([])
+})
+
+test.each([
+  ['is deleted once a peer has supplied a longer chain', (timestampSeconds + 60) * 1_000, 0],
+  ['stays if the longer chain was made after the resync', timestampSeconds * 1_000, 1],
+])('the ledger from before a resync %s', async (_outcome, resyncMs, kept) => {
+  const { dataDir, start, startPartner, removedData } = await consortium()
+  await rename(join(dataDir, 'ledger'), join(dataDir, `ledger.replaced-${resyncMs.toString(36)}`))
+  await mkdir(join(dataDir, 'ledger'))
+  await (await start('member', withFork))[Symbol.asyncDispose]()
+  expect(await removedData()).toHaveLength(1)
+  {
+    await using member = await start('member', withFork, await startPartner())
+    await member.until(({ height }) => height === 9)
+  }
+  expect(await removedData()).toHaveLength(kept)
+})
