@@ -60,6 +60,56 @@ test('a needed signer stops only with consent, and the advice starts it', async 
   await expectNewBlocks(place)
 })
 
+/** Returns the settings of a chain with one signer, whose key it writes. `forks` adds to the `config` of its genesis. */
+function loneSigner(place: Place, forks: Record<string, unknown> = {}) {
+  const signers = cliqueSigners(1)
+  for (const { privateKey } of signers) place.write('signers/node-0', bytesToHex(privateKey))
+  const genesis = cliqueGenesis({ signers, timestampSeconds: 0, config: { clique: { period: 1 }, ...forks } })
+  return { replicas: 1, genesis, signers: { from: 'file', path: 'signers' } }
+}
+
+test('no chain begins with a gap in its forks, and a mistyped fork loses no block', async () => {
+  await using place = await Place.make()
+  writeChain(place, loneSigner(place, { berlinBlock: null }))
+  expect(await outcomeOf(place, ['check', '--strict'])).toEqual([0, expect.stringContaining('add berlinBlock: 0')])
+  expect(await outcomeOf(place, ['up', '--detach'])).toEqual([1, expect.stringContaining('config: berlinBlock: 0')])
+  writeChain(place, loneSigner(place))
+  await place.done(['up', '--detach'])
+  await expectNewBlocks(place)
+  const firstHash = async () => (await place.node(0).getBlock({ blockNumber: 1n })).hash
+  const original = await firstHash()
+  expect(await outcomeOf(place, ['restart', '--dry-run'])).toEqual([0, expect.stringContaining('only one signer')])
+  expect(await outcomeOf(place, ['resync', 'node', '--yes'])).toEqual([1, expect.stringContaining('a new chain')])
+
+  await place.done(['down', '--yes'])
+  writeChain(place, loneSigner(place, { shanghaiTime: 1 }))
+  expect((await outcomeOf(place, ['up', '--detach']))[1]).toContain('stored blocks contradict the genesis file')
+  await place.done(['up', '--detach', '--accept-consensus-risk'])
+  expect(await firstHash()).not.toBe(original)
+  writeChain(place, loneSigner(place))
+  await place.done(['deploy', '--accept-consensus-risk'])
+  expect(await firstHash()).toBe(original)
+})
+
+test('a member without a sibling resyncs from its peers', async () => {
+  await using first = await Place.make()
+  await using second = await Place.make()
+  const { genesis, ...signer } = loneSigner(first)
+  writeChain(first, { genesis, ...signer })
+  await first.done(['up', '--detach'])
+  writeChain(second, { replicas: 1, genesis, peers: [`/ip4/127.0.0.1/tcp/${first.ports.p2p}`] })
+  await second.done(['up', '--detach'])
+  expect((await second.done(['status'])).stdout).toMatch(new RegExp(`tcp/${first.ports.p2p} +at height \\d+`))
+
+  await second.done(['stop', 'node', '--yes'])
+  expect((await outcomeOf(second, ['resync', 'node', '--yes']))[1]).toContain('until a peer has supplied')
+  expect((await outcomeOf(second, ['resync', 'node', '--undo', '--yes']))[1]).toContain('has its old database again')
+  await second.done(['start', 'node'])
+  await second.done(['resync', 'node', '--yes'])
+  await expectNewBlocks(second)
+  expect(await outcomeOf(second, ['resync', 'node', '--undo', '--yes'])).toEqual([1, expect.stringContaining('is kept')])
+})
+
 test('too high a difficulty needs consent, and the advice withdraws it', async () => {
   await using place = await Place.make()
   const consensus = { blockTimeSeconds: 2, initialDifficultyHexDigits: 2.5 }

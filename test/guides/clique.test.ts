@@ -51,6 +51,8 @@ test('three stacks form a Clique network that grows while signers are added, mis
   for (const { reader } of remaining) {
     expect(await call(reader, 'clique_getSigners')).toEqual(signers)
     expect(Number((await call(reader, 'eth_getBlockByNumber', 'latest', false)).gasLimit)).toBeGreaterThan(30_000_000)
+    // Current compilers emit PUSH0, MCOPY and TSTORE.
+    expect(await call(reader, 'eth_call', { data: '0x5f5f5f5e5f5f5d60015ff3' }, '0x1')).toBe('0x00')
     const height = Number(await call(reader, 'eth_blockNumber'))
     await expect
       .poll(async () => Number(await call(reader, 'eth_blockNumber')), { interval: 1_000 })
