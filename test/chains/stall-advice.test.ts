@@ -79,6 +79,8 @@ test('no chain begins with a gap in its forks, and a mistyped fork loses no bloc
   const firstHash = async () => (await place.node(0).getBlock({ blockNumber: 1n })).hash
   const original = await firstHash()
   expect(await outcomeOf(place, ['restart', '--dry-run'])).toEqual([0, expect.stringContaining('only one signer')])
+  const upgrade = ['set', 'config', 'node', 'consensus.upgrades={height: 9000, gasLimit: 60000000}', '--dry-run']
+  expect(await outcomeOf(place, upgrade)).toEqual([0, expect.stringContaining('consensus has no effect')])
   expect(await outcomeOf(place, ['resync', 'node', '--yes'])).toEqual([1, expect.stringContaining('a new chain')])
 
   await place.done(['down', '--yes'])

@@ -21,7 +21,7 @@ import { findLeftMigrations } from './data/migration-rule.ts'
 import { decodeStops } from './decode-stops.ts'
 import { asPastSigner } from './keys/past-signers.ts'
 import { ownChainChanges } from './own-chain-changes.ts'
-import { dataOf, keySources, replicasOf, type Situation } from './situation.ts'
+import { dataOf, isVacant, keySources, replicasOf, type Situation } from './situation.ts'
 
 interface Known {
   readonly wanted: DescribedRelease
@@ -248,6 +248,13 @@ export async function hasData(context: Inspector, release: DescribedRelease, com
     holders.flatMap((holder) => holder.data),
   )
   return holders.some((holder) => dataOf({ data }, holder).length > 0)
+}
+
+/** Whether every place for the data of a component is known to be empty or missing. */
+export async function isWithoutData(context: Inspector, release: DescribedRelease, component: string): Promise<boolean> {
+  const places = holdersOf(release).flatMap((holder) => (holder.component === component ? holder.data : []))
+  const data = await statesOf(context, places)
+  return places.every((claim) => isVacant({ data }, claim))
 }
 
 async function statesOf({ target, signal }: Inspector, places: readonly Claim[]): Promise<Situation['data']> {

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { ObservedChain } from '@windlass/facts/ask-chains'
 import { majorityOf, signerName, signersOf } from '@windlass/facts/clique-signers'
@@ -7,7 +8,8 @@ import { cliqueForkGapOf } from '@windlass/stack/fork-gap'
 import { valueAt } from '@windlass/stack/path'
 import { outsidePeersOf, peersOfVariable, peersVariable } from '@windlass/stack/peers'
 import type { Stack } from '@windlass/stack/stack'
-import { hasData } from '../read-situation.ts'
+import { storedStack } from '@windlass/stack/stored-stack'
+import { isWithoutData } from '../read-situation.ts'
 import type { StackRule } from './release-facts.ts'
 
 /** Lists the chains of a stack that run Windlass's own node. */
@@ -52,13 +54,26 @@ export const newChainHasAllForks: StackRule = {
       const mayJoin = outsidePeersOf(chain).length > 0 || stack.elsewhere?.[name]?.length
       const exists = observation.resources.some(({ component }) => component === name)
       if (gap === undefined || mayJoin || exists || chain.formerName !== undefined) continue
-      if (await hasData(changeContext, { rendered, description }, name)) continue
+      if (!(await isWithoutData(changeContext, { rendered, description }, name))) continue
       return new CodedError('CHAIN_FORKS_MISSING', `The genesis of ${name} ${gap.what}.`, {
         hint: `Nothing was changed. Add to ${name}.genesis.config: ${gap.lines.join(', ')}. To continue an existing chain, list its \`peers\`, or restore it first.`,
         details: { component: name, lines: gap.lines },
       })
     }
     return undefined
+  },
+}
+
+/** Warns of a change of `consensus` beside `genesis`, also if `set` makes it and no file is checked. */
+export const unusedConsensus: StackRule = {
+  exempts: ['rollback', 'halt'],
+  riskOf({ stack, current }) {
+    const warnings = ownChainsOf(stack).flatMap(([name, { genesis, consensus }]) => {
+      const before = storedStack(current?.description).components[name]?.consensus ?? consensus
+      if (genesis === undefined || isDeepStrictEqual(before, consensus)) return []
+      return `The change of ${name}.consensus has no effect, because the chain follows its \`genesis\`. For its gas limit, set \`targetGasLimit\`.`
+    })
+    return { unverified: [], warnings }
   },
 }
 

@@ -22,7 +22,7 @@ import {
 import { imagesExist } from './image-rule.ts'
 import { mountsStay } from './moved-mounts.ts'
 import { renameRule, sameStackRule } from './name-rules.ts'
-import { newChainHasAllForks, overwrittenVariables, signerVotesNeeded } from './own-node-rules.ts'
+import { newChainHasAllForks, overwrittenVariables, signerVotesNeeded, unusedConsensus } from './own-node-rules.ts'
 import { placeholderRule } from './placeholder-rule.ts'
 import { programsExist } from './program-rule.ts'
 import type { Occasion, ReleaseFacts, ReleaseRule, StackRule } from './release-facts.ts'
@@ -45,6 +45,7 @@ const stackRules: readonly StackRule[] = [
   difficultyForecast,
   signerVotesNeeded,
   overwrittenVariables,
+  unusedConsensus,
   upgradedProgramRule,
   newProgramRule,
   addressRule,
