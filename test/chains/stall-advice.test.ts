@@ -109,7 +109,10 @@ test('a member without a sibling resyncs from its peers', async () => {
   await second.done(['start', 'node'])
   await second.done(['resync', 'node', '--yes'])
   await expectNewBlocks(second)
-  expect(await outcomeOf(second, ['resync', 'node', '--undo', '--yes'])).toEqual([1, expect.stringContaining('is kept')])
+  expect(await outcomeOf(second, ['resync', 'node', '--undo', '--yes'])).toEqual([
+    1,
+    expect.stringContaining('is kept'),
+  ])
 })
 
 test('too high a difficulty needs consent, and the advice withdraws it', async () => {

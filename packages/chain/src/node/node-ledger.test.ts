@@ -6,7 +6,8 @@ import { temporaryDirectory } from '../../testing/start-test-node.ts'
 import { importChain } from './data-directory.ts'
 import { hasLedger, openNodeLedger } from './node-ledger.ts'
 
-const genesisWith = (config: Record<string, unknown>) => cliqueGenesis({ signers: cliqueSigners(1), timestampSeconds: 0, config })
+const genesisWith = (config: Record<string, unknown>) =>
+  cliqueGenesis({ signers: cliqueSigners(1), timestampSeconds: 0, config })
 const genesis = genesisWith({ istanbulBlock: null, berlinBlock: null, zeroBaseFee: true })
 
 test('a lone signer begins no chain with a gap in its forks, but continues an imported one', async () => {

@@ -3,7 +3,8 @@ import { cliqueGenesis, cliqueSigners } from '../../testing/clique-chain.ts'
 import { genesisFileSchema } from './genesis.ts'
 import { missingForkLines, unusedKeys, withoutUnusedKeys } from './genesis-notes.ts'
 
-const genesisWith = (config: Record<string, unknown>) => cliqueGenesis({ signers: cliqueSigners(1), timestampSeconds: 0, config })
+const genesisWith = (config: Record<string, unknown>) =>
+  cliqueGenesis({ signers: cliqueSigners(1), timestampSeconds: 0, config })
 
 test.each<[Record<string, unknown>, string[]]>([
   [{}, []],

@@ -251,7 +251,11 @@ export async function hasData(context: Inspector, release: DescribedRelease, com
 }
 
 /** Whether every place for the data of a component is known to be empty or missing. */
-export async function isWithoutData(context: Inspector, release: DescribedRelease, component: string): Promise<boolean> {
+export async function isWithoutData(
+  context: Inspector,
+  release: DescribedRelease,
+  component: string,
+): Promise<boolean> {
   const places = holdersOf(release).flatMap((holder) => (holder.component === component ? holder.data : []))
   const data = await statesOf(context, places)
   return places.every((claim) => isVacant({ data }, claim))

@@ -68,6 +68,7 @@ export async function awaitQuorum(
   const { target, clock, signal, plan } = context
   const hasQuorum = plan.rendered.workloads.some((workload) => isSingleNode(workload) || takesTurns(workload))
   if (!hasQuorum || plan.clearance?.mayLoseQuorum) return
+  if (operation.kind === 'apply' && plan.clearance?.pausing?.includes(operation.resource)) return
   const startedAtMs = clock.nowMs()
   const untilMs = startedAtMs + returnMs
   for (; ; await clock.sleep({ ms: askAgainMs, signal })) {
