@@ -64,6 +64,9 @@ export function checkPlan<Plan extends RunnablePlan & Partial<Pick<Checked, 'obs
       }),
     )
     .concat(refusedStops)
+  // An automatic rollback has the consents of its deploy, which were given for another genesis.
+  const rewinds = consents.has('consensus-risk') && !effects.revivesRelease ? disputedForks(situation) : undefined
+  const rewound = situation.wanted.filter((holder) => rewinds?.has(holder.resource) && effects.starts(holder))
   return {
     ...plan,
     operations,
@@ -73,6 +76,7 @@ export function checkPlan<Plan extends RunnablePlan & Partial<Pick<Checked, 'obs
       ...sentencesOf(warned),
       ...ofStops.filter(isTaken).map(({ warning }) => warning),
       ...unavoidablePauses(effects, situation),
+      ...rewound.map(({ name }) => `You have accepted that ${name} sets aside any blocks that contradict its genesis.`),
       ...deletedVotes(plan, situation),
       ...keptKeys(plan, situation),
       ...unguardedHistories(effects, situation),
@@ -85,8 +89,7 @@ export function checkPlan<Plan extends RunnablePlan & Partial<Pick<Checked, 'obs
       signers: situation.signers,
       mayLoseQuorum: consents.has('quorum-loss'),
       pausing: plan.rendered.workloads.map(({ resource }) => resource).filter((id) => mayPause(id, effects, situation)),
-      // An automatic rollback has the consents of its deploy, which were given for another genesis.
-      rewinds: consents.has('consensus-risk') && !effects.revivesRelease ? disputedForks(situation) : undefined,
+      rewinds,
     },
   }
 }
