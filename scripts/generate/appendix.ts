@@ -6,12 +6,13 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { commandReference, consentsTable, sharedOptionsTable } from './command-tables.ts'
-import { causesTable, errorEntries, openChecksTable } from './problem-tables.ts'
+import { causesTable, decisionsTable, errorEntries, openChecksTable } from './problem-tables.ts'
 import { settingsTable } from './stack-tables.ts'
 
 /** The pages with generated parts, relative to the repository. */
 export const appendixPages = [
   'docs/errors.md',
+  'docs/operate/roll-back.md',
   'docs/reference/causes.md',
   'docs/reference/commands.md',
   'docs/reference/node.md',
@@ -22,6 +23,7 @@ export const appendixPages = [
 const generators: Readonly<Record<string, () => string>> = {
   causes: causesTable,
   consents: consentsTable,
+  decisions: decisionsTable,
   errors: errorEntries,
   openChecks: openChecksTable,
   sharedOptions: sharedOptionsTable,

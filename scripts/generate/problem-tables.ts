@@ -1,5 +1,6 @@
 import { errorCatalogue } from '../../packages/errors/src/catalogue.ts'
 import { causes } from '../../packages/rollout/src/findings/causes.ts'
+import { decisionTable } from '../../packages/rollout/src/verdict/decide.ts'
 import { checkTable } from '../../packages/rollout/src/verdict/open-checks/check-table.ts'
 import { table } from './markdown-table.ts'
 
@@ -35,4 +36,13 @@ export function openChecksTable(): string {
     isCheckableByHand ? `${next} (\`--checked\`)` : next,
   ])
   return table(['kind', 'subject', 'lifetime', 'meaning', 'next step'], rows)
+}
+
+/** Returns the answer to "Will it roll back?". */
+export function decisionsTable(): string {
+  const words = { undo: '**rolled back**', keep: 'stays', stop: 'stops' }
+  return table(
+    ['if', 'the release'],
+    decisionTable.map(({ when, action }) => [when, words[action]]),
+  )
 }

@@ -46,8 +46,8 @@ describe('a release with a migration', { tags: 'rare' }, () => {
     place.write({ migrate: migration(run('delete from orders where i > 10')) })
     await place.ends(0, 'deploy')
     expect(await rows()).toBe(10)
-    expect((await place.ends(0, 'rollback', '--dry-run')).stdout).toContain(
-      'db is not rolled back. --restore returns to its backup',
+    expect((await place.ends(0, 'rollback', '--dry-run')).stdout).toMatch(
+      /db is not rolled back\..* --restore returns to that backup/,
     )
     await place.ends(0, 'rollback', '--restore')
     expect(await rows()).toBe(1000)

@@ -289,10 +289,10 @@ test('with damage to the desired state and its spare, only the running version i
 })
 
 test.for(['a side-by-side version', 'a migration alone'])(
-  '%s that fails only real clients is not verified',
+  '%s that fails only real clients is noticed',
   async (cause) => {
     await using place = await Place.make()
-    // One round of these clients is enough for a significant rise, so the request rate does not matter.
+    // Two rounds of these clients are enough to fail a release, so the request rate does not matter.
     const { write, during, query } = indexerAt(place, { clients: 10 })
     const dropped = join(place.directory, '.dropped-table')
     const migration = (...run: string[]) => ({ migrate: { kind: 'job', run, before: ['indexer'], migrates: true } })
@@ -303,6 +303,6 @@ test.for(['a side-by-side version', 'a migration alone'])(
     if (isMigration) write({ DROPPED: dropped }, undefined, migration('touch', dropped))
     else write({ DROPPED: place.directory })
     const { verdict } = JSON.parse((await during('deploy', '--json', '--observe', '5')).stdout)
-    expect(verdict).toMatchObject({ outcome: 'not-verified', unverified: [{ kind: 'client-errors' }] })
+    expect(verdict).toMatchObject({ outcome: 'failed', unverified: [{ kind: 'client-errors' }] })
   },
 )

@@ -143,7 +143,7 @@ test('a 500 behind a redirect is rolled back, and its good twin is verified', as
   expect((await json('deploy')).verdict).toMatchObject({ left: 'rolled-back', cause: { component: 'web' } })
 })
 
-test('errors that only real clients get leave a release not verified, and page', async () => {
+test('errors that only real clients get fail a release, which stays, and page', async () => {
   using receiver = await messageReceiver()
   await using place = await Place.make()
   place.write('hook', receiver.url)
@@ -164,7 +164,7 @@ test('errors that only real clients get leave a release not verified, and page',
   expect(spawnSync('grep', ['-rl', 'session=', join(place.home, 'data')], { encoding: 'utf8' }).stdout).toBe('')
 
   const what = expect.stringMatching(/clients of web got 5xx in 100 % of \d+ responses, and in 0 % of/)
-  expect(await deploy({ BROKEN_PATH: path })).toMatchObject({ outcome: 'not-verified', unverified: [{ what }] })
+  expect(await deploy({ BROKEN_PATH: path })).toMatchObject({ outcome: 'failed', unverified: [{ what }] })
   await expect.poll(receiver.incidents).toMatchObject([{ severity: 'critical', title: expect.stringContaining('5xx') }])
   expect(await deploy({})).toMatchObject({ outcome: 'verified' })
 })

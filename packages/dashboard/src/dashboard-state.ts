@@ -270,6 +270,8 @@ export interface ReleaseRow {
   readonly status: string
   /** Whether a check is known to fail on it. */
   readonly isBroken?: true | undefined
+  /** Whether it has only run the jobs of a first deploy, and so has never served. */
+  readonly isFirstPart?: true | undefined
   readonly what: string
   readonly commit?: { readonly hash: string; readonly subject: string; readonly hasEdits: boolean } | undefined
   /** The changes of the release: `node: image 1.4 → 1.5`. */

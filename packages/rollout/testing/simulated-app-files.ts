@@ -5,7 +5,7 @@ import { goodBody, type SimulatedBody, simulatedResource } from './simulated-bod
 import { chainRelease, nodesOf, stackOf, workload } from './simulated-release.ts'
 
 /** What is wrong with the second version of the application. */
-export const appFaults = [
+const appFaults = [
   'none',
   'job fails',
   'API crashes',
@@ -24,7 +24,7 @@ export const appFaults = [
  * How the second version treats the data. A job is `compatible` with the old API, `breaking`, or `untested` because the old API has no
  * check. Without a job, the API may have `migrates: true`, and get a `new program` or a `new variable`.
  */
-export const appMigrations = ['none', 'compatible', 'breaking', 'untested', 'new program', 'new variable'] as const
+const appMigrations = ['none', 'compatible', 'breaking', 'untested', 'new program', 'new variable'] as const
 
 export interface AppFile {
   readonly version: number
@@ -42,6 +42,11 @@ export const ingressId = 'networking.k8s.io/v1/Ingress/entry'
 export function hasJob({ migration }: Pick<AppFile, 'migration'>): boolean {
   return migration === 'compatible' || migration === 'breaking' || migration === 'untested'
 }
+
+/** Every fault with every migration that it can occur in. */
+export const appStories = appFaults
+  .flatMap((fault) => appMigrations.map((migration) => ({ fault, migration })))
+  .filter((story) => story.fault !== 'job fails' || hasJob(story))
 
 /** Renders a database, an API behind an ingress, and a worker. `planned` is the fault of the story, for which it adds what that needs. */
 export function appRelease(file: AppFile, planned: AppFile['fault']): WantedRelease {

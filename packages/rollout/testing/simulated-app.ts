@@ -9,7 +9,6 @@ import type { DeployResult } from '../src/intent/release/release-context.ts'
 import { releaseIntent, returnTo } from '../src/intent/release-intent.ts'
 import { rollBackWithData } from '../src/intent/roll-back-data.ts'
 import { serves } from '../src/plan/replica-state.ts'
-import { breakingMigrationAfter, breakingMigrationError } from '../src/records/breaking-migration.ts'
 import { rollbackDestination } from '../src/records/rollback-destination.ts'
 import type { RolloutEvent } from '../src/run/rollout-event.ts'
 import { type Command, commandOf } from '../src/store/command.ts'
@@ -121,6 +120,10 @@ export class SimulatedApp {
     const context = { ...this.context(), target: this.#equip(target), clock, emit, signal: stop.signal }
     try {
       return await Promise.race([this.#perform(context, command), target.killed.then(() => 'killed' as const)])
+    } catch (error) {
+      // A command that is interrupted before its release begins has no verdict either.
+      if (error === stop.signal.reason) return 'killed'
+      throw error
     } finally {
       target.kill()
       ended.abort()
@@ -134,8 +137,6 @@ export class SimulatedApp {
     const context = this.context()
     const releases = await this.simulation.releases()
     const to = rollbackDestination({ releases, number: 1 })
-    const breaking = await breakingMigrationAfter(context, to, releases)
-    if (breaking) return breakingMigrationError(to, breaking, true).code
     return change(context, releaseIntent(returnTo(to)), { isDryRun: true }).then(
       ({ plan }) => plan.obstacles[0]?.code,
       (error: CodedError) => error.code,

@@ -35,9 +35,6 @@ interface ObjectBody {
     readonly clusterIP?: string
     readonly ports?: readonly ServicePort[]
     readonly selector?: object
-    readonly podSelector?: LabelSelector
-    readonly policyTypes?: readonly string[]
-    readonly ingress?: readonly { readonly from?: readonly { readonly ipBlock?: object }[] }[]
     readonly ingressClassName?: string
     readonly gatewayClassName?: string
     readonly parentRefs?: readonly { readonly kind?: string; readonly name: string; readonly namespace?: string }[]
@@ -48,6 +45,25 @@ interface ObjectBody {
 
 export function objectBody(body: unknown): ObjectBody {
   return body ?? {}
+}
+
+interface NetworkPolicySpec {
+  readonly podSelector?: LabelSelector
+  readonly policyTypes?: readonly string[]
+  readonly ingress?: readonly { readonly from?: readonly { readonly ipBlock?: object }[] }[]
+}
+
+/** Reads a NetworkPolicy. A chart may write an empty field as null, which Kubernetes takes for a missing one. */
+export function networkPolicySpec(body: unknown): NetworkPolicySpec {
+  return withoutNulls(objectBody(body).spec ?? {}) as NetworkPolicySpec
+}
+
+/** A null in a list stands for an empty item. */
+function withoutNulls(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map((item) => withoutNulls(item) ?? {})
+  if (typeof value !== 'object' || value === null) return value
+  const fields = Object.entries(value).filter(([, inner]) => inner !== null)
+  return Object.fromEntries(fields.map(([name, inner]) => [name, withoutNulls(inner)]))
 }
 
 export function processBody(body: unknown): Partial<ProcessSet> {

@@ -26,8 +26,8 @@ export function releaseRows(
     .filter((release) => !isHalfway(release, releases))
     .map((release) => {
       const row = rowOf(release, releases, verdictOf)
-      const { commit, startedAtMs = row.createdAtMs } = detailsOf(release)
-      return { ...row, commit, tookMs: wholeTimeMs(release, { startedAtMs }) }
+      const { commit, isFirstPart, startedAtMs = row.createdAtMs } = detailsOf(release)
+      return { ...row, commit, isFirstPart, tookMs: wholeTimeMs(release, { startedAtMs }) }
     })
     .toReversed()
 }

@@ -5,7 +5,7 @@ import { measurementLines } from '@windlass/rollout/measurement'
 import { partsOfFinding } from '@windlass/rollout/paragraph'
 import type { JournalEntry, Release } from '@windlass/rollout/release'
 import type { ReleaseDetails } from '@windlass/rollout/release-details'
-import { isRisk } from '@windlass/rollout/unverified'
+import { isRisk, withCommandWords } from '@windlass/rollout/unverified'
 import type { Verdict } from '@windlass/rollout/verdict-schema'
 import type { Assurance, NextStep, Rollout } from '../dashboard-state.ts'
 import { type StageRecords, stageProgress } from './stage-progress.ts'
@@ -22,8 +22,6 @@ export interface ReleaseRecords {
 interface Described extends ReleaseRecords {
   readonly words: Words
   readonly details?: ReleaseDetails | undefined
-  /** `false` if there is no good release to go back to. */
-  readonly canRollBack?: boolean
   /** A release that runs or was killed has no verdict. */
   readonly verdict?: Verdict | undefined
 }
@@ -49,7 +47,8 @@ export function rolloutOf(options: Described & { readonly verdicts?: ReadonlyMap
   const { release, state, details, verdicts = new Map() } = options
   const { number, by, createdAtMs, finishedAtMs, failure } = release
   const { forward, back } = stageRecords(options)
-  const hasFailed = failure !== undefined || (state !== 'running' && state !== 'succeeded')
+  const hasFailed =
+    failure !== undefined || options.verdict?.outcome === 'failed' || (state !== 'running' && state !== 'succeeded')
   return {
     release: number,
     what: release.intent.kind === 'deploy' ? 'deploy' : intentText(release),
@@ -101,22 +100,23 @@ export function stageRecords({ release, journal, state }: ReleaseRecords): {
   }
 }
 
-function failureOf({ canRollBack = true, ...options }: Described): NonNullable<Rollout['failure']> {
+function failureOf(options: Described): NonNullable<Rollout['failure']> {
   const { release, verdict } = options
   const { failure, paragraph = '', evidence, status } = release
   // During its rollback, and up to format 5, a release has only the finding of its failed step.
   const found = partsOfFinding({ finding: failure?.detail ?? 'Its command ended before the release was complete.' })
   return {
-    component: failure?.component,
+    component: failure?.component ?? verdict?.cause?.component,
     cause: verdict?.cause?.what ?? found.what,
     logLines: verdict?.cause ? verdict.logLines : found.lines,
     consequences: [
       ...(status === 'rollback-failed' ? paragraph.split('\n', 1) : []),
+      ...(verdict?.whyKept ? [`Nothing was undone, because ${withCommandWords(verdict.whyKept, options.words)}.`] : []),
       ...(verdict?.stays.map(({ what }) => what) ?? []),
     ],
     hint: failure?.hint,
     hasEvidence: evidence !== undefined,
-    steps: nextReleaseSteps(options).filter(({ command = '' }) => canRollBack || !/ rollback\b/.test(command)),
+    steps: nextReleaseSteps(options),
   }
 }
 
@@ -128,18 +128,15 @@ function nextReleaseSteps({ state, file, words, verdict }: Described): readonly 
   // The rollback comes next by itself.
   if (state === 'running') return []
   const lineOf = (command: Command) => words(commandText(command), command.name === 'deploy' ? file : undefined)
-  const advised = (verdict?.next ?? []).map((step): NextStep => {
+  const advised = (verdict?.next ?? []).slice(0, 1).map((step): NextStep => {
     if (step.kind === 'command') return { what: `Run this to ${step.purpose}.`, command: lineOf(step.command) }
-    const task = step.task.replace(/^./, (letter) => letter.toUpperCase())
+    const task = withCommandWords(step.task, words).replace(/^./, (letter) => letter.toUpperCase())
     return step.afterwards
       ? { what: `${task}, then run this.`, command: lineOf(step.afterwards) }
       : { what: `${task}.` }
   })
   if (advised.length > 0) return advised
   if (state === 'abandoned')
-    return [
-      { what: 'Deploy again: it takes over from what runs.', command: words('deploy', file) },
-      { what: 'Or roll back to the last successful release.', command: words('rollback') },
-    ]
+    return [{ what: 'Deploy again: it takes over from what runs.', command: words('deploy', file) }]
   return [{ what: 'Correct the cause, then see what a deploy would change.', command: words('plan', file) }]
 }

@@ -43,7 +43,6 @@ export class RolloutReader {
     const { data } = sourceSchema.safeParse(evidence)
     const found = { release, journal, file: data?.file, state: rolloutState(release, holder !== undefined) }
     this.#follow(found, releases, signal)
-    const canRollBack = releases.some((one) => one.status === 'deployed')
     const verdict = release.status === 'running' ? undefined : (await readVerdicts({ records, signal }))(release)
     const details = (await readReleaseDetails({ records, signal }))(release)
     const rollout = rolloutOf({
@@ -52,7 +51,6 @@ export class RolloutReader {
       verdict,
       verdicts: this.#waits.verdicts(),
       words: this.#words,
-      canRollBack,
     })
     // A command stores its verdict last, before it releases the lock.
     if (release.status !== 'running' && holder === undefined) this.#ended = { release, rollout }

@@ -146,6 +146,10 @@ export interface Unverified {
   readonly settings?: string | undefined
   /** The replica that the check is about, or its workload if the replicas had no names yet. */
   readonly replica?: string | undefined
+  /** This is set if `client-errors` fail a release. `usual` has the counts from before, to which the rate must return. */
+  readonly failure?:
+    | { readonly release: number; readonly usual: { readonly requests: number; readonly failed: number } }
+    | undefined
   /** The pods that have `unread-settings`. */
   readonly pods?: readonly string[] | undefined
 }

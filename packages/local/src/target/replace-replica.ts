@@ -36,7 +36,7 @@ export async function replaceReplica(
 
 function notStarted(seen: ReplicaStatus): CodedError {
   return new CodedError('LOCAL_REPLICA_NOT_STARTED', `${seen.name} could not be started: ${seen.readiness.detail}`, {
-    hint: 'Correct the cause, or roll back to the previous release.',
+    hint: 'Correct the cause, and run the command again.',
     details: { reason: seen.readiness.reason },
   })
 }

@@ -18,18 +18,12 @@ const steps = fc.record({
   ),
   broken: fc.constantFrom<ShopFile['broken']>(undefined, undefined, 'api', 'migrate'),
   killAt: fc.option(fc.noBias(fc.nat(120)), { nil: undefined, freq: 2 }),
-  /** The operator takes this one of the offered alternatives. */
-  choice: fc.nat(1),
 })
 
 /** Returns the command that the operator is advised to type next, after doing what only a person can do. */
-async function advisedAfter(
-  shop: SimulatedShop,
-  end: Verdict | 'killed',
-  choice: number,
-): Promise<Command | undefined> {
+async function advisedAfter(shop: SimulatedShop, end: Verdict | 'killed'): Promise<Command | undefined> {
   if (end === 'killed') return (await shop.simulation.health()).openChange?.command
-  const step = end.next[choice] ?? end.next[0]
+  const step = end.next[0]
   if (step?.kind !== 'person') return step?.command
   shop.file = { version: shop.file.version + 1 }
   return step.afterwards
@@ -39,14 +33,14 @@ test('an operator who follows the advice literally has a healthy stack within th
   const property = fc.asyncProperty(fc.array(steps, { minLength: 3, maxLength: 6 }), async (played) => {
     const shop = new SimulatedShop()
     await shop.type(deploy)
-    for (const { command, broken, killAt, choice } of played) {
+    for (const { command, broken, killAt } of played) {
       if (command === deploy) shop.file = { version: shop.file.version + 1, broken }
       // The operator's own idea may be refused, but no advised command may.
       let end = await shop
         .type(command, killAt)
         .catch((error) => (isCodedError(error) ? undefined : Promise.reject(error)))
       for (let step = 0; end !== undefined && step < mostAdvisedSteps; step++) {
-        const advised = await advisedAfter(shop, end, choice)
+        const advised = await advisedAfter(shop, end)
         if (advised === undefined) break
         end = await shop.type(advised)
       }

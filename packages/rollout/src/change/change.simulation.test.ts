@@ -102,27 +102,29 @@ describe('a failed migration', () => {
     })
   })
 
-  it.each(['api', 'migrate'] as const)('with a broken %s stays, and the advice restores the data', async (broken) => {
-    const shop = await shopAfter()
-    shop.file = { version: 2, broken }
-    expect(await shop.type(deploy)).toMatchObject({
-      outcome: 'failed',
-      left: 'rolled-back',
-      cause: { component: broken },
-      serving: expect.arrayContaining([{ component: 'api', replicas: 1 }]),
-      stays: [
-        { what: 'migrate ran in release 2, and any changes that it made to accounts and orders stay.' },
-        { kind: 'data' },
-        { kind: 'data' },
-      ],
-      next: [
-        { kind: 'person', afterwards: deploy },
-        { kind: 'command', command: withData },
-      ],
-    })
-    expect(await shop.type(withData)).toMatchObject({ outcome: 'verified', stays: [], next: [] })
-    expect([shop.apiVersion, shop.schemas, [...shop.harms]]).toEqual([1, [1, 1], []])
-  })
+  const damage =
+    /has damaged the data, run `windlass rollback 1 --restore`, which loses everything written to accounts and orders since /
+  it.each(['api', 'migrate'] as const)(
+    'with a broken %s stays, and a restore is advised only if it may be the cause',
+    async (broken) => {
+      const shop = await shopAfter()
+      shop.file = { version: 2, broken }
+      expect(await shop.type(deploy)).toMatchObject({
+        outcome: 'failed',
+        left: 'rolled-back',
+        cause: { component: broken },
+        serving: expect.arrayContaining([{ component: 'api', replicas: 1 }]),
+        stays: [
+          { what: 'migrate ran in release 2, and any changes that it made to accounts and orders stay.' },
+          { kind: 'data' },
+          { kind: 'data' },
+        ],
+        next: [{ task: expect.stringMatching(broken === 'api' ? /^correct the cause$/ : damage), afterwards: deploy }],
+      })
+      expect(await shop.type(withData)).toMatchObject({ outcome: 'verified', stays: [], next: [] })
+      expect([shop.apiVersion, shop.schemas, [...shop.harms]]).toEqual([1, [1, 1], []])
+    },
+  )
 })
 
 describe('a rollback with data', () => {
@@ -161,7 +163,7 @@ describe('a rollback with data', () => {
     })
     expect(await shop.type(commandOf('rollback', 1))).toMatchObject({
       left: 'rolled-back',
-      next: [{ kind: 'person' }, { command: withData }],
+      next: [{ command: withData }],
     })
   })
 

@@ -5,13 +5,16 @@ import { LateWitnesses } from '../check/keys/late-witnesses.ts'
 import { askVersions } from '../findings/client-versions.ts'
 import { scheduledNotes } from '../findings/scheduled-notes.ts'
 import type { RunnablePlan } from '../plan/action-operation.ts'
+import { recordPasses } from '../records/breaking-migration.ts'
 import { withStandingFailure } from '../records/failed-checks.ts'
 import { latestRelease } from '../records/history.ts'
 import { failed, type Verdict } from '../records/verdict-schema.ts'
 import { writeVerdict } from '../records/verdicts.ts'
 import type { RunPlanOptions } from '../run/run-plan.ts'
 import { type Consents, noConsents } from '../store/consent.ts'
+import { passedNames } from '../verdict/failed-results.ts'
 import { judge, type Trace } from '../verdict/judge.ts'
+import { withLastLines } from '../verdict/last-lines.ts'
 import { readStoredChecks } from '../verdict/open-checks/stored-checks.ts'
 import { awaitingProposals, dutyWarnings, interruptionsOf } from './between-duties.ts'
 import { checksOfChange, updateRunningChecks } from './change-checks.ts'
@@ -130,6 +133,8 @@ export async function change<Plan extends RunnablePlan, Result>(
         ? await checksOfChange(planning, checked, { ...traced, unverified: found })
         : found
     const trace = { ...traced, unverified }
+    const passes = { rendered: plan.rendered, names: passedNames(trace.results) }
+    if (!intent.lock) await recordPasses(locked, passes).catch(() => hold.lost.throwIfAborted())
     const ending = await begun.end(trace)
     const verdict = await conclude(held, intent, { plan, trace, ending })
     // A change with a lock of its own, such as a drill, leaves the running release alone.
@@ -161,7 +166,8 @@ async function conclude<Plan extends RunnablePlan, Result>(
 ): Promise<Verdict> {
   const { target, lost: signal } = changeContext
   const after = await target.observe({ isQuick: true, isPolled: true, signal }).catch(() => undefined)
-  const judged = withStandingFailure(judge(trace, ending, after), ending.entry ?? {})
+  const standing = withStandingFailure(judge(trace, ending, after), ending.entry ?? {})
+  const judged = await withLastLines({ ...changeContext, signal }, standing, after)
   const versions =
     after && trace.ran.state === 'completed'
       ? await askVersions({ ...changeContext, signal, rendered: plan.rendered, observation: after })
@@ -190,6 +196,6 @@ async function nextSteps<Plan extends RunnablePlan, Result>(
   { ending, verdict }: { readonly ending: Ending<Result>; readonly verdict: Verdict },
 ): Promise<Verdict['next']> {
   const locked = { ...changeContext, signal: changeContext.lost }
-  const advice = await intent.advise?.(locked, ending).catch(() => undefined)
+  const advice = await intent.advise?.(locked, ending, verdict).catch(() => undefined)
   return checkedAdvice(locked, advice ?? usualAdvice(intent, verdict))
 }

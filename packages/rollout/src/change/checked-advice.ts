@@ -3,43 +3,42 @@ import { consentsLifting } from '../check/apply-rules.ts'
 import type { RunnablePlan } from '../plan/action-operation.ts'
 import type { NextStep, Verdict } from '../records/verdict-schema.ts'
 import { commandOf } from '../store/command.ts'
-import { type Consent, type Consents, noConsents } from '../store/consent.ts'
+import { type Consent, type Consents, consentsAmong, noConsents } from '../store/consent.ts'
 import type { ChangeContext } from './change-context.ts'
 import type { ChangeHeading } from './hold-locks.ts'
 import type { Intent, ProposedStep } from './intent.ts'
 import { rehearse } from './plan-and-check.ts'
 
-/** Consents that a suggested command never includes: pasting it during an incident must not lose stake or fork a chain. */
-const neverAdvised: readonly Consent[] = ['double-signing', 'consensus-risk']
+/** Consents that a suggested command never includes: pasting it during an incident must not lose stake, fork a chain or break a service. */
+const neverAdvised: readonly Consent[] = ['double-signing', 'consensus-risk', 'migrated-data']
 const rehearsalMs = 30_000
 export const lookCloser = { kind: 'command', purpose: 'see what is wrong', command: commandOf('diagnose') } as const
 
-/** Filters suggested commands down to those that pass the safety rules now, and adds the consents that each needs. */
+/** Returns the first of the proposed steps that passes the safety rules now, with the consents that it needs. */
 export async function checkedAdvice(
   changeContext: ChangeContext,
   advice: readonly ProposedStep[],
 ): Promise<readonly NextStep[]> {
-  const steps: NextStep[] = []
-  for (const one of advice) {
-    if (one.kind === 'person') {
-      steps.push(one)
-      continue
-    }
-    const task = (signal: AbortSignal) => neededConsents((given) => one.rehearse({ ...changeContext, signal }, given))
-    const found = await withDeadline({
-      clock: changeContext.clock,
-      ms: rehearsalMs,
-      signal: changeContext.signal,
-      task,
-    })
-    const consents = found.state === 'done' ? found.value : undefined
-    const abandonsMigration = consents?.includes('abandon-migration')
-    const purpose = abandonsMigration ? `${one.purpose}, which stops the migration and can ruin the data` : one.purpose
-    // Suggest abandoning a migration only as part of a rollback.
-    if (consents && (one.command.name === 'rollback' || !abandonsMigration))
-      steps.push({ kind: 'command', purpose, command: { ...one.command, consents } })
+  for (const proposed of advice) {
+    const step = await checkedStep(changeContext, proposed)
+    if (step) return [step]
   }
-  return steps.length === 0 && advice.length > 0 ? [lookCloser] : steps
+  return advice.length > 0 ? [lookCloser] : []
+}
+
+async function checkedStep(changeContext: ChangeContext, proposed: ProposedStep): Promise<NextStep | undefined> {
+  const { rehearse, ...step } = proposed
+  if (rehearse === undefined) return step
+  const task = (signal: AbortSignal) => neededConsents((given) => rehearse({ ...changeContext, signal }, given))
+  const found = await withDeadline({ clock: changeContext.clock, ms: rehearsalMs, signal: changeContext.signal, task })
+  const consents = found.state === 'done' ? found.value : undefined
+  if (consents === undefined) return undefined
+  if (step.kind === 'person') return consents.length === 0 ? step : undefined
+  const command = { ...step.command, consents }
+  if (!consents.includes('abandon-migration')) return { ...step, command }
+  // Suggest abandoning a migration only as part of a rollback.
+  const purpose = `${step.purpose}, which stops the migration and can ruin the data`
+  return command.name === 'rollback' ? { ...step, purpose, command } : undefined
 }
 
 /** Finds the consents that a command needs to pass its dry run. Returns `undefined` if no advisable consents suffice. */
@@ -65,7 +64,8 @@ export function repetition<Plan extends RunnablePlan>(intent: Intent<Plan, unkno
     kind: 'command',
     purpose,
     command,
-    rehearse: (changeContext, consents) => rehearse(changeContext, intent, consents),
+    rehearse: (changeContext, consents) =>
+      rehearse(changeContext, intent, new Set([...consents, ...consentsAmong(command.arguments)])),
   }
 }
 

@@ -14,8 +14,12 @@ import type { RunSettings } from './trace-run.ts'
 export interface Intent<Plan extends RunnablePlan, Result> extends ChangeHeading {
   /** Reads the target and creates a plan, without side effects. Throws if no plan is possible. */
   draft(changeContext: ChangeContext, options: DraftOptions): Promise<Draft<Plan, Result>>
-  /** Proposes next steps. By default, an interrupted change is repeated, and a failed one after its cause is corrected. */
-  advise?(changeContext: ChangeContext, ending: Ending<Result>): Promise<readonly ProposedStep[] | undefined>
+  /** Proposes next steps, the best first. By default, an interrupted change is repeated, and a failed one after its cause is corrected. */
+  advise?(
+    changeContext: ChangeContext,
+    ending: Ending<Result>,
+    verdict: Verdict,
+  ): Promise<readonly ProposedStep[] | undefined>
   /** Returns a follow-up attempt, if one is needed. It runs under the same lock, and its result replaces this one. */
   retry?(changeContext: ChangeContext, result: Result): Intent<Plan, Result> | undefined
 }
@@ -59,10 +63,10 @@ export interface Ending<Result> extends Aftereffects {
   readonly entry?: HistoryEntry
 }
 
-/** A next step that an intent suggests. A command is shown to the user only if `rehearse` succeeds. */
+/** Checks a command in a dry run, and throws if it would be refused. */
+type Rehearsal = (changeContext: ChangeContext, consents: Consents) => Promise<void>
+
+/** A next step that an intent suggests. It is shown only if `rehearse` succeeds, which a task needs if it quotes a command. */
 export type ProposedStep =
-  | Extract<NextStep, { kind: 'person' }>
-  | (Extract<NextStep, { kind: 'command' }> & {
-      /** Checks the command in a dry run, and throws if it would be refused. */
-      rehearse(changeContext: ChangeContext, consents: Consents): Promise<void>
-    })
+  | (Extract<NextStep, { kind: 'person' }> & { readonly rehearse?: Rehearsal })
+  | (Extract<NextStep, { kind: 'command' }> & { readonly rehearse: Rehearsal })

@@ -9,14 +9,14 @@ import type { RolloutEvent } from '../run/rollout-event.ts'
 import type { RunPlanOptions } from '../run/run-plan.ts'
 import { type Confirmation, confirm } from '../verdict/confirm.ts'
 import type { Trace } from '../verdict/judge.ts'
-import { runVerified } from '../verdict/run-verified.ts'
+import { runVerified, stoppedAtGate } from '../verdict/run-verified.ts'
 import type { VerifiedRun } from '../verdict/verified-run.ts'
 import type { HeldChangeContext } from './change-context.ts'
 
 /** The settings that differ between releases, rollbacks, removals and actions. */
 export interface RunSettings
   extends Pick<RunPlanOptions, 'stage' | 'journal' | 'migrations' | 'numbers' | 'onFailure' | 'timeoutMs'>,
-    Pick<VerifiedRun, 'release' | 'description' | 'previous' | 'unfinished' | 'endsChange'> {
+    Pick<VerifiedRun, 'release' | 'description' | 'previous' | 'unfinished' | 'endsChange' | 'facts' | 'wayBack'> {
   /** Operations that run only after the change's outcome has been recorded. */
   readonly postponed?: readonly AnyOperation[]
   /** If this is set, the whole target is compared with the plan at the end. */
@@ -47,15 +47,17 @@ export async function traceRun(changeContext: HeldChangeContext, run: TracedRun)
   const keySharers: KeyedNode[] = []
   const timed = { ...changeContext, emit, disputed, keySharers, timeoutMs, timedFromMs: clock.nowMs() }
   const plan = { ...run.plan, operations: run.plan.operations.filter((one) => !postponed.includes(one)) }
-  const seen = await runVerified({ ...timed, ...run, plan })
+  const verifiedRun = { ...timed, ...run, plan }
+  const seen = await runVerified(verifiedRun)
   lost.throwIfAborted()
-  const { ran: ended, unverified: unverifiedChecks } = confirms
-    ? await confirm({ ...timed, before: run.before }, confirms, seen)
-    : seen
+  const confirmed = confirms ? await confirm({ ...timed, before: run.before }, confirms, seen) : seen
+  const refuted = seen.ran.state !== 'failed' && confirmed.ran.state === 'failed' && confirmed.ran.failure
+  const last = { ...seen, ...(refuted ? await stoppedAtGate(verifiedRun, refuted) : confirmed) }
+  const { ran: ended, unverified: unverifiedChecks } = last
   const sharesKey = ended.state === 'failed' && ended.failure.condition === sharedKeyCondition
   const ran = sharesKey ? { ...ended, failure: { ...ended.failure, hint: await run.onSharedKey(keySharers) } } : ended
   const unverified = withoutRepeats([...(run.unverified ?? []), ...unverifiedChecks])
-  const trace = { ...seen, ran, unverified, events }
+  const trace = { ...last, ran, unverified, events }
   if (ran.state !== 'failed' || run.evidence === undefined) return trace
 
   const failed = { plan: run.plan, failure: ran.failure, events, release: run.release?.number ?? 0 }

@@ -1,12 +1,12 @@
 import type { Rendered } from '@windlass/target/resource'
 import { isRisk } from '../plan/unverified.ts'
 import type { Evidence } from './collect-evidence.ts'
-import { type Aftermath, aftermathSentence, hintSentence, servingSentence } from './paragraph.ts'
+import { type Aftermath, aftermathSentence, servingSentence } from './paragraph.ts'
 
 /** Summarises how a failure was handled. The wording matches the failure paragraph, except after a complete rollback. */
 export function aftermathLines(aftermath: Aftermath, evidence: Evidence, rendered: Rendered): readonly string[] {
   const input = { ...evidence, rendered }
-  const lines = [hintSentence(aftermath, input)]
+  const lines = [evidence.failure.hint ?? '']
   // Nodes may answer while their chain makes no blocks.
   if (aftermath.kind === 'left' || aftermath.kind === 'migrating')
     lines.push(servingSentence(evidence.diagnosis, input, false))

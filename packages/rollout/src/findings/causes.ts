@@ -1,4 +1,4 @@
-import { kubectl, row, run, subject, type Trait, task, workload } from './cause-row.ts'
+import { component, kubectl, row, run, subject, type Trait, task, workload } from './cause-row.ts'
 import { chainCauses } from './chain-causes.ts'
 import { replicaCauses } from './replica-causes.ts'
 
@@ -121,6 +121,13 @@ export const causes = {
     'The application, or something that it calls, is broken although its replicas are ready.',
     run('Read its log.', 'logs', workload),
     task('If the response is intended, describe the right one under `checks`, and deploy.'),
+  ),
+  // The watcher pages for the open check.
+  'client-errors': row(
+    { severity: 'degraded', notify: 'never', runbook: null },
+    'The last release has broken a request that no check covers, or a client provokes errors.',
+    run('Read its log.', 'logs', workload),
+    run('If the release is not at fault, confirm that.', 'verify', '--checked', component),
   ),
   'certificate-missing': row(
     { severity: 'unhealthy', notify: 'if-lasting', runbook: null },

@@ -79,6 +79,7 @@ function findingsIn(snapshot: ReleaseSnapshot): readonly Finding[] {
     ...(snapshot.services ?? []),
     ...followerFindings(snapshot.followers ?? []),
     ...routeFindings(snapshot),
+    ...clientFindings(snapshot),
     ...stopFindings(snapshot),
     ...detectors,
     ...(snapshot.receivers ?? []),
@@ -86,6 +87,13 @@ function findingsIn(snapshot: ReleaseSnapshot): readonly Finding[] {
     ...unseenVoteFindings(snapshot),
     ...(survey ? usageFindings(survey, snapshot.baseline?.disks) : []),
   ]
+}
+
+/** Reports the backends whose clients have failed a release. Outsiders can provoke that, so there are no suspects to roll back. */
+function clientFindings({ unverified = [] }: ReleaseSnapshot): readonly Finding[] {
+  return unverified
+    .filter(({ failure }) => failure !== undefined)
+    .map(({ subject: component, what: facts }) => findingFor('client-errors', { component, facts, suspects: [] }))
 }
 
 /** Reports replicas stopped through Docker or replaced by compose. A rollback would not help, so there are no suspects. */
@@ -162,7 +170,7 @@ function brokenOffFinding({ releases = [], holder, openChange }: ReleaseSnapshot
       facts: `${what} is under way or was cut off: unknown while the lock cannot be read`,
     }
   if (holder !== 'free') return found('under-way', `${what} is under way, by ${holder.holder}`)
-  const next = openChange ? continuation(openChange) : 'deploy or roll back'
+  const next = openChange ? continuation(openChange) : 'deploy again to continue'
   return found('cut-off', `${what} was cut off: its command (${by}) is gone; ${next}`)
 }
 

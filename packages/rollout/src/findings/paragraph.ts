@@ -35,7 +35,13 @@ export type Aftermath =
       /** Whether data stays as the failed release has left it. */
       readonly keepsData?: boolean
     }
-  | { readonly kind: 'rollback-failed'; readonly to: number | undefined; readonly why: string }
+  /** `component` is set if its old version has failed a gate. */
+  | {
+      readonly kind: 'rollback-failed'
+      readonly to: number | undefined
+      readonly why: string
+      readonly component?: string | undefined
+    }
   | { readonly kind: 'rollback-interrupted'; readonly to: number | undefined }
 
 /**
@@ -68,7 +74,7 @@ export function failureParagraph(options: {
       aftermath !== undefined && aftermath.kind !== 'left' && aftermath.kind !== 'migrating',
     ),
     aftermath ? aftermathSentence(aftermath, input) : '',
-    hintSentence(aftermath, input),
+    input.failure.hint ?? '',
   ]
     .filter((part) => part !== '')
     .join(' ')
@@ -154,13 +160,6 @@ function whyNoBlocks(chain: ObservedChain): string | undefined {
   if (!isBlockless) return undefined
   const hasBlocks = chain.facts.nodes.some((node) => node.state === 'answers' && node.status.height > 0)
   return hasBlocks ? `no block was made for ${Math.round(ageMs / 1000)} s` : 'no block was made yet'
-}
-
-/** Returns the remedy that the failed step suggests, unless that is a rollback past a halt height. */
-export function hintSentence(aftermath: Aftermath | undefined, input: DiagnosisInput): string {
-  const { hint = '', code } = input.failure
-  const advisesRollback = code === 'LOCAL_REPLICA_NOT_STARTED' || code === 'CLUSTER_REPLICA_NOT_STARTED'
-  return advisesRollback && aftermath?.kind === 'left' && hasHalt(input) ? '' : hint
 }
 
 function hasHalt({ rendered }: DiagnosisInput): boolean {

@@ -99,10 +99,10 @@ export function clientResyncIntent(context: ChangeContext, request: ClientResync
   const intent = actionIntent({ ...heading, plan, agrees, unverifiedChecks })
   return {
     ...intent,
-    advise: async (changeContext, ending) =>
+    advise: async (changeContext, ending, verdict) =>
       ending.result.state === 'interrupted'
         ? stepsAfterReset(changeContext, ending.result.action, request.node)
-        : intent.advise?.(changeContext, ending),
+        : intent.advise?.(changeContext, ending, verdict),
   }
 }
 

@@ -100,7 +100,7 @@ export interface RunnablePlan
       | 'keptStops'
       | 'clientSwitches'
     >,
-    Partial<Pick<Plan, 'intent'>> {
+    Partial<Pick<Plan, 'intent' | 'failedBefore'>> {
   readonly operations: readonly AnyOperation[]
   /** The workloads with these ids get their new pods before the old ones stop. */
   readonly surging?: readonly string[] | undefined

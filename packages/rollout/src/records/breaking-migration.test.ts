@@ -4,7 +4,7 @@ import { goodBody, simulatedResource } from '../../testing/simulated-body.ts'
 import { stackOf, workload } from '../../testing/simulated-release.ts'
 import { simulate } from '../../testing/simulation.ts'
 import { writeBreaks } from '../store/data-breaks.ts'
-import { breakingMigrationAfter, breakingMigrationRemark } from './breaking-migration.ts'
+import { breakingMigrationOf } from './breaking-migration.ts'
 import type { Release } from './release.ts'
 
 const databases = ['orders', 'users']
@@ -24,20 +24,24 @@ test.each([
   { migrated: databases, restored: databases, isRefused: false },
   { migrated: ['orders'], restored: ['orders'], isRefused: false },
   { migrated: ['orders'], restored: ['users'], isRefused: true },
-])('a rollback needs a restore of all migrated databases: %j', async ({ migrated, restored, isRefused }) => {
-  const volumes = { backedUp: () => databases.map((component) => ({ component })) }
-  const target = { ...simulate().target, volumes } as unknown as Target
-  const context = { target, rendered, signal: new AbortController().signal, report: () => undefined }
-  for (const component of restored)
-    await writeBreaks({ ...context, component }, [{ claim: component, kind: 'restore', atMs: 3_000, dataMs: 1_000 }])
-  const breaking = {
-    number: 2,
-    createdAtMs: 2_000,
-    paragraph: breakingMigrationRemark,
-    rendered,
-    description: stackOf(Object.fromEntries(components)),
-    operations: migrated.map((name) => ({ kind: 'apply', resource: `sim/migrate-${name}` })),
-  } as unknown as Release
-  const found = await breakingMigrationAfter(context, { ...breaking, number: 1 }, [breaking])
-  expect(found !== undefined).toBe(isRefused)
-})
+])(
+  'after a release of 0.5.0, a rollback needs a restore of all migrated databases: %j',
+  async ({ migrated, restored, isRefused }) => {
+    const volumes = { backedUp: () => databases.map((component) => ({ component })) }
+    const target = { ...simulate().target, volumes } as unknown as Target
+    const context = { target, rendered, signal: new AbortController().signal, report: () => undefined }
+    for (const component of restored)
+      await writeBreaks({ ...context, component }, [{ claim: component, kind: 'restore', atMs: 3_000, dataMs: 1_000 }])
+    const breaking = {
+      number: 2,
+      createdAtMs: 2_000,
+      paragraph:
+        'The previous version fails on the data that this release has migrated, so a rollback needs the earlier data too.',
+      rendered,
+      description: stackOf(Object.fromEntries(components)),
+      operations: migrated.map((name) => ({ kind: 'apply', resource: `sim/migrate-${name}` })),
+    } as unknown as Release
+    const found = await breakingMigrationOf(context, { ...breaking, number: 1 }, [breaking])
+    expect(found !== undefined).toBe(isRefused)
+  },
+)

@@ -1,68 +1,134 @@
-import { CodedError } from '@windlass/errors/coded-error'
+import type { Rendered } from '@windlass/target/resource'
 import { lateMigrationsOf } from '../plan/data/may-migrate.ts'
-import { flagOf } from '../store/consent.ts'
+import { withoutPort } from '../routes/test-request.ts'
 import { isRestoredFromBefore, readBreaks } from '../store/data-breaks.ts'
 import type { TargetContext } from '../store/target-context.ts'
+import { type BrokenRequest, isAbout, type Migration, readKnownFacts, writeKnownFacts } from './known-facts.ts'
 import type { Release } from './release.ts'
-import { migratingJobs, runsRevision } from './restored-jobs.ts'
+import { migrationsIn } from './released-sentences.ts'
 
 type Context = Pick<TargetContext, 'target' | 'signal'>
 
-/** The paragraph of a release has this line if its predecessor failed a check once the data was migrated. */
-export const breakingMigrationRemark =
-  'The previous version fails on the data that this release has migrated, so a rollback needs the earlier data too.'
+/** A migration, with the number of its release. */
+export type PastMigration = Migration & { readonly release: number }
 
-/** Finds a release after `destination` whose migration broke the version before it, and has not been reverted by a restore. */
-export async function breakingMigrationAfter(
-  context: Context,
-  destination: Release,
+/** Lists the migrations that have started, oldest first: those of `releases`, and all earlier ones that are on record. */
+export async function readMigrations(
+  { target: { records }, signal }: Context,
   releases: readonly Release[],
-): Promise<Release | undefined> {
-  for (const release of releases) {
-    const isBreaking = release.number > destination.number && release.paragraph?.includes(breakingMigrationRemark)
-    // Unreadable records prove no restore.
-    if (isBreaking && !(await isRevertedByRestore(context, release).catch(() => false))) return release
-  }
-  return undefined
+): Promise<readonly PastMigration[]> {
+  const known = await readKnownFacts({ records, signal })
+  const earlier = known.filter(
+    ({ number }) => releases.some((one) => one.number > number) && releases.every((one) => one.number !== number),
+  )
+  const ofReleases = releases.map((release) => ({
+    number: release.number,
+    migrations: known.find((facts) => isAbout(facts, release))?.migrations ?? migrationsIn(release),
+  }))
+  return [...earlier, ...ofReleases]
+    .toSorted((one, other) => one.number - other.number)
+    .flatMap(({ number, migrations = [] }) => migrations.map((one) => ({ ...one, release: number })))
 }
 
-/** Finds a release after `destination` with a migration in a post-upgrade hook, on whose data no old version could be tested. */
-export function lateMigrationAfter(destination: Release, releases: readonly Release[]): Release | undefined {
+/** Selects the migrations on whose data `destination` is known to fail, unless a restore has taken them back. */
+export async function breakingFor(
+  context: Context,
+  destination: Pick<Release, 'number' | 'rendered'>,
+  { migrations, releases }: { readonly migrations: readonly PastMigration[]; readonly releases: readonly Release[] },
+): Promise<readonly PastMigration[]> {
+  const breaking = migrations.filter(
+    ({ oldVersion, release, broken }) =>
+      oldVersion === 'fails' &&
+      (release > destination.number || broken.some((request) => isServedAsIn(destination.rendered, request))),
+  )
+  const standing = [...Map.groupBy(breaking, ({ release }) => release)].map(async ([number, own]) => {
+    const { rendered } = releases.find((one) => one.number === number) ?? releases.at(-1) ?? destination
+    return (await isRestored(context, rendered, own)) ? [] : own
+  })
+  return (await Promise.all(standing)).flat()
+}
+
+/** Finds the first migration on whose data `destination` is known to fail. `releases` reach back to it. */
+export async function breakingMigrationOf(
+  context: Context,
+  destination: Pick<Release, 'number' | 'rendered'>,
+  releases: readonly Release[],
+): Promise<PastMigration | undefined> {
+  const migrations = await readMigrations(context, releases)
+  return (await breakingFor(context, destination, { migrations, releases }))[0]
+}
+
+export function breakingMigrationText(destination: number, { release }: PastMigration): string {
+  return `Release ${destination} will probably fail: when release ${release} migrated the data, the previous version stopped working.`
+}
+
+/** Finds a release after `destination` that has started a migration in a post-upgrade hook, on whose data no old version could be tested. */
+export function lateMigrationAfter(
+  destination: Release,
+  releases: readonly Release[],
+  migrations: readonly PastMigration[],
+): Release | undefined {
   return releases
     .filter(
       ({ number, intent, status }) =>
         number > destination.number && intent.kind !== 'rollback' && status !== 'rolled-back',
     )
-    .find((release) =>
-      lateMigrationsOf(release).some(({ id }) =>
-        release.operations.some(({ kind, resource }) => kind === 'apply' && resource === id),
+    .find((later) =>
+      lateMigrationsOf(later).some(({ id }) =>
+        migrations.some(({ job, release }) => job === id && release === later.number),
       ),
     )
 }
 
-/** Whether all data that a release has migrated is restored. No check shows which part broke the old version. */
-async function isRevertedByRestore({ target, signal }: Context, release: Release): Promise<boolean> {
-  const { rendered, createdAtMs, finishedAtMs = createdAtMs } = release
-  const jobs = migratingJobs(release)
-  const ran = jobs.filter(({ resource }) => runsRevision(release, resource))
-  // A release may only have completed the one that ran the job.
-  const migrated = (ran.length > 0 ? ran : jobs).flatMap(({ resource, others }) => [resource.component, ...others])
+/** The names of test requests that have just passed, and the version that has served them. */
+export interface PassedRequests {
+  readonly rendered: Rendered
+  readonly names: readonly string[]
+}
+
+/** Takes the requests that the old version passes now off a migration's broken ones. It no longer `fails` once none is left. */
+export function afterPasses<Known extends Migration>(migration: Known, { rendered, names }: PassedRequests): Known {
+  const passed = names.map(withoutPort)
+  const broken = migration.broken.filter(
+    (one) => !(passed.includes(withoutPort(one.name)) && isServedAsIn(rendered, one)),
+  )
+  if (broken.length === migration.broken.length) return migration
+  return { ...migration, broken, oldVersion: broken.length > 0 ? 'fails' : 'passes' }
+}
+
+/**
+ * Records that an old version passes requests which a migration had broken. A pass on restored data proves nothing, because the
+ * restore can be undone. `locked` performs the write under the lock.
+ */
+export async function recordPasses(
+  context: Context,
+  passes: PassedRequests,
+  locked: (write: () => Promise<void>) => Promise<void> = (write) => write(),
+): Promise<void> {
+  if (passes.names.length === 0) return
+  const stored = { records: context.target.records, signal: context.signal }
+  for (const { number, createdAtMs, migrations: earlier = [] } of await readKnownFacts(stored)) {
+    const repaired = earlier.filter((one) => afterPasses(one, passes) !== one)
+    if (repaired.length === 0 || (await isRestored(context, passes.rendered, repaired))) continue
+    const migrations = earlier.map((one) => afterPasses(one, passes))
+    await locked(() => writeKnownFacts(stored, { number, createdAtMs, migrations }))
+  }
+}
+
+function isServedAsIn({ resources }: Rendered, { workloads }: BrokenRequest): boolean {
+  const isSame = ({ id, digest }: BrokenRequest['workloads'][number]) =>
+    resources.some((one) => one.id === id && one.digest === digest)
+  return workloads.length > 0 && workloads.every(isSame)
+}
+
+/** Whether all data of these migrations is restored. No check shows which part broke the old version. */
+async function isRestored({ target, signal }: Context, rendered: Rendered, migrations: readonly Migration[]) {
+  const migrated = migrations.flatMap(({ stores }) => stores)
+  const atMs = Math.min(...migrations.map((one) => one.atMs))
   const stores = target.volumes?.backedUp(rendered).filter(({ component }) => migrated.includes(component)) ?? []
   const breaks = await Promise.all(
     stores.map(({ component }) => readBreaks({ target, signal, rendered, component, report: () => undefined })),
-  )
-  return breaks.length > 0 && breaks.every((own) => isRestoredFromBefore(finishedAtMs, own))
-}
-
-/** Builds the refusal of a rollback that would run an old version on data that is known to break it. */
-export function breakingMigrationError(destination: Release, breaking: Release, hasBackup: boolean): CodedError {
-  const withData = hasBackup ? ', or add --restore, which also reverts all writes since the migration' : ''
-  return new CodedError(
-    'ROLLOUT_MIGRATED_DATA',
-    `Release ${destination.number} will probably fail: when release ${breaking.number} migrated the data, the previous version stopped working.`,
-    {
-      hint: `Deploy a correction${withData}. If you have reverted the migration yourself, or accept the errors, add ${flagOf('migrated-data')}.`,
-      details: { release: destination.number, migratedBy: breaking.number },
-    },
-  )
+    // Unreadable records prove no restore.
+  ).catch(() => [])
+  return breaks.length > 0 && breaks.every((own) => isRestoredFromBefore(atMs, own))
 }

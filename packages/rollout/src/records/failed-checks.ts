@@ -1,62 +1,46 @@
-import { unverifiedIn } from '../plan/unverified.ts'
+import type { Unverified } from '@windlass/facts/gate-state'
+import type { FailedCheck } from './known-facts.ts'
 import type { Release } from './release.ts'
+import { failedChecksIn, withFailedCheckLines } from './released-sentences.ts'
 import type { Verdict } from './verdict-schema.ts'
 
-/*
- * A release that fails a check and is not undone keeps the status `deployed`, because it runs. Lines in its paragraph mark it as
- * broken: older commands and watchers refuse a release with unknown fields or statuses, but they keep these lines.
- */
+/* A release that fails a check and is not undone keeps the status `deployed`, because it runs. Its failed checks mark it as broken. */
 
-/** A route or check that is known to fail on a release. */
-export interface FailedCheck {
-  readonly name: string
-  /** Says how it fails, in a sentence without its full stop. */
-  readonly what: string
-  /** Whether an earlier release broke it, and this one has only left it so. */
-  readonly isInherited: boolean
+/** A release, or an action, which has no `intent`. */
+type Marked = Partial<Pick<Release, 'number' | 'intent' | 'paragraph' | 'failedChecks'>> & { readonly status?: string }
+
+/** Lists the failed checks of a release that has completed. Any other release has its failure in its status. */
+export function failedChecksOf({ status = 'deployed', failedChecks, paragraph }: Marked = {}): readonly FailedCheck[] {
+  return status === 'deployed' || status === 'applied' ? (failedChecks ?? failedChecksIn(paragraph)) : []
 }
 
-type Marked = Pick<Release, 'paragraph'>
-
-const linePattern = /^(failed|still failing) check `(.+?)`: (.*)$/
-/** Format 8 (0.4.0) stored such a failure as an open check. */
-const formerPattern =
-  /^((?:the entry answers )?(.+?) (?:fails its check|answers|with|gives|cannot be reached).*), but the release was not rolled back, because /
-
-export function failedChecksOf(release: Marked | undefined): readonly FailedCheck[] {
-  const marked = (release?.paragraph?.split('\n') ?? []).flatMap((line) => {
-    const [, kind, name, what] = linePattern.exec(line) ?? []
-    return name === undefined || what === undefined ? [] : { name, what, isInherited: kind !== 'failed' }
-  })
-  const former = unverifiedIn(release?.paragraph).flatMap((check) => {
-    const [, what, name] = formerPattern.exec(check.what) ?? []
-    return name === undefined || what === undefined ? [] : { name, what, isInherited: false }
-  })
-  return [...marked, ...former]
-}
-
-export function isBroken(release: Marked): boolean {
+export function isBroken(release: Marked | undefined): boolean {
   return failedChecksOf(release).length > 0
 }
 
-/** Replaces the failed checks in the paragraph of a release. */
-export function withFailedChecks(paragraph: string | undefined, checks: readonly FailedCheck[]): string | undefined {
-  const others = paragraph?.split('\n').filter((line) => !linePattern.test(line)) ?? []
-  const lines = checks.map(
-    ({ name, what, isInherited }) =>
-      `${isInherited ? 'still failing' : 'failed'} check \`${name}\`: ${what.replaceAll(/\s+/g, ' ')}`,
-  )
-  return [...new Set(lines), ...others].join('\n').trim() || undefined
+/** Replaces the failed checks of a release. `writeRelease` stores them. */
+export function withFailedChecks(release: Release, checks: readonly FailedCheck[]): Release {
+  if (checks.length === 0 && !isBroken(release)) return release
+  return { ...release, failedChecks: checks, paragraph: withFailedCheckLines(release.paragraph, checks) }
 }
 
-/** Makes a verdict `failed` for as long as its release has a check that it has broken itself. */
+/** Finds the open checks that fail this release: most of its real clients have got errors. */
+export function clientFailuresOf({ number, intent }: Marked, open: readonly Unverified[]): readonly Unverified[] {
+  return open.filter(({ failure }) => intent !== undefined && failure !== undefined && failure.release === number)
+}
+
+/** Makes a verdict `failed` for as long as its release has a check that it has broken itself, or fails its clients. */
 export function withStandingFailure(verdict: Verdict, release: Marked): Verdict {
   const own = failedChecksOf(release).filter(({ isInherited }) => !isInherited)
-  if (own.length === 0 || verdict.outcome === 'failed') return verdict
+  const failures = [...own, ...clientFailuresOf(release, verdict.unverified)]
+  if (failures.length === 0 || verdict.outcome === 'failed') return verdict
   return {
     ...verdict,
     outcome: 'failed',
-    cause: { kind: 'gate-failed', what: `${own.map(({ what }) => what).join('; ')}.` },
+    cause: {
+      kind: own.length > 0 ? 'gate-failed' : 'client-errors',
+      what: `${failures.map(({ what }) => what).join('; ')}.`,
+    },
     whyKept: 'the release was kept when it first failed',
     unverified: verdict.unverified.filter((check) => !own.some(({ what }) => check.what.startsWith(what))),
   }

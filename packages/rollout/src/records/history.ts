@@ -4,6 +4,7 @@ import { omitEmpty } from '@windlass/interfaces/omit-empty'
 import type { Observation } from '@windlass/target/observation'
 import type { RecordStore } from '@windlass/target/record-store'
 import { isBroken } from './failed-checks.ts'
+import { isAbout, type KnownFacts, readKnownFacts, writeKnownFacts } from './known-facts.ts'
 import {
   evidenceRecord,
   type JournalEntry,
@@ -59,9 +60,8 @@ export async function readHistory(
       .map((release) => [recordName('release', release.number), { release }]),
   )
   const names = (await records.list({ prefix: recordPrefixes.release, signal })).toSorted()
-  const read: readonly ReadRecord[] = await Promise.all(
-    names.map((name) => settled.get(name) ?? readRecord(options, name)),
-  )
+  const readRecord = recordReader(options)
+  const read: readonly ReadRecord[] = await Promise.all(names.map((name) => settled.get(name) ?? readRecord(name)))
   return {
     // A release may have been pruned since it was listed.
     releases: read.flatMap(({ release }) => release ?? []),
@@ -98,9 +98,10 @@ export async function readUsableReleases(
   const names = (await records.list({ prefix: recordPrefixes.release, signal })).toSorted()
   const releases: Release[] = []
   const damaged: DamagedRecord[] = []
+  const readRecord = recordReader(options)
   let found = 0
   for (const name of names.toReversed()) {
-    const read = await readRecord(options, name)
+    const read = await readRecord(name)
     if (read.damaged && !releases.some(({ status }) => status === 'removed')) damaged.push(read.damaged)
     const { release } = read
     if (release) releases.unshift(release)
@@ -119,9 +120,25 @@ interface ReadRecord {
   readonly damaged?: DamagedRecord
 }
 
-async function readRecord({ records, signal }: HistoryOptions, name: string): Promise<ReadRecord> {
-  const { value: release, damage: error } = await releaseRecord.inspect({ records, signal }, releaseRecord.keyOf(name))
-  return error ? { damaged: { number: releaseNumber(name), record: name, error } } : { release }
+/** Returns a function that reads releases by the names of their records. It reads the record of facts at most once. */
+function recordReader({ records, signal }: HistoryOptions): (name: string) => Promise<ReadRecord> {
+  let facts: Promise<readonly KnownFacts[]> | undefined
+  const readFacts = () => {
+    facts ??= readKnownFacts({ records, signal })
+    return facts
+  }
+  return async (name) => {
+    const { value, damage: error } = await releaseRecord.inspect({ records, signal }, releaseRecord.keyOf(name))
+    if (error) return { damaged: { number: releaseNumber(name), record: name, error } }
+    return { release: value && (await withKnownChecks(value, readFacts)) }
+  }
+}
+
+/** Adds its failed checks to a release. One without a paragraph has ended as wanted, which spares most commands a request. */
+async function withKnownChecks(release: Release, readFacts: () => Promise<readonly KnownFacts[]>): Promise<Release> {
+  if (release.paragraph === undefined) return release
+  const { failedChecks } = (await readFacts()).find((facts) => isAbout(facts, release)) ?? {}
+  return failedChecks ? { ...release, failedChecks } : release
 }
 
 /**
@@ -158,11 +175,14 @@ export async function readRelease(
       details: { number, kept: numbers },
     })
   }
-  return { release, journal, evidence }
+  return { release: await withKnownChecks(release, () => readKnownFacts(options)), journal, evidence }
 }
 
 export async function writeRelease(options: HistoryOptions & { readonly release: Release }): Promise<void> {
-  await releaseRecord.write(options, options.release, options.release.number)
+  const { failedChecks, ...release } = options.release
+  const { number, createdAtMs } = release
+  if (failedChecks) await writeKnownFacts(options, { number, createdAtMs, failedChecks })
+  await releaseRecord.write(options, release, number)
 }
 
 /** Deletes old releases with their journals and evidence; returns their numbers. See {@link prunable}. */

@@ -132,8 +132,11 @@ export function retryWarnings(backups: readonly SuitedBackup[]): readonly string
     )
 }
 
+export function backupNote({ component, atMs }: SuitedBackup): string {
+  return `${component} was backed up before the migration, at ${new Date(atMs).toISOString()}.`
+}
+
 /** Says that a rollback without its data leaves the data of a component as it is. */
 export function newerDataNote(backup: SuitedBackup): string {
-  const note = `The data of ${backup.component} is not rolled back. --restore returns to its backup of ${new Date(backup.atMs).toISOString()}.`
-  return [note, ...retryWarnings([backup])].join(' ')
+  return `The data of ${backup.component} is not rolled back. ${backupNote(backup)}`
 }

@@ -13,6 +13,8 @@ const detailsSchema = z.object({
   windlass: z.object({ version: z.string(), commit: z.string().optional() }).optional(),
   /** When the deploy began. Its builds and the releases of its jobs come before this release. */
   startedAtMs: z.number().optional(),
+  /** The release has only run the jobs of a first deploy, so it has never served the whole stack. */
+  isFirstPart: z.literal(true).optional(),
   /** The Git commit that was checked out. `hasEdits` says that tracked files differed from it. */
   commit: z.object({ hash: z.string(), subject: z.string(), hasEdits: z.boolean() }).optional(),
 })

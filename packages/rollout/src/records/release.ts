@@ -4,6 +4,7 @@ import { z } from 'zod'
 import { intentSchema, operationSchema } from '../plan/plan.ts'
 import { renderedSchema } from '../plan/rendered-schema.ts'
 import { failureSchema } from '../run/rollout-event.ts'
+import type { FailedCheck } from './known-facts.ts'
 
 /**
  * State of a release.
@@ -57,7 +58,10 @@ export const journalEntrySchema = z.strictObject({
   finishedAtMs: z.number().optional(),
 })
 
-export type Release = z.infer<typeof releaseSchema>
+export type Release = z.infer<typeof releaseSchema> & {
+  /** The history adds these from the record of facts. Read them with `failedChecksOf`. */
+  readonly failedChecks?: readonly FailedCheck[] | undefined
+}
 export type ReleaseStatus = z.infer<typeof releaseStatusSchema>
 export type JournalEntry = z.infer<typeof journalEntrySchema>
 

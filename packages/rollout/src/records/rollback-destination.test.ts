@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
 import { signingStack } from '../../testing/signing-stack.ts'
-import { withFailedChecks } from './failed-checks.ts'
 import type { Release } from './release.ts'
+import { withFailedCheckLines } from './released-sentences.ts'
 import { brokenReleaseWarnings, rollbackDestination } from './rollback-destination.ts'
 
-const failure = withFailedChecks(undefined, [{ name: '/items', what: '/items answers 500', isInherited: false }])
+const failure = withFailedCheckLines(undefined, [{ name: '/items', what: '/items answers 500', isInherited: false }])
 
 /** Builds deployed releases of one service, each with a new image. */
 function historyOf(states: readonly ('works' | 'broken')[], described: object = {}): Release[] {

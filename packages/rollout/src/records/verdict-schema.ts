@@ -34,6 +34,7 @@ const unverifiedCheckSchema = z.object({
   settings: z.string().optional(),
   replica: z.string().optional(),
   pods: z.array(z.string()).readonly().optional(),
+  failure: z.object({ release: z.int(), usual: z.object({ requests: z.int(), failed: z.int() }) }).optional(),
 })
 
 const causeSchema = z.object({
@@ -55,7 +56,7 @@ export const verdictSchema = z.object({
   cause: causeSchema.optional(),
   /** Says why nothing was undone, if the change has completed and has failed a check. It follows the word "because". */
   whyKept: z.string().optional(),
-  /** Whether the change has stopped at its first new replica, for a failed check that must not be undone. */
+  /** Whether the change has stopped at a failure that must not be undone. */
   mustStay: z.boolean().optional(),
   /** These lines of a log show why it has failed. */
   logLines: z.array(z.string()).readonly(),
@@ -71,7 +72,7 @@ export const verdictSchema = z.object({
   /** What Windlass got as a client during the change. */
   testRequests: measurementSchema.optional(),
   stays: z.array(lastingEffectSchema).readonly(),
-  /** The steps are alternatives, and the first is the usual one. */
+  /** The next step. Windlass 0.5.0 and earlier stored alternatives, of which the first is the usual one. */
   next: z.array(nextStepSchema).readonly(),
 })
 
@@ -99,7 +100,8 @@ export function versionLines(versions: readonly NodeVersions[] = []): readonly s
 /** Puts a next step into words. `windlass` adds the options that select the release to a command. */
 export function nextStepLine(step: NextStep, windlass: (command: string) => string): string {
   if (step.kind === 'command') return `to ${step.purpose}: ${windlass(commandText(step.command))}`
-  return step.afterwards ? `${step.task}, then run: ${windlass(commandText(step.afterwards))}` : step.task
+  const task = withCommandWords(step.task, windlass)
+  return step.afterwards ? `${task}, then run: ${windlass(commandText(step.afterwards))}` : task
 }
 
 /** Says what has failed without being undone, what stays changed, what is not verified, and what to do next. */
@@ -108,10 +110,14 @@ export function verdictLines(
   windlass: (command: string) => string,
 ): readonly string[] {
   return [
-    ...(cause && whyKept ? [`failed: ${cause.what}`, `Nothing was undone, because ${whyKept}.`] : []),
+    ...(cause && whyKept
+      ? [`failed: ${cause.what}`, `Nothing was undone, because ${withCommandWords(whyKept, windlass)}.`]
+      : []),
     ...stays.map(({ what }) => what),
     ...notes.map((note) => `note: ${note}`),
-    ...unverified.map((check) => withCommandWords(unverifiedLine(check), windlass)),
-    ...next.map((step) => nextStepLine(step, windlass)),
+    ...unverified
+      .filter((check) => !(check.failure && whyKept))
+      .map((check) => withCommandWords(unverifiedLine(check), windlass)),
+    ...next.slice(0, 1).map((step) => nextStepLine(step, windlass)),
   ]
 }

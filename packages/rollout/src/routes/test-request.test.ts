@@ -1,7 +1,7 @@
 import type { EntryRoute } from '@windlass/target/entry-route'
 import { expect, test } from 'vitest'
+import { unclearedChecks } from '../verdict/failed-results.ts'
 import type { CheckResult } from '../verdict/final-checks/final-check.ts'
-import { unclearedChecks } from '../verdict/remedy.ts'
 import { urlOf } from './test-request.ts'
 
 const urlAt = (host: string, port: number) =>

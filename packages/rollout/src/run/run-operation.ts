@@ -14,6 +14,7 @@ import { allowRewind } from './allow-rewind.ts'
 import { backUpNodes } from './back-up-nodes.ts'
 import { volumesOf } from './choose-backups.ts'
 import { drillBackup } from './drill-backup.ts'
+import { endFailedPods } from './failed-pods.ts'
 import { fetchSource } from './fetch-source.ts'
 import { awaitsMigrationJob, passMigrationGate } from './migration-attempts.ts'
 import { awaitEarlierMigrations, awaitingMigrations } from './migration-waits.ts'
@@ -110,21 +111,22 @@ async function runApply(operation: OperationOf<'apply'>, context: OperationConte
   const stopped = context.plan.keptStops
     ?.filter((stop) => stop.resource === resource.id)
     .map(({ ordinal, by }) => ({ ordinal, guardsKey: by === 'key-guard', isHeld: by === 'vote-guard' }))
-  const application = context.target.apply({
-    resource,
-    replicas,
-    takes,
-    adopts,
-    hasRun,
-    migration: context.migrationJobs?.get(resource.id),
-    runsAgain,
-    keepsOutputs,
-    stopped,
-    signal,
-  })
-  await reporting(operation, context, application)
+  const apply = (version: Resource) =>
+    context.target.apply({
+      resource: version,
+      replicas,
+      takes,
+      adopts,
+      hasRun,
+      migration: context.migrationJobs?.get(resource.id),
+      runsAgain,
+      keepsOutputs,
+      stopped,
+      signal,
+    })
+  await reporting(operation, context, apply(resource))
   await awaitController(operation, { ...context, signal })
-  return { state: 'done' }
+  return endFailedPods(resource, context, apply)
 }
 
 /** Records the state of a custom chain's nodes before its first change, for later comparison. */

@@ -65,3 +65,8 @@ export function consentsOf(options: ConsentFlags): Consents {
   const all = Object.keys(flags) as Consent[]
   return new Set(all.filter((consent) => options[flags[consent].option]))
 }
+
+/** Returns the consents whose flags are among the arguments of a command. */
+export function consentsAmong(words: readonly string[]): readonly Consent[] {
+  return (Object.keys(flags) as Consent[]).filter((consent) => words.includes(flags[consent].flag))
+}

@@ -4,7 +4,7 @@ import { sentence } from '../findings/finding.ts'
 import { withoutRepeats } from '../plan/unverified.ts'
 import { checkTable } from '../verdict/open-checks/check-table.ts'
 import { openChecksIn } from '../verdict/open-checks/shown-checks.ts'
-import type { Trouble } from '../watch/troubles.ts'
+import { advisedStep, type Trouble } from '../watch/troubles.ts'
 import type { WatcherTask, Watching } from './watcher-task.ts'
 
 const name = 'open checks'
@@ -16,7 +16,7 @@ export function watchOpenChecks({
   watch,
   words,
 }: Pick<Watching, 'clock' | 'watch' | 'words'> & { readonly target: Target }): WatcherTask {
-  const troubleOf = ({ kind, subject, what, command }: Unverified): Trouble | undefined => {
+  const troubleOf = ({ kind, subject, what, command, failure }: Unverified): Trouble | undefined => {
     const row = checkTable[kind]
     if (row.incidentCause === undefined) return undefined
     return {
@@ -25,7 +25,9 @@ export function watchOpenChecks({
       isCritical: row.pages === true,
       facts: sentence(what),
       likely: row.incidentCause,
-      next: words.windlass(command.replace(/^windlass /, '')),
+      next:
+        (failure && watch.latest && advisedStep(watch.latest, words)) ??
+        words.windlass(command.replace(/^windlass /, '')),
     }
   }
   // The watcher stores no checks, but one that it has found must stay open while its chain is silent.

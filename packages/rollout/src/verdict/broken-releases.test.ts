@@ -23,9 +23,9 @@ async function checkedSite(statuses: Record<number, number>, api: object = { mig
   return { ...site, other, broken }
 }
 
-test('a kept release fails with its ways out, and so do its retry and a correction that does not help', async () => {
+test('a kept release fails with its way out, and so do its retry and a correction that does not help', async () => {
   const { deploy, broken } = await checkedSite({ 2: 500, 3: 500 })
-  const next = [{ kind: 'person' }, { command: { name: 'rollback', arguments: ['1'] } }]
+  const next = [{ command: { name: 'rollback', arguments: ['1'] } }]
   const serving = expect.arrayContaining([{ component: 'api', replicas: 2 }])
   const verdict = { outcome: 'failed', cause: { what: expect.stringContaining('answers 500') }, serving, next }
   expect(await deploy(2)).toMatchObject({ state: 'deployed', verdict: { ...verdict, left: 'migrating' } })

@@ -389,9 +389,9 @@ test.each([
 test('every command in the advice on a lost route names the environment', async () => {
   const { upgrade } = await beforeDroppingTls({ plain: answer(200), secure: noCertificate }, {})
   const lines = verdictLines(Object(await upgrade('plain')).verdict, (command) => `windlass ${command} --env live`)
-  expect(lines.join().match(/`.*?`/g)).toEqual([
-    '`windlass rollback --env live`',
-    '`windlass verify --checked app --env live`',
+  expect(lines.join().match(/windlass [^`]*/g)).toEqual([
+    'windlass verify --checked app --env live',
+    'windlass rollback 1 --env live',
   ])
 })
 

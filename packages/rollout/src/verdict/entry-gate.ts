@@ -19,6 +19,8 @@ import {
 import { patienceMsOf } from '../run/deadlines.ts'
 import type { RolloutEvent } from '../run/rollout-event.ts'
 import { ChangeReach } from './change-reach.ts'
+import { failuresAmong } from './failed-results.ts'
+import type { Fault } from './fault.ts'
 import {
   type CheckResult,
   couldNotCheck,
@@ -26,7 +28,6 @@ import {
   passedUnless,
   type StartedCheck,
 } from './final-checks/final-check.ts'
-import { failuresAmong, withRemedy } from './remedy.ts'
 import {
   controllerDelayMs,
   faultOf,
@@ -77,6 +78,7 @@ class EntryGate implements StartedCheck {
   #before: RoutesBefore
   #reach: ChangeReach
   #courses: readonly RouteCourse[] = []
+  #results: readonly CheckResult[] | undefined
   #notes: readonly string[] = []
   #client: TestClient | undefined
 
@@ -132,13 +134,15 @@ class EntryGate implements StartedCheck {
     const courses = await this.#settle()
     this.#courses = courses
     this.#samples.keepOnly(courses.map(({ last }) => last.id))
-    const results = courses.flatMap((course) => this.#judge(course)).map((result) => withRemedy(result, this.#run))
-    const failures = failuresAmong(results)
-    // Do not record these results: the rollback will revert the change, and must compare with what worked before it.
-    if (failures.some(({ remedy }) => remedy === 'undo')) return results
-    await this.#recordEnd(failures.map(({ name }) => name))
-    this.#noteChanges(courses.map(({ last }) => last))
-    return [...results, ...passedUnless(unverifiedHiddenEntries(before, plan.rendered.resources))]
+    this.#results = courses.flatMap((course) => this.#judge(course))
+    return [...this.#results, ...passedUnless(unverifiedHiddenEntries(before, plan.rendered.resources))]
+  }
+
+  /** The results of a change that is undone are not stored, because its rollback must compare with what worked before it. */
+  async commit(): Promise<void> {
+    if (this.#results === undefined) return
+    await this.#recordEnd(failuresAmong(this.#results).map(({ name }) => name))
+    this.#noteChanges(this.#courses.map(({ last }) => last))
   }
 
   async afterDeletions(): Promise<readonly CheckResult[]> {
@@ -287,10 +291,9 @@ class EntryGate implements StartedCheck {
     const { last } = course
     const fault = this.#faultOf(course)
     if (fault) {
-      const { component, remedy } = fault
+      const { component } = fault
       const failure = { cause: 'gate-failed', component, detail: last.facts, atMs: this.#run.clock.nowMs() } as const
-      const service = last.state === 'fails' ? undefined : serviceOf(last)
-      return [{ state: 'failed', name: last.name, service, remedy, failure: { ...failure, ordinals: [] } }]
+      return [{ state: 'failed', name: last.name, fault, failure: { ...failure, ordinals: [] } }]
     }
     // An outage counts only if the route worked when this plan began.
     const before = this.#before.results.get(last.id)
@@ -298,15 +301,15 @@ class EntryGate implements StartedCheck {
     return resultsOfCourse({ ...course, before, last: { ...last, facts } }, this.#reach)
   }
 
-  #faultOf(course: RouteCourse): ReturnType<typeof faultOf> {
+  #faultOf(course: RouteCourse): Fault | undefined {
     const { stage } = this.#run
     const { before, last } = course
     // An automatic rollback has failed its command already.
     if (stage === 'rollback') return undefined
-    if (stage === 'verification' && last.state === 'fails') return { component: last.component, remedy: 'undo' }
+    if (stage === 'verification' && last.state === 'fails') return { kind: 'gate', component: last.component }
     const fault = faultOf(course, this.#reach)
-    if (isDeploy(this.#run) || fault?.remedy !== 'undo') return fault
-    return before && { ...fault, remedy: 'undo-if-safe' }
+    // Only a deploy answers for a route that it has added.
+    return fault?.kind === 'ingress' && before === undefined && !isDeploy(this.#run) ? undefined : fault
   }
 
   #noteChanges(after: readonly AskedRoute[]): void {
@@ -348,6 +351,6 @@ class EntryGate implements StartedCheck {
 function factsWithPast(last: AskedRoute, before: AskedRoute | undefined): string {
   if (before === undefined || !isFailure(last)) return last.facts
   if (isFailure(before)) return `${last.facts}, and it did not work before this release either`
-  if (last.defect) return `${last.facts}. Correct it, or use \`windlass rollback\``
+  if (last.defect) return `${last.facts}. Correct it`
   return last.state === 'hangs' ? `${last.facts}, but it answered before this release` : last.facts
 }

@@ -66,7 +66,15 @@ class FollowerGate implements StartedCheck {
     const stalled = this.#stalled()
     if (stalled) {
       const failure = failureOf(stalled, this.#run.clock.nowMs())
-      return [{ state: 'failed', name: `the progress of ${stalled.component}`, failure, remedy: 'undo' }]
+      const { component, resource } = stalled
+      return [
+        {
+          state: 'failed',
+          name: `the progress of ${component}`,
+          failure,
+          fault: { kind: 'stall', component, resource },
+        },
+      ]
     }
     for (const one of this.#followers) if (stateOfFollower(one) === 'catching-up') this.#report(one, followerText(one))
     const lagging = this.#followers.filter((one) => !isFollowing(one))

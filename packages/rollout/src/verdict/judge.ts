@@ -1,5 +1,4 @@
 import type { Unverified } from '@windlass/facts/gate-state'
-import { crashLines } from '@windlass/interfaces/log-text'
 import { hasCondition } from '@windlass/target/condition'
 import type { Observation } from '@windlass/target/observation'
 import type { Evidence } from '../findings/collect-evidence.ts'
@@ -9,12 +8,12 @@ import { partsOfFinding } from '../findings/paragraph.ts'
 import { serves } from '../plan/replica-state.ts'
 import { type Verdict, verified, withUnverifiedChecks } from '../records/verdict-schema.ts'
 import { type Measurement, sumOfMeasurements } from '../routes/measurement.ts'
-import { logIn } from '../run/replica-log.ts'
 import type { Failure, RolloutEvent } from '../run/rollout-event.ts'
 import type { RunResult } from '../run/run-plan.ts'
+import type { DecidedFault } from './circumstances.ts'
+import { failuresAmong } from './failed-results.ts'
 import type { CheckResult } from './final-checks/final-check.ts'
-import type { RunningChecks } from './final-checks/running-checks.ts'
-import { failuresAmong } from './remedy.ts'
+import { lastLinesIn, shortenedLog } from './last-lines.ts'
 
 /** Everything that was observed while a plan ran. */
 export interface Trace {
@@ -22,11 +21,14 @@ export interface Trace {
   readonly unverified: readonly Unverified[]
   /** The results of a completed plan's final checks. Failures listed here do not cause a rollback. */
   readonly results?: readonly CheckResult[] | undefined
-  /** Whether the run stopped at a failed check, and must not be rolled back. */
-  readonly mustStay?: boolean | undefined
-  /** Whether the old version has failed on the data that the plan has migrated. */
-  readonly hasBrokenOldVersion?: boolean | undefined
-  readonly checks?: Pick<RunningChecks, 'afterDeletions' | 'measurement'> | undefined
+  /** The decision on the failure that has stopped the run, or else on the first one among the `results`. */
+  readonly decided?: DecidedFault | undefined
+  readonly checks?:
+    | {
+        afterDeletions(): Promise<Required<Pick<Trace, 'decided'>> & { readonly results: readonly CheckResult[] }>
+        measurement(): Measurement | undefined
+      }
+    | undefined
   readonly testRequests?: Measurement | undefined
   readonly events: readonly RolloutEvent[]
   /** The state after a plan has completed, if that could be read. */
@@ -44,32 +46,36 @@ export interface Aftereffects extends Partial<Pick<Verdict, 'left' | 'stays' | '
   /** Says why the change has failed although its plan has completed. */
   readonly fault?: string | undefined
   /** Overrides these fields of the trace with the results of final checks that ran later. */
-  readonly rechecked?: Pick<Trace, 'results' | 'testRequests'> | undefined
+  readonly rechecked?: Pick<Trace, 'results' | 'decided' | 'testRequests'> | undefined
 }
-
-const keptLogLines = 20
-const keptLineLength = 400
 
 /** Decides the outcome of a change. Pure. `after` is the state at its end, if that could be read. */
 export function judge(trace: Trace, effects: Aftereffects, after: Observation | undefined): Verdict {
   const { fault, stays = [], unverified = [] } = effects
-  const { ran, results = [], testRequests: measured } = { ...trace, ...effects.rechecked }
+  const { ran, results = [], decided, testRequests: measured } = { ...trace, ...effects.rechecked }
   const testRequests = sumOfMeasurements(measured, effects.testRequests)
   const seen = withUnverifiedChecks({ ...verified, serving: after && servingIn(after), stays, testRequests }, [
     ...trace.unverified,
     ...unverified,
   ])
   const left = effects.left ?? (isTouched(trace) ? 'partial' : 'unchanged')
+  const reason = decided?.decision.reason
   if (ran.state === 'failed')
-    return { ...seen, outcome: 'failed', left, mustStay: trace.mustStay, ...causeOf(ran.failure, trace) }
+    return {
+      ...seen,
+      outcome: 'failed',
+      left,
+      mustStay: reason === undefined ? undefined : true,
+      ...causeOf(ran.failure, trace),
+    }
   if (ran.state === 'interrupted') return { ...seen, outcome: 'not-verified', left }
   if (fault !== undefined) return { ...seen, outcome: 'failed', left, cause: { kind: 'gate-failed', what: fault } }
   const kept = failuresAmong(results)
   if (kept[0] === undefined) return seen
   const what = sentence(kept.map(({ failure }) => failure.detail).join('; '))
-  const [whyKept] = kept.flatMap(({ remedy }) => (typeof remedy === 'object' ? remedy.whyKept : []))
-  const cause = { kind: 'gate-failed', component: kept[0].failure.component, what }
-  return { ...seen, outcome: 'failed', left: effects.left, cause, whyKept }
+  const kind = kept.every((one) => one.fault.kind === 'client-errors') ? 'client-errors' : 'gate-failed'
+  const cause = { kind, component: kept[0].failure.component, what }
+  return { ...seen, outcome: 'failed', left: effects.left, cause, whyKept: reason }
 }
 
 /** Whether any operation other than a gate has started, so that the target may have been modified. */
@@ -81,18 +87,15 @@ function causeOf({ cause, component, detail }: Failure, { explained }: Trace): P
   const diagnosis: Diagnosis = explained?.evidence.diagnosis ?? { cause, finding: detail }
   const { what, parts, lines } = partsOfFinding(diagnosis)
   const quoted = [...lines, ...(diagnosis.errors?.lines ?? [])]
-  const log = quoted.length === 0 && explained ? logOfUnready(explained.evidence) : quoted
+  const log = quoted.length === 0 && explained && cause !== 'target-error' ? logIn(explained.evidence) : quoted
   return {
     cause: { kind: diagnosis.cause, component, replica: diagnosis.replica, what, parts },
-    logLines: log.slice(-keptLogLines).map((line) => line.slice(0, keptLineLength)),
+    logLines: shortenedLog(log),
   }
 }
 
-/** Returns the log of a replica that never became ready. Even without an error it may show why: "listening on 3000". */
-function logOfUnready({ failure, observation, components }: Evidence): readonly string[] {
-  const resource = observation?.resources.find(({ id }) => id === failure.resource)
-  const replica = resource?.replicas.find((one) => !serves(one))
-  return resource && replica ? crashLines(logIn(components[resource.component] ?? {}, replica.name)) : []
+function logIn({ failure, observation, components }: Evidence): readonly string[] {
+  return lastLinesIn(components[failure.component ?? ''] ?? {}, failure, observation)
 }
 
 export function servingIn({ resources }: Observation): Verdict['serving'] {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { type Ended, SimulatedApp } from '../../testing/simulated-app.ts'
-import { type AppFile, appFaults, appMigrations, hasJob } from '../../testing/simulated-app-files.ts'
+import { type AppFile, appStories } from '../../testing/simulated-app-files.ts'
 import { commandOf, commandText } from '../store/command.ts'
 
 const deploy = commandOf('deploy')
@@ -16,7 +16,15 @@ function apiOf({ apis }: SimulatedApp): string {
 
 function adviceOf(end: Ended): string {
   const steps = end === 'killed' ? [] : end.verdict.next
-  return steps.map((step) => (step.kind === 'person' ? 'correct' : commandText(step.command))).join(', or ')
+  return steps
+    .map((step) =>
+      step.kind === 'command'
+        ? commandText(step.command)
+        : step.task.includes('--restore')
+          ? 'correct, and restore if damaged'
+          : 'correct',
+    )
+    .join(', or ')
 }
 
 /** Returns no row if the release ends before it can be interrupted. An interrupted deploy is typed again. */
@@ -35,8 +43,6 @@ test('each fault, migration and interruption has its recorded outcome', { timeou
     '| fault | migration | interruption | ending | API | `rollback 1` | advice | the deploy again |',
     '|---|---|---|---|---|---|---|---|',
   ]
-  for (const fault of appFaults)
-    for (const migration of appMigrations.filter((one) => fault !== 'job fails' || hasJob({ migration: one })))
-      for (const by of interruptions) rows.push(...(await rowOf({ fault, migration }, by)))
+  for (const story of appStories) for (const by of interruptions) rows.push(...(await rowOf(story, by)))
   await expect(`${rows.join('\n')}\n`).toMatchFileSnapshot('fixtures/outcomes.md')
 })

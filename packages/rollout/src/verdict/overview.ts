@@ -12,6 +12,7 @@ import type { Verdict } from '../records/verdict-schema.ts'
 import { migratedVerdict, readVerdicts } from '../records/verdicts.ts'
 import type { TargetContext } from '../store/target-context.ts'
 import { openChecksIn } from './open-checks/shown-checks.ts'
+import { withOpenChecks } from './open-checks/stored-checks.ts'
 
 /** A chain that gets no blocks. */
 interface Halt {
@@ -49,7 +50,9 @@ export async function overviewOf(context: TargetContext & Pick<SnapshotOptions, 
   const newest = releases.at(-1)
   const { findings, problems } = status
   const verdictOf = release && (await readVerdicts({ records: target.records, signal }).catch(() => migratedVerdict))
-  const verdict = release && verdictOf?.(release)
+  const stored = release && verdictOf?.(release)
+  const mayHaveRecovered = release && stored?.cause?.kind === 'client-errors' && seen.unverified
+  const verdict = mayHaveRecovered ? withOpenChecks(stored, release, seen.unverified) : stored
   const isEmpty = status.replicas.length === 0 && problems.every(({ cause }) => cause === 'no-release')
   return {
     ...status,

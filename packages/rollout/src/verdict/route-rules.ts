@@ -1,9 +1,11 @@
 import type { Unverified } from '@windlass/facts/gate-state'
 import { afterSuccess, isFailure, isWithdrawn, works } from '../routes/route-history.ts'
 import type { AskedRoute } from '../routes/send-request.ts'
+import { serviceOf } from '../routes/test-request.ts'
 import { routeDelayMs } from '../run/network-waits.ts'
 import type { ChangeReach } from './change-reach.ts'
-import type { CheckResult, FailedResult } from './final-checks/final-check.ts'
+import type { Fault, FaultKind } from './fault.ts'
+import type { CheckResult } from './final-checks/final-check.ts'
 
 /** All results for one route or check during a change. */
 export interface RouteCourse {
@@ -58,24 +60,26 @@ export function hasLostCertificate(asked: AskedRoute, before: AskedRoute | undef
   return state.startsWith('certificate-') && hasReachedApplication(before) && isKept && reach.changes(component)
 }
 
-/** Says whether a change has broken a route, and if so, which component is at fault and what may be done about it. */
-export function faultOf(
-  course: RouteCourse,
-  reach: ChangeReach,
-): { readonly component: string; readonly remedy: FailedResult['remedy'] } | undefined {
+/** Returns the fault of a route that a change has broken. */
+export function faultOf(course: RouteCourse, reach: ChangeReach): Fault | undefined {
   const { before, last, wasBroken, isAffected } = course
   const isOfEntry = hasBrokenEntry(course, reach)
   const judged = before && works(before) && reach.isDeletion ? { ...course, last: afterSuccess(last) } : course
   if (!isOfEntry && !(isAffected && hasLastingRegression(judged))) return undefined
-  const component = isOfEntry ? last.component : (last.backends[0] ?? last.component)
-  const kept = (whyKept: string) => ({ component, remedy: { whyKept } })
-  if (reach.isDeletion) return kept('it failed only after the release had deleted what it drops')
-  if (wasBroken) return kept('the previous release fails there too')
-  // The objects of one chart may include nodes or databases, which are not rolled back for the sake of a route.
-  if (isOfEntry) return { component, remedy: last.route?.isAdopted ? 'undo-if-safe' : 'undo' }
-  if (last.status === 503) return kept('a 503 may be a maintenance page, or a program that is still starting')
-  if (last.state === 'hangs') return kept('the way from here to the cluster may only be slow')
-  return { component, remedy: 'undo-if-safe' }
+  return {
+    kind: faultKindOf(last, isOfEntry),
+    component: isOfEntry ? last.component : (last.backends[0] ?? last.component),
+    service: last.state === 'fails' ? undefined : serviceOf(last),
+    failedBefore: wasBroken,
+    followsDeletion: reach.isDeletion,
+  }
+}
+
+function faultKindOf({ route, status, state }: AskedRoute, isOfEntry: boolean): FaultKind {
+  // The route of a chart is one of its objects, which may include nodes or databases.
+  if (isOfEntry) return route?.isAdopted ? 'check' : 'ingress'
+  if (status === 503) return 'unavailable'
+  return state === 'hangs' ? 'silent' : 'check'
 }
 
 /** Returns the results of a route that a change has not broken. */
@@ -142,7 +146,7 @@ export function unverifiedRoutes(routes: readonly AskedRoute[]): readonly Unveri
     const { state, facts, backends, component } = asked
     if (isWithdrawn(asked)) {
       const subject = backends[0] ?? component
-      const what = `${facts}. If that is a mistake, correct it or use \`windlass rollback\`. Accept it only if it is intended`
+      const what = `${facts}. If that is a mistake, correct it. Accept it only if it is intended`
       return { what, command: `windlass verify --checked ${subject}`, kind: 'route', subject }
     }
     if (['answers', 'silent', 'unseen', 'skipped', 'unserved'].includes(state)) return []
@@ -186,7 +190,7 @@ function unverifiedOutage(course: RouteCourse, reach: ChangeReach): readonly Unv
   const logs = `windlass logs ${subject}`
   const failed = afterwards.filter(isFailure).length
   if (failsOften || (isUnsettled && failed >= leastLastingFailures)) {
-    const what = `${last.name} failed ${failed} of ${afterwards.length} test requests after the change. Roll back, or correct what \`${logs}\` shows`
+    const what = `${last.name} failed ${failed} of ${afterwards.length} test requests after the change. Correct what \`${logs}\` shows`
     return [{ what, command: 'windlass deploy', kind: 'frequent-errors', subject }]
   }
   if (downSeconds === 0 || reach.interrupted(last).length > 0) return []

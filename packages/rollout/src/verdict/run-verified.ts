@@ -2,20 +2,21 @@ import type { Unverified } from '@windlass/facts/gate-state'
 import type { Observation } from '@windlass/target/observation'
 import type { AnyOperation } from '../plan/action-operation.ts'
 import { migrationJobsOf } from '../plan/data/migration-jobs.ts'
+import type { Failure } from '../run/rollout-event.ts'
 import { type RunPlanOptions, runPlan } from '../run/run-plan.ts'
+import { type DecidedFault, decideOn } from './circumstances.ts'
 import { withLastCrash } from './crash-lines.ts'
 import { EarlyChecks } from './early-checks/early-checks.ts'
 import { awaitSuccessors } from './evictions.ts'
-import type { FailedResult } from './final-checks/final-check.ts'
+import { failedChecksAmong, failuresAmong } from './failed-results.ts'
 import { type CheckResult, unverifiedAmong } from './final-checks/final-check.ts'
 import { RunningChecks } from './final-checks/running-checks.ts'
 import type { Trace } from './judge.ts'
 import { ObservedRun } from './observed-run.ts'
 import { unknownState } from './open-checks/open-checks.ts'
-import { failuresAmong, remedyOfFailedGate, withRemedy } from './remedy.ts'
 import { descriptionOf, isDeploy, isObserved, mayWait, observeMsOf, type VerifiedRun } from './verified-run.ts'
 
-type Seen = Pick<Trace, 'ran' | 'unverified' | 'after' | 'results' | 'mustStay'>
+type Seen = Pick<Trace, 'ran' | 'unverified' | 'after' | 'results' | 'decided'>
 
 const notAwaited: CheckResult = {
   state: 'inconclusive',
@@ -26,11 +27,8 @@ const notAwaited: CheckResult = {
  * Runs the plan of a release, an action or a verification, and then its final checks. A completed run is verified only if none of
  * its `results` has failed and `unverified` is empty.
  */
-export async function runVerified(
-  given: VerifiedRun,
-): Promise<Seen & Pick<Trace, 'checks' | 'testRequests' | 'hasBrokenOldVersion'>> {
-  await using early = new EarlyChecks(given)
-  const run = { ...given, afterMigrations: early.oldVersion?.results }
+export async function runVerified(run: VerifiedRun): Promise<Seen & Pick<Trace, 'checks' | 'testRequests'>> {
+  await using early = new EarlyChecks(run)
   using checks = new RunningChecks(() => early.errors.measurement())
   if (run.stage !== 'removal' && run.plan.ends !== 'applied') await checks.start(run)
   const emit: RunPlanOptions['emit'] = (event) => {
@@ -44,12 +42,21 @@ export async function runVerified(
   const isChecked = planned.ran.state === 'completed' && run.stage !== 'removal'
   if (isChecked && isDeploy(run) && mayWait(run) && run.plan.ends !== 'applied') await awaitSuccessors(run, run.before)
   const seen = isChecked ? await finishChecks(run, checks, planned) : planned
+  const afterDeletions = async () => {
+    const results = await checks.afterDeletions()
+    return { results, decided: (await decideOnEach(run, results))[0] }
+  }
   return {
     ...seen,
-    checks,
+    checks: { afterDeletions, measurement: () => checks.measurement() },
     testRequests: checks.measurement(),
-    hasBrokenOldVersion: early.oldVersion?.failsOnMigratedData,
   }
+}
+
+/** Decides on a run that has stopped at a gate, at a step on the target, or when its result was confirmed. */
+export async function stoppedAtGate(run: VerifiedRun, failure: Failure): Promise<Seen> {
+  const { component, resource } = failure
+  return stoppedBy(failure, await decideOn(run, { kind: 'gate', component, resource }))
 }
 
 async function runGates(run: VerifiedRun, early: EarlyChecks): Promise<Seen> {
@@ -74,20 +81,25 @@ async function runGates(run: VerifiedRun, early: EarlyChecks): Promise<Seen> {
   const ran = isObserved(run) ? await new ObservedRun({ ...guarded, ...observed }).run() : await runPlan(guarded)
   if (ran.state === 'completed') await early.dataCompared
   found.push(...early.data.unverified, ...early.errors.unverified(), ...early.staleFollowers)
-  if (early.failed && ran.state !== 'failed') return stoppedBy(withRemedy(early.failed, run))
-  if (ran.state === 'failed') {
-    const failure = await withLastCrash(ran.failure, run.plan.rendered, run)
-    const remedy = await remedyOfFailedGate(run, failure, await early.updatedForMigration())
-    if (remedy !== 'undo') return stoppedBy({ failure, remedy })
-    return { ran: { ...ran, failure }, unverified: [] }
-  }
-  return { ran, unverified: ran.state === 'completed' ? found : [] }
+  if (ran.state === 'failed') return stoppedAtGate(run, await withLastCrash(ran.failure, run.plan.rendered, run))
+  const [stop] = await decideOnEach(run, early.failed ? [early.failed] : [])
+  return stop ? stoppedBy(stop.failure, stop) : { ran, unverified: ran.state === 'completed' ? found : [] }
 }
 
-function stoppedBy({ failure, remedy }: Pick<FailedResult, 'failure' | 'remedy'>): Seen {
-  if (typeof remedy === 'string') return { ran: { state: 'failed', failure }, unverified: [] }
-  const hint = `No further replica was replaced. Nothing is undone, because ${remedy.whyKept}.`
-  return { ran: { state: 'failed', failure: { ...failure, hint } }, unverified: [], mustStay: true }
+/** Records the failures among these results, and decides on each. */
+async function decideOnEach(run: VerifiedRun, results: readonly CheckResult[]) {
+  const checks = failedChecksAmong(results)
+  if (checks.length > 0) await run.facts?.recordFailedChecks(checks)
+  return Promise.all(
+    failuresAmong(results).map(async ({ failure, fault }) => ({ failure, ...(await decideOn(run, fault)) })),
+  )
+}
+
+function stoppedBy(failure: Failure, decided: DecidedFault): Seen {
+  const { reason } = decided.decision
+  const sentences = [failure.hint, 'No further replica was replaced.', `Nothing is undone, because ${reason}.`]
+  const told = reason === undefined ? failure : { ...failure, hint: sentences.filter(Boolean).join(' ') }
+  return { ran: { state: 'failed', failure: told }, unverified: [], decided }
 }
 
 async function finishChecks(run: VerifiedRun, checks: RunningChecks, planned: Seen): Promise<Seen> {
@@ -98,18 +110,22 @@ async function finishChecks(run: VerifiedRun, checks: RunningChecks, planned: Se
     return observing
   }
   const results: CheckResult[] = plan.ends === 'applied' ? [notAwaited] : []
+  let kept: DecidedFault | undefined
   const seen = (more: readonly Unverified[] = []): Seen => ({
     ran: planned.ran,
     results,
+    decided: kept,
     unverified: [...planned.unverified, ...unverifiedAmong(results), ...more],
   })
   try {
     for await (const ofCheck of checks.finish(finalState)) {
       // If the final state is unreadable, stop here instead of letting every remaining check report that.
       await observing
-      results.push(...ofCheck.map((result) => withRemedy(result, run)))
-      const undone = failuresAmong(results).find(({ remedy }) => remedy === 'undo')
-      if (undone) return stoppedBy(undone)
+      results.push(...ofCheck)
+      const decided = await decideOnEach(run, ofCheck)
+      const stop = decided.find(({ decision }) => decision.action !== 'keep')
+      if (stop) return stoppedBy(stop.failure, stop)
+      kept ??= decided[0]
     }
     return { ...seen(), after: await finalState() }
   } catch (error) {

@@ -6,47 +6,52 @@ import { choosesProgram } from '@windlass/target/object-fields'
 import { serviceSelects } from '@windlass/target/object-traits'
 import { processSetSchema } from '@windlass/target/process-set'
 import type { Rendered, Resource } from '@windlass/target/resource'
+import type { AnyOperation } from '../plan/action-operation.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
+import { changesOnlyVariables } from '../plan/data/changed-variables.ts'
 import { migratorsOf } from '../plan/data/may-migrate.ts'
 import { isRepeatedMigration, podImagesOf } from '../plan/data/repeated-migration.ts'
-import type { FailedResult } from './final-checks/final-check.ts'
-import { type Backend, descriptionOf, reachOf, type VerifiedRun } from './verified-run.ts'
+import type { Backend, Migration } from '../records/known-facts.ts'
+import type { UndoRisks } from './decide.ts'
+import { type DescribedRun, descriptionOf, reachOf } from './verified-run.ts'
 
-/** Says why a release is too risky to undo for a failed check. A rollback takes back the whole release. Pure. */
-export function whyUnsafeToUndo(
-  run: VerifiedRun,
-  failing?: Backend & Pick<FailedResult, 'isUnreachable'>,
-): string | undefined {
+/** Finds what makes it risky to undo a release for a `failing` backend. A rollback takes back the whole release. Pure. */
+export function undoRisks(run: DescribedRun, migrations: readonly Migration[], failing?: Backend): UndoRisks {
   const { rendered } = run.plan
   const release = { rendered, description: descriptionOf(run) }
   const components = storedStack(release.description).components
   const migrators = migratorsOf(release)
   const holders = holdersOf(release)
-  for (const { resource, component, difference } of reachOf(run).operations) {
-    if (chainGateOf(rendered.workloads.find((one) => one.resource === resource)))
-      return `it has changed the nodes of ${component}`
-    if (holders.some((one) => one.resource === resource && maySign(one.signs)))
-      return `it has changed the signer ${component}`
-    const migrator = migrators.get(resource)
-    const protectsData =
-      components[component]?.kind === 'database' ||
-      (migrator?.kind === 'store' && !isFailingApplication(migrator.resource, rendered, failing))
-    if (protectsData && difference.some(({ path }) => choosesProgram(path, { countsVariables: false })))
-      return `it has changed the image of ${component}, which keeps data`
-    if (migrator?.kind === 'declared') return `${component} may have migrated data`
-    if (migrator?.kind !== 'job') continue
-    // Such a hook runs in every release and can never be proven harmless, so it would keep every broken version in service.
-    if (migrator.isGuessed && failing) continue
-    const oldVersion = run.afterMigrations?.get(resource)
-    if (oldVersion?.hasFailed) return `the old version fails on the data that ${component} has migrated`
-    if (
-      !failing?.isUnreachable &&
-      !oldVersion?.passed.some((backend) => isProof(backend, { job: migrator.resource, rendered, failing })) &&
-      !isMerelyRepeated(migrator.resource, run)
-    )
-      return `${component} may have migrated data, and no check has shown that the old version works on it`
+  const { operations } = reachOf(run)
+  const first = (isRisky: (operation: AnyOperation) => boolean) => operations.find(isRisky)?.component
+  return {
+    node: first(({ resource }) => !!chainGateOf(rendered.workloads.find((one) => one.resource === resource))),
+    signer: first(({ resource }) => holders.some((one) => one.resource === resource && maySign(one.signs))),
+    store: first(({ resource, component, difference }) => {
+      const migrator = migrators.get(resource)
+      const protectsData =
+        components[component]?.kind === 'database' ||
+        (migrator?.kind === 'store' && !isFailingApplication(migrator.resource, rendered, failing))
+      return protectsData && difference.some(({ path }) => choosesProgram(path, { countsVariables: false }))
+    }),
+    program: first(({ resource }) => migrators.get(resource)?.kind === 'declared' && !keepsProgram(resource, run)),
+    untestedMigration: first(({ resource }) => {
+      const migrator = migrators.get(resource)
+      // A guessed hook runs in every release and can never be proven harmless, so it would keep every broken version in service.
+      if (migrator?.kind !== 'job' || (migrator.isGuessed && failing)) return false
+      const { passed = [] } = migrations.findLast(({ job }) => job === resource) ?? {}
+      const isProven = passed.some((backend) => isProof(backend, { job: migrator.resource, rendered, failing }))
+      return !isProven && !isMerelyRepeated(migrator.resource, run)
+    }),
   }
-  return undefined
+}
+
+/** Whether a workload has changed only in its variables and secrets, also in the releases that this one takes over. */
+function keepsProgram(id: string, { plan, previous, unfinished = [] }: DescribedRun): boolean {
+  return [plan, ...unfinished].every(({ rendered }) => {
+    const workload = rendered.resources.find((one) => one.id === id)
+    return workload === undefined || (previous && changesOnlyVariables(workload, rendered, previous.rendered))
+  })
 }
 
 /**
@@ -67,7 +72,7 @@ function isProof(
 }
 
 /** Whether a migration ran unchanged on the same data. The data may differ after a restore or an unfinished release. */
-function isMerelyRepeated(job: Resource, { plan, previous, unfinished = [] }: VerifiedRun): boolean {
+function isMerelyRepeated(job: Resource, { plan, previous, unfinished = [] }: DescribedRun): boolean {
   return unfinished.length === 0 && !plan.rerunJobs?.includes(job.id) && isRepeatedMigration(job, previous?.rendered)
 }
 

@@ -94,7 +94,7 @@ test('a rollback names the keys that it reverts', () => {
 })
 
 test.each([
-  [false, 'windlass rollback'],
+  [false, 'windlass deploy'],
   [true, 'windlass restart app'],
 ])('after the removal of a key with `optional: %s`, the advice is `%s`', (optional, command) => {
   const reference = { secretKeyRef: { name: 'logins', key: 'PASSWORD', optional } }

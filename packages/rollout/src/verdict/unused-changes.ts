@@ -179,8 +179,8 @@ function unreadSettings(operation: AnyOperation, { rendered, observation, isOlde
     const about = { subject: component, resource: id, settings: operation.resource }
     const removed = requiredKeys(reader, operation.resource).filter(isRemoved)
     if (removed.length > 0) {
-      const what = `${kind} ${name} no longer has ${removed.join(', ')}, so the next pod of ${objectName(id)} cannot start`
-      return [{ what, command: 'windlass rollback', kind: 'missing-setting', ...about }]
+      const what = `${kind} ${name} no longer has ${removed.join(', ')}, so the next pod of ${objectName(id)} cannot start. Put that back`
+      return [{ what, command: 'windlass deploy', kind: 'missing-setting', ...about }]
     }
     const pods = observation.resources.find((resource) => resource.id === id)?.replicas.filter(isOlder) ?? []
     if (pods.length === 0) return []

@@ -1,10 +1,13 @@
 import { hasCondition } from '@windlass/target/condition'
 import type { Observation } from '@windlass/target/observation'
 import { z } from 'zod'
+import type { RunnablePlan } from '../plan/action-operation.ts'
 import type { Plan } from '../plan/plan.ts'
+import type { FactRecorder } from '../records/fact-recorder.ts'
 import type { Release } from '../records/release.ts'
 import type { RunPlanOptions } from '../run/run-plan.ts'
 import { ChangeReach } from './change-reach.ts'
+import type { Circumstances } from './decide.ts'
 
 /** These settings say how long new replicas must stay up. Without them, replicas are not observed. */
 export interface ObserveSettings {
@@ -20,17 +23,10 @@ export interface ObserveSettings {
   readonly cutShort?: AbortSignal | undefined
 }
 
-/** The backend of a route or check. In a cluster, it may have the name of its Service too, because a chart has several. */
-export interface Backend {
-  readonly component: string | undefined
-  readonly service?: string | undefined
-}
-
-/** What the old version did on the data that a job has migrated. */
-export interface OldVersionResult {
-  readonly hasFailed: boolean
-  /** The backends that depend on the job, and have proved that they work. */
-  readonly passed: readonly Backend[]
+/** Where a failed release would return to, and what keeps it from that whatever its fault is. */
+interface WayBack {
+  readonly destination: Release | undefined
+  readonly obstacles: Pick<Circumstances, 'isPastHalt' | 'followsRestore' | 'onlyResumes' | 'isRollbackOff'>
 }
 
 /** A plan to run, with the facts that its final checks need. */
@@ -44,8 +40,9 @@ export interface VerifiedRun extends RunPlanOptions {
   readonly previous?: Release | undefined
   /** The releases that this one takes over. It answers for their changes too. */
   readonly unfinished?: readonly Release[] | undefined
-  /** What the old version did on the data of each migration job, by the id of the job. It fills up while the plan runs. */
-  readonly afterMigrations?: ReadonlyMap<string, OldVersionResult> | undefined
+  /** Only a release has these two. */
+  readonly facts?: FactRecorder | undefined
+  readonly wayBack?: WayBack | undefined
   /** Whether the run is the last part of a change, as the verification after a restore is. */
   readonly endsChange?: boolean | undefined
   /** Whether a database may start on other data. */
@@ -55,6 +52,11 @@ export interface VerifiedRun extends RunPlanOptions {
   readonly observe?: ObserveSettings | undefined
   /** Whether a verification looks for changes that no replica runs, because the release has stored no checks for them. */
   readonly findsUnusedChanges?: boolean
+}
+
+/** What a run changes, or what a stored release has changed. */
+export interface DescribedRun extends Pick<VerifiedRun, 'release' | 'description' | 'previous' | 'unfinished'> {
+  readonly plan: RunnablePlan
 }
 
 const describedSchema = z.object({ timeouts: z.object({ observeSeconds: z.number() }) })
@@ -95,12 +97,12 @@ export function isDeploy({ stage, plan }: Pick<VerifiedRun, 'stage' | 'plan'>): 
   return stage === 'release' && plan.intent?.kind !== 'rollback'
 }
 
-export function descriptionOf({ description, release }: VerifiedRun): unknown {
+export function descriptionOf({ description, release }: DescribedRun): unknown {
   return description ?? release?.description
 }
 
 /** Returns the reach of the plan, together with that of the releases that it takes over. */
-export function reachOf(run: VerifiedRun): ChangeReach {
+export function reachOf(run: DescribedRun): ChangeReach {
   const { plan, unfinished = [] } = run
   const operations = [...unfinished.flatMap((release) => release.operations), ...plan.operations]
   return new ChangeReach({ ...plan, operations }, descriptionOf(run))

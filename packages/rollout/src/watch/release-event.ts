@@ -27,7 +27,7 @@ export function releaseEvent(
       : `Release ${number} (${intentText(release)}) ${statusInWords[status]}`
   const unverified = verdict?.unverified.filter(isRisk) ?? []
   const details = verdict ? verdictLines({ ...verdict, unverified }, words.windlass) : []
-  if (status === 'deployed' && hasFailed(release)) {
+  if (status === 'deployed' && (hasFailed(release) || verdict?.outcome === 'failed')) {
     const text = [...details, `By ${by}.`].join('\n')
     return { type: 'release', severity: 'warning', title: `${ending}, but has failed.`, text }
   }
@@ -36,7 +36,7 @@ export function releaseEvent(
       paragraph ? firstLine(paragraph) : [],
       details,
       `By ${by}.`,
-      `Next: ${words.windlass(`history ${number}`)}`,
+      `${verdict?.next.length ? 'Details' : 'Next'}: ${words.windlass(`history ${number}`)}`,
     ]
     return { type: 'release', severity: 'warning', title: `${ending}.`, text: lines.flat().join('\n') }
   }

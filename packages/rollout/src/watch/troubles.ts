@@ -15,6 +15,7 @@ import { workloadsOf } from '../plan/workloads.ts'
 import type { Action } from '../records/action-history.ts'
 import { expectedRelease } from '../records/history.ts'
 import { watcherIn } from '../records/release.ts'
+import { nextStepLine } from '../records/verdict-schema.ts'
 
 /** A problem that the watcher tracks across polls. */
 export interface Trouble {
@@ -86,9 +87,18 @@ export function troublesIn(snapshot: ReleaseSnapshot, words: CommandWords): read
       isSilentNode: cause === 'not-answering' && replica !== undefined,
       facts: sentence(withComponent(finding, firstLine(facts))),
       likely,
-      next: steps[0]?.command ?? words.windlass('diagnose'),
+      next:
+        (cause === 'release-failed' ? advisedStep(snapshot, words) : undefined) ??
+        steps[0]?.command ??
+        words.windlass('diagnose'),
     }
   })
+}
+
+/** Returns the step that the verdict of the newest release names, if that has failed. */
+export function advisedStep({ verdict }: Pick<ReleaseSnapshot, 'verdict'>, words: CommandWords): string | undefined {
+  const [step] = verdict?.outcome === 'failed' ? verdict.next : []
+  return step && nextStepLine(step, words.windlass)
 }
 
 /** Returns the component under which a finding shares an incident with others. */

@@ -99,12 +99,10 @@ async function showRelease(number: number, flags: RunningFlags, context: Command
     verdict: verdictOf(found.release),
   }
   // Later commands update the open checks only in the verdict.
-  const paragraph = withFailedChecks(
-    withUnverified(found.release.paragraph, data.verdict?.unverified ?? []),
-    failedChecksOf(found.release),
-  )
+  const paragraph = withUnverified(found.release.paragraph, data.verdict?.unverified ?? [])
+  const shown = withFailedChecks({ ...found.release, paragraph }, failedChecksOf(found.release))
   const notes = [...commitLines(details), ...changes, ...measurementLines(data.verdict?.testRequests)]
-  return done(data, releaseLines({ ...found.release, paragraph }, status, notes))
+  return done(data, releaseLines(shown, status, notes))
 }
 
 async function listHistory(flags: RunningFlags, context: CommandContext): Promise<CommandResult<ListedHistory>> {

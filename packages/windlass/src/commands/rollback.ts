@@ -1,11 +1,11 @@
-import { breakingMigrationAfter, breakingMigrationError } from '@windlass/rollout/breaking-migration'
+import { breakingMigrationOf, breakingMigrationText } from '@windlass/rollout/breaking-migration'
 import type { ChangeOptions } from '@windlass/rollout/change'
 import { change } from '@windlass/rollout/change'
 import type { ChangeContext } from '@windlass/rollout/change-context'
 import type { Command } from '@windlass/rollout/command'
 import { commandOf, commandText } from '@windlass/rollout/command'
 import { type ConsentFlags, consentsOf, flagOf } from '@windlass/rollout/consent'
-import { latestRelease, readHistory } from '@windlass/rollout/history'
+import { isHalfway, latestRelease, readHistory } from '@windlass/rollout/history'
 import type { OutputReplacement } from '@windlass/rollout/plan'
 import type { Release } from '@windlass/rollout/release'
 import { backupsFor, newerDataNote, retryWarnings } from '@windlass/rollout/release-backups'
@@ -102,7 +102,11 @@ export async function rollBackTarget(flags: RollbackFlags, context: CommandConte
   // Skip the backup with `--restore`, which keeps the current data anyway, and with `--emergency`, which cannot wait
   // for unreachable replicas or a migration.
   const backup = flags.backup !== false && !restore && !emergency
-  const consents = consentsOf({ ...flags, abandonMigration: flags.abandonMigration || emergency })
+  const consents = consentsOf({
+    ...flags,
+    abandonMigration: flags.abandonMigration || emergency,
+    acceptMigratedData: flags.acceptMigratedData || emergency,
+  })
   const release = await releaseOn({ target, context, flags: { ...flags, backup }, say }, wanted)
   const command = commandOf(
     'rollback',
@@ -146,9 +150,9 @@ async function chooseDestination(
       `No release after ${number} took a backup first.`,
       'Roll back without --restore. If the data was converted, `stop` the component, `restore` a backup, roll back, and `start` it.',
     )
-  const breaking = flags.restore ? undefined : await breakingMigrationAfter({ target, signal }, release, releases)
-  const refusal = breaking && breakingMigrationError(release, breaking, backups.length > 0)
-  if (refusal && !flags.acceptMigratedData && !flags.emergency) throw refusal
+  // Without one of these flags, a release rule refuses the rollback.
+  const isAccepted = !flags.restore && (flags.acceptMigratedData || flags.emergency)
+  const breaking = isAccepted ? await breakingMigrationOf({ target, signal }, release, releases) : undefined
   const kept = flags.keepSecrets ? await withKeptSecrets(release, { target, releases }, signal) : undefined
   const wanted = {
     ...returnTo(release),
@@ -156,14 +160,16 @@ async function chooseDestination(
     fileDescription: await loadCurrentFile(flags.file, stackSchema.safeParse(description).data, context),
     warnings: [
       ...brokenReleaseWarnings(choice, release),
-      ...(refusal ? [refusal.message] : []),
+      ...(breaking ? [breakingMigrationText(number, breaking)] : []),
       ...doubtfulReleaseWarnings(
         releases,
         release,
         await readVerdicts({ records, signal }).catch(() => migratedVerdict),
       ),
       ...damaged.map(({ error }) => error.message),
-      ...(flags.dryRun && !flags.restore ? backups.map(newerDataNote) : []),
+      ...(flags.dryRun && !flags.restore
+        ? backups.flatMap((one) => [`${newerDataNote(one)} --restore returns to that backup.`, ...retryWarnings([one])])
+        : []),
     ],
   }
   return { number, wanted, releases, backups, replacedOutputs: rollbackReplacements(latestRelease(releases), release) }
@@ -240,8 +246,8 @@ async function resultOfPrograms(rollback: Rollback, result: DeployResult): Promi
   const { windlass } = commandWords(flags, undefined, context)
   // The destination may be the intermediate release of a deploy, which has the new job but still its old outputs. In
   // that case, the next deploy should offer the new outputs again.
-  const isHalfway = releases.some(({ intent }) => intent.kind === 'deploy' && intent.completes === number)
-  settleOutputs(target, result, isHalfway || flags.dryRun ? [] : replaced.map(({ component }) => component))
+  const isIntermediate = releases.some(({ intent }) => intent.kind === 'deploy' && intent.completes === number)
+  settleOutputs(target, result, isIntermediate || flags.dryRun ? [] : replaced.map(({ component }) => component))
   const isBriefSuccess = context.isBrief && result.state === 'deployed'
   const addresses = isBriefSuccess ? await addressesOf(wanted.description, target, context) : []
   const noted = await withTargetNotes(flags.dryRun ? withReplacements(result, replaced) : result, target, context)
@@ -249,12 +255,12 @@ async function resultOfPrograms(rollback: Rollback, result: DeployResult): Promi
   const next = isBriefSuccess
     ? [`The rollback did not change your files. Fix or revert them, then run: ${windlass('deploy')}`]
     : []
-  const hasOlder = releases.some((one) => one.number < number && one.status === 'deployed')
+  const hasOlder = releases.some((one) => one.number < number && one.status === 'deployed' && !isHalfway(one, releases))
   if (result.state === 'unchanged' && flags.release === undefined && hasOlder)
     next.push(
       `Release ${number} is the same as what runs. Choose an older one from \`${windlass('history')}\`, then run: ${windlass('rollback NUMBER')}`,
     )
-  if (isBriefSuccess && (isHalfway || replaced.length > 0))
+  if (isBriefSuccess && (isIntermediate || replaced.length > 0))
     next.push('To keep the outputs that serve now, such as a contract, add --keep-outputs.')
   const secrets =
     flags.keepSecrets && result.state === 'deployed' ? ['The secrets have kept their present values.'] : []

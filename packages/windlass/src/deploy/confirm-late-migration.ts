@@ -1,4 +1,4 @@
-import { lateMigrationAfter } from '@windlass/rollout/breaking-migration'
+import { lateMigrationAfter, readMigrations } from '@windlass/rollout/breaking-migration'
 import type { Release } from '@windlass/rollout/release'
 import type { Preparation } from '@windlass/rollout/release-context'
 import type { CommandContext } from '../command.ts'
@@ -10,9 +10,10 @@ export function confirmLateMigration(
   yes: boolean,
   context: CommandContext,
 ): Preparation {
-  return async ({ isDryRun, say }) => {
+  return async ({ changeContext, isDryRun, say }) => {
     const destination = releases.find((release) => release.number === number)
-    const migrating = destination && lateMigrationAfter(destination, releases)
+    const migrating =
+      destination && lateMigrationAfter(destination, releases, await readMigrations(changeContext, releases))
     if (migrating === undefined) return
     const remedy = 'If the migration has removed or renamed anything, deploy a correction instead.'
     const warning = `Release ${migrating.number} migrates in a post-upgrade hook, so release ${number} was never tested on that data. ${remedy}`

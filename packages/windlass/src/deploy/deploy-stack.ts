@@ -79,6 +79,8 @@ export interface DeployOptions {
   readonly hold?: Hold
   /** When the whole deploy began, with its builds and earlier releases. */
   readonly startedAtMs?: number
+  /** Whether the release only runs the jobs of a first deploy. */
+  readonly isFirstPart?: true | undefined
   /** The command that repeats the whole deploy. */
   readonly repeatedBy?: Command | undefined
   /** Called once, when the release begins to wait for its new replicas. */
@@ -150,7 +152,7 @@ export async function deployStack(options: DeployOptions): Promise<DeployResult>
     followsRunning: standing?.relation === 'included',
     only: options.only,
     file: file && resolve(context.directory, file),
-    details: { startedAtMs: options.startedAtMs, commit },
+    details: { startedAtMs: options.startedAtMs, commit, isFirstPart: options.isFirstPart },
     environment: stack.environment,
     intent,
   }

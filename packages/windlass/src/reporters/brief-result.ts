@@ -43,12 +43,19 @@ export function failureLines(
   // The first line and the one that names the details come on top of these.
   const room = mostFailureLines - 2 - after.length - verdictLines(verdict, String).length
   const count = Math.max(1, Math.min(mostLogLines, room))
-  const shown = log.slice(-count)
-  return [
-    `${subject} failed: ${what}`,
-    ...shown.map((line) => `  ${line.length > longestLogLine ? `${line.slice(0, longestLogLine)} …` : line}`),
-    ...after,
-  ]
+  return [`${subject} failed: ${what}`, ...log.slice(-count).map(quotedLogLine), ...after]
+}
+
+/** Shows the end of the log of the component at fault, unless the lines that were `told` quote it already. */
+export function untoldLogLines({ cause, logLines }: Verdict, told: readonly string[]): readonly string[] {
+  const log = logLines.filter((line) => line.trim() !== '')
+  const isTold = log.some((line) => told.some((text) => text.includes(line.trim().slice(0, longestLogLine))))
+  if (isTold || log.length === 0 || cause?.component === undefined || cause.parts) return []
+  return [`The last lines of ${cause.component}:`, ...log.slice(-mostLogLines).map(quotedLogLine)]
+}
+
+function quotedLogLine(line: string): string {
+  return `  ${line.length > longestLogLine ? `${line.slice(0, longestLogLine)} …` : line}`
 }
 
 /** If the cause quotes a program, the log ends with that line instead. */

@@ -121,9 +121,9 @@ function addressOf({ addresses, urls }: ReplicaStatus): string | undefined {
     : (addresses['rpc'] ?? addresses['api'] ?? Object.values(addresses)[0])
 }
 
-function allProblemLines({ health, problems, verdict }: Overview, words: CommandWords): readonly string[] {
+function allProblemLines({ health, problems, release, verdict }: Overview, words: CommandWords): readonly string[] {
   if (problems.length === 0) return healthLines(health).slice(1)
-  return problems.flatMap((problem) => {
+  const lines = problems.flatMap((problem) => {
     const [told = '', ...advice] = problemLines(problem, words)
     if (problem.cause !== 'release-failed' || !verdict?.next.length) return [told, ...advice]
     // A release that has broken off knows its next steps, and its cause may still be among the other problems.
@@ -132,6 +132,9 @@ function allProblemLines({ health, problems, verdict }: Overview, words: Command
       left !== 'migrating' && problems.some((one) => one.cause === cause?.kind && one.component === cause.component)
     return [...(isRepeated ? [] : [told]), ...verdictLines({ ...verdict, unverified: [] }, words.windlass)]
   })
+  // A release that has failed and stays is no problem of its own.
+  const next = release?.status === 'deployed' && verdict?.outcome === 'failed' ? verdict.next : []
+  return [...lines, ...verdictLines({ ...verified, next }, words.windlass)]
 }
 
 function problemLines(problem: Overview['problems'][number], words: CommandWords): readonly string[] {

@@ -282,7 +282,7 @@ function isStarted(pod: LivePod, { restartBudget, now }: ReplaceRequest): boolea
   const { state, reason, detail } = podReadiness({ pod, events: [], restartBudget, nowMs: now() })
   if (state !== 'failed') return false
   throw new CodedError('CLUSTER_REPLICA_NOT_STARTED', `${pod.metadata.name} could not be started: ${detail}`, {
-    hint: 'Correct the cause, or roll back to the previous release.',
+    hint: 'Correct the cause, and run the command again.',
     details: { pod: pod.metadata.name, reason },
   })
 }

@@ -28,9 +28,15 @@ function stateHeadline({ state: { overview, rollout, actions = [] } }: Live): He
   return { tone: outage || overview.state === 'unhealthy' ? 'bad' : 'warn', sentence }
 }
 
+/** Returns a rollout that has failed. The failure of one that has completed is over once the stack is healthy. */
+export function standingFailure(rollout: Rollout | null | undefined, { state }: Overview): Rollout | undefined {
+  return rollout?.failure && !(rollout.state === 'succeeded' && state === 'healthy') ? rollout : undefined
+}
+
 function releaseHeadline(overview: Overview, rollout: Rollout | null | undefined): Headline {
   const { state, release, reasons, target } = overview
-  if (rollout?.failure && state !== 'reading') return failureHeadline(rollout, overview)
+  const failed = standingFailure(rollout, overview)
+  if (failed && state !== 'reading') return failureHeadline(failed, overview)
   if (rollout?.state === 'running') return { tone: 'busy', sentence: rolloutSentence(rollout) }
   if (state === 'reading') return { tone: 'busy', sentence: `Reading ${target} …` }
   // The overview is from before the release ended, or the progress from before it began.

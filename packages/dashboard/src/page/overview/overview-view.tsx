@@ -10,6 +10,7 @@ import { Pending } from '../parts/waiting.tsx'
 import { ActionsPanel } from '../releases/actions-panel.tsx'
 import { linkTo } from '../route.ts'
 import { ComponentsPanel } from './components-panel.tsx'
+import { standingFailure } from './headline.ts'
 import { HeadlineBanner } from './headline-banner.tsx'
 import { BackupsPanel, ClustersPanel, DrillsPanel, EditsNotice, KeysPanel } from './result-panels.tsx'
 import { RolloutPanel } from './rollout-panel.tsx'
@@ -24,7 +25,7 @@ export function OverviewView() {
   if (overview === undefined) return <Pending>Loading the release</Pending>
   const isRunning = rollout?.state === 'running'
   const { deploy } = overview
-  const failed = deploy && !isRunning ? undefined : rollout?.failure && rollout
+  const failed = deploy && !isRunning ? undefined : standingFailure(rollout, overview)
   // One that did not succeed stays until something else has happened.
   const current = actions.filter(
     ({ status, createdAtMs }, index) =>

@@ -104,7 +104,7 @@ function ReleaseItem({ release, isRunning }: { readonly release: ReleaseRow; rea
   const verb = useLive().state.overview?.allowsChanges ? 'Roll back' : 'Plan a rollback'
   const isGood = status === 'superseded' || status === 'deployed'
 
-  const canReturn = !isRunning && isGood
+  const canReturn = !isRunning && isGood && !release.isFirstPart
   return (
     <li>
       <Mark {...markOf(release)} />

@@ -6,6 +6,7 @@ import { mayUpgrade, undoesUpgrade } from '@windlass/stack/upgrades'
 import { ignoreDamage } from '@windlass/target/record-definition'
 import type { Target } from '@windlass/target/target'
 import { haltHeightIn } from '../../plan/chain-gate.ts'
+import { readHistory } from '../../records/history.ts'
 import {
   baseRelease,
   fitsRelease,
@@ -22,14 +23,20 @@ import type { ReleaseRule, StackRule } from './release-facts.ts'
  * The first upgrade at a halt height that came after the release `number`. Such a release is recorded only once its
  * chain has halted, so that it counts however it ended.
  */
-export function haltAfter(number: number, releases: readonly Pick<Release, 'number' | 'rendered'>[]) {
-  const base = releases.find((release) => release.number === number)
+export function haltAfter(
+  number: number,
+  releases: readonly (Pick<Release, 'number' | 'rendered'> & Partial<Release>)[],
+) {
+  const { intent } = releases.find((release) => release.number === number) ?? {}
+  // A release may have dropped `upgrade` after the height. One that a rollback has made has the program of its destination.
+  const origin = intent?.kind === 'rollback' ? intent.to : number
+  const passed = releases.filter((release) => release.number <= origin || release.number === number)
   const halts = releases
     .filter((release) => release.number > number)
     .flatMap(({ number: release, rendered }) =>
       rendered.workloads.flatMap(({ component }) => {
         const height = haltHeightIn(rendered, component)
-        const isNew = height !== undefined && height !== haltHeightIn(base?.rendered, component)
+        const isNew = height !== undefined && passed.every((one) => height !== haltHeightIn(one.rendered, component))
         return isNew ? [{ component, height, release }] : []
       }),
     )
@@ -39,8 +46,10 @@ export function haltAfter(number: number, releases: readonly Pick<Release, 'numb
 /** No release returns to a program that the chain has left at a halt height. */
 export const haltsAreFinal: ReleaseRule = {
   consent: 'consensus-risk',
-  riskOf({ plan, releases }) {
-    const passed = plan.intent.kind === 'rollback' ? haltAfter(plan.intent.to, releases) : undefined
+  async riskOf({ plan: { intent }, releases: known, changeContext: { target, signal } }) {
+    if (intent.kind !== 'rollback') return undefined
+    const { releases } = await readHistory({ records: target.records, signal, known })
+    const passed = haltAfter(intent.to, releases)
     return (
       passed &&
       haltRefusal(

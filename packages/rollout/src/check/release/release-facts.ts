@@ -20,6 +20,8 @@ export interface ReleaseFacts extends ChangeFacts {
   /** The time limit of the release. */
   readonly timeoutMs?: number | undefined
   readonly dueUpgrade?: DueUpgrade | undefined
+  /** Whether the same change replaces data before the release begins. */
+  readonly followsRestore?: boolean | undefined
   /** Queries the nodes of every running chain, once. */
   chains(): Promise<readonly ObservedChain[]>
 }

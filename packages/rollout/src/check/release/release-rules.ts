@@ -20,6 +20,7 @@ import {
   upgradeIsStillDue,
 } from './halt-rules.ts'
 import { imagesExist } from './image-rule.ts'
+import { oldVersionFitsData } from './migrated-data-rule.ts'
 import { mountsStay } from './moved-mounts.ts'
 import { renameRule, sameStackRule } from './name-rules.ts'
 import { newChainHasAllForks, overwrittenVariables, signerVotesNeeded, unusedConsensus } from './own-node-rules.ts'
@@ -32,7 +33,7 @@ import { targetHasServed } from './unserved-revisions.ts'
 import { upgradeGuard } from './upgrade-guard.ts'
 import { userManifestRule } from './user-manifest-rule.ts'
 
-const scheduleRules: readonly ReleaseRule[] = [upgradeGuard, upgradeIsStillDue, keepsPreparedUpgrade]
+const historyRules: readonly ReleaseRule[] = [oldVersionFitsData, upgradeGuard, upgradeIsStillDue, keepsPreparedUpgrade]
 
 const stackRules: readonly StackRule[] = [
   sameStackRule,
@@ -96,7 +97,7 @@ export function releaseRules(facts: Omit<ReleaseFacts, 'plan'>, { kind }: Releas
   // A release that was recovered from the running state has no settings to check.
   const withoutStack = facts.description === null ? [] : [unreadableStack]
   return [
-    ...withFacts(scheduleRules.filter(applies), facts),
+    ...withFacts(historyRules.filter(applies), facts),
     ...(stack ? withFacts(stackRules.filter(applies), { ...facts, stack }) : withoutStack),
     ...withFacts(targetRules.filter(applies), facts),
   ]

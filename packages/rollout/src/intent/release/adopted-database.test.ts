@@ -58,7 +58,7 @@ test.each([
       const command = commandOf('deploy')
       expect(await deploy(next, { description, command, signal: interruption.signal })).toMatchObject({
         state: 'interrupted',
-        verdict: { next: [{}, { purpose: expect.stringContaining('can ruin the data') }] },
+        verdict: { next: [{ purpose: 'continue' }] },
       })
     }
     expect(await deploy(next, { description, observe: { defaultMs: 20_000 } })).toMatchObject({ state })

@@ -43,10 +43,7 @@ describe('a migration', () => {
     target.evidence = async () => ({ 'node-0.log': 'step 1\nstep 2\n' })
     const next = { node: { ...migrating, replicas: 3 } }
     const events: RolloutEvent[] = []
-    const advice = [
-      { task: 'to go on waiting, run the same command again' },
-      { command: { name: 'rollback', arguments: ['1'], consents: ['abandon-migration'] } },
-    ]
+    const advice = [{ task: 'to go on waiting, run the same command again' }]
     const left = {
       ...ended('failed', /nothing was stopped.*readySeconds.*step 2$/s),
       verdict: { left: 'migrating', next: advice },

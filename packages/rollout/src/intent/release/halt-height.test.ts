@@ -6,6 +6,8 @@ import { chainGate, workload } from '../../../testing/simulated-release.ts'
 import { simulate } from '../../../testing/simulation.ts'
 import { haltAfter } from '../../check/release/halt-rules.ts'
 import { planRelease } from '../../plan/release/plan-release.ts'
+import { writeRelease } from '../../records/history.ts'
+import type { Release } from '../../records/release.ts'
 
 const { signal } = new AbortController()
 const requests: ChainRequests = { head: { get: '/', height: 'height' }, hash: { get: '/{height}', value: 'hash' } }
@@ -55,4 +57,20 @@ it('knows which releases came before an upgrade', () => {
     rendered,
   }))
   expect([1, 2, 3].map((number) => haltAfter(number, releases)?.release)).toEqual([2, undefined, undefined])
+})
+
+it('lets a rollback return to the release of an upgrade and leave it again, but not go past it', async () => {
+  const { deploy, target } = simulate()
+  const rendered = [release(1), release(2, 9), release(3)]
+  const first = await deploy(release(3))
+  if (first.state === 'planned') throw new Error('The deploy was no dry run.')
+  const record = (number: number, one: Rendered, intent: Release['intent'] = { kind: 'deploy' }) =>
+    writeRelease({ records: target.records, signal, release: { ...first.release, number, rendered: one, intent } })
+  for (const [at, one] of rendered.entries()) await record(at + 1, one)
+  const rollBack = (to: number) =>
+    deploy(rendered[to - 1] ?? release(0), { intent: { kind: 'rollback', to }, isDryRun: true })
+  expect((await rollBack(2)).plan.warnings.join()).not.toContain('height 9')
+  await expect(rollBack(1)).rejects.toMatchObject({ code: 'ROLLOUT_HALT_HEIGHT' })
+  await record(4, release(2, 9), { kind: 'rollback', to: 2 })
+  expect(await rollBack(3)).toMatchObject({ state: 'planned' })
 })

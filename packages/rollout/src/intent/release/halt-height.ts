@@ -18,7 +18,9 @@ export function haltsAhead(rendered: Rendered, releases: readonly Pick<Release, 
 
 /** Waits until each chain with a new `upgrade` has halted at its height. Changes nothing. Throws `ROLLOUT_HALT_HEIGHT`. */
 export const awaitHaltHeights: Preparation = async (options) => {
-  const { rendered, releases, isDryRun, say } = options
+  const { rendered, releases, plan, isDryRun, say } = options
+  // A rollback returns to a release of the history, whose chains have reached its heights.
+  if (plan.intent.kind === 'rollback') return
   const acceptsRisk = options.consents.has('consensus-risk')
   for (const halt of haltsAhead(rendered, releases)) {
     const { height, workloads } = halt

@@ -9,7 +9,7 @@ import { changedData } from '../../plan/data/changed-data.ts'
 import { changedMigrators, effectiveDeclaration, type Migrator } from '../../plan/data/may-migrate.ts'
 import { readHistory, readRelease } from '../../records/history.ts'
 import type { Release } from '../../records/release.ts'
-import { backupsFor, newerDataNote, type SuitedBackup } from '../../records/release-backups.ts'
+import { backupNote, backupsFor, newerDataNote, type SuitedBackup } from '../../records/release-backups.ts'
 import type { LastingEffect } from '../../records/verdict-schema.ts'
 import type { RolloutEvent } from '../../run/rollout-event.ts'
 import { otherDatabase } from '../../verdict/early-checks/data-continuity.ts'
@@ -47,6 +47,12 @@ export async function lastingEffects(
   )
   const outdated = failed ? backups.filter((backup) => mayHaveChanged(backup, run, failed)) : backups
   return [...migrations.values(), ...(run.followsRestore ? [] : outdated.map(newerData))]
+}
+
+/** Names the backups from before the migrations of a release that stays, or that is unfinished. */
+export async function backupsOfMigrations({ target, lost, fallback }: ReleaseRun): Promise<readonly LastingEffect[]> {
+  const backups = fallback ? await backupsFor(fallback.release.number, target.records, lost).catch(() => []) : []
+  return backups.map((backup) => ({ kind: 'data', component: backup.component, what: backupNote(backup) }))
 }
 
 /** Whether a failed release may have changed the data of a backup. If not, restoring that would only lose later writes. */

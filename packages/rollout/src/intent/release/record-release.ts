@@ -1,4 +1,5 @@
 import { builtCommit, version } from '@windlass/interfaces/version'
+import type { PastMigration } from '../../records/breaking-migration.ts'
 import { latestRelease, readRelease, writeRelease } from '../../records/history.ts'
 import type { Release } from '../../records/release.ts'
 import { releaseChanges } from '../../records/release-changes.ts'
@@ -8,6 +9,7 @@ import {
   readReleaseDetails,
   writeReleaseDetails,
 } from '../../records/release-details.ts'
+import { migrationRemarks } from '../../records/released-sentences.ts'
 import type { LockedContext } from './release-context.ts'
 
 interface StartedRelease extends Pick<Release, 'number' | 'intent' | 'description' | 'rendered' | 'operations'> {
@@ -16,6 +18,8 @@ interface StartedRelease extends Pick<Release, 'number' | 'intent' | 'descriptio
   /** The running state, if the history does not describe it: it is recorded too. */
   readonly recovered?: Release | undefined
   readonly details?: ReleaseDetails | undefined
+  /** The migrations that unfinished releases have started. */
+  readonly migrations?: readonly PastMigration[]
 }
 
 /**
@@ -24,13 +28,16 @@ interface StartedRelease extends Pick<Release, 'number' | 'intent' | 'descriptio
  */
 export async function startRelease(
   context: LockedContext,
-  { releases, recovered, details, ...started }: StartedRelease,
+  { releases, recovered, details, migrations = [], ...started }: StartedRelease,
 ): Promise<Release> {
   const { target, clock, emit, lost: signal, environment, holder: by } = context
   const { records } = target
   for (const killed of releases.filter(({ status }) => status === 'running')) {
     const atMs = clock.nowMs()
-    const paragraph = `The command of release ${killed.number} (${killed.by}) was killed; the next release took over.`
+    const paragraph = [
+      `The command of release ${killed.number} (${killed.by}) was killed; the next release took over.`,
+      ...migrationRemarks(migrations.filter(({ release }) => release === killed.number)),
+    ].join('\n')
     const release: Release = { ...killed, status: 'interrupted', finishedAtMs: atMs, paragraph }
     await writeRelease({ records, signal, release })
     emit({ type: 'release-taken-over', release: killed.number, atMs })

@@ -10,8 +10,10 @@ import type { ReleaseFacts } from '../../check/release/release-facts.ts'
 import type { Evidence } from '../../findings/collect-evidence.ts'
 import type { Aftermath } from '../../findings/paragraph.ts'
 import type { Plan, ReleasePurpose } from '../../plan/plan.ts'
+import type { FactRecorder } from '../../records/fact-recorder.ts'
 import type { Release } from '../../records/release.ts'
 import type { ReleaseDetails } from '../../records/release-details.ts'
+import type { DecidedFault } from '../../verdict/circumstances.ts'
 
 /** A change context whose lock is held, with the environment that its releases are recorded for. */
 export interface LockedContext extends HeldChangeContext {
@@ -37,7 +39,7 @@ export interface ReleaseRun extends LockedContext {
   readonly before: Observation
   /** Earlier releases that may have left resources behind. */
   readonly unfinished: readonly Release[]
-  readonly rollbackOnFailure: boolean
+  readonly facts: FactRecorder
   /** Whether the same change has replaced data before this release began. */
   readonly followsRestore: boolean
 }
@@ -53,6 +55,8 @@ export interface ReleaseEnd {
   readonly evidence?: Evidence | undefined
   /** Says how that failure was handled. The first remark is then the paragraph about both. */
   readonly aftermath?: Aftermath | undefined
+  /** What the table has decided about its failure. */
+  readonly decided?: DecidedFault | undefined
   /** A failed rollback is tried again with the jobs of these components, which it had skipped. */
   readonly reruns?: readonly string[] | undefined
 }

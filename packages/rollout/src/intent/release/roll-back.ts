@@ -21,7 +21,7 @@ import { adoptedIn, writeRelease } from '../../records/history.ts'
 import type { Journal } from '../../records/journal.ts'
 import { changedBy, keptReason, type Release } from '../../records/release.ts'
 import type { Measurement } from '../../routes/measurement.ts'
-import type { RolloutEvent } from '../../run/rollout-event.ts'
+import type { Failure, RolloutEvent } from '../../run/rollout-event.ts'
 import type { Consents } from '../../store/consent.ts'
 import type { Trace } from '../../verdict/judge.ts'
 import { keptProgramCheck, withKeptPrograms } from './kept-programs.ts'
@@ -93,12 +93,14 @@ async function tryRollBack(run: FailedRun): Promise<Attempt> {
   } catch (error) {
     run.lost.throwIfAborted()
     const isErroneous = !(error instanceof CodedError && error.code.startsWith('ROLLOUT_'))
-    return failedAttempt(run, describeError(error).message, isErroneous)
+    return { ...failedAttempt(run, describeError(error).message), isErroneous }
   }
 }
 
-function failedAttempt({ release, fallback }: FailedRun, why: string, isErroneous = false): Attempt {
-  const aftermath = { kind: 'rollback-failed', to: fallback?.release.number, why } as const
+function failedAttempt({ release, fallback }: FailedRun, why: string, failure?: Failure): Attempt {
+  const isErroneous = failure?.cause === 'target-error'
+  const component = isErroneous ? undefined : failure?.component
+  const aftermath = { kind: 'rollback-failed', to: fallback?.release.number, why, component } as const
   return { status: 'rollback-failed', release, aftermath, isErroneous }
 }
 
@@ -160,7 +162,7 @@ async function endRollBack(
     const { failure } = ran
     const rollback = restorable && { destination: restorable.release, current: run.current }
     const missedJobs = rollback ? await jobsToRerun({ target, signal: lost }, rollback, { plan, failure, events }) : []
-    return { ...failedAttempt(run, failure.detail, failure.cause === 'target-error'), missedJobs }
+    return { ...failedAttempt(run, failure.detail, failure), missedJobs }
   }
   const kept = restorable?.kept ?? []
   const keptPrograms = restorable?.keptPrograms?.map(keptProgramCheck) ?? []

@@ -26,6 +26,7 @@ import { removalPhase } from '../../plan/release/plan-removal.ts'
 import { failedBefore } from '../../plan/replica-state.ts'
 import { withResumed } from '../../plan/resource/outside-stops.ts'
 import { isFormerPolicy } from '../../plan/transition/former-policies.ts'
+import { FactRecorder, readEarlierFacts } from '../../records/fact-recorder.ts'
 import {
   adoptedIn,
   adoptedResources,
@@ -130,6 +131,7 @@ export async function draftRelease(
     current,
     timeoutMs,
     dueUpgrade,
+    followsRestore: options.restored !== undefined,
   }
   return {
     plan: prepared.plan,
@@ -179,16 +181,23 @@ async function beginRelease(
   await forgetRestoredJobs({ target, signal: lost }, plan.rendered, releases)
   const number = recovered ? recovered.number + 1 : nextNumber
   const operations = plan.operations.map(storedOperation)
-  const started = { number, intent, description, rendered: plan.rendered, operations, releases, recovered, details }
-  const release = await startRelease(context, started)
   const known = { releases, observation, plan, recovered }
   const fallback = stoppedFallback(known, options.continues) ?? fallbackRelease(known)
-  const isPastHalt = fallback !== undefined && haltAfter(fallback.release.number, [...releases, release]) !== undefined
+  const earlier = await readEarlierFacts({ target, signal: lost }, releases, fallback?.release)
+  const started = { number, intent, description, rendered: plan.rendered, operations, releases, recovered, details }
+  const release = await startRelease(context, { ...started, migrations: earlier.unfinished })
+  const facts = new FactRecorder({ ...context, signal: lost }, release, earlier)
   const followsRestore = options.restored !== undefined
-  const rollbackOnFailure = (options.rollbackOnFailure ?? true) && !isPastHalt && !followsRestore
+  const forward = intent.kind === 'rollback' ? releases : [...releases, release]
+  const obstacles = {
+    isPastHalt: fallback !== undefined && haltAfter(fallback.release.number, forward) !== undefined,
+    followsRestore,
+    onlyResumes: fallback?.isContinued,
+    isRollbackOff: options.rollbackOnFailure === false || plan.ends === 'applied',
+  }
   const current = describedNow(prepared.wanted, releases)
   const run = { ...context, current, file, release, releases, plan, fallback, before: observation, unfinished }
-  return begunRelease({ ...run, rollbackOnFailure, followsRestore }, { timeoutMs, isFirst: !running })
+  return begunRelease({ ...run, facts, followsRestore }, { obstacles, timeoutMs, isFirst: !running })
 }
 
 /**

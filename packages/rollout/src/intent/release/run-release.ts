@@ -8,27 +8,35 @@ import { strategyOf } from '../../plan/plan-strategy.ts'
 import { isRemovedFirst } from '../../plan/release/make-room.ts'
 import { removalPhase } from '../../plan/release/plan-removal.ts'
 import { withUnverified } from '../../plan/unverified.ts'
-import { breakingMigrationRemark } from '../../records/breaking-migration.ts'
 import { failedChecksOf, withFailedChecks } from '../../records/failed-checks.ts'
 import { lastDeployed, writeRelease } from '../../records/history.ts'
 import { Journal } from '../../records/journal.ts'
 import { recordMissedHalts } from '../../records/missed-halts.ts'
 import { type Release, recordName } from '../../records/release.ts'
+import { migrationRemarks } from '../../records/released-sentences.ts'
 import type { Verdict } from '../../records/verdict-schema.ts'
 import { Migrations } from '../../run/migrations.ts'
 import { type RunPlanOptions, runPlan } from '../../run/run-plan.ts'
+import type { DecidedFault } from '../../verdict/circumstances.ts'
+import { type Circumstances, decide } from '../../verdict/decide.ts'
+import { failedChecksAfter, failuresAmong } from '../../verdict/failed-results.ts'
 import { type CheckResult, unverifiedAmong } from '../../verdict/final-checks/final-check.ts'
 import { isTouched, type Trace } from '../../verdict/judge.ts'
 import { mayBeNeeded } from '../../verdict/needed-resources.ts'
-import { failedChecksAfter, failuresAmong } from '../../verdict/remedy.ts'
-import { whyUnsafeToUndo } from '../../verdict/undo-risks.ts'
+import { undoRisks } from '../../verdict/undo-risks.ts'
 import { completeAdoption } from './complete-adoption.ts'
-import { lastingEffects, withAttempts } from './lasting-effects.ts'
+import { backupsOfMigrations, lastingEffects, withAttempts } from './lasting-effects.ts'
 import { outlastMigrations } from './outlast-migrations.ts'
 import { finishRelease } from './record-release.ts'
 import type { ReleaseEnd, ReleaseRun } from './release-context.ts'
 import { type FailedRun, type FailureEnd, rollBack } from './roll-back.ts'
 import { jobsToRerun } from './rollback-jobs.ts'
+
+interface ReleaseSettings {
+  readonly obstacles: Omit<Circumstances, 'change'>
+  readonly timeoutMs: number | undefined
+  readonly isFirst: boolean
+}
 
 /**
  * Defines how to run the plan of a recorded release, and how to record its result or roll back its failure.
@@ -39,9 +47,9 @@ import { jobsToRerun } from './rollback-jobs.ts'
  */
 export async function begunRelease(
   run: ReleaseRun,
-  { timeoutMs, isFirst }: { readonly timeoutMs: number | undefined; readonly isFirst: boolean },
+  { obstacles, timeoutMs, isFirst }: ReleaseSettings,
 ): Promise<Begun<ReleaseEnd>> {
-  const { target, clock, lost, plan, before, release, fallback } = run
+  const { target, clock, lost, plan, before, release, fallback, facts } = run
   const journal = new Journal({ records: target.records, clock, signal: lost, release: release.number })
   const observed = new Map(before.resources.map((resource) => [resource.id, resource]))
   const removals = plan.operations.filter(
@@ -51,6 +59,7 @@ export async function begunRelease(
   const good = run.observe?.cutShort ? undefined : (lastDeployed(run.releases) ?? fallback?.release)
   const migrations = new Migrations(release, good, before)
   await recordMissedHalts({ target, signal: lost }, plan, before)
+  await facts.flush()
   const isConfirmed = plan.ends === 'verified' && plan.refusals.length === 0
   return {
     settings: {
@@ -59,7 +68,9 @@ export async function begunRelease(
       previous: lastDeployed(run.releases),
       unfinished: run.unfinished,
       endsChange: run.followsRestore,
-      journal,
+      journal: facts.following(journal),
+      facts,
+      wayBack: { destination: fallback?.release, obstacles },
       migrations,
       timeoutMs,
       // When a stopped release is started again, one failure must not keep the other components from starting.
@@ -70,15 +81,9 @@ export async function begunRelease(
       evidence: { name: recordName('evidence', release.number), file: run.file },
     },
     async end({ ran, events, explained, ...seen }) {
-      if (explained && seen.mustStay) {
-        const kept = await recover(
-          { ...run, events, journal, rollbackOnFailure: false, hasBrokenOldVersion: seen.hasBrokenOldVersion },
-          explained,
-          migrations,
-        )
-        return { ...kept, left: leftForWorkflows(run) ?? kept.left }
-      }
-      if (explained) return recover({ ...run, events, journal }, explained, migrations)
+      await facts.flush()
+      if (explained && seen.decided)
+        return recover({ ...run, events, journal, decided: seen.decided }, explained, migrations)
       if (ran.state !== 'completed') return interrupted(run)
       if (plan.refusals.length > 0) return partlyRefused(run)
       const last = {
@@ -101,7 +106,7 @@ export async function begunRelease(
 /** Records a release whose plan has completed. It runs from now on, even if it has failed a check. */
 async function completed(
   run: ReleaseRun,
-  seen: Remarks & Pick<Trace, 'unverified' | 'results' | 'checks' | 'hasBrokenOldVersion'>,
+  seen: Remarks & Pick<Trace, 'unverified' | 'results' | 'checks' | 'decided'>,
   removals: RunPlanOptions,
 ): Promise<Ending<ReleaseEnd>> {
   const { target, clock, lost, plan } = run
@@ -112,15 +117,12 @@ async function completed(
   const earlier = failedChecksOf(lastDeployed(run.releases)).map((check) =>
     isContinuation ? check : { ...check, isInherited: true },
   )
-  const ofMigration = seen.hasBrokenOldVersion ? [breakingMigrationRemark] : []
-  const ended = (remark: string | undefined, later: readonly CheckResult[] = []): Release => ({
-    ...run.release,
-    status,
-    paragraph: withFailedChecks(
-      withUnverified([remark ?? [], ofMigration].flat().join('\n'), [...seen.unverified, ...unverifiedAmong(later)]),
-      failedChecksAfter(earlier, [...results, ...later]),
-    ),
-  })
+  const ofMigration = migrationRemarks(run.facts.own)
+  const ended = (remark: string | undefined, later: readonly CheckResult[] = []): Release => {
+    const unverified = [...seen.unverified, ...unverifiedAmong(later)]
+    const paragraph = withUnverified([remark ?? [], ofMigration].flat().join('\n'), unverified)
+    return withFailedChecks({ ...run.release, status, paragraph }, failedChecksAfter(earlier, [...results, ...later]))
+  }
   if (removals.plan.operations.length > 0)
     await writeRelease({
       records: target.records,
@@ -130,27 +132,30 @@ async function completed(
   const remark = (await removeLast(removals)).paragraph ?? seen.paragraph
   lost.throwIfAborted()
   const removed = status === 'deployed' ? removals.plan.operations : []
-  const later = checks && removed.some((one) => mayBeNeeded(one, run.release)) ? await checks.afterDeletions() : []
+  const repeated = removed.some((one) => mayBeNeeded(one, run.release)) ? await checks?.afterDeletions() : undefined
+  const later = repeated?.results ?? []
   const entry = await finishRelease(run, ended(remark, later))
   // The adoption is completed last, because the release must be able to restore adopted objects until its success is
   // recorded.
   const incomplete = status === 'deployed' ? await completeAdoption(target, entry, lost) : undefined
   const remarks = [remark ?? [], ofMigration, incomplete ?? []].flat()
-  const stays = plan.intent.kind === 'rollback' ? await lastingEffects(run, plan.intent.to) : []
-  const rechecked = { results: [...results, ...later], testRequests: checks?.measurement() }
+  const decided = seen.decided ?? repeated?.decided
+  const hasFailed = failuresAmong([...results, ...later]).length > 0
+  const ofRollback = plan.intent.kind === 'rollback' ? await lastingEffects(run, plan.intent.to) : undefined
   return {
-    result: { state: status, release: entry, remarks },
+    result: { state: status, release: entry, remarks, decided },
     entry,
-    stays,
+    stays: ofRollback ?? (hasFailed ? await backupsOfMigrations(run) : []),
     unverified: unverifiedAmong(later),
-    rechecked,
-    left: failuresAmong(rechecked.results).length > 0 ? leftForWorkflows(run) : undefined,
+    rechecked: { results: [...results, ...later], decided, testRequests: checks?.measurement() },
+    left: hasFailed ? leftForWorkflows(run) : undefined,
   }
 }
 
 /** Returns `left` for a failed release that is too risky to undo. Workflows from 0.4.0 roll back unless it is `migrating`. */
 function leftForWorkflows(run: ReleaseRun): Verdict['left'] {
-  return whyUnsafeToUndo({ ...run, stage: 'release' }) === undefined ? undefined : 'migrating'
+  const isRisky = run.facts.breaking.length > 0 || Object.values(undoRisks(run, [])).some(Boolean)
+  return isRisky ? 'migrating' : undefined
 }
 
 /** Removes obsolete resources. A failed removal causes only a remark, because the next release tries again. */
@@ -184,9 +189,11 @@ async function partlyRefused(run: ReleaseRun): Promise<Ending<ReleaseEnd>> {
 }
 
 async function interrupted(run: ReleaseRun): Promise<Ending<ReleaseEnd>> {
-  const paragraph = `Release ${run.release.number} was interrupted by the user. Deploy again to continue, or roll back.`
+  const remarks = migrationRemarks(run.facts.own)
+  const paragraph = [`Release ${run.release.number} was interrupted by the user.`, ...remarks].join('\n')
   const release = await finishRelease(run, { ...run.release, status: 'interrupted', paragraph })
-  return { result: { state: 'interrupted', release }, entry: release, left: 'partial' }
+  const result = { state: 'interrupted', release, remarks } as const
+  return { result, entry: release, left: 'partial', stays: await backupsOfMigrations(run) }
 }
 
 const leftBy: Readonly<Record<Aftermath['kind'], Verdict['left']>> = {
@@ -199,12 +206,14 @@ const leftBy: Readonly<Record<Aftermath['kind'], Verdict['left']>> = {
   'rollback-interrupted': 'partial',
 }
 
+type DecidedRun = FailedRun & { readonly decided: DecidedFault }
+
 async function recover(
-  run: FailedRun & Pick<Trace, 'hasBrokenOldVersion'>,
+  run: DecidedRun,
   { evidence, input, record }: NonNullable<Trace['explained']>,
   migrations: Migrations,
 ): Promise<Ending<ReleaseEnd>> {
-  const { clock, emit, plan, release } = run
+  const { clock, emit, plan, release, decided } = run
   const { diagnosis, failure, paragraph } = evidence
   if (record)
     emit({ type: 'evidence-written', evidence: record, cause: diagnosis.cause, paragraph, atMs: clock.nowMs() })
@@ -225,25 +234,27 @@ async function recover(
     input,
     aftermath,
   })
-  const remarks = run.hasBrokenOldVersion ? [summary, breakingMigrationRemark] : [summary]
+  const remarks = [summary, ...migrationRemarks(run.facts.own)]
   const stored = withUnverified([...remarks, ...stays.map(({ what }) => what)].join('\n'), unverified)
   const entry = await finishRelease(run, { ...end.release, status: end.status, paragraph: stored })
   const rollback = { destination: release, current: run.current }
   const mayRetry = plan.intent.kind === 'rollback' && aftermath.kind !== 'migrating' && !run.signal.aborted
   const reruns = mayRetry ? await jobsToRerun(run, rollback, { ...run, failure }) : []
-  const result = { state: end.status, release: entry, remarks, evidence, aftermath, reruns }
-  return { result, entry, left: leftBy[aftermath.kind], stays, unverified, testRequests: end.testRequests }
+  const result = { state: end.status, release: entry, remarks, evidence, aftermath, reruns, decided }
+  const left = (decided.decision.reason === undefined ? undefined : leftForWorkflows(run)) ?? leftBy[aftermath.kind]
+  const backups = aftermath.kind === 'migrating' ? await backupsOfMigrations(run) : []
+  return { result, entry, left, stays: [...stays, ...backups], unverified, testRequests: end.testRequests }
 }
 
-/** Rolls back, unless nothing was changed, a replica may be migrating its data, or that is disabled. */
-async function endFailure(run: FailedRun, migrations: Migrations): Promise<FailureEnd> {
+/** Carries out the decision on a failure. Whether a replica is still migrating is known only after waiting for it. */
+async function endFailure(run: DecidedRun, migrations: Migrations): Promise<FailureEnd> {
   const { release } = run
+  const { fault, circumstances, decision } = run.decided
   if (!isTouched(run) && run.unfinished.length === 0 && !run.followsRestore)
     return { status: 'rolled-back', release, aftermath: { kind: 'nothing-changed' } }
-  if (run.fallback?.isContinued) return { status: 'failed', release, aftermath: { kind: 'continued' } }
-  const isLeft = !run.rollbackOnFailure || run.plan.ends === 'applied'
-  const migrating =
-    isLeft && release.failure?.cause !== 'deadline' ? undefined : await outlastMigrations(run, migrations)
-  if (isLeft || migrating) return { status: 'failed', release, aftermath: migrating ?? { kind: 'left' } }
-  return rollBack(run)
+  if (circumstances.onlyResumes) return { status: 'failed', release, aftermath: { kind: 'continued' } }
+  const mayBeMigrating = decision.action === 'undo' || release.failure?.cause === 'deadline'
+  const migrating = mayBeMigrating ? await outlastMigrations(run, migrations) : undefined
+  const { action } = decide(fault, { ...circumstances, isMigrating: migrating !== undefined })
+  return action === 'undo' ? rollBack(run) : { status: 'failed', release, aftermath: migrating ?? { kind: 'left' } }
 }

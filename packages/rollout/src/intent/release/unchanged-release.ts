@@ -4,15 +4,15 @@ import type { Checked } from '../../check/check-plan.ts'
 import { recordBaseline } from '../../findings/baseline.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { withUnverified } from '../../plan/unverified.ts'
-import { failedChecksOf, withFailedChecks, withStandingFailure } from '../../records/failed-checks.ts'
+import { clientFailuresOf, failedChecksOf, withFailedChecks, withStandingFailure } from '../../records/failed-checks.ts'
 import { writeRelease } from '../../records/history.ts'
 import type { Release } from '../../records/release.ts'
 import { verified, withUnverifiedChecks } from '../../records/verdict-schema.ts'
 import { askRoutes } from '../../routes/ask-routes.ts'
+import { unclearedChecks } from '../../verdict/failed-results.ts'
 import { servingIn } from '../../verdict/judge.ts'
 import { openChecks } from '../../verdict/open-checks/open-checks.ts'
 import { readStoredChecks, storeChecks } from '../../verdict/open-checks/stored-checks.ts'
-import { unclearedChecks } from '../../verdict/remedy.ts'
 import { resultOfRoute } from '../../verdict/route-rules.ts'
 import { stoppedValidators } from '../../verdict/unused-changes.ts'
 import { completeAdoption } from './complete-adoption.ts'
@@ -35,14 +35,14 @@ export async function unchangedRelease(
   const marks = failedChecksOf(running)
   const routes = marks.length > 0 ? await askRoutes(now, observation, running) : []
   const remaining = unclearedChecks(marks, routes.map(resultOfRoute))
-  const paragraph = withFailedChecks(withUnverified(running.paragraph, open), remaining)
-  const release = remaining.length < marks.length ? { ...running, paragraph } : running
+  const paragraph = withUnverified(running.paragraph, open)
+  const release = remaining.length < marks.length ? withFailedChecks({ ...running, paragraph }, remaining) : running
   if (release !== running) await writeRelease({ records: target.records, signal, release })
   await storeChecks(now, release, open).catch(() => signal.throwIfAborted())
 
   const verdict = withUnverifiedChecks(verified, open)
   const isRetry =
-    remaining.length > 0 &&
+    remaining.length + clientFailuresOf(release, open).length > 0 &&
     (plan.only === undefined ||
       release.operations.some(({ kind, component }) => kind !== 'gate' && plan.only?.includes(component)))
   return {

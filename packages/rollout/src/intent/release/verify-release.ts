@@ -17,6 +17,7 @@ import { planRelease } from '../../plan/release/plan-release.ts'
 import { removalPhase } from '../../plan/release/plan-removal.ts'
 import { withUnverified } from '../../plan/unverified.ts'
 import type { Action } from '../../records/action-history.ts'
+import { recordPasses } from '../../records/breaking-migration.ts'
 import { failedChecksOf, withFailedChecks, withStandingFailure } from '../../records/failed-checks.ts'
 import {
   adoptedResources,
@@ -33,10 +34,10 @@ import { withLock } from '../../records/with-lock.ts'
 import { sumOfMeasurements } from '../../routes/measurement.ts'
 import type { Failure } from '../../run/rollout-event.ts'
 import type { RunResult } from '../../run/run-plan.ts'
+import { failuresAmong, passedNames, unclearedChecks } from '../../verdict/failed-results.ts'
 import { judge, type Trace } from '../../verdict/judge.ts'
 import { openChecks } from '../../verdict/open-checks/open-checks.ts'
 import { readStoredChecks } from '../../verdict/open-checks/stored-checks.ts'
-import { failuresAmong, unclearedChecks } from '../../verdict/remedy.ts'
 import { runVerified } from '../../verdict/run-verified.ts'
 import { closeByHand } from './close-by-hand.ts'
 import { completeAdoption } from './complete-adoption.ts'
@@ -63,7 +64,7 @@ export async function verifyRelease(
   const seen: Omit<Trace, 'events'> = failure
     ? { ran: { state: 'failed', failure }, unverified: [] }
     : await runGates(options, release, { before, stored })
-  const { ran: result, unverified: found, results = [], after, testRequests } = seen
+  const { ran: result, unverified: found, results = [], decided: ofFailure, after, testRequests } = seen
   const run = { stage: 'verification', operations: [], found } as const
   const now =
     result.state === 'completed' ? { observation: after ?? before, run } : { observation: before, isQuick: true }
@@ -74,21 +75,26 @@ export async function verifyRelease(
   const trace = {
     ran: result,
     results,
+    decided: ofFailure,
     unverified,
     events: [],
     testRequests: sumOfMeasurements(ofAction?.testRequests, testRequests),
   }
   const failedChecks = unclearedChecks(failedChecksOf(release), results)
-  const judged = {
-    ...release,
-    paragraph: withFailedChecks(withUnverified(release.paragraph, unverified), failedChecks),
-  }
+  const judged = withFailedChecks(
+    { ...release, paragraph: withUnverified(release.paragraph, unverified) },
+    failedChecks,
+  )
   // A change answers only for what it has broken itself, and the release only for its own failed checks.
   const ofRelease = withStandingFailure(judge({ ...trace, results: [] }, {}, before), judged)
   const decided = endsChange(options) ? judge(trace, {}, before) : ofRelease
   const verdict = decided.whyKept === undefined ? decided : { ...decided, next: [lookCloser] }
   if (options.after) await recordForAction(options, options.after, verdict).catch(() => undefined)
   if (result.state !== 'completed') return { release, result, verdict }
+  const locked = (task: () => Promise<void>) => (options.hold ? task() : withLock({ ...options, task }))
+  await recordPasses(options, { rendered: release.rendered, names: passedNames(results) }, locked).catch(
+    () => undefined,
+  )
   if (release.status === 'applied') return { release: await settle(options, judged, verdict), result, verdict }
   const hasChanged =
     judged.paragraph !== release.paragraph || withUnverified('', latest) !== withUnverified('', unverified)
@@ -135,9 +141,7 @@ function standingFailure(
     resources.some((one) => one.id === id && one.digest !== digest),
   )
   const detail = `release ${broken.number} has failed and was not rolled back: ${broken.failure.detail}`
-  return differs
-    ? { ...broken.failure, detail, hint: 'Run `windlass deploy` again, or `windlass rollback`.' }
-    : undefined
+  return differs ? { ...broken.failure, detail, hint: '`windlass status` names the next step.' } : undefined
 }
 
 /** Stores what is still not verified, unless another release runs by now. */

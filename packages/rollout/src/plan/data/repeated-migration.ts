@@ -12,14 +12,17 @@ const podsSchema = z.object({
 export function isRepeatedMigration(job: Resource, earlier: Rendered | undefined): boolean {
   const kindOf = ({ id }: Resource) => id.slice(0, id.lastIndexOf('/'))
   const before = earlier?.resources.find((one) => one.component === job.component && kindOf(one) === kindOf(job))
-  // An image without a version may be another build in each run.
-  if (before === undefined || podImagesOf(job).some((image) => !/[:@][^/]+$/.test(image) || image.endsWith(':latest')))
-    return false
+  if (before === undefined || hasUnversionedImage(job)) return false
   const paths = fieldDifference({ from: before.body, to: job.body })
     .map(({ path }) => path)
     .filter((path) => path !== 'metadata.name')
   const isOfService = (path: string) => path.includes(runsForVariable) || path.includes(revisionVariable)
   return paths.length > 0 && paths.every(isOfService) && ownRevisionOf(before) === ownRevisionOf(job)
+}
+
+/** Whether the pods of a workload have an image without a version, which may be another build at each start. */
+export function hasUnversionedImage(workload: Resource): boolean {
+  return podImagesOf(workload).some((image) => !/[:@][^/]+$/.test(image) || image.endsWith(':latest'))
 }
 
 export function podImagesOf({ body }: Resource): readonly string[] {

@@ -1,13 +1,20 @@
 import { countsPower } from '@windlass/facts/chain-spec'
 import { canonicalJson } from '@windlass/target/canonical-json'
 import { hasCondition } from '@windlass/target/condition'
-import type { ObservedResource } from '@windlass/target/observation'
+import type { ObservedReplica, ObservedResource } from '@windlass/target/observation'
 import type { Workload } from '@windlass/target/resource'
 import { processBody } from '@windlass/target/resource-body'
 import { chainGateOf, haltUpgradeOf } from '../chain-gate.ts'
 import { counted } from '../describe-plan.ts'
 import { changesOnlyBackup, changesSinceApplied, isRenamed, type ResourceStep, subjectOf } from '../plan-context.ts'
-import { compareReplicas, failedExtras, type ReplicaComparison, replicaCount, stoppedNotes } from '../replica-state.ts'
+import {
+  compareReplicas,
+  failedExtras,
+  type ReplicaComparison,
+  replicaCount,
+  serves,
+  stoppedNotes,
+} from '../replica-state.ts'
 import { crashingOnOldSettings } from './crashing-pods.ts'
 import { runsForNewSecrets } from './finished-jobs.ts'
 import { isHidden, reviewHidden } from './hidden-resources.ts'
@@ -113,6 +120,9 @@ function staysFailed(options: ChangeStep): boolean {
   const observed = context.observed.get(resource.id)
   const isUnchanged = observed?.digest === resource.digest && change.drift === undefined
   if (!isUnchanged || !hadFailed(options)) return false
+  // An earlier attempt of this rollback has not ended the failed version.
+  const isOfOtherVersion = (replica: ObservedReplica) => serves(replica) && replica.digest !== resource.digest
+  if (context.restoresServiceFirst && observed.replicas.some(isOfOtherVersion)) return false
   const { state, reason, detail } = observed.readiness
   if (state !== 'ready')
     context.warnings.push(
@@ -130,7 +140,7 @@ function planNewAttempt(options: ChangeStep, ordinals: readonly number[]): Resou
   return sequence.end()
 }
 
-/** Plans to restore a resource without waiting for it, because this revision was already failing. */
+/** Plans to restore a resource without a gate, because this revision was already failing. `endFailedPods` waits for the other one to go. */
 function putBack(options: ChangeStep): ResourcePlan {
   const sequence = operationSequence(options)
   sequence.apply({ reason: 'is put back as it was' }, 'all')

@@ -1,7 +1,7 @@
 import { canonicalJson } from '@windlass/target/canonical-json'
 import { reloadsConfig } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'
-import { objectBody } from '@windlass/target/resource-body'
+import { networkPolicySpec } from '@windlass/target/resource-body'
 import { inStages, withoutOperations, withPredecessors } from '../operation-graph.ts'
 import type { Operation, OperationOf } from '../plan.ts'
 import { appliedVersion, operationOn, type PlanContext, subjectOf } from '../plan-context.ts'
@@ -150,7 +150,7 @@ function outgoingIn(context: PlanContext, planned: readonly Operation[]): Outgoi
   const selectors = [...versions.values()]
     .flat()
     .filter((one) => isOwnPolicy(one) && replaced.some(({ component }) => component === one.component))
-    .map(({ body }) => canonicalJson(objectBody(body).spec?.podSelector))
+    .map(({ body }) => canonicalJson(networkPolicySpec(body).podSelector))
   return {
     hasOldPods: (selector) => selector !== undefined && selectors.includes(canonicalJson(selector)),
     hasOldRoutes: planned.some(({ kind, resource }) => kind !== 'gate' && isRouting(resource)),

@@ -80,7 +80,7 @@ export async function awaitCatchUp(
         state: 'failed',
         name: `the progress of ${component}`,
         failure: { ...failure, ordinals: [] },
-        remedy: 'undo',
+        fault: { kind: 'stall', component, resource: id },
       }
     }
     if (atMs >= reportAtMs) {

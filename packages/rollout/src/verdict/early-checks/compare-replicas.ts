@@ -85,9 +85,8 @@ export function resultOfRegression(
   return {
     state: 'failed',
     name: test.name,
-    service: serviceOf(test),
     failure: { cause: 'gate-failed', component, detail, ordinals: [], atMs: clock.nowMs() },
-    remedy: 'undo-if-safe',
+    fault: { kind: 'check', component, service: serviceOf(test) },
   }
 }
 

@@ -95,7 +95,7 @@ export class DataContinuity {
     const failed = changed?.identity && this.#failure(database, { ...changed, identity: changed.identity }, earlier)
     // A user may roll back to a release with yet other data. An automatic rollback must bring the earlier data back.
     const isAccepted = acceptsNewData || (stage === 'release' && plan.intent?.kind === 'rollback')
-    if (changed && (isAccepted || wasStopped || failed?.remedy !== 'undo'))
+    if (changed && (isAccepted || wasStopped || failed?.fault.kind !== 'other-data'))
       await this.#markBreak(database, changed.ordinal)
     // A user may have replaced the files of a stopped database, or may start it empty in order to restore it.
     const isReplacedInPlace = wasStopped && earlier.some(({ directory }) => directory === changed?.identity?.directory)
@@ -151,13 +151,13 @@ export class DataContinuity {
     { name, identity }: Observed & { readonly identity: DatabaseIdentity },
     [earlier]: readonly DatabaseIdentity[],
   ): FailedResult {
+    const isSameVersion = identity.majorVersion === earlier?.majorVersion
     const detail = [
       `${name} has started on another database than before, which may be empty: its data is now in ${identity.directory}, and was in ${earlier?.directory}`,
+      ...(isSameVersion ? [] : [`PostgreSQL has gone from ${earlier?.majorVersion} to ${identity.majorVersion}`]),
       'Neither copy is deleted, and running clients may have written to the new one',
       `Keep the mount and PGDATA as they were, or deploy with ${flagOf('new-data')}`,
     ].join('. ')
-    const versions = `from ${earlier?.majorVersion} to ${identity.majorVersion}`
-    const whyKept = `PostgreSQL has gone ${versions}, and an upgrade may have made the old files unusable. If none has run, \`windlass rollback\` returns to them`
     return {
       state: 'failed',
       name: `the data of ${component}`,
@@ -169,7 +169,7 @@ export class DataContinuity {
         ordinals: [],
         atMs: this.#run.clock.nowMs(),
       },
-      remedy: identity.majorVersion === earlier?.majorVersion ? 'undo' : { whyKept },
+      fault: { kind: isSameVersion ? 'other-data' : 'other-major-version', component },
     }
   }
 

@@ -6,8 +6,8 @@ import { expect, test } from 'vitest'
 import { goodBody, simulatedResource } from '../../../testing/simulated-body.ts'
 import { stackOf, workload } from '../../../testing/simulated-release.ts'
 import { simulate } from '../../../testing/simulation.ts'
-import { breakingMigrationAfter, breakingMigrationRemark } from '../../records/breaking-migration.ts'
-import { withFailedChecks } from '../../records/failed-checks.ts'
+import { breakingMigrationOf } from '../../records/breaking-migration.ts'
+import { breakingMigrationRemark, withFailedCheckLines } from '../../records/released-sentences.ts'
 import { rollbackDestination } from '../../records/rollback-destination.ts'
 import type { RolloutEvent } from '../../run/rollout-event.ts'
 
@@ -29,8 +29,8 @@ interface Edit {
   readonly database?: number
   readonly path?: string
   readonly headers?: object
-  /** Interrupts the deploy when its migration has finished. */
-  readonly isInterrupted?: boolean
+  /** Interrupts the deploy when this component has passed a gate. */
+  readonly interruptedAfter?: string
   readonly settings?: object
   /** Adds a worker that starts after the API. */
   readonly worker?: 'good' | 'crash'
@@ -67,7 +67,16 @@ async function checkedApi(statusOf: (call: Call) => number, first: Edit = { vers
       body: '',
     }
   }
-  const deploy = ({ version, schema, database, path = '/items', headers, isInterrupted, settings, worker }: Edit) => {
+  const deploy = ({
+    version,
+    schema,
+    database,
+    path = '/items',
+    headers,
+    interruptedAfter,
+    settings,
+    worker,
+  }: Edit) => {
     const body = { ...goodBody, replicas: 1, version: schema ?? 0, [runsForVariable]: `api@${version}` }
     const stores =
       database === undefined
@@ -94,8 +103,8 @@ async function checkedApi(statusOf: (call: Call) => number, first: Edit = { vers
     })
     const interruption = new AbortController()
     const emit = (event: RolloutEvent) => {
-      const isMigrated = event.type === 'operation-finished' && event.kind === 'gate' && event.component === 'migrate'
-      if (isInterrupted && isMigrated) interruption.abort()
+      const hasPassed = event.type === 'operation-finished' && event.kind === 'gate'
+      if (hasPassed && event.component === interruptedAfter) interruption.abort()
     }
     return simulation.deploy(
       { resources: [...stores, ...jobs, api, ...workers], workloads },
@@ -167,7 +176,7 @@ test('a release that may not be undone replaces no further replica, also in its 
   const { deploy, versions } = await checkedApi(hasTypo, { version: 1, settings })
   const failed = {
     state: 'failed',
-    verdict: { left: 'migrating', next: [{ kind: 'person' }, { command: { name: 'rollback' } }] },
+    verdict: { left: 'migrating', next: [{ command: { name: 'rollback' } }] },
   }
   expect(await deploy({ version: 2, settings })).toMatchObject(failed)
   expect(await deploy({ version: 2, settings })).toMatchObject(failed)
@@ -207,8 +216,8 @@ test('a rollback to a version that has failed on the migrated data is never advi
   expect(await api.deploy({ version: 2, schema: 2 })).toMatchObject({ verdict: { next: [{ kind: 'person' }] } })
   const releases = await api.releases()
   const context = { target: api.target, signal: new AbortController().signal }
-  expect(await breakingMigrationAfter(context, rollbackDestination({ releases }), releases)).toMatchObject({
-    number: 2,
+  expect(await breakingMigrationOf(context, rollbackDestination({ releases }), releases)).toMatchObject({
+    release: 2,
   })
 })
 
@@ -220,7 +229,7 @@ test.each([
   async (schema, result) => {
     const api = await checkedApi(() => 200, { version: 1, schema: 1 })
     for (const version of [2, 3]) await api.deploy({ version, schema })
-    const paragraph = withFailedChecks(undefined, [
+    const paragraph = withFailedCheckLines(undefined, [
       { name: '/items of api', what: 'it answers 503', isInherited: false },
     ])
     const releases = (await api.releases()).map((release) =>
@@ -278,7 +287,7 @@ test.each([
 
 test('a deploy that resumes after its migration tests the first replica, and rolls back', async () => {
   const { deploy, seen } = await checkedApi(hasTypo, { version: 1, schema: 1 })
-  expect(await deploy({ version: 2, schema: 2, isInterrupted: true })).toMatchObject({ state: 'interrupted' })
+  expect(await deploy({ version: 2, schema: 2, interruptedAfter: 'migrate' })).toMatchObject({ state: 'interrupted' })
   expect(await deploy({ version: 2, schema: 2 })).toMatchObject({ state: 'rolled-back' })
   expect(seen.mostNewReplicas).toBe(1)
 })
@@ -288,8 +297,16 @@ test('a deploy that resumes after its migration records that the old version fai
     version: 1,
     schema: 1,
   })
-  expect(await deploy({ version: 2, schema: 2, isInterrupted: true })).toMatchObject({ state: 'interrupted' })
+  expect(await deploy({ version: 2, schema: 2, interruptedAfter: 'migrate' })).toMatchObject({ state: 'interrupted' })
   expect(await deploy({ version: 2, schema: 2 })).toMatchObject({ remarks: [breakingMigrationRemark] })
+})
+
+test('a migration that an interrupted deploy had only planned is not blamed for its new database', async () => {
+  const statusOf = ({ version, database }: Call) => (version === database ? 200 : 500)
+  const { deploy } = await checkedApi(statusOf, { version: 1, schema: 1, database: 1 })
+  const edit = { version: 2, schema: 2, database: 2 }
+  expect(await deploy({ ...edit, interruptedAfter: 'db' })).toMatchObject({ state: 'interrupted' })
+  expect(await deploy(edit)).toMatchObject({ state: 'deployed', remarks: [] })
 })
 
 test('a crashing worker rolls the release back, unless the old API fails on the migrated data', async () => {

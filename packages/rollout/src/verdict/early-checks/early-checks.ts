@@ -103,18 +103,6 @@ export class EarlyChecks implements AsyncDisposable {
     if (failed) this.#fail(failed)
   }
 
-  /** Lists the ids of the workloads whose old version fails on the migrated data, once all of them are updated. */
-  async updatedForMigration(): Promise<readonly string[]> {
-    if (!this.oldVersion?.failsOnMigratedData) return []
-    const { rendered, operations } = this.#run.plan
-    const broken = (await this.#allRequests()).filter(({ id }) => this.oldVersion?.brokenRequests.has(id))
-    const ids = rendered.resources
-      .filter((one) => broken.some((request) => isServedBy(request, one, rendered)))
-      .map(({ id }) => id)
-    const changes = operations.filter(({ kind, resource }) => kind !== 'gate' && ids.includes(resource))
-    return changes.length > 0 && !changes.some((one) => this.#unfinished.has(one)) ? ids : []
-  }
-
   /** Ends the comparisons, so that none pauses or resumes a workload after its plan. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#stop.abort()
@@ -163,7 +151,12 @@ export class EarlyChecks implements AsyncDisposable {
       const { message: detail, code, hint } = describeError(error)
       const failure = { cause: 'target-error', component, detail, code, hint, atMs: this.#run.clock.nowMs() } as const
       if (!signal.aborted)
-        this.#fail({ state: 'failed', name: component, failure: { ...failure, ordinals: [] }, remedy: 'undo' })
+        this.#fail({
+          state: 'failed',
+          name: component,
+          failure: { ...failure, ordinals: [] },
+          fault: { kind: 'gate', component, resource: id },
+        })
     })
     this.#comparisons.set(id, guarding)
     if (kind !== 'gate') await guarding

@@ -1,9 +1,12 @@
+import { serviceSelects } from '@windlass/target/object-traits'
 import type { Observation, ObservedReplica } from '@windlass/target/observation'
-import type { Resource } from '@windlass/target/resource'
+import type { Rendered, Resource } from '@windlass/target/resource'
 import { readBaseline } from '../../gates/baseline-record.ts'
 import type { AnyOperation } from '../../plan/action-operation.ts'
-import { lateMigrationsOf, migratorsOf } from '../../plan/data/may-migrate.ts'
+import { lateMigrationsOf, type Migrator, migratorsOf } from '../../plan/data/may-migrate.ts'
 import { serves } from '../../plan/replica-state.ts'
+import { workloadsOf } from '../../plan/workloads.ts'
+import type { BrokenRequest } from '../../records/known-facts.ts'
 import { askWithRetries, retryOnErrors } from '../../routes/ask-routes.ts'
 import { askReplica, isServedBy, unchangedRequests } from '../../routes/replica-requests.ts'
 import {
@@ -16,16 +19,13 @@ import {
 } from '../../routes/route-history.ts'
 import type { AskedRoute } from '../../routes/send-request.ts'
 import { listTestRequests, serviceOf, type TestSubject } from '../../routes/test-request.ts'
-import { descriptionOf, type OldVersionResult, reachOf, type VerifiedRun } from '../verified-run.ts'
+import { descriptionOf, reachOf, type VerifiedRun } from '../verified-run.ts'
 
 /** Checks the old version on migrated data, after each migration job and before anything that waits for that job is replaced. */
 export class OldVersionChecks {
-  /** The results by the id of the job. */
-  readonly results = new Map<string, OldVersionResult>()
-  /** The ids of the requests that worked before a migration, and that the old version fails after it. */
-  readonly brokenRequests = new Set<string>()
   readonly #run: VerifiedRun
   readonly #jobs: readonly AnyOperation[]
+  readonly #migrators: ReadonlyMap<string, Migrator>
   readonly #checking = new Map<string, Promise<void>>()
   /** The ids of the requests that worked when a job started, by the id of the job. */
   readonly #workingAtStart = new Map<string, readonly string[]>()
@@ -37,6 +37,7 @@ export class OldVersionChecks {
     const migrators = migratorsOf(release)
     const late = lateMigrationsOf(release).map(({ id }) => id)
     this.#run = run
+    this.#migrators = migrators
     this.#jobs = reachOf(run).operations.filter(
       ({ resource }) => migrators.get(resource)?.kind === 'job' && !late.includes(resource),
     )
@@ -45,11 +46,6 @@ export class OldVersionChecks {
   /** Whether the old version has failed, for whatever cause, so that the release must go forward at once. */
   get hasFailed(): boolean {
     return this.#hasFailed
-  }
-
-  /** Whether a migration is the cause, so that the old version must not return. */
-  get failsOnMigratedData(): boolean {
-    return this.brokenRequests.size > 0
   }
 
   /** Waits until the old version is checked for every job that an operation needs and that `hasFinished`. */
@@ -77,24 +73,43 @@ export class OldVersionChecks {
   async #check(job: AnyOperation, signal: AbortSignal): Promise<void> {
     const { asked, history, isComplete } = await this.#test(job, signal)
     const { workingRoutes = {}, routesBeforeChange = [] } = history
-    const { unfinished = [] } = this.#run
+    const { facts, previous } = this.#run
     const failures = asked.filter((one) => isFailure(one) && workingRoutes[historyKeyOf(one)] !== undefined)
     // If an unfinished release has run the job, only its record shows what worked before that.
-    const ranEarlier = unfinished.some(({ operations }) =>
-      operations.some(({ kind, resource }) => kind === 'apply' && resource === job.resource),
-    )
+    const ranEarlier = facts?.ranEarlier(job.resource)
     const workedBefore = [
       ...(this.#workingAtStart.get(job.resource) ?? routesBeforeChange),
       ...(ranEarlier ? routesBeforeChange : []),
     ]
     const broken = failures.filter(({ id }) => workedBefore.includes(id))
-    for (const { id } of broken) this.brokenRequests.add(id)
     this.#hasFailed ||= broken.length > 0 || failures.some(({ id }) => routesBeforeChange.includes(id))
     const proofs = failures.length > 0 || !isComplete ? [] : asked.filter(provesWork)
-    this.results.set(job.resource, {
-      hasFailed: broken.length > 0,
+    const migrator = this.#migrators.get(job.resource)
+    if (facts === undefined || previous === undefined || migrator === undefined) return
+    await facts.recordPasses({ rendered: previous.rendered, names: asked.filter(works).map(({ name }) => name) })
+    // What an unfinished release has found out still holds if no old replica is left to be asked.
+    if (broken.length + proofs.length === 0) return
+    await facts.recordOldVersion(migrator, {
+      oldVersion: broken.length > 0 ? 'fails' : 'passes',
       passed: proofs.map((one) => ({ component: one.backends[0], service: serviceOf(one) })),
+      broken: broken.map((one) => ({ name: one.name, workloads: this.#oldWorkloadsOf(one, job, previous.rendered) })),
     })
+  }
+
+  /** Lists the workloads that serve a request and use the data of a job. A proxy in front of them counts too. */
+  #oldWorkloadsOf(test: TestSubject, job: AnyOperation, old: Rendered): BrokenRequest['workloads'] {
+    const reach = reachOf(this.#run)
+    const usesJob = (name: string) =>
+      reach.dependenciesOf({ component: name, backends: [name] }).includes(job.component)
+    const ingress = test.backends.includes(test.component) ? undefined : test.component
+    const components = reach.dependenciesOf(test).filter((name) => usesJob(name) && name !== ingress)
+    const workloads = workloadsOf(old).filter(({ component, isJob }) => !isJob && components.includes(component))
+    const resources = old.resources.filter(({ id }) => workloads.some(({ resource }) => resource === id))
+    // A chart has several workloads in one component.
+    const service = old.resources.find(({ id }) => id === `v1/Service/${serviceOf(test)}`)
+    const isBeside = ({ component, body }: Resource) =>
+      component === service?.component && !serviceSelects(service.body, body)
+    return resources.filter((one) => !isBeside(one)).map(({ id, digest }) => ({ id, digest }))
   }
 
   /** Sends the old version's requests that depend on a job. After an unfinished release, some may have no old replica left. */

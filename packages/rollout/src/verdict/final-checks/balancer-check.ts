@@ -1,7 +1,7 @@
 import { selects } from '@windlass/target/label-selector'
 import { podLabelsOf, serviceSelects } from '@windlass/target/object-traits'
 import type { Resource } from '@windlass/target/resource'
-import { objectBody } from '@windlass/target/resource-body'
+import { networkPolicySpec } from '@windlass/target/resource-body'
 import { failedChecksOf } from '../../records/failed-checks.ts'
 import { type CheckedService, checkedBalancers, whyBalancerFails } from '../../routes/load-balancers.ts'
 import { patienceMsOf } from '../../run/deadlines.ts'
@@ -49,8 +49,9 @@ export const balancersRespond: FinalCheck = {
       },
       async afterDeletions() {
         if (responding.length > 0) await clock.sleep({ ms: routeDelayMs, signal })
-        const remedy = { whyKept: 'it failed only after the release had deleted what it drops' }
-        return (await judge(responding)).map((result) => (result.state === 'failed' ? { ...result, remedy } : result))
+        return (await judge(responding)).map((result) =>
+          result.state === 'failed' ? { ...result, fault: { ...result.fault, followsDeletion: true } } : result,
+        )
       },
       measurement: () => (notes.length > 0 ? { total: 0, failed: 0, outages: [], notes } : undefined),
     }
@@ -92,11 +93,11 @@ function resultOfLoss(run: VerifiedRun, balancer: CheckedService, detail: string
   const { component, resource } = balancer
   const name = nameOf(balancer)
   const policies = editedPolicies(run, resource)
-  const rules = policies.flatMap(({ spec }) => spec?.ingress ?? [])
+  const rules = policies.flatMap(({ ingress }) => ingress ?? [])
   const admitsRange = rules.some(({ from }) => from?.some((peer) => peer.ipBlock))
   const isBlocked = policies.length > 0 && !admitsRange && !edits(run, resource)
   if (!isDeploy(run) || !isBlocked || isMarkedBroken(run, balancer)) {
-    const what = `${detail}. If that is a mistake, correct it or use \`windlass rollback\``
+    const what = `${detail}. If that is a mistake, correct it`
     const unverified = {
       what,
       command: 'windlass verify',
@@ -111,9 +112,7 @@ function resultOfLoss(run: VerifiedRun, balancer: CheckedService, detail: string
   return {
     state: 'failed',
     name,
-    service: balancer.name,
-    isUnreachable: true,
-    remedy: 'undo-if-safe',
+    fault: { kind: 'unreachable', component, service: balancer.name },
     failure: { cause: 'gate-failed', component, detail, hint, ordinals: [], atMs: run.clock.nowMs() },
   }
 }
@@ -124,14 +123,14 @@ function editedPolicies(run: VerifiedRun, serviceId: string) {
   const service = resources.find(({ id }) => id === serviceId)
   const pods = resources.filter(({ body }) => serviceSelects(service?.body, body)).map(({ body }) => podLabelsOf(body))
   const governs = (policy: Resource) => {
-    const { podSelector = {}, policyTypes = ['Ingress'] } = objectBody(policy.body).spec ?? {}
+    const { podSelector = {}, policyTypes = ['Ingress'] } = networkPolicySpec(policy.body)
     return policyTypes.includes('Ingress') && (pods.length === 0 || pods.some((labels) => selects(podSelector, labels)))
   }
   const versions = [...resources, ...(run.previous?.rendered.resources ?? [])]
   return resources
     .filter(({ id }) => id.includes('/NetworkPolicy/') && edits(run, id))
     .filter(({ id }) => versions.some((version) => version.id === id && governs(version)))
-    .map(({ body }) => objectBody(body))
+    .map(({ body }) => networkPolicySpec(body))
 }
 
 /** Whether the release creates an object, or changes one of these fields. */

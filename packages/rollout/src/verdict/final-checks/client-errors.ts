@@ -6,7 +6,8 @@ import { predecessorOrdinal } from '../../plan/resource/service-turns.ts'
 import { readVerdicts } from '../../records/verdicts.ts'
 import { type ClientErrors, clientErrorsText } from '../../routes/measurement.ts'
 import { hasIngress } from '../../routes/test-request.ts'
-import { type Failures, hasRisen } from '../../traffic/compare-versions.ts'
+import { hasRisen } from '../../traffic/compare-versions.ts'
+import { countsOf, failsMostClients, responsesSince } from '../client-responses.ts'
 import {
   descriptionOf,
   isDeploy,
@@ -23,7 +24,7 @@ const comparedMs = 15 * 60_000
 
 /**
  * Compares the share of server errors that real clients got from each affected backend, before the change and since its last step.
- * Strangers can cause errors, so a rise never fails a change. Missing counts and little traffic change no outcome.
+ * A rise fails a release only if it hits most of them. Missing counts and little traffic change no outcome.
  */
 export const clientsGetNoMoreErrors: FinalCheck = {
   subject: 'the responses to real clients',
@@ -51,7 +52,9 @@ export const clientsGetNoMoreErrors: FinalCheck = {
         if (leftMs > 0 && needsOwnObservation(run, [...before.keys()]))
           await run.clock.sleep({ ms: leftMs, signal: run.signal })
         compared = compare(run, before, await responsesSince(run, sinceMs))
-        return compared.length > 0 ? compared.map((errors) => resultOf(errors, run)) : [{ state: 'not-applicable' }]
+        return compared.length > 0
+          ? compared.flatMap((errors) => resultsOf(errors, run))
+          : [{ state: 'not-applicable' }]
       },
       measurement: () =>
         compared.length > 0 ? { total: 0, failed: 0, outages: [], notes: [], clients: compared } : undefined,
@@ -95,12 +98,6 @@ async function usualCounts(run: VerifiedRun): Promise<ReadonlyMap<string, Client
   ])
 }
 
-/** A 503 may be a maintenance page, or the limit of an overloaded application. */
-async function responsesSince({ target, signal }: VerifiedRun, fromMs: number): Promise<readonly ClientResponse[]> {
-  const responses = (await target.clientResponses?.(signal)) ?? []
-  return responses.filter(({ atMs, status }) => atMs >= fromMs && status !== 503)
-}
-
 function compare(
   run: VerifiedRun,
   before: ReadonlyMap<string, ClientErrors['before']>,
@@ -126,18 +123,25 @@ function compare(
   })
 }
 
-function countsOf(responses: readonly ClientResponse[]): Failures {
-  return { requests: responses.length, failed: responses.filter(({ status }) => status >= 500).length }
-}
-
-function resultOf(errors: ClientErrors, { stage, plan, afterMigrations }: VerifiedRun): CheckResult {
+function resultsOf(errors: ClientErrors, { stage, release, clock }: VerifiedRun): readonly CheckResult[] {
   const { backend: subject, before, after } = errors
-  if (before.requests === 0) return { state: 'not-applicable' }
-  if (!hasRisen(after, before)) return { state: 'passed' }
-  const isOutdated = [...(afterMigrations?.values() ?? [])].some(({ hasFailed }) => hasFailed)
-  const isBack = plan.intent?.kind === 'rollback' && plan.intent.to === before.release
-  const mayReturn = stage === 'release' && before.release !== undefined && !isOutdated && !isBack
-  const advice = mayReturn ? `Use \`windlass rollback ${before.release}\`, or correct` : 'Correct'
-  const what = `${clientErrorsText(errors)}. ${advice} what \`windlass logs ${subject}\` shows`
-  return { state: 'inconclusive', unverified: { what, command: 'windlass deploy', kind: 'client-errors', subject } }
+  if (before.requests === 0) return [{ state: 'not-applicable' }]
+  if (!hasRisen(after, before)) return [{ state: 'passed' }]
+  const detail = clientErrorsText(errors)
+  const check = { what: detail, command: 'windlass deploy', kind: 'client-errors', subject } as const
+  if (stage !== 'release' || release === undefined || !failsMostClients(after)) {
+    const what = `${detail}. Correct what \`windlass logs ${subject}\` shows`
+    return [{ state: 'inconclusive', unverified: { ...check, what } }]
+  }
+  const usual = { requests: before.requests, failed: before.failed }
+  return [
+    {
+      state: 'failed',
+      name: `the clients of ${subject}`,
+      failure: { cause: 'gate-failed', component: subject, detail, ordinals: [], atMs: clock.nowMs() },
+      fault: { kind: 'client-errors', component: subject },
+    },
+    // The failure lasts for as long as this check is open.
+    { state: 'inconclusive', unverified: { ...check, failure: { release: release.number, usual } } },
+  ]
 }

@@ -68,7 +68,7 @@ async function checkVotes(run: VerifiedRun, { workload, spec, isAwaited }: Voter
     hint: `Stop the other signer now, or run \`windlass stop ${node.name}\`.`,
     atMs: clock.nowMs(),
   }
-  return { state: 'failed', name, failure, remedy: 'undo' }
+  return { state: 'failed', name, failure, fault: { kind: 'double-vote', component, resource } }
 }
 
 /** Returns `undefined` if the witness does not respond in time. */

@@ -2,6 +2,7 @@ import type { Unverified } from '@windlass/facts/gate-state'
 import type { Observation } from '@windlass/target/observation'
 import type { Measurement } from '../../routes/measurement.ts'
 import type { Failure, RolloutEvent } from '../../run/rollout-event.ts'
+import type { Fault } from '../fault.ts'
 import type { VerifiedRun } from '../verified-run.ts'
 
 /** The result for one subject of a final check. Its `name` identifies the subject across releases, as the URL of a route does. */
@@ -16,12 +17,7 @@ export interface FailedResult {
   readonly state: 'failed'
   readonly name: string
   readonly failure: Failure
-  /** The Service whose application has failed, because a chart may have several. */
-  readonly service?: string | undefined
-  /** Whether no client reaches the application at all, which is as bad as a crash. */
-  readonly isUnreachable?: boolean | undefined
-  /** `undo` ends the run as a failed gate does. `undo-if-safe` does so unless the change is too risky to take back. */
-  readonly remedy: 'undo' | 'undo-if-safe' | { readonly whyKept: string }
+  readonly fault: Fault
 }
 
 /** A check that a completed plan must pass to be verified. If one of its methods throws, it is inconclusive. */
@@ -38,6 +34,8 @@ export interface StartedCheck extends Partial<Disposable> {
   follow?(event: RolloutEvent): void
   /** Judges the completed plan. `finalState` observes the target once for all checks. */
   finish(finalState: () => Promise<Observation>): Promise<readonly CheckResult[]>
+  /** Stores what `finish` has seen, unless that has ended the change. */
+  commit?(): Promise<void>
   /** Judges again what had passed, once the release has deleted what it drops. */
   afterDeletions?(): Promise<readonly CheckResult[]>
   /** Returns what the check has seen as a client so far. */

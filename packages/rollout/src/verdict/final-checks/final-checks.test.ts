@@ -119,11 +119,10 @@ test.each<[string, Counts, Counts, string]>([
     return [...responsesOf(before, startedMs), ...(isFirst ? [] : [...outage, ...responsesOf(after, clock.nowMs())])]
   }
   Object.assign(target, { clientResponses })
-  const shares = expect.stringContaining(
-    'clients of web got 5xx in 20 % of 100 responses, and in 0 % of 300 before. Use `windlass rollback 1`',
-  )
+  const shares = expect.stringContaining('clients of web got 5xx in 20 % of 100 responses, and in 0 % of 300 before')
   const unverified = outcome === 'verified' ? [] : [{ kind: 'client-errors', what: shares }]
-  expect(await deploy(2)).toMatchObject({ state: 'deployed', verdict: { outcome, unverified } })
+  const next = outcome === 'verified' ? [] : [{ command: { name: 'rollback', arguments: ['1'] } }]
+  expect(await deploy(2)).toMatchObject({ state: 'deployed', verdict: { outcome, unverified, next } })
   // A further release with the same errors does not make them the usual ones.
-  expect(await deploy(3)).toMatchObject({ verdict: { outcome, unverified } })
+  expect(await deploy(3)).toMatchObject({ verdict: { outcome, unverified, next } })
 })

@@ -60,9 +60,12 @@ async function checkServices(run: VerifiedRun, ids: readonly string[]): Promise<
     return {
       state: 'failed',
       name,
-      service: finding.subject,
-      isUnreachable: servesClients(run, resource),
-      remedy: wasBroken ? { whyKept: 'the previous release fails there too' } : 'undo-if-safe',
+      fault: {
+        kind: servesClients(run, resource) ? 'unreachable' : 'check',
+        component,
+        service: finding.subject,
+        failedBefore: wasBroken,
+      },
       failure: { cause: 'gate-failed', component, detail, hint, ordinals: [], atMs: clock.nowMs() },
     }
   })

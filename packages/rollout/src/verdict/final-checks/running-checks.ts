@@ -33,7 +33,10 @@ export class RunningChecks implements Disposable {
 
   /** Yields the results of one check after the other, so that a failure need not wait for the rest. */
   async *finish(finalState: () => Promise<Observation>): AsyncGenerator<readonly CheckResult[]> {
-    for (const [check, started] of this.#started) yield resultsOf(check, () => started.finish(finalState))
+    for (const [check, started] of this.#started) {
+      yield resultsOf(check, () => started.finish(finalState))
+      await started.commit?.()
+    }
   }
 
   async afterDeletions(): Promise<readonly CheckResult[]> {

@@ -1,6 +1,6 @@
 import type { Resource } from '@windlass/target/resource'
 import { workloadsOf } from '../../plan/workloads.ts'
-import { isDeploy, type VerifiedRun } from '../verified-run.ts'
+import { isDeploy, reachOf, type VerifiedRun } from '../verified-run.ts'
 import { type CheckResult, couldNotCheck, type FinalCheck } from './final-check.ts'
 
 /** Fails a deploy that gives a scheduled job a missing image. No gate sees that, because the first pod starts only on schedule. */
@@ -10,7 +10,10 @@ export const scheduledImagesExist: FinalCheck = {
   start: (run) => ({ finish: () => Promise.all(changedCronJobs(run).map((cronJob) => checkImage(run, cronJob))) }),
 }
 
-function changedCronJobs({ plan: { rendered, operations } }: VerifiedRun): readonly Resource[] {
+/** Includes the jobs that an interrupted release has changed, whose images nothing has tested yet. */
+function changedCronJobs(run: VerifiedRun): readonly Resource[] {
+  const { rendered } = run.plan
+  const { operations } = reachOf(run)
   return workloadsOf(rendered)
     .filter(({ kind, isAdopted }) => kind === 'CronJob' && !isAdopted)
     .filter(({ resource }) => operations.some((one) => one.kind === 'apply' && one.resource === resource))
@@ -29,7 +32,7 @@ async function checkImage({ target, clock, signal }: VerifiedRun, cronJob: Resou
   return {
     state: 'failed',
     name,
-    remedy: 'undo',
+    fault: { kind: 'missing-image', component, resource },
     failure: { cause: 'gate-failed', component, resource, ordinals: [], detail, hint, atMs: clock.nowMs() },
   }
 }

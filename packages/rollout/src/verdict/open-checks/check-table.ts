@@ -6,6 +6,7 @@ import { unverifiedSetups } from '../../records/lost-setups.ts'
 import { readAbandonedChange } from '../../records/standing-change.ts'
 import { askRoutes } from '../../routes/ask-routes.ts'
 import { accept, isWithdrawn } from '../../routes/route-history.ts'
+import { haveClientsRecovered } from '../client-responses.ts'
 import { unverifiedBuilds } from '../in-place-builds.ts'
 import { doubleSigningKeys } from '../key-standings.ts'
 import { forgetLostContracts, lostContracts } from '../lost-contracts.ts'
@@ -173,9 +174,10 @@ export const checkTable: Readonly<Record<UnverifiedKind, CheckRow>> = {
   'client-errors': {
     lifetime: 'event',
     subject: 'component',
-    meaning: 'Real clients got clearly more 5xx responses after a change than before it',
-    next: 'deploy a correction, or `windlass rollback`',
-    isSettled: isMeasuredAgain,
+    meaning:
+      'Real clients got clearly more 5xx responses after a change than before it. [If most of them did](test-requests.md#real-clients), the release has failed',
+    next: 'deploy a correction, or roll back',
+    isSettled: (check, now) => isMeasuredAgain(check, now) || haveClientsRecovered(check, now),
     isCheckableByHand: true,
     incidentCause: 'The last change has broken a request that no check covers.',
     pages: true,
@@ -212,7 +214,7 @@ export const checkTable: Readonly<Record<UnverifiedKind, CheckRow>> = {
     lifetime: 'event',
     subject: 'component',
     meaning: 'A route failed often after a change',
-    next: 'deploy a correction, or `windlass rollback`',
+    next: 'deploy a correction, or roll back',
     isSettled: isMeasuredAgain,
     isCheckableByHand: true,
   },
@@ -261,7 +263,7 @@ export const checkTable: Readonly<Record<UnverifiedKind, CheckRow>> = {
     lifetime: 'event',
     subject: 'component',
     meaning: 'A ConfigMap or Secret has lost a key that the next pod needs',
-    next: '`windlass rollback`, or deploy the key',
+    next: 'deploy the key, or roll back',
     isSettled: hasRepairedSettings,
     isCheckableByHand: true,
   },

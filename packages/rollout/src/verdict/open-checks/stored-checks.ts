@@ -1,8 +1,9 @@
 import type { Unverified } from '@windlass/facts/gate-state'
 import { canonicalJson } from '@windlass/target/canonical-json'
+import { clientFailuresOf } from '../../records/failed-checks.ts'
 import { expectedRelease, readUsableReleases } from '../../records/history.ts'
 import type { Release } from '../../records/release.ts'
-import { withUnverifiedChecks } from '../../records/verdict-schema.ts'
+import { type Verdict, verified, withUnverifiedChecks } from '../../records/verdict-schema.ts'
 import { migratedVerdict, readVerdicts, writeVerdict } from '../../records/verdicts.ts'
 import type { TargetContext } from '../../store/target-context.ts'
 import { checkTable } from './check-table.ts'
@@ -37,10 +38,18 @@ export async function storeChecks(
   const stored = { records: target.records, signal }
   const verdict = (await readVerdicts(stored))(release)
   if (verdict === undefined) return
+  const updated = withOpenChecks(verdict, release, open)
+  if (canonicalJson(updated.unverified) !== canonicalJson(verdict.unverified))
+    await writeVerdict(stored, release, updated)
+}
+
+/** Replaces the open checks in the verdict of a running release. The errors of its clients fail it only while their check is open. */
+export function withOpenChecks(verdict: Verdict, release: Release, open: readonly Unverified[]): Verdict {
   const checks = [...verdict.unverified.filter(isRemark), ...open.filter((check) => !isRemark(check))]
-  if (canonicalJson(checks) === canonicalJson(verdict.unverified)) return
-  const outcome = release.status === 'deployed' && verdict.outcome !== 'failed' ? 'verified' : verdict.outcome
-  await writeVerdict(stored, release, withUnverifiedChecks({ ...verdict, outcome, unverified: [] }, checks))
+  const hasRecovered = verdict.cause?.kind === 'client-errors' && clientFailuresOf(release, checks).length === 0
+  const base = hasRecovered ? { ...verified, testRequests: verdict.testRequests, serving: verdict.serving } : verdict
+  const outcome = release.status === 'deployed' && base.outcome !== 'failed' ? 'verified' : base.outcome
+  return withUnverifiedChecks({ ...base, outcome, unverified: [] }, checks)
 }
 
 /** Opens further checks on the running release, so that `status` and `verify` report them too. The caller holds the lock. */

@@ -98,6 +98,7 @@ export class OutputStages {
         stack: { ...taken, outputs: { ...this.#outputs, ...running?.outputs, ...this.#fresh } },
         flags: { ...flags, component, wait: true },
         jobs: open.filter((job) => first.includes(job)),
+        isFirstPart: running === undefined || undefined,
       }
     }
   }

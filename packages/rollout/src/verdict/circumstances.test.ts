@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest'
 import { stackOf } from '../../testing/simulated-release.ts'
-import type { Failure } from '../run/rollout-event.ts'
-import { remedyOfFailedGate } from './remedy.ts'
+import { decideOn } from './circumstances.ts'
 import type { VerifiedRun } from './verified-run.ts'
 
 function hook(name: string, needs: readonly string[]) {
@@ -15,11 +14,11 @@ test('after a post-upgrade migration, a failed hook keeps the release, and a cra
   const worker = { id: 'apps/v1/Deployment/worker', component: 'worker', needs: [migrate.id], body: {} }
   const run = {
     stage: 'release',
-    plan: { rendered: { resources: [migrate, notify, worker], workloads: [] } },
+    plan: { rendered: { resources: [migrate, notify, worker], workloads: [] }, operations: [] },
     description: stackOf({}),
     previous: { number: 1 },
   } as unknown as VerifiedRun
-  const remedyFor = (resource: string) => remedyOfFailedGate(run, { resource } as Failure, [])
-  expect(await remedyFor(notify.id)).toEqual({ whyKept: expect.stringContaining('has migrated data') })
-  expect(await remedyFor(worker.id)).toBe('undo')
+  const decisionOn = async (resource: string) => (await decideOn(run, { kind: 'gate', resource })).decision
+  expect(await decisionOn(notify.id)).toEqual({ action: 'stop', reason: expect.stringContaining('has migrated data') })
+  expect(await decisionOn(worker.id)).toEqual({ action: 'undo' })
 })

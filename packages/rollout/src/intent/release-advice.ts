@@ -1,0 +1,99 @@
+import { listed } from '@windlass/facts/node-finding'
+import type { ChangeContext } from '../change/change-context.ts'
+import { correction, repetition } from '../change/checked-advice.ts'
+import type { Ending, ProposedStep } from '../change/intent.ts'
+import { refuseObstacles } from '../plan/plan.ts'
+import { stoppedNeed } from '../plan/replica-state.ts'
+import { outsideStops } from '../plan/resource/outside-stops.ts'
+import type { Release } from '../records/release.ts'
+import type { Verdict } from '../records/verdict-schema.ts'
+import { commandOf, commandText } from '../store/command.ts'
+import { type Advice, advise } from '../verdict/advise.ts'
+import type { ReleaseEnd, ReleaseIntent, WantedRelease } from './release/release-context.ts'
+import { type AdvisedRelease, readOutcome } from './release/release-outcome.ts'
+import { describedNow, type RollOutOptions } from './release/roll-out.ts'
+import { skippedBuildAdvice } from './release/rollback-jobs.ts'
+import { resyncAdvice } from './resync-advice.ts'
+import { rollBackWithData } from './roll-back-data.ts'
+
+/** A release that has just ended, and the intents that its advice may name. */
+interface EndedRelease {
+  readonly wanted: WantedRelease
+  readonly options: RollOutOptions
+  readonly intent: ReleaseIntent
+  readonly ending: Ending<ReleaseEnd>
+  readonly verdict: Verdict
+  rollbackTo(release: Release, restored?: readonly string[]): ReleaseIntent
+}
+
+/** Turns the advice for the end of a release into steps that can be rehearsed, the best first. */
+export async function releaseAdvice(context: ChangeContext, ended: EndedRelease): Promise<readonly ProposedStep[]> {
+  const advised = await readOutcome(context, ended.ending, ended.verdict)
+  if (advised === undefined) return []
+  const repairs = await repairsOf(context, ended, advised)
+  return advise(advised.outcome).flatMap((advice) =>
+    advice.kind === 'repair' ? repairs : stepsOf(advice, ended, advised),
+  )
+}
+
+function stepsOf(advice: Advice, ended: EndedRelease, advised: AdvisedRelease): readonly ProposedStep[] {
+  const { wanted, options, intent, rollbackTo } = ended
+  const { outcome, working, before, backups } = advised
+  if (advice.kind === 'repeat') return [repetition(intent, advice.purpose)]
+  // A rollback with data has restored it already, and only the same command can finish that.
+  if (options.restored !== undefined && advice.kind !== 'correct') return []
+  if (advice.kind === 'rollback') return working ? [repetition(rollbackTo(working), advice.purpose)] : []
+  const isCompleteRollback = wanted.intent.kind === 'rollback' && outcome.state === 'kept'
+  const { command: afterwards } = isCompleteRollback ? { command: commandOf('deploy') } : intent
+  if (advice.kind === 'correct') return [correction({ command: afterwards })]
+  if (before === undefined || backups.length === 0) return []
+
+  const command = commandOf('rollback', before.number, '--restore')
+  const since = new Date(Math.min(...backups.map(({ atMs }) => atMs))).toISOString()
+  const loss = `loses everything written to ${listed(backups.map(({ component }) => component))} since ${since}`
+  const rehearse: NonNullable<ProposedStep['rehearse']> = async (changeContext, consents) => {
+    const programs = (restored: readonly string[]) => rollbackTo(before, restored)
+    const rollback = { to: before.number, destination: before.rendered, programs, report: () => undefined }
+    const planned = await rollBackWithData(changeContext, rollback, { consents, isDryRun: true })
+    if (planned.programs) refuseObstacles(planned.programs.plan)
+  }
+  if (advice.kind === 'restore')
+    return [{ kind: 'command', purpose: `restore the backup, which ${loss}`, command, rehearse }]
+  const task = `if the migration has damaged the data, run \`windlass ${commandText(command)}\`, which ${loss}. Correct the cause`
+  return [{ kind: 'person', task, afterwards, rehearse }]
+}
+
+/** Lists the obstacles that a person must remove before any other step can help. */
+async function repairsOf(
+  context: ChangeContext,
+  { wanted, options, intent, ending }: EndedRelease,
+  { outcome: { state }, before, releases }: AdvisedRelease,
+): Promise<readonly ProposedStep[]> {
+  const { evidence } = ending.result
+  if (evidence === undefined) return []
+  const stopped = stoppedNeed(evidence.failure.resource, wanted.rendered, evidence.observation)
+  if (stopped) {
+    const task = `it needs ${stopped}, which is stopped: start that with \`windlass start ${stopped}\``
+    return [{ kind: 'person', task, afterwards: intent.command }]
+  }
+  const hasOldFailed = state === 'rollback-failed' || (wanted.intent.kind === 'rollback' && !options.restored)
+  const rollback = before && { destination: before, current: describedNow(wanted, releases) }
+  const task = hasOldFailed && rollback && skippedBuildAdvice(rollback, releases)
+  return [
+    ...(options.resumes ? await startsByName(context, intent) : []),
+    ...(task ? [{ kind: 'person', task, afterwards: commandOf('rollback', before?.number) } as const] : []),
+    ...(state === 'rollback-failed' ? await resyncAdvice(context, wanted.rendered) : []),
+  ]
+}
+
+/** Suggests starting replicas that the release left stopped. A stopped signer can fail a release, e.g. as a node's only peer. */
+async function startsByName(
+  { target, signal }: Pick<ChangeContext, 'target' | 'signal'>,
+  { command }: ReleaseIntent,
+): Promise<readonly ProposedStep[]> {
+  const observation = await target.observe({ isQuick: true, signal }).catch(() => undefined)
+  const names = outsideStops(observation?.resources ?? []).map(({ name }) => name)
+  if (names.length === 0) return []
+  const task = `start what is still stopped with \`windlass start ${names.join(' ')}\`, unless its key signs elsewhere`
+  return [{ kind: 'person', task, afterwards: command }]
+}

@@ -1,0 +1,105 @@
+import type { Fault } from './fault.ts'
+
+/** What makes a rollback uncertain. Each field names the component concerned. */
+export interface UndoRisks {
+  readonly node?: string | undefined
+  readonly signer?: string | undefined
+  /** Its image has changed, and it keeps data. */
+  readonly store?: string | undefined
+  /** It has `migrates: true`, and a new program. */
+  readonly program?: string | undefined
+  /** This job has migrated data, and no check has shown that the old version works on it. */
+  readonly untestedMigration?: string | undefined
+}
+
+/** Everything that the decision about a fault depends on. */
+export interface Circumstances extends UndoRisks {
+  readonly change: 'deploy' | 'rollback' | 'other'
+  /** The old version fails on the data of this job, which the release has run. */
+  readonly breakingMigration?: string | undefined
+  /** Whether a rollback would replace a service that works with a version that is known to fail on today's data. */
+  readonly replacesWorkingService?: boolean | undefined
+  /** The hook at fault follows this migration, which is a post-upgrade hook too. */
+  readonly lateMigration?: string | undefined
+  readonly isMigrating?: boolean | undefined
+  readonly isPastHalt?: boolean | undefined
+  readonly followsRestore?: boolean | undefined
+  /** Whether the release only starts a stopped one again. */
+  readonly onlyResumes?: boolean | undefined
+  readonly isRollbackOff?: boolean | undefined
+}
+
+export interface Decision {
+  /** `keep` lets a change complete, unless its first new replica has failed. `stop` leaves it as it is at that moment. */
+  readonly action: 'undo' | 'keep' | 'stop'
+  /** Says why a rollback would do harm, after the word "because". The last rows of the table only say that there is none. */
+  readonly reason?: string | undefined
+}
+
+type Case = Fault & Circumstances
+
+interface Row {
+  /** The manual's words for the row. */
+  readonly when: string
+  readonly action: Decision['action']
+  /** Returns the reason, or `true`, if the row applies. */
+  readonly applies: (it: Case) => string | boolean | undefined
+}
+
+const row = (when: string, action: Row['action'], applies: Row['applies']): Row => ({ when, action, applies })
+const isCheck = ({ kind }: Case) => ['check', 'unreachable', 'unavailable', 'silent'].includes(kind)
+
+const because = {
+  notDeploy: 'only a deploy is rolled back for a failed check',
+  deleted: 'it failed only after the release had deleted what it drops',
+  failedBefore: 'the previous release fails there too',
+  unavailable: 'a 503 may be a maintenance page, or a program that is still starting',
+  silent: 'the way from here to the cluster may only be slow',
+  majorVersion: 'PostgreSQL has another major version, and an upgrade may have made the old files unusable',
+  oldVersion: 'the old version fails on the migrated data',
+  clients: ({ component }: Case) =>
+    `any client can provoke errors. If that is the cause, confirm it with \`windlass verify --checked ${component}\``,
+  breaking: (it: Case) =>
+    it.breakingMigration && `the old version fails on the data that ${it.breakingMigration} has migrated`,
+  late: (it: Case) =>
+    it.lateMigration && `${it.lateMigration} has migrated data, and no old pod was left to be tested on it`,
+  node: (it: Case) => it.node && `it has changed the nodes of ${it.node}`,
+  signer: (it: Case) => it.signer && `it has changed the signer ${it.signer}`,
+  store: (it: Case) => it.store && `it has changed the image of ${it.store}, which keeps data`,
+  program: (it: Case) => it.program && `${it.program} may have migrated data`,
+  untested: ({ untestedMigration: job }: Case) =>
+    job && `${job} may have migrated data, and no check has shown that the old version works on it`,
+}
+
+/** The first row that applies decides. After you edit one, run `npm run docs` to update the manual. */
+// biome-ignore format: One line for each row keeps the table on one screen.
+export const decisionTable: readonly Row[] = [
+  row('Most real clients of a service get errors', 'keep', (it) => it.kind === 'client-errors' && because.clients(it)),
+  row('A check fails only after the release has deleted what you removed', 'keep', (it) => it.followsDeletion && because.deleted),
+  row('The previous release fails in the same place', 'keep', (it) => it.failedBefore && because.failedBefore),
+  row('A check gets 503 at the end of the release', 'keep', (it) => it.kind === 'unavailable' && because.unavailable),
+  row('A check gets no response at the end of the release', 'keep', (it) => it.kind === 'silent' && because.silent),
+  row('A check or the ingress fails in a rollback, restart or restore', 'keep', (it) => (isCheck(it) || it.kind === 'ingress') && it.change !== 'deploy' && because.notDeploy),
+  row('A check fails, and the old version fails on the migrated data', 'keep', (it) => isCheck(it) && (because.breaking(it) || (it.replacesWorkingService && because.oldVersion))),
+  row('A check fails, and the release has changed a node or a signer', 'keep', (it) => isCheck(it) && (because.node(it) || because.signer(it))),
+  row('A check fails, and a database, or another container with data that is not at fault, has a new image', 'keep', (it) => isCheck(it) && because.store(it)),
+  row('A check fails, and a service with `migrates: true` has changed in more than its variables and secrets', 'keep', (it) => isCheck(it) && because.program(it)),
+  row('A check fails, and the old version was not tested on the data of a changed migration job', 'keep', (it) => it.kind === 'check' && because.untested(it)),
+  row('PostgreSQL has started on other data, in another major version', 'stop', (it) => it.kind === 'other-major-version' && because.majorVersion),
+  row('A rollback would replace a working service with a version that fails on the migrated data', 'stop', (it) => it.replacesWorkingService && because.oldVersion),
+  row('A hook fails after a migration in a post-upgrade hook', 'stop', because.late),
+  row('A replica may still be migrating its data', 'stop', (it) => it.isMigrating),
+  row('The release upgrades a chain at its halt height', 'stop', (it) => it.isPastHalt),
+  row('The change is a restart or a restore, or starts a stopped stack again', 'stop', (it) => it.change === 'other' || it.followsRestore || it.onlyResumes),
+  row('You have passed `--no-rollback` or `--wait=false`', 'stop', (it) => it.isRollbackOff),
+  row('Anything else fails: a replica, a job, a check, the ingress, an indexer, or a step on the target', 'undo', () => true),
+]
+
+/** Decides what happens to a change that has failed. Every failure passes through this function. Pure. */
+export function decide(fault: Fault, circumstances: Circumstances): Decision {
+  for (const { action, applies } of decisionTable) {
+    const reason = applies({ ...fault, ...circumstances })
+    if (reason) return { action, reason: reason === true ? undefined : reason }
+  }
+  throw new Error('The last row of the table applies to every fault.')
+}
