@@ -93,6 +93,26 @@ test('no chain begins with a gap in its forks, and a mistyped fork loses no bloc
   expect(await firstHash()).toBe(original)
 })
 
+test('a deploy of one member does not halt a consortium that lacks a signer, unless it votes that signer out', async () => {
+  await using first = await Place.make()
+  await using second = await Place.make()
+  const signers = cliqueSigners(3)
+  const genesis = cliqueGenesis({ signers, timestampSeconds: 0, config: { clique: { period: 1 } } })
+  const member = { replicas: 1, genesis, signers: { from: 'file', path: 'signers' } }
+  for (const [index, { privateKey }] of signers.entries())
+    [first, second][index]?.write('signers/node-0', bytesToHex(privateKey))
+  writeChain(first, member)
+  writeChain(second, { ...member, peers: [`/ip4/127.0.0.1/tcp/${first.ports.p2p}`] })
+  await first.run(['up', '--detach', '--accept-stalled-network'])
+  await second.done(['up', '--detach'])
+  await expect.poll(() => outcomeOf(second, ['health']), patiently).toEqual([1, expect.stringContaining('is absent')])
+
+  const setting = (word: string) => outcomeOf(second, ['set', 'config', 'node', word])
+  expect(await setting('maxPeers=40')).toEqual([1, expect.stringContaining('would halt')])
+  expect(await setting(`signerVotes.${signers[2]?.address}=false`)).toEqual([0, expect.stringContaining('pauses')])
+  expect(await outcomeOf(second, ['rollback', '--yes'])).toEqual([0, expect.stringContaining('pauses')])
+})
+
 test('a member without a sibling resyncs from its peers', async () => {
   await using first = await Place.make()
   await using second = await Place.make()

@@ -3,6 +3,7 @@ import type { Observation } from '@windlass/target/observation'
 import type { Rendered, Workload } from '@windlass/target/resource'
 import type { AnyOperation, RunnablePlan } from './action-operation.ts'
 import { isSingleNode, takesTurns } from './members.ts'
+import { changesOnlyBackup } from './plan-context.ts'
 import { replicaCount } from './replica-state.ts'
 
 /** A stop is the effect of an operation that ends replicas of one resource at the same time. */
@@ -25,9 +26,11 @@ export function stopsOf(operation: AnyOperation, rendered: Rendered, observation
       const count = workload ? replicaCount(workload, observed) : Number.POSITIVE_INFINITY
       const surplus = all.filter((ordinal) => ordinal >= count)
       const isRolling = operation.replicas === 'hold'
+      const wanted = rendered.resources.find(({ id }) => id === resource)?.digest
+      const restarts = observed?.digest !== wanted && !changesOnlyBackup(operation.difference)
       return [
         ...stop(surplus, 'removed', isRolling || isSingleNode(workload)),
-        ...stop(isRolling ? [] : all, 'updated', isSingleNode(workload) && operation.effect === 'restart'),
+        ...stop(isRolling ? [] : all, 'updated', isSingleNode(workload) && restarts),
       ]
     }
     case 'replace-replica':

@@ -101,7 +101,7 @@ async function runApply(operation: OperationOf<'apply'>, context: OperationConte
   const serving = operation.replicas === 'all' ? await quorumTakenByApply(resource, context) : undefined
   if (serving) return { state: 'failed', detail: `${serving}: deploy again to replace them one by one` }
   const workload = rendered.workloads.find((candidate) => candidate.resource === resource.id)
-  if (isSingleNode(workload) && operation.effect === 'restart') await untilSpared(operation, context)
+  if (isSingleNode(workload) && operation.effect !== 'create') await untilSpared(operation, context)
   if (operation.replicas === 'all') await allowRewind(operation, { ...context, signal: context.stopSignal })
   await rememberNodes(operation, context)
   const { replicas, takes = [], joins: adopts, hasRun } = operation
