@@ -41,7 +41,10 @@ test('a prediction has the verdict of a scan, however often it is asked, and lis
       isAnomaly: true,
       severity: 'critical',
       contributions: [],
-      finding: { detector: alert?.detector, explanation: alert?.explanation },
+      finding: {
+        detector: alert?.detector,
+        explanation: expect.stringContaining(`${alert?.explanation?.slice(0, -1)};`),
+      },
       monitors: [{ name: 'moves', severity: 'high' }],
       skippedMonitors: ['gas'],
       missingFields: ['nonce', 'internalTransfers'],
