@@ -112,9 +112,13 @@ export const suites: readonly Suite[] = [
     name: 'upgrade',
     minutes: 6,
     waits: true,
-    sources: ['packages/local/src/{code,state,supervisor}', 'packages/render/src/processes'],
+    sources: [
+      'packages/local/src/{code,state,supervisor}',
+      'packages/render/src/processes',
+      'packages/chain/src/consensus',
+    ],
     project: 'released',
-    tests: ['test/released/upgrade'],
+    tests: ['test/released/{previous-signer,upgrade}'],
     needs: ['previous', 'cometbft'],
     place: 'loopback',
   },
@@ -274,7 +278,7 @@ export const suites: readonly Suite[] = [
   },
   {
     name: 'clique-guide',
-    minutes: 12,
+    minutes: 16,
     waits: true,
     sources: ['docs/chains/clique.md', 'packages/chain/src/{consensus/clique,network}', 'packages/facts/src/judge'],
     project: 'guides',
@@ -284,7 +288,7 @@ export const suites: readonly Suite[] = [
   },
   {
     name: 'stall-advice',
-    minutes: 12,
+    minutes: 16,
     waits: true,
     sources: ['packages/facts/src/{findings,judge}', 'packages/rollout/src/findings'],
     project: 'chains',

@@ -10,11 +10,11 @@ const notProduct = /\.test\.ts$|\/(fixtures|testing)\//
 
 /**
  * Codes passed to the constructor of an error, and codes in tables that errors are created from, which start with the
- * name of their package.
+ * name of their package. Variables such as `WINDLASS_OBSERVE_SECONDS` do so too.
  */
 async function codesOf(packageName: string): Promise<readonly string[]> {
   const codes = new RegExp(
-    `(?:new CodedError\\(\\s*|code: )'([A-Z_]+)'|'(${packageName.toUpperCase()}_[A-Z0-9_]+)'`,
+    `(?:new CodedError\\(\\s*|code: )'([A-Z_]+)'|'(${packageName.toUpperCase()}_[A-Z0-9_]+)(?<!_SECONDS)'`,
     'g',
   )
   const found = new Set<string>()

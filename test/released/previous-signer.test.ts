@@ -3,10 +3,10 @@ import { once } from 'node:events'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { freePortRange } from '@windlass/interfaces/testing/free-ports'
+import { bytesToHex } from 'viem'
 import { expect, test } from 'vitest'
-import { cliqueGenesis, cliqueSigners } from '../testing/clique-chain.ts'
-import { startTestNode, type TestNode, temporaryDirectory } from '../testing/start-test-node.ts'
-import { bytesToHex } from './crypto/bytes-to-hex.ts'
+import { cliqueGenesis, cliqueSigners } from '../../packages/chain/testing/clique-chain.ts'
+import { startTestNode, type TestNode, temporaryDirectory } from '../../packages/chain/testing/start-test-node.ts'
 
 const root = process.env['PREVIOUS_RELEASE'] ?? ''
 
