@@ -264,7 +264,7 @@ export class Pipeline {
     return this.#state.tentatively(() => {
       const subject = this.#addPayments(event)
       const outflow = this.#addOutflows(event, { isPreview: true })
-      const attack = isBookkeeping(read.transaction) ? undefined : this.#rules.find(event, [outflow?.finding])
+      const attack = isBookkeeping(read.transaction) ? undefined : this.#rules.find(event)
       const matches = this.#monitors?.inspect(event, this.#rules.surroundings) ?? []
       const isShown = attack !== undefined && this.#isWorthShowing(attack) && !this.#rules.isDismissed(attack, event)
       const found = { alert: isShown ? this.#rules.alertOf(attack, event) : undefined }

@@ -17,7 +17,7 @@ export const dollars: Address = { head: 0, tail: -1 }
 
 /** All payments to others; the part of them that went to new recipients; and the part that was traded. */
 const totals = ['paid', 'toNew', 'traded'] as const
-export type Totals = Record<(typeof totals)[number], number>
+type Totals = Record<(typeof totals)[number], number>
 
 /** A recipient's day begins with its first payment after the previous day has ended. */
 const recipientField = {

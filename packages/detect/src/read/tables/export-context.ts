@@ -3,11 +3,11 @@ import { comparable } from '../transactions/known-fields.ts'
 import {
   chainOfCoin,
   chainText,
+  chainWithId,
   commonAssets,
   ethereum,
   findChainId,
   publicChains,
-  chainWithId,
   unknownChain,
   zeroAddress,
 } from '../transactions/public-chains.ts'

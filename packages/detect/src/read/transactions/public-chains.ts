@@ -138,7 +138,7 @@ export const publicChains: ReadonlyMap<number, PublicChain> = new Map([
 ])
 
 /** The ID of a stack's own chain, unless its stack file sets another. */
-export const defaultStackChainId = 1337
+const defaultStackChainId = 1337
 
 /** Stands for any other chain. Its coin has no price. */
 export const unknownChain: PublicChain = { ...ethereum, coin: { ...ethereum.coin, name: 'coins', usd: 0 }, tokens: [] }
