@@ -1,5 +1,42 @@
 import { z } from 'zod'
-import { commonAssets, publicChains } from '../read/transactions/public-chains.ts'
+
+/** The assets of the public chains. A test compares this list with their table, which schemas may not import. */
+const commonNames = [
+  'ETH',
+  'WETH',
+  'stETH',
+  'wstETH',
+  'rETH',
+  'cbETH',
+  'weETH',
+  'WBTC',
+  'cbBTC',
+  'USDT',
+  'USDC',
+  'DAI',
+  'USDS',
+  'USDe',
+  'PYUSD',
+  'FRAX',
+  'BUSD',
+  'TUSD',
+  'LUSD',
+  'crvUSD',
+  'USDC.e',
+  'USDT0',
+  'BNB',
+  'WBNB',
+  'BTCB',
+  'POL',
+  'WPOL',
+  'USDbC',
+  'AVAX',
+  'WAVAX',
+  'USDT.e',
+  'DAI.e',
+  'WETH.e',
+  'BTC.b',
+]
 
 const amountSchema = z.number().min(0)
 
@@ -18,8 +55,7 @@ interface LimitSettings {
 
 /** Returns the places of limits that name no asset of any chain, and so could never page, with the names that exist. */
 export function unknownLimitUnits({ ownAddresses = [], assets = [] }: LimitSettings) {
-  const named = [...assets, ...[...publicChains.values()].flatMap(commonAssets)]
-  const known = [...new Set(named.map(({ name }) => name))]
+  const known = [...new Set([...assets.map(({ name }) => name), ...commonNames])]
   return ownAddresses.flatMap(({ dailyLimit = {} }, index) =>
     Object.keys(dailyLimit)
       .filter((unit) => unit !== 'usd' && !known.includes(unit))
