@@ -8,6 +8,7 @@ import { hasData } from '../check/read-situation.ts'
 import { changedData } from '../plan/data/changed-data.ts'
 import type { Plan } from '../plan/plan.ts'
 import { strategyOf } from '../plan/plan-strategy.ts'
+import { breakingMigrationOf } from '../records/breaking-migration.ts'
 import { unfinishedReleases } from '../records/history.ts'
 import type { Release } from '../records/release.ts'
 import { recordBackup, recordEarlierBackup } from '../records/release-backups.ts'
@@ -66,7 +67,10 @@ export const backupFirst: Preparation = async (facts) => {
     }
     const request = { rendered, component, report: say, signal }
     const owner = { component: originalNameOf(running, component), release: current.number }
-    const isRetry = unfinishedReleases(releases).length > 0
+    // A backup of data on which the running release fails cannot serve a rollback to it, even if the failed release has ended.
+    const isRetry =
+      unfinishedReleases(releases).length > 0 ||
+      (await breakingMigrationOf(changeContext, current, releases)) !== undefined
     const isHalted = haltUpgrades(plan, current).includes(wanted)
     // A copy may stop a node for hours, so take one automatically only if a migration is likely.
     if (backedUp === undefined || !(isLikely || backedUp.places[0] === 'snapshot')) {

@@ -32,6 +32,9 @@ async function harmsOf(story: Story, interruption: Interruption): Promise<readon
   const app = await SimulatedApp.start(story)
   let end = await app.type(deploy, interruption)
   if (!app.wasInterrupted) return undefined
+  // Ctrl-C only cuts the last checks of a complete release short. The verdict says so, and knows no fault to advise on.
+  if (end !== 'killed' && end.state === 'deployed' && end.verdict.outcome === 'not-verified' && !end.verdict.next[0])
+    return app.harms
   const hasNewApi = app.apis.some(({ version, works }) => version === 2 && works)
   if (story.migration === 'breaking' && hasNewApi && (await app.rollbackRefusal()) !== 'ROLLOUT_MIGRATED_DATA')
     app.harms.push('A rollback to the broken API is accepted.')
