@@ -6,6 +6,7 @@ import { ordersCheck, shopClient, shopProgram } from '../support/fixtures/shop-s
 import { writeCertificate } from './harness/certificate.ts'
 import { CommandPlace } from './harness/command-place.ts'
 import { kubectl } from './harness/kubectl.ts'
+import { podsOf } from './harness/pods.ts'
 import { api, deploy, impatient } from './harness/stacks/shop-api.ts'
 import { askVersion, gatewayTo, traefikAddress } from './harness/stacks/versioned-api.ts'
 
@@ -204,4 +205,31 @@ test('both forms of an ingress strip the prefix of a route', async () => {
   const url = `http://${await traefikAddress()}/v1/echo`
   for (const { host } of [gateway, entry])
     await expect.poll(() => askVersion(url, { host })).toMatchObject({ version: 'path=/echo' })
+})
+
+test('a rollback ends only when no pod of the failed version serves, although an old pod was unready', async () => {
+  const host = 'unready.requests.test'
+  const entry = { ...gatewayTo(host), form: 'ingress' }
+  await using place = await CommandPlace.make({ stack: { components: { api: { ...api, replicas: 3 }, entry } } })
+  const client = shopClient(`http://${await traefikAddress()}`, host)
+  const readyPods = async () => (await podsOf(place.namespace)).filter(({ ready }) => ready)
+  const read = (path: string) => kubectl(place.namespace, 'get', 'deployment/tested-api', `--output=jsonpath={${path}}`)
+  await place.ends(0, 'deploy')
+  const strategy = await read('.spec.strategy')
+  const [pod] = await readyPods()
+  await kubectl(
+    place.namespace,
+    'exec',
+    pod?.name ?? '',
+    '--',
+    'node',
+    '--eval',
+    "fetch('http://127.0.0.1:8080/unready')",
+  )
+  await expect.poll(readyPods).toHaveLength(2)
+
+  place.write({ api: { env: { STATUS: '500' } } })
+  expect(await deploy(place, impatient)).toMatchObject({ left: 'rolled-back', cause: { component: 'api' } })
+  for (let count = 0; count < 20; count++) expect(await client.status()).toBe(200)
+  expect(await read('.spec.strategy')).toBe(strategy)
 })
