@@ -1,12 +1,20 @@
 import { appendFileSync, cpSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import type { CommandEnd, CommandOptions } from './running-command.ts'
+
+interface EndedCommand {
+  readonly directory: string
+  readonly arguments: readonly string[]
+  readonly exitCode: number | null
+  readonly signal: string | null
+  readonly stdout: string
+  readonly stderr: string
+}
 
 /** `.ci/run` gives each step such a folder, and keeps it unless the step passes. */
 const folder = process.env['CI_EVIDENCE']
 
 /** Keeps a command with its output, which a failed assertion rarely shows in full. */
-export function keepCommand({ directory, arguments: words }: CommandOptions, end: CommandEnd): void {
+export function keepCommand({ directory, arguments: words, ...end }: EndedCommand): void {
   if (folder === undefined) return
   const heading = `${new Date().toISOString()} windlass ${words.join(' ')}: ended with ${end.signal ?? end.exitCode}`
   appendFileSync(join(folder, `${basename(directory)}.log`), `${heading}\n${end.stderr}${end.stdout}\n`)

@@ -66,7 +66,7 @@ function startInHost(options: CommandOptions): Pick<RunningCommand, 'ended' | 's
   const finish = (end: CommandEnd): void => {
     clearTimeout(limit)
     releaseHost(host)
-    keepCommand(options, end)
+    keepCommand({ ...options, ...end })
     resolve(end)
   }
 

@@ -126,7 +126,7 @@ export class RunningCommand {
       this.#child.once('close', (exitCode, signal) => {
         clearTimeout(bound)
         this.#end = { exitCode, signal, ...this.#output() }
-        keepCommand(options, this.#end)
+        keepCommand({ ...options, ...this.#end })
         ended(this.#end)
         this.#changed()
       })
