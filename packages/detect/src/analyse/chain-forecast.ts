@@ -14,7 +14,7 @@ const budgetShare = 0.02
 /** More consecutive blocks without transactions probably mean that blocks are missing in the source. */
 const maxEmptyBlocks = 10
 
-/** A file with fewer transactions for each block that it spans is an export of some addresses, and skips blocks. */
+/** A file that lacks blocks, and has fewer transactions for each block that it spans, is an export of some addresses. */
 const minTransactionsInBlock = 2
 
 const weiPerGwei = 1e9
@@ -36,6 +36,7 @@ const transactions = 5
 const paying = 6
 const gasPriceLogs = 7
 const hasAssumedBlocks = 8
+const blocksSeen = 9
 const counters = 16
 
 interface ForecastOptions {
@@ -114,6 +115,7 @@ export class ChainForecast {
       numbers[startAt] = isInvalid ? -1 : start < 0 ? 0 : lastSeconds
     }
     if (block - last > maxEmptyBlocks) numbers[hasGap] = 1
+    numbers[blocksSeen] = (numbers[blocksSeen] as number) + 1
     numbers[lastBlock] = block
     numbers[lastAt] = atSeconds
     return deviation
@@ -122,11 +124,12 @@ export class ChainForecast {
   #evaluate(): Deviation | undefined {
     const { numbers } = this.#window
     const [last = 0, lastSeconds = 0, first = 0, sinceSeconds = 0, gap = 0, count = 0, payments = 0, logs = 0] = numbers
-    const skipsBlocks = numbers[hasAssumedBlocks] || (this.#isFile && count < minTransactionsInBlock * (last - first))
-    if (skipsBlocks) return undefined
+    const blocks = last - first
+    const isSparse = (numbers[blocksSeen] as number) < blocks && count < minTransactionsInBlock * blocks
+    if (numbers[hasAssumedBlocks] || (this.#isFile && isSparse)) return undefined
     const seconds = lastSeconds - sinceSeconds
     const values = [
-      seconds / (last - first),
+      seconds / blocks,
       gap > 0 ? undefined : (60 * count) / seconds,
       gap > 0 || payments === 0 ? undefined : Math.exp(logs / payments),
     ]

@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { monitorMatchSchema } from './monitor-match.ts'
+import { roleText } from './role-text.ts'
 import { severitySchema } from './severity.ts'
 import { testOutcomesSchema } from './watcher-report.ts'
 
@@ -53,12 +54,6 @@ export const shownAlertSchema = z.object({
 export const testAlertPath = '/api/v1/alerts/test'
 
 export const testAlertSchema = z.object({ alert: shownAlertSchema, receivers: testOutcomesSchema })
-
-/** Names a role for a person. An amount alone, as a limit or a model sees it, shows no theft. */
-export function roleText(role: string, detector = ''): string {
-  const isAboutAmount = detector === 'unusual-outflow' || detector.startsWith('model-')
-  return (isAboutAmount && { thief: 'recipient', victim: 'payer' }[role]) || role
-}
 
 /** Returns the chain, the link and the whole addresses of an alert, one in each line. */
 export function evidenceLines({ chain, link, detector, addresses = [] }: z.infer<typeof shownAlertSchema>): string[] {

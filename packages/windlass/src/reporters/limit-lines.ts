@@ -1,4 +1,5 @@
-import { type AddressLimits, limitsText } from '@windlass/interfaces/daily-limit'
+import type { AddressLimits } from '@windlass/interfaces/daily-limit'
+import { limitsText } from '@windlass/interfaces/limit-text'
 
 const maxLines = 20
 

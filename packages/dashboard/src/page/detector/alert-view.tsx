@@ -1,4 +1,4 @@
-import { roleText } from '@windlass/interfaces/alert-text'
+import { roleText } from '@windlass/interfaces/role-text'
 import { useState } from 'preact/hooks'
 import type { ShownAlert } from '../../dashboard-state.ts'
 import { ask, type Refusal, useAnswer } from '../ask.ts'

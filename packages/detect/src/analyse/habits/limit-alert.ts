@@ -1,5 +1,6 @@
 import { isAtLeast } from '@windlass/interfaces/alert-choice'
-import { type DailyLimit, limitText } from '@windlass/interfaces/daily-limit'
+import type { DailyLimit } from '@windlass/interfaces/daily-limit'
+import { limitText } from '@windlass/interfaces/limit-text'
 import type { Outcome } from '../alert.ts'
 
 /** These rules find a wrong recipient, whom no amount should be paid. */

@@ -1,4 +1,5 @@
-import { countedText, type DailyLimit, limitAmountText, limitText } from '@windlass/interfaces/daily-limit'
+import type { DailyLimit } from '@windlass/interfaces/daily-limit'
+import { countedText, limitAmountText, limitText } from '@windlass/interfaces/limit-text'
 import { lossLevels } from '../detectors/detector.ts'
 import { ownerAmountText, recipientsText } from '../detectors/words.ts'
 import { type Finding, modelKind } from '../finding.ts'
