@@ -1,7 +1,9 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { equalsBytes } from '@ethereumjs/util'
+import { CodedError } from '@windlass/errors/coded-error'
 import { bytesToHex } from '../crypto/bytes-to-hex.ts'
 import type { ChainStore } from './chain-store.ts'
+import { forgetDroppedWrites, hasDroppedWrites } from './database.ts'
 import { checkBody } from './execution-rules.ts'
 import { removeFrom } from './rewind.ts'
 import { HashSet } from './state/hash-set.ts'
@@ -51,6 +53,17 @@ export async function checkChain(store: ChainStore, signal: AbortSignal): Promis
     damage: [stateDamage, blocks, stored ? undefined : headDamage].filter((damage) => damage !== undefined),
     wholeTo: wholeTo < 0 ? undefined : wholeTo,
   }
+}
+
+/** Throws `CHAIN_DATA_UNREADABLE` if writes that the database has dropped leave a hole in the chain or its state. */
+export async function refuseHoles(store: ChainStore, dataDir: string): Promise<void> {
+  if (!hasDroppedWrites(dataDir)) return
+  const [damage] = (await checkChain(store, new AbortController().signal)).damage
+  if (damage === undefined) return forgetDroppedWrites(dataDir)
+  throw new CodedError('CHAIN_DATA_UNREADABLE', `${dataDir} is damaged: ${damage.detail}`, {
+    hint: 'Fetch the chain from the peers with `windlass resync`, or restore a backup. Without a stack, `windlass node check --repair` removes the blocks from the damage on.',
+    details: { dataDir, height: damage.height },
+  })
 }
 
 /** Removes all blocks above `height`; the node syncs them again from its peers. */

@@ -1,4 +1,5 @@
-import { mkdir, open, readdir } from 'node:fs/promises'
+import { existsSync } from 'node:fs'
+import { mkdir, open, readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { deleteOwn } from '@windlass/data/own-files'
 import { CodedError } from '@windlass/errors/coded-error'
@@ -17,7 +18,25 @@ export async function openDatabase(directory: string): Promise<Database> {
   await requireCurrent(directory)
   const database: Database = new ClassicLevel(directory, { keyEncoding: 'view', valueEncoding: 'view' })
   await database.open().catch(failToOpen(directory))
+  await noteDroppedWrites(directory)
   return database
+}
+
+const droppedWritesMark = (directory: string) => join(directory, 'dropped-writes')
+
+/** LevelDB skips a damaged part of its log, keeps the later writes, and says so only in a file that the next opening replaces. */
+async function noteDroppedWrites(directory: string): Promise<void> {
+  const messages = await readFile(join(directory, 'LOG'), 'utf8').catch(() => '')
+  if (messages.includes('Corruption')) await writeFile(droppedWritesMark(directory), '')
+}
+
+/** Whether LevelDB has dropped writes since the records were last found complete. */
+export function hasDroppedWrites(directory: string): boolean {
+  return existsSync(droppedWritesMark(directory))
+}
+
+export function forgetDroppedWrites(directory: string): void {
+  deleteOwn(droppedWritesMark(directory))
 }
 
 /** Throws if `CURRENT` is missing: LevelDB would treat the directory as new and remove its tables. */

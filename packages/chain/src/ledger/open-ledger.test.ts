@@ -1,4 +1,4 @@
-import { rm } from 'node:fs/promises'
+import { open, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type ConsensusRules, rulesAt } from '@windlass/interfaces/consensus-rules'
 import { ClassicLevel } from 'classic-level'
@@ -12,6 +12,7 @@ import {
   testRules,
   transfer,
 } from '../../testing/test-ledger.ts'
+import { checkDataDirectory } from '../node/data-directory.ts'
 import { recordKeys } from './chain-records.ts'
 import type { Ledger } from './ledger.ts'
 
@@ -173,6 +174,30 @@ test('a ledger whose head state is missing rewinds to the last complete state', 
     for (const block of chain.slice(2))
       expect(await ledger.importBlock({ block, source: 'sync' })).toMatchObject({ state: 'imported' })
   })
+})
+
+/** Stores 200 blocks, and overwrites one page of the database's log with zeros. */
+async function damageLog(positionOf: (size: number) => number): Promise<void> {
+  await visit(testRules(), async (ledger) => extendBy(ledger, ledger.genesis, 200))
+  const name = (await readdir(dataDir)).find((file) => file.endsWith('.log')) ?? ''
+  await using log = await open(join(dataDir, name), 'r+')
+  await log.write(Buffer.alloc(4_096), 0, 4_096, positionOf((await log.stat()).size))
+}
+
+test('a ledger that has lost blocks in the middle of its log is refused until it is repaired', async () => {
+  await damageLog(() => 40_000)
+  const refusal = { code: 'CHAIN_DATA_UNREADABLE', message: expect.stringContaining('is damaged') }
+  for (let attempt = 0; attempt < 3; attempt++)
+    await expect(openTestLedger({ rules: testRules(), dataDir })).rejects.toMatchObject(refusal)
+  const signal = new AbortController().signal
+  const { wholeTo } = await checkDataDirectory({ dataDir: join(dataDir, '..'), repair: true, signal })
+  expect(wholeTo).toBeLessThan(200)
+  expect(await visit(testRules(), async ({ head }) => Number(head.header.number))).toBe(wholeTo)
+})
+
+test('a ledger that has lost only the end of its log, as in a power cut, opens with fewer blocks', async () => {
+  await damageLog((size) => size - 4_096)
+  await visit(testRules(), async ({ rewind }) => expect(rewind).toMatchObject({ from: 200n, reason: 'blocks-missing' }))
 })
 
 async function removeState(roots: readonly Uint8Array[]): Promise<void> {

@@ -17,6 +17,7 @@ import {
   stateStartRecord,
 } from './chain-records.ts'
 import { ChainStore, readDefinition } from './chain-store.ts'
+import { refuseHoles } from './check-chain.ts'
 import { openDatabase } from './database.ts'
 import { Executor } from './executor.ts'
 import { otherGenesis, reconcileGenesisFile } from './genesis-change.ts'
@@ -92,7 +93,7 @@ export async function openStoredChain(options: Omit<OpenLedgerOptions, 'clock'>)
  * {@link Ledger.rewind} reports them, and those that the directory has lost; the node fetches them from its peers.
  *
  * @throws CodedError `CHAIN_DATA_LOCKED` if another process has it open, `CHAIN_GENESIS_DIFFERS` if it holds another
- * chain or blocks of other forks, `CHAIN_DATA_UNREADABLE` if it cannot be read.
+ * chain or blocks of other forks, `CHAIN_DATA_UNREADABLE` if it cannot be read or has a hole.
  */
 export async function openLedger(options: OpenLedgerOptions): Promise<Ledger & AsyncDisposable> {
   const { dataDir, clock } = options
@@ -113,6 +114,7 @@ export async function openLedger(options: OpenLedgerOptions): Promise<Ledger & A
   await writeGenesisIfMissing(storedChain, database)
   const replaced = await reconcileGenesisFile({ ...options, store, genesisText: storedChain.genesisText })
   const reconciled = (await reconcile(store, dataDir, rules)) ?? replaced
+  await refuseHoles(store, dataDir)
   const genesis = await store.canonicalBlock(0n)
   if (!genesis) throw damaged(dataDir)
   const head = await storedHead(store, dataDir)

@@ -64,6 +64,7 @@ export interface ReadinessFacts {
   readonly minPeers: number
   /** Whether a peer has been connected since the node started. */
   readonly hadPeers: boolean
+  readonly uptimeMs: number
   /** Whether no bootstrap address leads to another node, so that this node is a network by itself. */
   readonly standalone: boolean
   readonly maxLagBlocks: number
@@ -78,14 +79,17 @@ export interface ReadinessFacts {
 
 /** Blocks may be this far ahead of the clock. */
 const maxAheadMs = 15_000
+/** A node that may run alone looks this long for its peers first. Only they can tell it that it is behind. */
+const firstDialMs = 5_000
 
 /** Checks whether a node can serve clients: it has peers, and agrees with them on the head, the rules and the time. */
 export function readinessChecks(facts: ReadinessFacts): HealthCheck[] {
   return [peers(facts), lag(facts), progress(facts), agreement(facts), clock(facts)]
 }
 
-function peers({ peers, minPeers, hadPeers, standalone, progress }: ReadinessFacts): HealthCheck {
+function peers({ peers, minPeers, hadPeers, uptimeMs, standalone, progress }: ReadinessFacts): HealthCheck {
   if (standalone) return check('peers', true, `${peers} connected, none needed: no bootstrap peer is configured`)
+  if (minPeers === 0 && !hadPeers && uptimeMs < firstDialMs) return check('peers', false, 'none has connected yet')
   // Even a node that may start alone serves stale data once it is cut off.
   if (minPeers === 0 && peers === 0 && hadPeers && progress.state === 'waiting')
     return check('peers', false, 'all peers are gone, and the head no longer advances')
@@ -150,7 +154,7 @@ export function lastRefusalOf({ ledger, network }: Pick<WatchedParts, 'ledger' |
 export function createNodeHealth(config: ProgramSettings, clock: () => number) {
   let writeFailure: unknown
   let hadPeers = false
-  let watched: (WatchedParts & { readonly progress: ProgressWatch }) | undefined
+  let watched: (WatchedParts & { readonly progress: ProgressWatch; readonly sinceMs: number }) | undefined
 
   const sample = (): void => {
     if (watched === undefined) return
@@ -174,7 +178,7 @@ export function createNodeHealth(config: ProgramSettings, clock: () => number) {
     /** Marks the node as started and bases the checks on these parts. */
     watch(parts: WatchedParts): Disposable {
       const graceMs = Math.max(parts.ledger.rules.blockTimeSeconds * 1_000 * graceBlocks, minGraceMs)
-      watched = { ...parts, progress: createProgressWatch(graceMs, clock) }
+      watched = { ...parts, progress: createProgressWatch(graceMs, clock), sinceMs: performance.now() }
       sample()
       const timer = setInterval(sample, 1_000)
       return { [Symbol.dispose]: () => clearInterval(timer) }
@@ -189,6 +193,7 @@ export function createNodeHealth(config: ProgramSettings, clock: () => number) {
         peers: network.peers.length,
         minPeers: config.readiness.minPeers,
         hadPeers,
+        uptimeMs: performance.now() - watched.sinceMs,
         standalone: network.standalone,
         maxLagBlocks: config.readiness.maxLagBlocks,
         agreement: network.agreement,

@@ -5,6 +5,7 @@ const ready: ReadinessFacts = {
   peers: 2,
   minPeers: 1,
   hadPeers: true,
+  uptimeMs: 60_000,
   standalone: false,
   maxLagBlocks: 5,
   agreement: { shared: 2, refused: 0, outvoted: false, lagBlocks: 0, bestTotalDifficulty: 10n },
@@ -33,6 +34,13 @@ describe('readiness', () => {
     expect(failing(alone)).toEqual(['peers'])
     expect(failing({ ...alone, hadPeers: false })).toEqual([])
     expect(failing({ ...alone, progress: ready.progress })).toEqual([])
+  })
+
+  test('is not claimed by a node that needs no peers, before it has had time to find them', () => {
+    const started = { peers: 0, minPeers: 0, hadPeers: false, uptimeMs: 400 }
+    expect(failing(started)).toEqual(['peers'])
+    expect(failing({ ...started, standalone: true })).toEqual([])
+    expect(failing({ ...started, peers: 1, hadPeers: true })).toEqual([])
   })
 
   test('allows a lag up to the limit', () => {
