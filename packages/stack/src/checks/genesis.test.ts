@@ -32,3 +32,24 @@ test('a target gas limit gets a note only without Clique', async () => {
   expect(await problemsOf({ config })).toMatchObject([{ path: 'config.targetGasLimit', isNote: true }])
   expect(await problemsOf({ config, genesis: genesisWith({ homesteadBlock: 0 }) })).toEqual([])
 })
+
+test('a `clique` section without a period still counts as one', async () => {
+  const genesis = genesisWith({ homesteadBlock: 0, clique: { blockperiodseconds: 2 } })
+  const paths = (await problemsOf({ genesis, config: { signerVotes: {} } })).map(({ path }) => path)
+  expect(paths).toContain('genesis.config.clique.period')
+  expect(paths).not.toContain('config.signerVotes')
+})
+
+test('a vote to add a signer that the last transition leaves out gets a note', async () => {
+  const address = (digits: string) => `0x${digits.repeat(20)}`
+  const [kept, lost, opposed] = [address('aB'), address('cd'), address('ef')]
+  const clique = [
+    { block: 90, validators: [kept] },
+    { block: 15, validators: [kept, lost] },
+  ]
+  const config = { signerVotes: { [kept]: true, [lost]: true, [opposed]: false } }
+  expect(await problemsOf({ config, genesis: genesisWith({ transitions: { clique } }) })).toMatchObject([
+    { path: expect.stringContaining(lost), isNote: true },
+  ])
+  expect(await problemsOf({ config, genesis: genesisWith({}) })).toEqual([])
+})
