@@ -50,6 +50,13 @@ export function unscheduledChanges(
   })
 }
 
+/** Names a changed setting of a genesis that is no fork or transition, and so has no height or time from which it applies. */
+export function fixedChange(previous: unknown, next: unknown): string | undefined {
+  if (previous === undefined || next === undefined) return undefined
+  const start: RolloutEnd = { height: 0, timeSeconds: 0 }
+  return firstDifference(inEffect(previous, start), inEffect(next, start))?.join('.')
+}
+
 /** Leaves out what a genesis in the format of go-ethereum or Besu schedules from `end` on. */
 function inEffect(genesis: unknown, end: RolloutEnd): unknown {
   if (!isRecord(genesis) || !isRecord(genesis['config'])) return genesis

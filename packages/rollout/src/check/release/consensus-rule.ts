@@ -43,7 +43,8 @@ function consensusChange(
   )
 }
 
-function newChainHint(key: string, { target, environment }: Stack): string {
+/** Says how to go on after an edit of a setting that no existing chain can change. */
+export function newChainHint(key: string, { target, environment }: Stack): string {
   const [start, place] = target === 'local' ? ['up', ''] : ['deploy', ` --env ${environment}`]
   return `${key} is fixed at genesis, so it needs a new chain. Undo the edit, or start over: \`windlass down --volumes${place}\` deletes ALL DATA of the stack, and \`windlass ${start}${place}\` creates the new chain.`
 }

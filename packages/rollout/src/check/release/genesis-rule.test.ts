@@ -85,3 +85,29 @@ test('a changed genesis file on one machine gets a warning', async () => {
   } as unknown as ReleaseFacts
   expect(changedGenesisFiles(facts)).toEqual([expect.stringContaining('node gets a changed config/genesis.json')])
 })
+
+const ownNode = (config: object) => ({
+  settings: {
+    genesis: {
+      config: { chainId: 7, clique: { period: 2 }, ...config },
+      difficulty: 1,
+      gasLimit: 30_000_000,
+      alloc: {},
+      extraData: `0x${'00'.repeat(32)}${'11'.repeat(20)}${'00'.repeat(65)}`,
+    },
+  },
+})
+
+test('the refusal of a setting that the own node cannot change advises neither a fork nor a stop', async () => {
+  const refusal = deploy(ownNode({ homesteadBlock: 50 }), ownNode({ homesteadBlock: 60, clique: { period: 5 } }))
+  await expect(refusal).rejects.toMatchObject({
+    message: expect.stringContaining('(config.clique.period) of node cannot change on an existing chain'),
+    hint: expect.not.stringMatching(/fork|`windlass down`|--accept/),
+  })
+})
+
+test('the refusal of a passed fork of the own node advises a later fork, but no stop', async () => {
+  await expect(deploy(ownNode({}), ownNode({ homesteadBlock: 50 }))).rejects.toMatchObject({
+    hint: expect.stringMatching(/Schedule a fork .* --accept-consensus-risk\.$/),
+  })
+})

@@ -2,6 +2,7 @@ import { CodedError } from '@windlass/errors/coded-error'
 import { isOutvoted } from '@windlass/facts/chain-facts'
 import {
   describedGenesis,
+  fixedChange,
   type GenesisDocuments,
   genesisFiles,
   isGenesisFile,
@@ -12,6 +13,7 @@ import { parseStack, type Stack } from '@windlass/stack/stack'
 import { configMapEntriesOf } from '@windlass/target/pod-traits'
 import type { Rendered, Workload } from '@windlass/target/resource'
 import { chainGateOf, haltUpgradeOf } from '../../plan/chain-gate.ts'
+import { newChainHint } from './consensus-rule.ts'
 import type { ReleaseFacts, StackRule } from './release-facts.ts'
 import { rolloutEndOf } from './rule-changes.ts'
 
@@ -39,17 +41,31 @@ export const genesisRule: StackRule = {
       const [key] = changesBefore(end)
       if (key === undefined) continue
       const { component } = workload
-      const remedy = `Schedule a fork well after height ${end.height} or Unix time ${end.timeSeconds}, or pass --accept-consensus-risk. To change all nodes together, run \`windlass down\` first.`
+      // Only Windlass's own node has the setting `genesis`, and it does not start on stored blocks that contradict it.
+      const fixed = fixedChange(before['genesis'], after['genesis'])
+      if (fixed !== undefined) return fixedSettingError(stack, component, fixed, end.head)
+      const mayStopFirst = !key.startsWith('genesis (') || key === 'genesis (config.transitions)'
+      const together = mayStopFirst ? ' To change all nodes together, run `windlass down` first.' : ''
+      const remedy = `Schedule a fork well after height ${end.height} or Unix time ${end.timeSeconds}, or pass --accept-consensus-risk.${together}`
       const hasLeftNetwork = (await chains()).some((chain) => chain.component === component && isOutvoted(chain.facts))
-      const gasHint = key === 'genesis (gasLimit)' ? ' On a Clique chain, set `config.targetGasLimit` instead.' : ''
       const message = `The ${key} of ${component} would change, but the chain is already at ${end.head}: nodes with the old and the new rules would fork.`
       return new CodedError('WINDLASS_CONSENSUS_CHANGE', message, {
-        hint: `Nothing was changed.${gasHint} ${hasLeftNetwork ? returnHint : remedy}`,
+        hint: `Nothing was changed. ${hasLeftNetwork ? returnHint : remedy}`,
         details: { component, key, head: end.head },
       })
     }
     return undefined
   },
+}
+
+function fixedSettingError(stack: Stack, component: string, setting: string, head: number): CodedError {
+  const key = `genesis (${setting})`
+  const gasHint = setting === 'gasLimit' ? ' On a Clique chain, set `config.targetGasLimit` instead.' : ''
+  const message = `The ${key} of ${component} cannot change on an existing chain, and this one is already at ${head}.`
+  return new CodedError('WINDLASS_CONSENSUS_CHANGE', message, {
+    hint: `Nothing was changed.${gasHint} ${newChainHint(setting, stack)}`,
+    details: { component, key, head },
+  })
 }
 
 /** The files of this machine are known only by their hashes. A scheduled fork looks like any other change, so none is refused. */
