@@ -1,6 +1,6 @@
 import { leastQuorum } from '@windlass/interfaces/chain-requests'
 import type { CliqueSigner } from '@windlass/interfaces/node-status'
-import { answeringNodes, type ChainFacts, newestDetails } from './chain-facts.ts'
+import { type AnsweringNode, answeringNodes, type ChainFacts, newestDetails } from './chain-facts.ts'
 import { type AskedChain, isBlockOverdue } from './voting-power.ts'
 
 export interface SignerState extends CliqueSigner {
@@ -51,4 +51,17 @@ export function candidatesOf(facts: ChainFacts): readonly { readonly replica: st
     const address = status.details?.signer
     return address === undefined || signers.some((one) => one.address === address) ? [] : { replica: name, address }
   })
+}
+
+/** Says that a node which signed as `before` now has no key of a signer. A vote against an unchanged key does not count. */
+export function whyNoLongerSigner(
+  { name, status }: AnsweringNode,
+  before: string | undefined,
+  facts: ChainFacts,
+): string | undefined {
+  const now = status.details?.signer
+  if (before === undefined || status.details === undefined || now === before) return undefined
+  if (newestDetails(facts)?.signers?.some(({ address }) => address === now)) return undefined
+  const key = now === undefined ? 'it has no key' : `its key is ${now}, which is not a signer`
+  return `${name} was the signer ${before} before this change, and signs nothing now: ${key}`
 }

@@ -19,6 +19,7 @@ import {
   whyRejecting,
 } from './chain-problems.ts'
 import { chainSpanMs, judgeUpgrades } from './chain-times.ts'
+import { whyNoLongerSigner } from './clique-signers.ts'
 import { describeDispute } from './disputes.ts'
 import { motionOf } from './follow-chain.ts'
 import type { GateScope } from './gate-scope.ts'
@@ -76,7 +77,8 @@ function lossesOf(options: ChainJudgement): readonly string[] {
     const loss = hasOwnKeyAgain
       ? undefined
       : whyPowerLost(node, voter, viewOf(node, options), 'had none when it was last checked')
-    return loss ?? whyAlone(node, options) ?? []
+    const lostSigner = whyNoLongerSigner(node, earlier?.get(node.ordinal)?.signer, progress.latest)
+    return loss ?? lostSigner ?? whyAlone(node, options) ?? []
   })
 }
 

@@ -40,9 +40,11 @@ export function whyPowerLost(
 /** Maps the name of each node to its earlier state. */
 export type NodeBaselines = Readonly<Record<string, NodeBaseline>>
 
-/** A node of a custom chain before a release. A comparison with other nodes misses what a release does to all of them. */
+/** A node before a release. A comparison with other nodes misses what a release does to all of them. */
 export interface EarlierNode extends NodeBaseline {
   readonly height?: number | undefined
+  /** The address with which a node of a Clique chain was a signer. */
+  readonly signer?: string | undefined
   /** Hashes of blocks that no longer compete, by height. */
   readonly hashes: Readonly<Record<number, string>>
 }

@@ -13,7 +13,7 @@ interface Chain extends NodeContext {
   readonly spec: ChainGateSpec
 }
 
-/** Asks the nodes of a resource that are ready for their keys and their history. */
+/** Asks the nodes of a resource that are ready for their keys and, on a custom chain, their history. */
 export async function askEarlierNodes(chain: Chain & TargetContext, resource: string): Promise<EarlierNodes> {
   const { target, signal, spec } = chain
   const source = sourceOf(spec)
@@ -24,7 +24,11 @@ export async function askEarlierNodes(chain: Chain & TargetContext, resource: st
     .map(async ({ ordinal, name }): Promise<[number, EarlierNode][]> => {
       const report = await source.status({ ...chain, ordinal, name })
       if (report.state === 'silent') return []
-      const { height, custom } = report.status
+      const { height, custom, details } = report.status
+      if (spec.custom === undefined) {
+        const signer = details?.signers?.find(({ address }) => address === details.signer)?.address
+        return [[ordinal, { signer, hashes: {} }]]
+      }
       const settled = height - (custom?.forkBlocks ?? comparedDepthBlocks)
       // Several nodes are compared with each other. An upgrade at a halt height may begin with a new genesis.
       const isKept = replicas.length === 1 && settled >= 1 && height > (spec.custom?.halt?.height ?? 0)

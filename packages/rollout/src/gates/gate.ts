@@ -11,7 +11,7 @@ import type { TargetContext } from '../store/target-context.ts'
 /** Input of a gate. */
 export interface GateContext<Spec extends GateSpec = GateSpec> extends TargetContext {
   readonly rendered: Rendered
-  /** The nodes of a custom chain before the release; omitted if they need not stay as they were. */
+  /** The nodes of a chain before the release; omitted if they need not stay as they were. */
   readonly earlier?: EarlierNodes | undefined
   /** Holds the ids of the chains whose disagreement with their references is not the fault of the plan. Gates add to it. */
   readonly disputed?: Set<string> | undefined

@@ -13,7 +13,7 @@ import type { Migrations } from './migrations.ts'
 export interface OperationContext {
   readonly plan: RunnablePlan
   readonly numbers?: ReleaseNumbers | undefined
-  /** The nodes of custom chains before the run changed them, by resource; omitted if gates do not compare with them. */
+  /** The nodes of chains before the run changed them, by resource; omitted if gates do not compare with them. */
   readonly earlierNodes?: Map<string, EarlierNodes> | undefined
   readonly disputed?: Set<string> | undefined
   readonly keySharers?: KeyedNode[] | undefined

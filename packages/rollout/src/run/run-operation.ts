@@ -129,13 +129,14 @@ async function runApply(operation: OperationOf<'apply'>, context: OperationConte
   return endFailedPods(resource, context, apply)
 }
 
-/** Records the state of a custom chain's nodes before its first change, for later comparison. */
+/** Records the state of a chain's nodes before its first change, for later comparison. */
 async function rememberNodes(
   { resource, component }: Pick<AnyOperation, 'resource' | 'component'>,
   { plan, target, clock, stopSignal: signal, earlierNodes }: OperationContext,
 ): Promise<void> {
   const spec = chainGateOf(plan.rendered.workloads.find((workload) => workload.resource === resource))
-  if (spec?.custom === undefined || earlierNodes === undefined || earlierNodes.has(resource)) return
+  if (spec === undefined || spec.source === 'ethereum' || earlierNodes === undefined || earlierNodes.has(resource))
+    return
   earlierNodes.set(resource, await askEarlierNodes({ target, clock, signal, component, spec }, resource))
 }
 

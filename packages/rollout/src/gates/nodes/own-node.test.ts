@@ -1,4 +1,6 @@
 import { heightAfter, secondsUntil } from '@windlass/facts/block-pace'
+import { followChain } from '@windlass/facts/follow-chain'
+import { judgeChain } from '@windlass/facts/judge-chain'
 import { ownNodeFindings } from '@windlass/facts/own-node-findings'
 import { type Leaving, type Member, whyEveryRestartPauses, whyNeeded } from '@windlass/facts/quorum'
 import { consensusRulesSchema } from '@windlass/interfaces/consensus-rules'
@@ -70,6 +72,29 @@ test('a restart that is a remedy may pause the chain, and a pause that nothing a
     undefined,
   ])
 })
+
+test.each([
+  ['x', 'abc', 'a', [expect.stringContaining('node-0 was the signer a before this change, and signs nothing now')]],
+  ['a', 'abc', 'a', []],
+  ['b', 'abc', 'a', []],
+  ['a', 'bc', 'a', []],
+  ['x', 'abc', undefined, []],
+])(
+  'with the key %s and the signers %s, a node that signed as %s leaves unverified: %j',
+  (key, signers, signer, open) => {
+    const lone = { ...spec, minPeers: 0, observeBlocks: 0 }
+    const report = judgeChain({
+      progress: followChain({ before: undefined, facts: clique(key, signers).chain.facts, spec: lone }),
+      spec: lone,
+      scope: { kind: 'component' },
+      subjects: [0],
+      stalledNetwork: 'accept',
+      earlier: new Map([[0, { signer, hashes: {} }]]),
+    })
+    expect(report.state).toBe('pass')
+    expect(report.unverified?.map(({ what }) => what) ?? []).toEqual(open)
+  },
+)
 
 test('health reports only an absent signer', () => {
   expect(ownNodeFindings(clique('abc', 'abcd').chain)).toEqual([])
