@@ -21,7 +21,8 @@ test('behind Traefik, an outage is not verified, and a lasting 500 is rolled bac
   expect(result.testRequests.outages[0].seconds / downSeconds).toBeCloseTo(1, 0)
 
   place.write({ api: { env: { STATUS: '500' } } })
-  expect(await deploy(place, impatient)).toMatchObject({ left: 'rolled-back', cause: { component: 'api' } })
+  // The rollback needs its whole patience, because the restored version begins with its gap again.
+  expect(await deploy(place)).toMatchObject({ left: 'rolled-back', cause: { component: 'api' } })
   expect(await client.status()).toBe(200)
 })
 

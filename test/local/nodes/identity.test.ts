@@ -75,7 +75,7 @@ test('renamed components keep their data, outputs and backups, also through a se
   const rollback = await place.done(['rollback', '2'])
   expect(rollback.stderr).toContain('migrate is put back without running again')
   expect(rollback.stdout).toMatch(
-    /migrate ran in release \d+, and any changes that it made to vault stay.*rollback 2 --restore/s,
+    /migrate ran in release \d+, and any changes that it made to vault stay.*db was backed up before the migration/s,
   )
   expect(await answerOf(place)).toEqual(restarted)
 })
