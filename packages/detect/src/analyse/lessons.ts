@@ -8,7 +8,7 @@ import { isTokenCall } from './history/calls.ts'
 import { type ChainEvent, isDust, mayTrade } from './history/chain-event.ts'
 import { largestOf, onlyGains, type Party, partyIn } from './history/ledger.ts'
 import type { Approval, Movement } from './history/movement.ts'
-import { Allowances, allowanceFactor, labelledPayments } from './losses/allowances.ts'
+import { Allowances, allowanceFactor, hasUnknownRecipients, labelledPayments } from './losses/allowances.ts'
 import { LabelledDays } from './losses/labelled-days.ts'
 import { payerRoleOf } from './losses/payments.ts'
 
@@ -250,6 +250,8 @@ export function lessonsOf(
 function dismissalText(transaction: Label['transaction']): string {
   const { detector, from } = transaction
   const [first, ...others] = labelledPayments(transaction)
+  if (detector !== 'excess-fee' && labelledPayments(transaction).some(hasUnknownRecipients))
+    return 'The recipients of its coins are unknown without callTraces, so the daily limit still applies to such payments.'
   if (first && (detector === undefined || detector === 'monitor' || isLimitedToLoss(transaction))) {
     const amount = (allowanceFactor * Number(first.amount)).toLocaleString('en', { maximumSignificantDigits: 6 })
     const more = others.length > 0 ? ` Its other payments are covered in the same way.` : ''

@@ -237,7 +237,7 @@ export class Pipeline {
     return { subject, score, alert, modelScore, withheld, assumedNew, folded, beneficiary: beneficiaryOf(event) }
   }
 
-  #withLimit(outcome: Outcome, { limit, finding }: Outflow, event: ChainEvent): Outcome {
+  #withLimit(outcome: Outcome, { limit, notice, finding = notice }: Outflow, event: ChainEvent): Outcome {
     return withLimit(outcome, limit, finding && this.#rules.alertOf(finding, event))
   }
 

@@ -7,7 +7,7 @@ import { type Evidence, isLarge, type Surroundings, weightOf } from './detectors
 import { detectors } from './detectors/detectors.ts'
 import { amountText } from './detectors/words.ts'
 import { type Finding, lessonKinds, modelKind, withAttackerPayment } from './finding.ts'
-import { type Address, fullAddress, isSameAddress } from './history/address.ts'
+import { type Address, addressZero, fullAddress, isSameAddress } from './history/address.ts'
 import type { Assets } from './history/assets.ts'
 import { AttackerPayments } from './history/attacker-payments.ts'
 import type { ChainEvent } from './history/chain-event.ts'
@@ -23,7 +23,7 @@ import { isForgeable, Trust } from './history/trust.ts'
 import { Lessons } from './lessons.ts'
 import { lossesOf } from './losses/finding-losses.ts'
 import { isOwnLoss, type LossContext, LossGuard, type LossVerdict } from './losses/loss-guard.ts'
-import { ownPaymentsIn, type PartyContext } from './losses/own-payments.ts'
+import { hidesRecipients, ownPaymentsIn, type PartyContext } from './losses/own-payments.ts'
 import { paymentsOf } from './losses/payments.ts'
 import { nextStepOf } from './next-steps.ts'
 import type { OwnAddresses } from './own-addresses.ts'
@@ -271,6 +271,10 @@ export class Rules {
     for (const name of concerned)
       facts.push(affected.includes(name) ? `this concerns your ${name}` : `your ${name} was involved`)
     const losses = allLossesOf(finding)
+    // A label covers the stored recipient, which must not be a contract that anyone can be paid through.
+    const payments = (losses.length > 0 ? losses : this.#paymentsOf(actor, event)).map((one) =>
+      this.#own.isListed(one.from) && hidesRecipients(one, event) ? { ...one, to: addressZero } : one,
+    )
     return {
       severity: severities[raisedHarm(finding, own.length > 0)] ?? 'low',
       detector,
@@ -279,7 +283,7 @@ export class Rules {
       own: concerned.length > 0 ? concerned : undefined,
       isWorse: finding.isWorse || undefined,
       // A forecast has no roles, and is not about its transaction.
-      payments: roles && paymentsJson(losses.length > 0 ? losses : this.#paymentsOf(actor, event), assets),
+      payments: roles && paymentsJson(payments, assets),
       ...detailsOf(finding, assets),
     }
   }

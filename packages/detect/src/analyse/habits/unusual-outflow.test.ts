@@ -125,6 +125,17 @@ describe('the own addresses as one party', () => {
     expect(watch(times(12, () => payout(10n))).pages([payout(19n), payout(21n)])).toEqual([1])
   })
 
+  test('a label does not cover the next payment of coins through a contract without a trace', () => {
+    const payout = (coins: bigint) => ({ ...payCoins('batch', coins), input: '0x12345678' })
+    const { pagesOf, pages, label } = watch()
+    const first = pagesOf([payout(10n)])
+    expect(first).toMatchObject([
+      { explanation: expect.stringContaining('unknown without callTraces'), payments: [{ to: `0x${'0'.repeat(40)}` }] },
+    ])
+    label('benign', first)
+    expect(pages([payout(9n)])).toEqual([0])
+  })
+
   test.each<[string, Chain[number], string | undefined]>([
     ['a refill', pay('cold', 9e6), undefined],
     ['a refill through a contract', batch('batch', { cold: 9e6 }), undefined],

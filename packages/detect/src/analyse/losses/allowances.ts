@@ -1,5 +1,5 @@
 import type { Label } from '../../store/label.ts'
-import { type Address, isSameAddress, parseAddress } from '../history/address.ts'
+import { type Address, addressZero, isSameAddress, parseAddress } from '../history/address.ts'
 import type { Amount, Assets } from '../history/assets.ts'
 import type { Movement } from '../history/movement.ts'
 import { payerRoleOf } from './payments.ts'
@@ -37,6 +37,11 @@ export function labelledAmount({ token: address, name, amount }: LabelledPayment
   const token = address === null ? undefined : parseAddress(address)
   if (name === null) return { token, amount: Number(amount) }
   return { token, amount: assets.isNamed(token, name) ? Number(amount) / assets.named({ token, amount: 1 }).units : 0 }
+}
+
+/** Returns whether a stored payment is of coins whose recipients only a trace would show. */
+export function hasUnknownRecipients({ to, token }: LabelledPayment): boolean {
+  return token === null && isSameAddress(parseAddress(to), addressZero)
 }
 
 /** Returns the payments of a labelled transaction. Up to 0.4.0, only its roles were stored, which may show a single one. */

@@ -1,8 +1,8 @@
 import type { Label } from '../../store/label.ts'
 import { daySeconds } from '../habits/outflows.ts'
-import { type Address, addressZero, isSameAddress, parseAddress } from '../history/address.ts'
+import { type Address, parseAddress } from '../history/address.ts'
 import type { Amount, Assets } from '../history/assets.ts'
-import { type LabelledPayment, labelledAmount, labelledPayments } from './allowances.ts'
+import { hasUnknownRecipients, type LabelledPayment, labelledAmount, labelledPayments } from './allowances.ts'
 
 /** The labelled payments of each payer by their time. A label usually comes after its payment has been counted. */
 export class LabelledDays {
@@ -22,7 +22,7 @@ export class LabelledDays {
     // A payment that raised no alert is ordinary business, whatever its label.
     for (const payment of transaction.detector === undefined ? [] : payments) {
       // Coins for an unknown recipient earn no allowance, so they must stay in the record.
-      if (payment.token === null && isSameAddress(parseAddress(payment.to), addressZero)) continue
+      if (hasUnknownRecipients(payment)) continue
       const key = keyOf(parseAddress(payment.from), day)
       this.#dismissed.set(key, [...(this.#dismissed.get(key) ?? []), { payment, atSeconds }])
     }

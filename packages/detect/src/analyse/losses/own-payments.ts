@@ -93,6 +93,12 @@ export function ownBalanceOf({ subject }: ChainEvent, owner: Address, token: Add
   return subject.readings?.ownBalances.get(balanceKey(owner, token))
 }
 
+/** Returns whether coins go to a contract that may pass them on to anyone, which only a trace would show. */
+export function hidesRecipients({ to, token }: Movement, { selector, target, subject }: ChainEvent): boolean {
+  const isCalled = selector !== '0x' && isSameAddress(to, target)
+  return token === undefined && isCalled && subject.transaction.internalTransfers === undefined
+}
+
 function isUnconfirmed({ owner, token }: OwnChange, event: ChainEvent, context: PartyContext): boolean {
   const { own, assets, history, holdings } = context
   const isSentByOwn = !event.subject.transaction.isSenderAssumed && own.isListed(event.sender)

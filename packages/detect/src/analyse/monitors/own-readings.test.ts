@@ -26,7 +26,7 @@ const calling = (to: string, more: Partial<Sent> = {}): Sent => ({
 const bySigner = calling(safe, { from: addressFrom('signer') })
 
 /** Returns a function that reads a block from a node with given balances, and returns its pages. */
-function watch(dailyLimit?: number) {
+function watch(dailyLimit?: number, minSeverity: 'medium' | 'high' = 'high') {
   const ownAddresses = Object.entries({ hot, safe, batch, cold }).map(([name, address]) => ({
     name,
     address,
@@ -62,7 +62,7 @@ function watch(dailyLimit?: number) {
     const read = await readings.read(block, ask, { mayApproximate: false, isLast: false })
     read.accept()
     const alerts = pipeline.analyze(read.subjects).flatMap((analysis) => analysis?.alert ?? [])
-    return alerts.filter(({ own, severity }) => own && isAtLeast(severity, 'high'))
+    return alerts.filter(({ own, severity }) => own && isAtLeast(severity, minSeverity))
   }
   return { mine, reads, pipeline }
 }
@@ -147,6 +147,47 @@ test('deposits with a return that has no price page once they reach a twentieth 
     })
   expect(await deposit(1_000_000n)).toEqual([])
   expect(await deposit(960_000n)).toMatchObject([{ explanation: expect.stringContaining('returned 7,000 units of') }])
+})
+
+describe('a trade above the limit', () => {
+  const nobody = `0x${'0'.repeat(40)}`
+  const held = { [`${hot} ${usdc}`]: [5_000_000_000_000n, 4_760_000_000_000n] } as const
+  const swap = (to: string, from = hot, giver = pool) =>
+    calling(pool, { from, logs: [transferLog(usdc, hot, to, 240_000e6), transferLog(link, giver, hot, 1)] })
+
+  test.each([
+    ['a swap', swap(pool), 'medium'],
+    ['a deposit that a vault passes on', swap(addressFrom('strategy'), hot, nobody), 'medium'],
+    ['a swap that pays somebody else', swap(thief), 'high'],
+    ['a swap that somebody else pulls', swap(pool, thief), 'high'],
+  ])('names its return without a price: %s', async (_, sent, severity) => {
+    expect(await watch(undefined, 'medium').mine([sent], held)).toMatchObject([
+      { severity, explanation: expect.stringContaining('returned 1 unit') },
+    ])
+  })
+
+  test('is named by a later page', async () => {
+    const { mine } = watch()
+    await mine([swap(pool)], held)
+    expect(await mine([swap(pool)], held)).toMatchObject([
+      { explanation: expect.stringContaining('earlier trades within that day took 240,000 USDC') },
+    ])
+  })
+
+  test.each([
+    ['a redemption', nobody, 200_000, 0, 0],
+    ['a small redemption', nobody, 50, 0, 0],
+    ['a sale', pool, 200_000, 0, 0],
+    ['a sale for dust', pool, 5, 0, 1],
+    ['a redemption for a thief', nobody, 2_000, 198_000, 1],
+  ])('of a token without a price pages only if no real value comes back: %s', async (_, to, back, stolen, pages) => {
+    const logs = [
+      transferLog(link, hot, to, 200_000),
+      transferLog(usdc, pool, hot, back * 1e6),
+      transferLog(usdc, pool, thief, stolen * 1e6),
+    ]
+    expect(await watch().mine([calling(pool, { logs })], { [`${hot} ${link}`]: [200_000n, 0n] })).toHaveLength(pages)
+  })
 })
 
 test('a new owner of a Safe pages once, also if a monitor watches it too', async () => {
