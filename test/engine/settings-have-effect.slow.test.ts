@@ -71,8 +71,8 @@ const actElsewhere: readonly (readonly [RegExp, string])[] = [
   [/^checks/, 'test requests'],
 ]
 
-/** These settings are part of a rendered process set, but a container does not use them. */
-const renderedInVain = /^(directory|image)$/
+/** These settings are rendered, but a container does not use the first two, and only a Clique chain uses the others. */
+const renderedInVain = /^(directory|image|config\.(allowSignerVotes|signerVotes\.\*|targetGasLimit))$/
 
 async function outcomeOf(component: Readonly<Record<string, unknown>>, target: TargetName) {
   const others = ['other', 'second'].map((name, index) => [

@@ -57,7 +57,7 @@ export async function checkChain(store: ChainStore, signal: AbortSignal): Promis
 
 /** Throws `CHAIN_DATA_UNREADABLE` if writes that the database has dropped leave a hole in the chain or its state. */
 export async function refuseHoles(store: ChainStore, dataDir: string): Promise<void> {
-  if (!hasDroppedWrites(dataDir)) return
+  if (!(await hasDroppedWrites(dataDir))) return
   const [damage] = (await checkChain(store, new AbortController().signal)).damage
   if (damage === undefined) return forgetDroppedWrites(dataDir)
   throw new CodedError('CHAIN_DATA_UNREADABLE', `${dataDir} is damaged: ${damage.detail}`, {

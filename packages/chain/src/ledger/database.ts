@@ -1,5 +1,4 @@
-import { existsSync } from 'node:fs'
-import { mkdir, open, readdir, readFile, writeFile } from 'node:fs/promises'
+import { access, mkdir, open, readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { deleteOwn } from '@windlass/data/own-files'
 import { CodedError } from '@windlass/errors/coded-error'
@@ -31,8 +30,11 @@ async function noteDroppedWrites(directory: string): Promise<void> {
 }
 
 /** Whether LevelDB has dropped writes since the records were last found complete. */
-export function hasDroppedWrites(directory: string): boolean {
-  return existsSync(droppedWritesMark(directory))
+export function hasDroppedWrites(directory: string): Promise<boolean> {
+  return access(droppedWritesMark(directory)).then(
+    () => true,
+    () => false,
+  )
 }
 
 export function forgetDroppedWrites(directory: string): void {
