@@ -47,23 +47,28 @@ test.each([
   expect(alerts.flatMap(({ explanation }) => /30,000 dollars/.exec(explanation) ?? [])).toEqual(expected)
 })
 
-test('an export of one wallet gets no forecasts, although its blocks follow one another', () => {
+test('an export of one wallet gets no forecasts, whether it skips blocks or names none', () => {
   const payments = Array.from({ length: 400 }, (_, index) => ({
     from: wallet,
     to: shop,
     wei: coin,
     after: index % 40 ? 400 : 70_000,
   }))
-  const subjects = subjectsOfChain(payments).map(({ transaction }, index) => ({
-    transaction: { ...transaction, blockNumber: BigInt(1 + index) },
-  }))
-  const [ofFile, ofNode] = [true, false].map((isFinal) => {
+  const forecastsOf = (source: { isFinal: boolean; step: number; isBlockAssumed?: boolean }) => {
+    const { isFinal, step, isBlockAssumed } = source
     const pipeline = smallPipeline({ isFinal })
-    pipeline.analyze(subjects)
+    pipeline.analyze(
+      subjectsOfChain(payments).map(({ transaction }, index) => ({
+        transaction: { ...transaction, blockNumber: BigInt(1 + step * index), isBlockAssumed },
+      })),
+    )
     return pipeline.forecasts
-  })
-  expect(ofFile).toEqual([])
-  expect(ofNode).not.toEqual([])
+  }
+  expect(forecastsOf({ isFinal: true, step: 5 })).toEqual([])
+  expect(forecastsOf({ isFinal: true, step: 1, isBlockAssumed: true })).toEqual([])
+  // A quiet chain gets them, from its node and from a file with every block.
+  expect(forecastsOf({ isFinal: false, step: 5 })).not.toEqual([])
+  expect(forecastsOf({ isFinal: true, step: 1 })).not.toEqual([])
 })
 
 test.each([
