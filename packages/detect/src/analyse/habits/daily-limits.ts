@@ -24,18 +24,19 @@ export interface LimitContext {
 }
 
 /** A size in dollars, in coins or in the smallest units of a token. A set limit counts all payments, any other those to new recipients. */
-export interface Limit extends Pick<DailyLimit, 'origin'> {
+interface Limit extends Pick<DailyLimit, 'origin'> {
   readonly key: OutflowKey
   readonly size: number
 }
 
-/**
- * Returns the limits for a payer's payments of one asset, the lowest first. There are none if nothing can judge it.
- *
- * @param held The real balance before the payments of the last day to new recipients.
- */
-export function limitsOf(key: OutflowKey, held: number | undefined, context: LimitContext): Limit[] {
-  const { own, assets } = context
+/** A limit for the payments of one asset, with the size that it counts for each unit of that asset. */
+export type AppliedLimit = Limit & { readonly perUnit: number }
+
+/** Returns the limits for a payer's payments of one asset, the lowest first. There are none if nothing can judge it. */
+export function limitsOf(key: OutflowKey, balance: number | undefined, context: LimitContext): AppliedLimit[] {
+  const { outflows, own, assets } = context
+  // What new recipients have got within the day must not lower the limits that it counts towards.
+  const held = balance ? balance + outflows.lastDay(key).toNew : 0
   const token = tokenOf(key.asset)
   const unitUsd = key.asset === dollars ? 1 : assets.usdOf({ token, amount: 1 })
   const pooled = unitUsd === undefined ? key : { ...key, asset: dollars }
@@ -45,7 +46,7 @@ export function limitsOf(key: OutflowKey, held: number | undefined, context: Lim
     else if (key.asset !== dollars && assets.isNamed(token, unit))
       limits.push({ key, size: size / assets.named({ token, amount: 1 }).units, origin: 'set' })
   }
-  const floor = unitUsd === undefined ? floorShare * (held ?? 0) : lossLevels.large
+  const floor = unitUsd === undefined ? floorShare * held : lossLevels.large
   const atLeast = (least: number, limit: Limit): Limit =>
     limit.size > least ? limit : { ...limit, size: least, origin: 'floor' }
   if (limits.length === 0) {
@@ -55,9 +56,10 @@ export function limitsOf(key: OutflowKey, held: number | undefined, context: Lim
     const size = Math.max(floor, oneRecipientFactor * toOne)
     if (size > 0 && size < learned.size) limits.push({ key: pooled, size, origin: 'recipient' })
   }
-  if (held) limits.push(atLeast(floor / (unitUsd ?? 1), { key, size: balanceShare * held, origin: 'balance' }))
-  const rankOf = (limit: Limit) => limit.size * (limit.key.asset === dollars ? 1 : (unitUsd ?? 1))
-  return limits.sort((one, other) => rankOf(one) - rankOf(other))
+  if (held > 0) limits.push(atLeast(floor / (unitUsd ?? 1), { key, size: balanceShare * held, origin: 'balance' }))
+  return limits
+    .map((limit) => ({ ...limit, perUnit: limit.key === key ? 1 : (unitUsd ?? 1) }))
+    .sort((one, other) => one.size / one.perUnit - other.size / other.perUnit)
 }
 
 function recordsOf(key: OutflowKey, context: LimitContext): Omit<Day, 'day'> {
@@ -94,9 +96,7 @@ export function limitsInForce(payer: Address, atSeconds: number, context: LimitC
   const { outflows, assets } = context
   const limits = [dollars, ...assets.addresses].flatMap((asset) => {
     const key = { payer, asset, atSeconds }
-    const balance = outflows.balanceOf(key)
-    const all = limitsOf(key, balance && balance + outflows.lastDay(key).toNew, context)
-    return all.filter(
+    return limitsOf(key, outflows.balanceOf(key), context).filter(
       (limit, rank) =>
         limit.key.asset === asset &&
         (rank === 0 || asset === dollars || limit.origin === 'set' || limit.origin === 'record'),

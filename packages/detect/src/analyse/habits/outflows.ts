@@ -136,7 +136,7 @@ export class Outflows {
     return this.#sumOfHours(key, payerField.paged, 1)
   }
 
-  markPaged(key: OutflowKey, then: Totals): void {
+  markPaged(key: OutflowKey, then = this.lastDay(key)): void {
     this.#payers.numbers.set([hourOf(key), ...totals.map((name) => then[name])], this.#open(key) + payerField.paged)
   }
 
