@@ -24,6 +24,8 @@ export class Allowances {
 
   /** Returns the largest labelled amount of a payer in an asset; to any recipient if `to` is left out. */
   largest({ from, to, token }: Pick<Movement, 'from' | 'token'> & { readonly to?: Address }, assets: Assets): number {
+    // Every payment asks, and the key is slow to build.
+    if (this.#byPair.size === 0) return 0
     const amounts = (this.#byPair.get(keyOf(from, to)) ?? []).map((labelled) => labelledAmount(labelled, assets))
     return amounts.reduce(
       (largest, one) => (isSameAddress(one.token, token) ? Math.max(largest, one.amount) : largest),
