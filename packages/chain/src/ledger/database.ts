@@ -1,4 +1,4 @@
-import { access, mkdir, open, readdir, readFile, writeFile } from 'node:fs/promises'
+import { mkdir, open, readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { deleteOwn } from '@windlass/data/own-files'
 import { CodedError } from '@windlass/errors/coded-error'
@@ -21,24 +21,21 @@ export async function openDatabase(directory: string): Promise<Database> {
   return database
 }
 
-const droppedWritesMark = (directory: string) => join(directory, 'dropped-writes')
+const droppedWritesMark = 'dropped-writes'
 
 /** LevelDB skips a damaged part of its log, keeps the later writes, and says so only in a file that the next opening replaces. */
 async function noteDroppedWrites(directory: string): Promise<void> {
   const messages = await readFile(join(directory, 'LOG'), 'utf8').catch(() => '')
-  if (messages.includes('Corruption')) await writeFile(droppedWritesMark(directory), '')
+  if (messages.includes('Corruption')) await writeFile(join(directory, droppedWritesMark), '')
 }
 
 /** Whether LevelDB has dropped writes since the records were last found complete. */
-export function hasDroppedWrites(directory: string): Promise<boolean> {
-  return access(droppedWritesMark(directory)).then(
-    () => true,
-    () => false,
-  )
+export async function hasDroppedWrites(directory: string): Promise<boolean> {
+  return (await readdir(directory)).includes(droppedWritesMark)
 }
 
 export function forgetDroppedWrites(directory: string): void {
-  deleteOwn(droppedWritesMark(directory))
+  deleteOwn(join(directory, droppedWritesMark))
 }
 
 /** Throws if `CURRENT` is missing: LevelDB would treat the directory as new and remove its tables. */
@@ -57,6 +54,7 @@ export async function repairDatabase(directory: string): Promise<void> {
 export async function reopenDatabase(database: Database): Promise<void> {
   await database.close()
   await database.open().catch(failToOpen(database.location))
+  await noteDroppedWrites(database.location)
 }
 
 /** Opening a database writes its log of up to 4 MiB to a table and starts a new log. */

@@ -14,6 +14,7 @@ import {
 } from '../../testing/test-ledger.ts'
 import { checkDataDirectory } from '../node/data-directory.ts'
 import { recordKeys } from './chain-records.ts'
+import { hasDroppedWrites, openDatabase, reopenDatabase } from './database.ts'
 import type { Ledger } from './ledger.ts'
 
 let dataDir: string
@@ -179,6 +180,10 @@ test('a ledger whose head state is missing rewinds to the last complete state', 
 /** Stores 200 blocks, and overwrites one page of the database's log with zeros. */
 async function damageLog(positionOf: (size: number) => number): Promise<void> {
   await visit(testRules(), async (ledger) => extendBy(ledger, ledger.genesis, 200))
+  await zeroPageOfLog(positionOf)
+}
+
+async function zeroPageOfLog(positionOf: (size: number) => number): Promise<void> {
   const name = (await readdir(dataDir)).find((file) => file.endsWith('.log')) ?? ''
   await using log = await open(join(dataDir, name), 'r+')
   await log.write(Buffer.alloc(4_096), 0, 4_096, positionOf((await log.stat()).size))
@@ -193,6 +198,15 @@ test('a ledger that has lost blocks in the middle of its log is refused until it
   const { wholeTo } = await checkDataDirectory({ dataDir: join(dataDir, '..'), repair: true, signal })
   expect(wholeTo).toBeLessThan(200)
   expect(await visit(testRules(), async ({ head }) => Number(head.header.number))).toBe(wholeTo)
+})
+
+test('writes that the database drops when it is reopened are noted for the next start', async () => {
+  await using database = await openDatabase(dataDir)
+  for (let key = 0; key < 200; key++) await database.put(Uint8Array.of(key), new Uint8Array(500).fill(1))
+  await zeroPageOfLog(() => 40_000)
+  expect(await hasDroppedWrites(dataDir)).toBe(false)
+  await reopenDatabase(database)
+  expect(await hasDroppedWrites(dataDir)).toBe(true)
 })
 
 test('a ledger that has lost only the end of its log, as in a power cut, opens with fewer blocks', async () => {
