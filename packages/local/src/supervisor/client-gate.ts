@@ -52,11 +52,12 @@ export async function limitHold(home: Home, run: Run, { setId, lastExitMs }: Hel
   const pause = (ms: number) => delay(ms, true, { signal }).catch(() => false)
   // After a crash, clients have waited since the end of the process.
   if (launch === undefined || !(await pause(heldMs < holdMs ? holdMs - heldMs : holdMs)) || run.wasReady) return
+  const isRouted = routedPort(home, launch) !== undefined
   do {
     if (!Object.values(launch.ports).some((port) => areClientsWithheld(home, port))) break
     const reason = ifReadable(() => reasonToHold(home, setId))
     if (reason === undefined) openGate(home, launch)
-    run.hold = routedPort(home, launch) === undefined ? undefined : reason
+    run.hold = isRouted ? reason : undefined
   } while (await pause(reviewMs))
   run.hold = undefined
 }
