@@ -3,7 +3,6 @@
 
 # The process of each running job, and what has become of each job, by its name.
 declare -A running=() results=()
-max_side_by_side=3
 # No job joins others at this load, as a share of all cores. Above it, a time-out would say little about the product.
 max_load_percent=200
 
@@ -53,12 +52,12 @@ collect_job() {
 }
 
 is_idle() { [ ${#running[@]} = 0 ]; }
-has_room() { is_idle || ((${#running[@]} < max_side_by_side && $(load_percent) < max_load_percent)); }
+has_room() { is_idle || ((${#running[@]} < $1 && $(load_percent) < max_load_percent)); }
 
-# collect_until is_idle|has_room: collects the jobs that end, until the condition holds.
+# collect_until is_idle | has_room MAX_JOBS: collects the jobs that end, until the condition holds.
 collect_until() {
   local name
-  until $1; do
+  until "$@"; do
     sleep 0.1
     for name in "${!running[@]}"; do kill -0 "${running[$name]}" 2>/dev/null || collect_job "$name"; done
   done

@@ -14,8 +14,8 @@ export function isAffected(suite: Suite, files: readonly string[]): boolean {
   })
 }
 
-/** jobs.sh runs this many suites side by side. */
-const maxSideBySide = 3
+/** This many suites that mostly wait may run side by side. */
+export const maxSideBySide = 3
 
 /** Returns the suites with the duration of their last pass as their estimate, where one is recorded. */
 export function withRecordedMinutes(suites: readonly Suite[], passes: Passes): Suite[] {
