@@ -46,7 +46,7 @@ export async function openRemovedData(options: RemovedDataOptions) {
   const deleteReplaced = async (): Promise<void> => {
     for (const removed of [...kept].filter(({ height }) => height < ledger.head.header.number)) {
       kept.delete(removed)
-      // Signers that were all rewound by the same mistake soon have a longer chain too, but one that they made anew.
+      // Signers that were all rewound by the same mistake soon have a longer chain too, but one of new blocks.
       const block = await ledger.blockByNumber(removed.height)
       if (block === undefined || Number(block.header.timestamp) * 1_000 > removed.removedAtMs) continue
       deleteOwn(removed.path)

@@ -106,7 +106,7 @@ export function clientResyncIntent(context: ChangeContext, request: ClientResync
   }
 }
 
-/** Refuses to empty a node that has nobody to sync from. It would begin a new chain. */
+/** Refuses to empty a node that has no peer to sync from. It would begin a new chain. */
 function requirePeers(rendered: Rendered, { backedUp, replica }: DataNode): void {
   const workload = rendered.workloads.find(({ resource }) => resource === backedUp.resource)
   if (workload === undefined || workload.replicas > 1 || chainGateOf(workload)?.outsidePeers?.length) return

@@ -46,6 +46,6 @@ function inspectWallet(
     explain: (amountText) =>
       stranger === movement.from
         ? `${shortAddress(wallet)} received ${amountText(movement)} from ${found.text}.`
-        : `${isSameAddress(sender, wallet) ? 'Somebody' : shortAddress(sender)} sent ${amountText(movement)} in the name of ${shortAddress(wallet)} to ${found.text}.`,
+        : `${isSameAddress(sender, wallet) ? 'An unknown sender' : shortAddress(sender)} sent ${amountText(movement)} in the name of ${shortAddress(wallet)} to ${found.text}.`,
   }
 }

@@ -74,7 +74,7 @@ function watch(earlier: Chain = past, dailyLimit?: ListedAddress['dailyLimit']) 
   }))
   const pipeline = smallPipeline({ alertsPerDay: 50, accounts: 8_192, ownAddresses, tokens, labels: () => labels })
   // The later transactions begin on a quiet day.
-  const sent = [...earlier, pay('nobody', 1, 2 * day, 'somebody')]
+  const sent = [...earlier, pay('stranger', 1, 2 * day, 'bystander')]
   pipeline.analyze(subjectsOfChain(sent))
   const pagesOf = (later: Chain) => {
     const subjects = subjectsOfChain([...sent, ...later]).slice(sent.length)
@@ -152,7 +152,7 @@ describe('the own addresses as one party', () => {
     expect(watch([], 0).pagesOf([transaction])[0]?.payments?.[0]?.amount).toBe(amount)
   })
 
-  test('forged transfers in an export page nobody, teach nothing, and are named as not judged', () => {
+  test('forged transfers in an export do not page, teach nothing, and are named as not judged', () => {
     const custodian = addressFrom('custodian')
     const lookAlike = (digit: number) => `${custodian.slice(0, 6)}${`${digit}`.repeat(32)}${custodian.slice(-4)}`
     const forged = (digit: number) => ({
@@ -264,7 +264,7 @@ test('a chance resemblance to one of many earlier customers does not page', () =
   expect(pages([payTo(similar(3)), payTo(similar(5))])).toEqual([1])
 })
 
-test('an alert of a limit calls nobody a thief', () => {
+test('an alert of a limit does not call the recipient a thief', () => {
   const [page] = watch([]).pagesOf([pay('partner', 20_000)])
   const lines = page && evidenceLines({ ...page, hash: page.subject.transaction.hash })
   expect(lines).toContain(`recipient: ${addressFrom('partner')}`)

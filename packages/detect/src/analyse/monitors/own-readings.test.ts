@@ -150,16 +150,16 @@ test('deposits with a return that has no price page once they reach a twentieth 
 })
 
 describe('a trade above the limit', () => {
-  const nobody = `0x${'0'.repeat(40)}`
+  const zero = `0x${'0'.repeat(40)}`
   const held = { [`${hot} ${usdc}`]: [5_000_000_000_000n, 4_760_000_000_000n] } as const
   const swap = (to: string, from = hot, giver = pool) =>
     calling(pool, { from, logs: [transferLog(usdc, hot, to, 240_000e6), transferLog(link, giver, hot, 1)] })
 
   test.each([
     ['a swap', swap(pool), 'medium'],
-    ['a deposit that a vault passes on', swap(addressFrom('strategy'), hot, nobody), 'medium'],
-    ['a swap that pays somebody else', swap(thief), 'high'],
-    ['a swap that somebody else pulls', swap(pool, thief), 'high'],
+    ['a deposit that a vault passes on', swap(addressFrom('strategy'), hot, zero), 'medium'],
+    ['a swap that pays a stranger', swap(thief), 'high'],
+    ['a swap that a stranger pulls', swap(pool, thief), 'high'],
   ])('names its return without a price: %s', async (_, sent, severity) => {
     expect(await watch(undefined, 'medium').mine([sent], held)).toMatchObject([
       { severity, explanation: expect.stringContaining('returned 1 unit') },
@@ -175,11 +175,11 @@ describe('a trade above the limit', () => {
   })
 
   test.each([
-    ['a redemption', nobody, 200_000, 0, 0],
-    ['a small redemption', nobody, 50, 0, 0],
+    ['a redemption', zero, 200_000, 0, 0],
+    ['a small redemption', zero, 50, 0, 0],
     ['a sale', pool, 200_000, 0, 0],
     ['a sale for dust', pool, 5, 0, 1],
-    ['a redemption for a thief', nobody, 2_000, 198_000, 1],
+    ['a redemption for a thief', zero, 2_000, 198_000, 1],
   ])('of a token without a price pages only if no real value comes back: %s', async (_, to, back, stolen, pages) => {
     const logs = [
       transferLog(link, hot, to, 200_000),

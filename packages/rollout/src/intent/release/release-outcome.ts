@@ -71,7 +71,7 @@ export async function readOutcome(
   const risks = Object.values(undoRisks(run, since, fault)).flatMap((name) => name ?? [])
   const oldAtFault = aftermath?.kind === 'rollback-failed' ? aftermath.component : tried && fault?.component
   const crossed = migrations.filter((one) => one.release > (before?.number ?? 0))
-  // Test requests show only that an old version keeps working. One that a rollback starts anew may still reject the data.
+  // Test requests show only that an old version keeps working. One that a rollback restarts may still reject the data.
   const hasPassed = !tried && crossed.length > 0 && crossed.every(({ oldVersion }) => oldVersion === 'passes')
   // The verdict of a rollback that was itself undone lists no data, but the backups since its destination do.
   const changedData = tried ? backups : verdict.stays.filter(({ kind }) => kind === 'data')
