@@ -14,20 +14,33 @@ import { longestSeconds, type WantedObject } from '../apply/wanted-object.ts'
 type Scope = Pick<NamespaceScope, 'connection' | 'namespace'>
 type LiveJob = LiveObject & Pick<IJob, 'spec'>
 
-const migrationAnnotation = 'windlass.dev/migration'
+/** The annotation that marks a protected Job, and those of its pods. */
+interface Protection {
+  readonly mark: string
+  readonly podAnnotations: Readonly<Record<string, string>>
+}
 
-/** Both autoscalers ignore a pod that has ended. */
-const keepMachine = {
-  'cluster-autoscaler.kubernetes.io/safe-to-evict': 'false',
-  'karpenter.sh/do-not-disrupt': 'true',
+const currentProtection: Protection = {
+  mark: 'windlass.dev/protected-migration',
+  podAnnotations: { 'karpenter.sh/do-not-disrupt': 'true' },
+}
+
+/** The Jobs of 0.5.0 have this protection. Its watchers expect both annotations in every Job with that mark. */
+const formerProtection: Protection = {
+  mark: 'windlass.dev/migration',
+  podAnnotations: { ...currentProtection.podAnnotations, 'cluster-autoscaler.kubernetes.io/safe-to-evict': 'false' },
 }
 
 /** Adds the settings that keep Kubernetes from interrupting a migration. The user's own annotations and deadline stay. */
-export function protectedJob(job: WantedObject, migration: MigrationJob | undefined): WantedObject {
+export function protectedJob(
+  job: WantedObject,
+  migration: MigrationJob | undefined,
+  { mark, podAnnotations } = currentProtection,
+): WantedObject {
   const spec = job['spec'] as IJob['spec']
   if (migration === undefined || spec?.template === undefined) return job
   const { metadata } = spec.template
-  const annotations = { ...keepMachine, ...metadata?.annotations }
+  const annotations = { ...podAnnotations, ...metadata?.annotations }
   const protectedSpec = {
     ...spec,
     podReplacementPolicy: 'Failed',
@@ -35,7 +48,7 @@ export function protectedJob(job: WantedObject, migration: MigrationJob | undefi
   }
   return {
     ...job,
-    metadata: { ...job.metadata, annotations: { ...job.metadata.annotations, [migrationAnnotation]: 'true' } },
+    metadata: { ...job.metadata, annotations: { ...job.metadata.annotations, [mark]: 'true' } },
     // Earlier watchers would report a missing field as drift.
     spec: migration.hasDefaultDeadline ? { ...protectedSpec, activeDeadlineSeconds: longestSeconds } : protectedSpec,
   }
@@ -43,8 +56,9 @@ export function protectedJob(job: WantedObject, migration: MigrationJob | undefi
 
 /** Gives a desired Job the protection that the live one was created with, because its template cannot change. */
 export function protectedLike(live: LiveJob | undefined, job: WantedObject): WantedObject {
-  if (live?.metadata.annotations?.[migrationAnnotation] === undefined) return job
-  return protectedJob(job, { hasDefaultDeadline: live.spec?.activeDeadlineSeconds === longestSeconds })
+  const protection = [formerProtection, currentProtection].find(({ mark }) => live?.metadata.annotations?.[mark])
+  if (protection === undefined) return job
+  return protectedJob(job, { hasDefaultDeadline: live?.spec?.activeDeadlineSeconds === longestSeconds }, protection)
 }
 
 /**
