@@ -64,7 +64,7 @@ test('the scripts of a workflow deploy, verify and roll back, with the exit code
   const { stdout } = await place.done(['ci', 'github', 'stack.yaml', '--json'])
   const workflow: GithubWorkflow = JSON.parse(stdout)
   using runner = new StepRunner({ workflow, path: process.env['PATH'] ?? '', checkout: place.directory })
-  runner.program('npx', `shift 2\nexec '${process.execPath}' '${entry}' --home '${place.home}' "$@"`)
+  runner.program('windlass', `exec '${process.execPath}' '${entry}' --home '${place.home}' "$@"`)
   runner.program('sleep', '')
   const run = (job: string, step: string, env: Readonly<Record<string, string>> = {}) => {
     const stack = { STACK_FILE: 'stack.yaml', ENVIRONMENT: 'local', WINDLASS_OBSERVE_SECONDS: '1' }

@@ -24,7 +24,7 @@ export function addDecisionJob(workflow: GithubWorkflow, stackName: string): voi
   const decide = {
     name: 'Decide',
     env: { KUBECONFIG: `\${{ runner.temp }}/kubeconfig`, ACTION: `\${{ inputs.action }}` },
-    run: 'set -euo pipefail\nnpx --no windlass "$ACTION" --file "$STACK_FILE" --env "$ENVIRONMENT"\n',
+    run: 'set -euo pipefail\nnode_modules/.bin/windlass "$ACTION" --file "$STACK_FILE" --env "$ENVIRONMENT"\n',
   }
   workflow.jobs['decide'] = {
     ...settings,

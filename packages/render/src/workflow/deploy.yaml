@@ -93,7 +93,7 @@ jobs:
       - name: Check the stack file
         run: |
           set -euo pipefail
-          npx --no windlass check "$STACK_FILE" --env "$ENVIRONMENT"
+          node_modules/.bin/windlass check "$STACK_FILE" --env "$ENVIRONMENT"
       - name: Select the images
         id: images
         env:
@@ -283,7 +283,7 @@ jobs:
           fi
           mkdir "$RUNNER_TEMP/plan"
           printf '%s\n' "${arguments[@]}" > "$RUNNER_TEMP/plan/arguments"
-          npx --no windlass "${arguments[@]}" --dry-run | tee "$RUNNER_TEMP/plan/plan.txt"
+          node_modules/.bin/windlass "${arguments[@]}" --dry-run | tee "$RUNNER_TEMP/plan/plan.txt"
           {
             printf '## Plan for %s\n\n' "$ENVIRONMENT"
             head --bytes 900000 "$RUNNER_TEMP/plan/plan.txt" | sed 's/^/    /'
@@ -296,7 +296,7 @@ jobs:
         run: |
           set -euo pipefail
           mapfile -t arguments < <(grep --invert-match --line-regexp -- --update-images "$RUNNER_TEMP/plan/arguments")
-          if [ "${arguments[0]}" = deploy ]; then npx --no windlass preflight "${arguments[@]:1}" --read-only; fi
+          if [ "${arguments[0]}" = deploy ]; then node_modules/.bin/windlass preflight "${arguments[@]:1}" --read-only; fi
       - &cleanup
         name: Remove the kubeconfig
         if: ${{ always() }}
@@ -351,13 +351,13 @@ jobs:
         run: |
           set -euo pipefail
           mapfile -t arguments < <(grep --invert-match --line-regexp -- --update-images "$RUNNER_TEMP/plan/arguments")
-          if [ "${arguments[0]}" = deploy ]; then npx --no windlass preflight "${arguments[@]:1}"; fi
+          if [ "${arguments[0]}" = deploy ]; then node_modules/.bin/windlass preflight "${arguments[@]:1}"; fi
       - name: Record the running release
         env:
           KUBECONFIG: ${{ runner.temp }}/kubeconfig
         run: |
           set -euo pipefail
-          npx --no windlass history --json --file "$STACK_FILE" --env "$ENVIRONMENT" > "$RUNNER_TEMP/before.json"
+          node_modules/.bin/windlass history --json --file "$STACK_FILE" --env "$ENVIRONMENT" > "$RUNNER_TEMP/before.json"
       - name: Deploy
         id: deploy
         env:
@@ -367,7 +367,7 @@ jobs:
           set -euo pipefail
           mapfile -t arguments < "$RUNNER_TEMP/plan/arguments"
           code=0
-          npx --no windlass "${arguments[@]}" || code=$?
+          node_modules/.bin/windlass "${arguments[@]}" || code=$?
           case "$code" in
             0) outcome=deployed ;;
             3) outcome=rolled-back ;;
@@ -388,7 +388,7 @@ jobs:
           DEPLOY: ${{ steps.deploy.outputs.outcome }}
         run: |
           set -euo pipefail
-          npx --no windlass history --json --file "$STACK_FILE" --env "$ENVIRONMENT" > "$RUNNER_TEMP/after.json" ||
+          node_modules/.bin/windlass history --json --file "$STACK_FILE" --env "$ENVIRONMENT" > "$RUNNER_TEMP/after.json" ||
             [ -s "$RUNNER_TEMP/after.json" ]
           # One entry for each cluster in which this run has made a release, or which no longer answers.
           changes=$(jq --slurpfile before "$RUNNER_TEMP/before.json" --arg environment "$ENVIRONMENT" '
@@ -427,7 +427,7 @@ jobs:
             echo "::notice::GitHub ends a cancelled job after 5 minutes. If this rollback is cut off, finish it with: windlass rollback $1 --file $STACK_FILE --env $2"
             for attempt in {1..12}; do
               status=0
-              npx --no windlass rollback "$1" --file "$STACK_FILE" --env "$2" 2>&1 | tee "$RUNNER_TEMP/rollback.txt" || status=$?
+              node_modules/.bin/windlass rollback "$1" --file "$STACK_FILE" --env "$2" 2>&1 | tee "$RUNNER_TEMP/rollback.txt" || status=$?
               # The lock of a killed deploy expires.
               if [ "$status" -ne 4 ] || [ "$attempt" -eq 12 ]; then break; fi
               sleep 10

@@ -80,9 +80,8 @@ describe('the images of a run', () => {
 })
 
 describe('a plan', () => {
-  const command = ['--no', 'windlass']
   const plan = (env: Readonly<Record<string, string>> = {}) => {
-    runner.program('npx', 'echo "3 components change"')
+    runner.program('windlass', 'echo "3 components change"')
     return runner.run({ job: 'plan', step: 'Plan', env })
   }
 
@@ -91,33 +90,30 @@ describe('a plan', () => {
     runner.write('images/prices', `${prices}\n`)
     expect(plan().exitCode).toBe(0)
     const planned = ['deploy', 'stacks/shop.yaml', '--env', 'production', '--image', node, '--image', prices]
-    expect(runner.argumentsOf('npx')).toEqual([...command, ...planned, '--dry-run'])
+    expect(runner.argumentsOf('windlass')).toEqual([...planned, '--dry-run'])
     expect(runner.read('plan/plan.txt')).toBe('3 components change\n')
     expect(runner.read('summary')).toBe('## Plan for production\n\n    3 components change\n')
 
-    runner.program('npx', 'exit 0')
-    runner.write('npx.arguments', '')
+    runner.program('windlass', 'exit 0')
+    runner.write('windlass.arguments', '')
     expect(runner.run({ job: 'deploy', step: 'Deploy' }).exitCode).toBe(0)
-    expect(runner.argumentsOf('npx')).toEqual([...command, ...planned])
+    expect(runner.argumentsOf('windlass')).toEqual(planned)
   })
 
   it('only sets a new image if a single component is selected', () => {
     runner.write('images/prices', `${prices}\n`)
     expect(plan({ COMPONENT: 'orders' }).exitCode).toBe(0)
     const planned = ['set', 'image', 'orders', prices, '--file', 'stacks/shop.yaml', '--env', 'production']
-    expect(runner.argumentsOf('npx')).toEqual([...command, ...planned, '--dry-run'])
+    expect(runner.argumentsOf('windlass')).toEqual([...planned, '--dry-run'])
   })
 
   it('uses the stack file unchanged if the environment has no image from the repository', () => {
     expect(plan().exitCode).toBe(0)
-    expect(runner.argumentsOf('npx')).toEqual([
-      ...command,
-      ...['deploy', 'stacks/shop.yaml', '--env', 'production', '--dry-run'],
-    ])
+    expect(runner.argumentsOf('windlass')).toEqual(['deploy', 'stacks/shop.yaml', '--env', 'production', '--dry-run'])
   })
 
   it('fails if its command fails', () => {
-    runner.program('npx', 'exit 64')
+    runner.program('windlass', 'exit 64')
     expect(runner.run({ job: 'plan', step: 'Plan' }).exitCode).toBe(64)
   })
 })
@@ -133,7 +129,7 @@ describe('a deploy', () => {
     { code: 130, outcome: 'interrupted' },
   ])('that ends with $code: $outcome', ({ code, outcome }) => {
     runner.write('plan/arguments', 'deploy\nstacks/shop.yaml\n')
-    runner.program('npx', `exit ${code}`)
+    runner.program('windlass', `exit ${code}`)
     expect(runner.run({ job: 'deploy', step: 'Deploy' })).toMatchObject({ exitCode: code, outputs: { outcome } })
   })
 })
@@ -181,13 +177,13 @@ describe('the verdict', () => {
   const killed = history(good(4), { number: 5, status: 'running' })
 
   function follow(after: object, { before = history(good(4)) as object, deploy = 'failed', rollback = 'exit 0' } = {}) {
-    runner.program('npx', `echo '${JSON.stringify(before)}'`)
+    runner.program('windlass', `echo '${JSON.stringify(before)}'`)
     runner.run({ job: 'deploy', step: 'Record the running release' })
     runner.program('sleep', '')
-    runner.program('npx', `if [ "$3" = history ]; then echo '${JSON.stringify(after)}'; else ${rollback}; fi`)
+    runner.program('windlass', `if [ "$1" = history ]; then echo '${JSON.stringify(after)}'; else ${rollback}; fi`)
     const { exitCode, outputs } = runner.run({ job: 'deploy', step: 'Follow the verdict', env: { DEPLOY: deploy } })
     const calls = runner
-      .argumentsOf('npx')
+      .argumentsOf('windlass')
       .join(' ')
       .matchAll(/rollback (\d+) --file stacks\/shop.yaml --env (\S+)/g)
     return { exitCode, outcome: outputs['outcome'], rollbacks: [...calls].map(([, to, place]) => `${to} ${place}`) }
@@ -233,7 +229,7 @@ describe('the verdict', () => {
   })
 
   it('is followed once the lock of a killed deploy has expired', () => {
-    const rollback = '[ "$(grep --count rollback "$RUNNER_TEMP/npx.arguments")" -eq 3 ] || exit 4'
+    const rollback = '[ "$(grep --count rollback "$RUNNER_TEMP/windlass.arguments")" -eq 3 ] || exit 4'
     expect(follow(killed, { deploy: '', rollback })).toMatchObject({ exitCode: 0, outcome: 'rolled-back' })
   })
 

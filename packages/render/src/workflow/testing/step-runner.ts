@@ -39,12 +39,13 @@ export class StepRunner implements Disposable {
     this.#workflow = options.workflow
     this.#path = options.path
     this.#checkout = options.checkout ?? this.directory
-    mkdirSync(this.#programs)
   }
 
-  /** Adds a program that records its arguments, one per line, and then runs `script`. */
+  /** Adds a program that records its arguments, one per line, and then runs `script`. Windlass is installed in the checkout. */
   program(name: string, script: string): void {
-    const path = join(this.#programs, name)
+    const folder = name === 'windlass' ? join(this.#checkout, 'node_modules/.bin') : this.#programs
+    mkdirSync(folder, { recursive: true })
+    const path = join(folder, name)
     writeFileSync(path, `#!/usr/bin/env bash\nprintf '%s\\n' "$@" >> "$RUNNER_TEMP/${name}.arguments"\n${script}\n`)
     chmodSync(path, 0o755)
   }
