@@ -35,7 +35,7 @@ export function onEveryCluster<Options extends RunningFlags, Data extends Comman
     const signal = interruption.drain
     const clusters = await clustersOf(options, context)
     if (environment === undefined || clusters.length === 0) return await execute(options, context)
-    const { withVerdictShown } = await import('../reporters/verdict-report.ts')
+    const { failsStrict, withVerdictShown } = await import('../reporters/verdict-report.ts')
     const found = new Map<string, Data>()
     const results = new Map<string, CommandResult>()
     let isUnverified = false
@@ -46,7 +46,7 @@ export function onEveryCluster<Options extends RunningFlags, Data extends Comman
         if (answer.exitCode === exitCode.done) found.set(cluster, answer.data)
         return answer
       })
-      isUnverified ||= ended.verdict?.outcome === 'not-verified'
+      isUnverified ||= ended.verdict !== undefined && failsStrict(ended.verdict)
       const result = withVerdictShown(ended, commandWords(flags, undefined, context).windlass)
       results.set(cluster, result)
       if (format === 'text' && (join === undefined || result.exitCode !== 0))

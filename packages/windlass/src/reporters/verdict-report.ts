@@ -1,6 +1,6 @@
 import { measurementLines, untestedLines } from '@windlass/rollout/measurement'
 import { isRisk } from '@windlass/rollout/unverified'
-import { nextStepLine, verdictLines } from '@windlass/rollout/verdict-schema'
+import { nextStepLine, type Verdict, verdictLines } from '@windlass/rollout/verdict-schema'
 import { type CommandResult, exitCode } from '../command.ts'
 import { servingLine, untoldLogLines } from './brief-result.ts'
 
@@ -15,9 +15,8 @@ export function withVerdictShown(
 ): CommandResult {
   if (verdict === undefined) return result
   const { outcome, unverified } = verdict
-  const isFailure = outcome === 'failed' || (isStrict && outcome === 'not-verified')
-  // With `--strict`, every entry is a reason for the exit code.
-  const shown = brief && !isStrict ? { ...verdict, unverified: unverified.filter(isRisk) } : verdict
+  const isFailure = outcome === 'failed' || (isStrict && failsStrict(verdict))
+  const shown = brief ? { ...verdict, unverified: unverified.filter(isStrict ? countsForStrict : isRisk) } : verdict
   const more = brief?.more.map((command) => (command.startsWith('windlass ') ? command : windlass(command))) ?? []
   return {
     exitCode: isFailure && result.exitCode === exitCode.done ? exitCode.failed : result.exitCode,
@@ -33,4 +32,14 @@ export function withVerdictShown(
       ...verdict.next.map((step) => nextStepLine(step, windlass)),
     ],
   }
+}
+
+/** Whether `--strict` turns a verdict into a failure. */
+export function failsStrict({ outcome, unverified }: Verdict): boolean {
+  return outcome === 'not-verified' && (unverified.length === 0 || unverified.some(countsForStrict))
+}
+
+/** How a pod without data has ended says nothing about the version that replaces it. */
+function countsForStrict({ kind }: Verdict['unverified'][number]): boolean {
+  return kind !== 'killed-without-data'
 }
