@@ -358,6 +358,8 @@ export interface Lease extends AsyncDisposable {
 
 /** One lock per release. An expired lease, or one whose holder is known to be dead, is taken over. */
 export interface LeaseLock {
+  /** Set if the death of a holder shows only in that its lease is no longer renewed. */
+  readonly outlivesHolder?: true | undefined
   acquire(options: {
     readonly holder: string
     readonly ttlMs: number

@@ -1,7 +1,8 @@
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { quorumRelease } from '../../testing/simulated-release.ts'
 import { simulate } from '../../testing/simulation.ts'
 import { restartIntent } from '../intent/replica-intents.ts'
+import { withLock } from '../records/with-lock.ts'
 import type { RolloutEvent } from '../run/rollout-event.ts'
 import { change } from './change.ts'
 
@@ -39,5 +40,35 @@ test('it does not wait for another command', async () => {
   expect(await restartBeside('windlass restart by sam', 600_000)).toMatchObject({
     result: { code: 'ROLLOUT_LOCKED' },
     delays: [],
+  })
+})
+
+describe('a lock that outlives its holder', () => {
+  /** Asks for the lock while `hold` has it, and returns the result with the seconds that this took. */
+  async function acquireBeside(hold: (options: Parameters<typeof withLock>[0]) => Promise<unknown>) {
+    const { target, clock } = simulate()
+    const lock = { ...target.lock, outlivesHolder: true } as const
+    const options = { target, clock, signal, lock, watcherWaitMs: 600_000 }
+    const held = hold({ ...options, holder: 'windlass deploy by sam', task: () => clock.sleep({ ms: 90_000, signal }) })
+    await clock.sleep({ ms: 1_000, signal })
+    const startedMs = clock.nowMs()
+    const result = await withLock({ ...options, holder: 'windlass deploy', task: async () => 'ran' }).catch(
+      (error: unknown) => error,
+    )
+    const seconds = Math.round((clock.nowMs() - startedMs) / 1_000)
+    await held
+    return { result, seconds }
+  }
+
+  test('is taken over when it expires', async () => {
+    const abandon = ({ target, holder }: Parameters<typeof withLock>[0]) =>
+      target.lock.acquire({ holder, ttlMs: 30_000, signal })
+    expect(await acquireBeside(abandon)).toEqual({ result: 'ran', seconds: 29 })
+  })
+
+  test('is refused as soon as it is renewed', async () => {
+    const { result, seconds } = await acquireBeside(withLock)
+    expect(result).toMatchObject({ code: 'ROLLOUT_LOCKED' })
+    expect(seconds).toBeLessThanOrEqual(11)
   })
 })

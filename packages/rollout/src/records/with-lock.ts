@@ -14,14 +14,14 @@ interface LockOptions extends TargetContext {
   readonly holder: string
   /** Another lock than that of the release. */
   readonly lock?: LeaseLock | undefined
-  /** How long to wait for routine work of the watcher; by default not at all. */
+  /** How long to wait for routine work of the watcher, or for the lease of a killed command; by default not at all. */
   readonly watcherWaitMs?: number | undefined
   readonly emit?: (event: { readonly type: 'plan-delayed'; readonly reason: string; readonly atMs: number }) => void
 }
 
 /**
- * Runs `task` while holding the release's lock; throws `ROLLOUT_LOCKED` at once if another command holds it, and after
- * `watcherWaitMs` if the watcher does.
+ * Runs `task` while holding the release's lock. Throws `ROLLOUT_LOCKED` as soon as another command that holds it is known to be
+ * alive, and after `watcherWaitMs` if the watcher holds it.
  *
  * `lost` aborts when the lock was taken over, which only happens to a holder that could not renew it in time. Another
  * command is then at work, and this one must not change anything any more.
@@ -49,24 +49,33 @@ export async function withLock<T>(
   }
 }
 
-/** Acquires the lock, waiting for a backup or repair of the watcher. An upgrade may take days, and is not waited for. */
 async function acquire(options: LockOptions) {
   const { target, clock, holder, signal, emit, lock = target.lock, watcherWaitMs = 0 } = options
   const untilMs = clock.nowMs() + watcherWaitMs
+  let firstSeen: LeaseHolder | undefined
   let announced: string | undefined
   for (;;) {
     const result = await lock.acquire({ holder, ttlMs, signal })
     if (result.state !== 'held') return result.lease
     const { by } = result
+    firstSeen ??= by
     const leftMs = untilMs - clock.nowMs()
-    if (!isWatcher(by) || leftMs <= 0 || (await begunUpgradeHeight(options).catch(() => undefined)) !== undefined)
+    const mayBeDead = lock.outlivesHolder && by.expiresAtMs === firstSeen.expiresAtMs
+    if (leftMs <= 0 || !(isWatcher(by) ? await doesRoutineWork(options) : mayBeDead))
       throw await lockedError(by, options)
-    const work = (await workOf(by, options)) ?? announced ?? 'its work'
-    const reason = `waiting up to ${spanInWords(watcherWaitMs)} for ${by.holder} to finish ${work}`
+    const work = (isWatcher(by) ? await workOf(by, options) : undefined) ?? announced ?? 'its work'
+    const reason = isWatcher(by)
+      ? `waiting up to ${spanInWords(watcherWaitMs)} for ${by.holder} to finish ${work}`
+      : `waiting up to ${spanInWords(ttlMs)} for the lock of ${by.holder}, which expires if that command was killed`
     if (work !== announced) emit?.({ type: 'plan-delayed', reason, atMs: clock.nowMs() })
     announced = work
     await clock.sleep({ ms: Math.min(retryMs, leftMs), signal })
   }
+}
+
+/** Whether the watcher holds the lock for a backup or a repair. An upgrade may take days, and is not waited for. */
+async function doesRoutineWork(options: LockOptions): Promise<boolean> {
+  return (await begunUpgradeHeight(options).catch(() => undefined)) === undefined
 }
 
 /** Names the running action of a lock's holder, once that is in the history. */

@@ -22,6 +22,7 @@ interface KubernetesLockOptions {
  * holds unless another holder may have taken over the lease that was acquired here.
  */
 export class KubernetesLock implements LeaseLock, Permit {
+  readonly outlivesHolder = true
   readonly #api: LeaseApi
   readonly #options: KubernetesLockOptions
   #held: HeldLease | undefined
