@@ -137,6 +137,12 @@ export function isMadeByWindlass(body: unknown): boolean {
   return Object(body).metadata?.labels?.['app.kubernetes.io/managed-by'] === 'windlass'
 }
 
+/** Whether an object comes from a chart or manifests. Those that Windlass has installed get its labels, unless they set their own. */
+export function isOfUserFiles({ body, isGuest }: Pick<Resource, 'body' | 'isGuest'>): boolean {
+  const kind = Object(body).metadata?.labels?.['app.kubernetes.io/component']
+  return isGuest === true || !isMadeByWindlass(body) || kind === 'chart' || kind === 'manifests'
+}
+
 /** Whether this is the id of an Ingress or an HTTPRoute. */
 export function isRouteObject(id: string): boolean {
   return /\/(Ingress|HTTPRoute)\//.test(id)

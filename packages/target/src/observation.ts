@@ -19,6 +19,8 @@ export interface Observation {
   readonly hidden?: readonly string[] | undefined
   /** The requested resources that applying would change; omitted if the target cannot tell. */
   readonly differences?: readonly ResourceDifference[]
+  /** Names the fields that were added by hand to the requested resources and that stay, each with the command that removes it. */
+  readonly keptFields?: readonly string[] | undefined
   /** The state directory that this one is a copy of, if that still exists. */
   readonly original?: string | undefined
   /** Id of a requested quota that has no room for new replicas while the present ones still run. */

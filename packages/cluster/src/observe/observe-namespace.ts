@@ -14,6 +14,7 @@ import { componentAnnotation, digestAnnotation, fieldManager, isIn } from '../ap
 import type { Explainer } from '../readiness/explainer.ts'
 import type { ObservedKind, ObservedObjects, PodLimits } from '../readiness/object-index.ts'
 import { differencesOf } from './difference/differences-of.ts'
+import { keptFieldNotes } from './difference/kept-fields.ts'
 import { observationOf, seenThrough } from './observation.ts'
 import { tightQuota } from './tight-quota.ts'
 import { watchedCollections } from './watched-collections.ts'
@@ -36,7 +37,9 @@ export async function observeNamespace(context: ObserveContext, options: Observe
   const observation = observationOf(context.scope, seen)
   if (wanted === undefined) return observation
   const compared = { ...observation, differences: await differencesOf(context, { seen, wanted, compare, signal }) }
-  return { ...compared, tightQuota: await tightQuota(context.scope, compared, { wanted, signal }) }
+  const { connection, namespace } = context.scope
+  const keptFields = keptFieldNotes(seen.applied, wanted, { context: connection.context, namespace })
+  return { ...compared, keptFields, tightQuota: await tightQuota(context.scope, compared, { wanted, signal }) }
 }
 
 /** Reads all objects of a release once. */

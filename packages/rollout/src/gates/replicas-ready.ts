@@ -21,7 +21,7 @@ export const replicasReady: Gate<Spec> = async function* (context) {
   const { target, signal, operation, rendered } = context
   const resource = rendered.resources.find((candidate) => candidate.id === operation.resource)
   if (!resource) return
-  const workload = rolloutOf(context)
+  const described = rolloutOf(context)
   /** A replica that this plan starts may still be reported as stopped at first. */
   const unstopped = new Set<string>()
   const followsStart = operation.after.includes(`start:${resource.id}`)
@@ -31,9 +31,10 @@ export const replicasReady: Gate<Spec> = async function* (context) {
   const stores = storesBeside(rendered, resource.id)
   const earlyExits = context.failsEarly ? new EarlyExits(resource.digest) : undefined
   const mayHavePredecessor = operation.scope.kind === 'replicas' && hasSpareReplica(resource.body)
-  const wanted = mayHavePredecessor ? undefined : (workload?.maxReplicas ?? workload?.replicas)
   for await (const observation of target.watch({ signal })) {
     const observed = observation.resources.find((candidate) => candidate.id === resource.id)
+    const workload = described && withDesiredReplicas(described, observed)
+    const wanted = mayHavePredecessor ? undefined : (workload?.maxReplicas ?? workload?.replicas)
     const ordinals = workload && ordinalsNow(context, workload, observed)
     for (const { name } of observed?.replicas ?? []) unstopped.add(name)
     const isJudged = (one: ObservedReplica) => ordinals?.includes(one.ordinal) ?? hasDoppelganger(one)
@@ -45,6 +46,13 @@ export const replicasReady: Gate<Spec> = async function* (context) {
     else if (crashLoop) yield { state: 'fail', reason: crashLoop, condition: 'CrashLoop' }
     else yield judgeReplicas({ resource, observed, ordinals, wanted })
   }
+}
+
+/** Gives a Deployment the number of replicas that its controller aims at, because others may scale it during a release. */
+function withDesiredReplicas(workload: Workload, observed: ObservedResource | undefined): Workload {
+  const replicas = observed?.desiredReplicas
+  const isFixed = workload.maxReplicas === undefined && workload.resource.startsWith('apps/v1/Deployment/')
+  return isFixed && replicas ? { ...workload, replicas } : workload
 }
 
 /** Returns a reason to tolerate crashes while one of the `stores` was down. They count once a run that started after its recovery fails. */

@@ -182,6 +182,8 @@ export interface Plan {
   readonly only?: readonly string[] | undefined
   /** The warnings about data that stays behind. The result repeats them. */
   readonly leftBehind?: readonly string[]
+  /** Names the fields that others have added to charts and manifests, and that stay. */
+  readonly keptFields?: readonly string[] | undefined
   /** The number of pods that the plan restarts. It is set only if the plan adopts objects. */
   readonly restartedPods?: number | undefined
   /** The external chains that are added, changed or dropped. */

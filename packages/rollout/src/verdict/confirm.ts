@@ -1,5 +1,8 @@
 import { describeError } from '@windlass/errors/describe-error'
+import type { ResourceDifference } from '@windlass/target/difference'
+import { objectFields } from '@windlass/target/object-fields'
 import type { Observation } from '@windlass/target/observation'
+import type { Rendered } from '@windlass/target/resource'
 import { onlyGates } from '../plan/clearance.ts'
 import { fieldDifference } from '../plan/field-difference.ts'
 import { withoutOperations } from '../plan/operation-graph.ts'
@@ -65,11 +68,10 @@ async function compare(
         await awaitSuccessors(context, context.before)
         continue
       }
-      // An admission controller may own fields whose values it has not changed.
-      const differences = seen.differences?.filter((difference) => fieldDifference(difference).length > 0) ?? []
+      const differences = seen.differences?.filter(isOtherVersion) ?? []
       const observation = { ...seen, differences }
       const planned = planRelease({
-        rendered,
+        rendered: asScaled(rendered, seen),
         observation,
         intent: { kind: 'deploy' },
         earlier: { failedBefore },
@@ -92,6 +94,21 @@ async function compare(
   }
 }
 
+/** Whether a resource differs in more than its number of replicas. An admission controller may own fields without changing them. */
+function isOtherVersion(difference: ResourceDifference): boolean {
+  return fieldDifference(difference).some(({ path }) => path !== objectFields.replicas)
+}
+
+/** Gives each workload the number of replicas that others have set, which is no evidence against its version. */
+function asScaled(rendered: Rendered, { resources, differences = [] }: Observation): Rendered {
+  const workloads = rendered.workloads.map((workload) => {
+    const replicas = resources.find(({ id }) => id === workload.resource)?.desiredReplicas
+    const isScaled = differences.some(({ id }) => id === workload.resource) && workload.maxReplicas === undefined
+    return isScaled && replicas ? { ...workload, replicas } : workload
+  })
+  return { ...rendered, workloads }
+}
+
 type FailureCause = Omit<Failure, 'ordinals' | 'atMs'>
 
 /** The first resource that others have changed since it was applied. */
@@ -107,7 +124,7 @@ function changedByOthers({ rendered, operations }: Plan, observation: Observatio
     component,
     resource: difference.id,
     detail: `after all gates had passed, ${facts}${which}`,
-    hint: 'Remove these fields from the stack file, or stop the other program from changing them.',
+    hint: 'Remove these fields from your files, or stop the other program from changing them.',
   }
 }
 

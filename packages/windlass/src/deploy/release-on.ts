@@ -73,6 +73,7 @@ export async function withTargetNotes(
   const givenBack = ['failed', 'rolled-back', 'rollback-failed'].includes(result.state) ? target.giveBack?.() : []
   const notes = [
     ...(givenBack ?? []),
+    ...(['planned', 'unchanged', 'deployed', 'applied'].includes(result.state) ? (result.plan.keptFields ?? []) : []),
     ...(target.notes?.(context.directory, context.isBrief ? 'once' : 'per-replica') ?? []),
   ]
   const hasPassed = result.state === 'deployed' || result.state === 'unchanged'

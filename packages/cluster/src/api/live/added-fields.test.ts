@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { addedFields, ownerOfField, withoutFields } from './added-fields.ts'
+import { addedFields, ownerOfField, sortAddedFields, withoutFields } from './added-fields.ts'
 import type { LiveObject } from './live-object.ts'
 
 const wanted = {
@@ -51,10 +51,11 @@ test.each([
   expect(foundIn(object)).toEqual([])
 })
 
-test('a key that was added to a ConfigMap stays only in a user manifest', () => {
-  const object = live(['windlass', {}], ['kubectl-patch', { 'f:data': { 'f:cursor': {} } }])
-  expect(addedFields(object, { kind: 'ConfigMap' })).toHaveLength(1)
-  expect(addedFields(object, { kind: 'ConfigMap' }, true)).toEqual([])
+test('added fields stay only in charts and manifests, and not if `rollout undo` has brought them back', () => {
+  const object = live(['windlass', {}], ['kubectl-set', variables('DEBUG')], ['kubectl-rollout', variables('OLD')])
+  const [hotFix, undone] = [{ owner: 'kubectl-set' }, { owner: 'kubectl-rollout' }]
+  expect(sortAddedFields(object, wanted, false)).toMatchObject({ removed: [hotFix, undone], staying: [] })
+  expect(sortAddedFields(object, wanted, true)).toMatchObject({ removed: [undone], staying: [hotFix] })
 })
 
 test('an object without its added fields has all others', () => {

@@ -34,10 +34,9 @@ export const appliers =
 const kept: ReadonlySet<string> = new Set(['f:metadata', 'f:status', 'f:replicas', 'f:updateStrategy'])
 
 /** Finds the fields that were added to an object by hand: nothing else sets them, and `wanted` does not contain them. */
-export function addedFields({ metadata }: LiveObject, wanted: unknown, isGuest = false): readonly AddedField[] {
-  // Their values are kept out of files on purpose, and may exist nowhere else.
-  const kind = valueAt(wanted, 'f:kind')
-  if (kind === 'Secret' || (kind === 'ConfigMap' && isGuest)) return []
+export function addedFields({ metadata }: LiveObject, wanted: unknown): readonly AddedField[] {
+  // Its values are kept out of files on purpose, and may exist nowhere else.
+  if (valueAt(wanted, 'f:kind') === 'Secret') return []
   const written = (metadata.managedFields ?? []).filter(({ subresource }) => subresource === undefined)
   const byHand = written.filter(({ manager = '' }) => editors.has(manager))
   if (byHand.length === 0) return []
@@ -45,6 +44,17 @@ export function addedFields({ metadata }: LiveObject, wanted: unknown, isGuest =
   return byHand.flatMap(({ manager = '', fieldsV1 = {} }) =>
     fieldsOnlyIn(fieldsV1, others, wanted).map((field) => ({ owner: manager, ...field })),
   )
+}
+
+/**
+ * Divides the added fields into those that a deploy removes, and those that stay. In charts and manifests they stay, as under Helm,
+ * unless `kubectl rollout undo` has brought them back from an earlier version of the files.
+ */
+export function sortAddedFields(live: LiveObject, wanted: unknown, isOfUserFiles: boolean) {
+  const { removed = [], staying = [] } = Object.groupBy(addedFields(live, wanted), ({ owner }) =>
+    isOfUserFiles && owner !== 'kubectl-rollout' ? 'staying' : 'removed',
+  )
+  return { removed, staying }
 }
 
 /** Items of lists, and fields that have no default: the manager that applies an object also owns its defaults. */

@@ -34,7 +34,7 @@ export interface ApplyOptions {
  * fields of others stay.
  *
  * A field that another manager set to another value is taken over only if `takes` names it; otherwise this throws
- * `CLUSTER_FIELD_CONFLICT`. Fields that we wrote other than by applying count as ours.
+ * `CLUSTER_FIELD_CONFLICT`. Fields that we wrote other than by applying count as ours. A Deployment may be scaled at any time.
  */
 export async function applyObject(options: ApplyOptions): Promise<LiveObject> {
   const { path, takes = [] } = options
@@ -43,7 +43,8 @@ export async function applyObject(options: ApplyOptions): Promise<LiveObject> {
   const refused = conflictsOf(path, first).filter((conflict) => {
     const { manager, field } = conflict
     const isOurs = manager.startsWith(fieldManager) || isAutoscaled(conflict)
-    return !isOurs && !isIn(takes, { owner: manager, field })
+    const isScaled = field === replicasField && path.includes('/deployments/')
+    return !isOurs && !isScaled && !isIn(takes, { owner: manager, field })
   })
   if (refused.length > 0) throw conflictError(path, refused)
   return (await send(options, { force: true })).body as LiveObject
@@ -73,9 +74,11 @@ function conflictsOf(path: string, { status, body }: { readonly status: number; 
   return conflicts
 }
 
+export const replicasField = '.spec.replicas'
+
 /** Whether an autoscaler has set the number of replicas. One that is no longer described does so until it is removed. */
 export function isAutoscaled({ manager, field }: FieldConflict): boolean {
-  return manager === 'kube-controller-manager' && field === '.spec.replicas'
+  return manager === 'kube-controller-manager' && field === replicasField
 }
 
 async function send(options: ApplyOptions, { force }: { readonly force: boolean }) {

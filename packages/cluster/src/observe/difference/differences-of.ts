@@ -1,11 +1,12 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { CodedError } from '@windlass/errors/coded-error'
 import type { Holder, ResourceDifference } from '@windlass/target/difference'
+import { isOfUserFiles } from '@windlass/target/object-traits'
 import type { Resource } from '@windlass/target/resource'
 import type { ObserveOptions } from '@windlass/target/target'
 import type { INamespace } from 'kubernetes-models/v1'
 import { apiStatus } from '../../api/connection/refusal.ts'
-import { addedFields, type FieldSet } from '../../api/live/added-fields.ts'
+import { type FieldSet, sortAddedFields } from '../../api/live/added-fields.ts'
 import { isItem } from '../../api/live/applied-fields.ts'
 import { readIfAllowed, readObject } from '../../api/live/collection.ts'
 import { isTerminating, type Live, type LiveObject, parseResourceId, resourceIdOf } from '../../api/live/live-object.ts'
@@ -64,6 +65,7 @@ export async function differencesOf(
     const existing = applied.get(id)?.object
     const object = keepingStopped(existing, protectedLike(existing, wantedObject(scope, resource, served.namespaced)))
     const path = objectPath(served, scope.namespace, name)
+    const asked = { id, path, object, isGuest, isOfUserFiles: isOfUserFiles(resource), signal }
     const present = applied.get(id)
     if (present === undefined) {
       const isOutside = !served.namespaced && !(kind === 'Namespace' && name === scope.namespace)
@@ -71,17 +73,18 @@ export async function differencesOf(
       // Objects of a user manifest usually exist, so that asking first saves a dry run.
       const live = isGuest ? await readIfAllowed({ connection: scope.connection, path, signal }) : 'missing'
       if (typeof live === 'object' && !isTerminating(live))
-        return objectDifference(scope, { id, holder: holderOf(scope, kind, live), path, live, object, isGuest, signal })
+        return objectDifference(scope, { ...asked, holder: holderOf(scope, kind, live), live })
       const former = kind === 'ConfigMap' ? own.find((one) => precedes(one, name, wanted)) : undefined
-      return newDifference(scope, { id, path, object, signal }, former?.object.metadata.name)
+      return newDifference(scope, asked, former?.object.metadata.name)
     }
     const isSame = present.object.metadata.annotations?.[digestAnnotation] === resource.digest
-    if (isSame && ownsAll(present.object, object) && addedFields(present.object, object, isGuest).length === 0)
+    const { removed } = sortAddedFields(present.object, object, asked.isOfUserFiles)
+    if (isSame && ownsAll(present.object, object) && removed.length === 0)
       return smallerVolumes(scope, { id, object, signal })
     const holder = { kind: 'this-release' } as const
     const isConverted = present.kind.storedAs !== undefined
     const compareWith = async (live: LiveObject) => {
-      const difference = await objectDifference(scope, { id, holder, path, live, object, isGuest, signal })
+      const difference = await objectDifference(scope, { ...asked, holder, live })
       return isSame && isUndoneEdit(difference) ? smallerVolumes(scope, { id, object, signal }) : difference
     }
     if (isJudgedByContent(present.kind) && !isConverted) return compareWith(present.object)
@@ -121,7 +124,7 @@ function precedes({ kind, object }: AppliedObject, name: string, wanted: readonl
  */
 async function newDifference(
   scope: NamespaceScope,
-  { id, path, object, signal }: Omit<DifferenceOptions, 'holder' | 'live'>,
+  { id, path, object, isOfUserFiles, signal }: Omit<DifferenceOptions, 'holder' | 'live'>,
   /** Name of the ConfigMap that this one replaces. */
   former: string | undefined,
 ): Promise<ResourceDifference | undefined> {
@@ -145,7 +148,9 @@ async function newDifference(
     return { ...noDifference, id, holder: { kind: 'none' }, ...refusedBy(refused) }
   }
   const holder = holderOf(scope, object.kind, live)
-  return isTerminating(live) ? undefined : objectDifference(scope, { id, holder, path, live, object, signal })
+  return isTerminating(live)
+    ? undefined
+    : objectDifference(scope, { id, holder, path, live, object, isOfUserFiles, signal })
 }
 
 /** Refusals because something is missing or being deleted. */

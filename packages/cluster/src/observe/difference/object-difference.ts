@@ -4,13 +4,13 @@ import { isRecord } from '@windlass/interfaces/json-text'
 import { quantityOf } from '@windlass/interfaces/quantities'
 import type { ChangeWay, FieldOwner, Holder, ResourceDifference } from '@windlass/target/difference'
 import type { IStorageClass } from 'kubernetes-models/storage.k8s.io/v1'
-import { addedFields, ownerOfField, undescribedFields, withoutFields } from '../../api/live/added-fields.ts'
+import { ownerOfField, sortAddedFields, undescribedFields, withoutFields } from '../../api/live/added-fields.ts'
 import { readIfAllowed } from '../../api/live/collection.ts'
 import type { Live, LiveObject } from '../../api/live/live-object.ts'
 import { digestAnnotation, fieldManager, formerStateAnnotation, type NamespaceScope } from '../../api/ownership.ts'
 import { lackingBytes, type SizedClaim, sizedClaims, withKeptSize } from '../../change/apply/claim-sizes.ts'
 import { type FixedField, fixedFields, fixedInWords, isImmutable, recipeOf } from '../../change/apply/immutable.ts'
-import { type FieldConflict, isAutoscaled, tryApply } from '../../change/apply/server-side-apply.ts'
+import { type FieldConflict, isAutoscaled, replicasField, tryApply } from '../../change/apply/server-side-apply.ts'
 import { type WantedObject, withClaimsLike } from '../../change/apply/wanted-object.ts'
 import { forDryRun } from '../../pods/stateful-set.ts'
 import { standInsForNewClaims } from './new-claims.ts'
@@ -22,6 +22,7 @@ export interface DifferenceOptions {
   readonly live: LiveObject
   readonly object: WantedObject
   readonly isGuest?: boolean | undefined
+  readonly isOfUserFiles: boolean
   readonly signal: AbortSignal
 }
 
@@ -47,11 +48,11 @@ export async function objectDifference(scope: NamespaceScope, asked: DifferenceO
 /** Dry-runs an object. If the API server refuses it in the current state of the cluster, returns the wanted state. */
 async function tryChange(
   { connection, isWatcher }: NamespaceScope,
-  { holder, path, live, object, isGuest, signal }: DifferenceOptions,
+  { holder, path, live, object, isOfUserFiles, signal }: DifferenceOptions,
 ): Promise<
   { readonly applied: object } & Pick<ResourceDifference, 'replicas' | 'changedBy' | 'owners' | 'refused' | 'isInvalid'>
 > {
-  const added = addedFields(live, object, isGuest)
+  const added = sortAddedFields(live, object, isOfUserFiles).removed
   try {
     const tried = await tryApply({ connection, path, object, signal })
     // An adopted object keeps the fields that were added by hand. They only get another owner, so that they are no drift.
@@ -195,8 +196,9 @@ function byHand(live: LiveObject, { kind }: WantedObject, conflicts: readonly Fi
   )
   const { changedBy = [], owners = [] } = Object.groupBy(conflicts, (conflict) => {
     const isSecretValue = kind === 'Secret' && conflict.field.startsWith('.data.')
-    const isHand = conflict.manager.startsWith('kubectl') && !describes.has(conflict.manager) && !isSecretValue
-    return isHand || isAutoscaled(conflict) ? 'changedBy' : 'owners'
+    const isHand = conflict.manager.startsWith('kubectl') && !isSecretValue
+    const isOneOff = (isHand || conflict.field === replicasField) && !describes.has(conflict.manager)
+    return isOneOff || isAutoscaled(conflict) ? 'changedBy' : 'owners'
   })
   const owner = (conflict: FieldConflict): FieldOwner => ({
     owner: isAutoscaled(conflict) ? 'an autoscaler' : conflict.manager,

@@ -154,6 +154,7 @@ export function planRelease(options: PlanReleaseOptions): Plan {
     resuming: resuming.length > 0 ? resuming : undefined,
     halted: halted.size === 0 || context.consents.has('consensus-risk') ? undefined : halted,
     warnings: [...context.warnings, ...(revertsTo !== undefined ? revertedKeyWarnings(planned, revertsTo) : [])],
+    keptFields: observation.keptFields,
     obstacles: context.obstacles,
     failedBefore: context.failedBefore,
     externalChanges: external.length > 0 ? external : undefined,

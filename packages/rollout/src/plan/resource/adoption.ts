@@ -66,7 +66,8 @@ function userManifestHint(refused: string | undefined): string {
 
 const shownFields = 3
 
-function firstOf(paths: readonly string[]): string {
+/** Names the first few paths, and counts the others. */
+export function firstOf(paths: readonly string[]): string {
   const more = paths.length > shownFields ? ` and ${paths.length - shownFields} more` : ''
   return `${paths.slice(0, shownFields).join(', ')}${more}`
 }

@@ -237,3 +237,25 @@ test.each([
   for (const rest of [{ policy: { gates: 'none' } }, { intent: { kind: 'rollback', to: 1 } }] as const)
     expect(planOf({ isGuest: true }, rest)).toEqual({ warned: said, refused: '' })
 })
+
+describe('a deploy says first', () => {
+  test('which changes of others it overwrites', () => {
+    const changedBy = [
+      { owner: 'kubectl-set', field: '.spec.image' },
+      { owner: 'an autoscaler', field: '.spec.replicas' },
+    ]
+    expect(planned({ difference: { changedBy } }).warnings).toEqual([
+      'node loses what kubectl-set has set: spec.image.',
+      'node loses what an autoscaler has set: spec.replicas. To leave the number to it, remove `replicas` from your files.',
+    ])
+  })
+
+  test('which removed fields it puts back, but not which ones the files add', () => {
+    const before = rendered('one')
+    const previous = { ...before, resources: before.resources.map((one) => ({ ...one, body: { limit: 1 } })) }
+    const difference = { from: {}, to: { limit: 1, level: 2 } }
+    expect(planned({ difference, rest: { earlier: { previous } } }).warnings).toEqual([
+      'node gets back what others have removed: limit.',
+    ])
+  })
+})

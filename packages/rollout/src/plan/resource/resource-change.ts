@@ -6,6 +6,7 @@ import { type PlanContext, subjectOf } from '../plan-context.ts'
 import { duplicateRoutes } from '../transition/duplicate-routes.ts'
 import { adoptionRefusal, reviewInheritedFields } from './adoption.ts'
 import { reviewHeldPods } from './held-pods.ts'
+import { overwriteWarnings } from './overwritten-changes.ts'
 import { reviewScaledVolumes } from './user-manifest-losses.ts'
 
 /** Describes how a resource reaches its wanted state, as far as the target reports it. */
@@ -72,6 +73,7 @@ export function resourceChange(
     context.warnings.push(`${subject} keeps the fields set by other managers: ${ownersInWords(owners)}.`)
     return { ...unknownChange, way: 'leave' }
   }
+  context.warnings.push(...overwriteWarnings(context, resource, difference))
   if (owners.length > 0 && context.owned !== 'refuse')
     context.warnings.push(`${subject} takes over fields from other managers: ${ownersInWords(owners)}.`)
   if (way.kind === 'none')
