@@ -94,7 +94,7 @@ function cacheReference(path: Path, cache: string | undefined): readonly Referen
 const ownPrograms = ['service', 'database'] as const
 
 export const adoptedImageHint =
-  'Charts and manifests take their images from their own files: write the new tag into the values or the manifest, and run `windlass deploy`.'
+  'Charts and manifests take their images from their own files: write the new tag into the values or the manifest, and run `windlass deploy`. A chart also takes `--set`.'
 
 /** An image that a component names. */
 export interface NamedImage {

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { guardsVote, objectName } from './object-traits.ts'
-import { generatedAnnotation, type Resource, storedValuesAnnotation } from './resource.ts'
+import { generatedAnnotation, type Resource, setValuesSuffix, storedValuesAnnotation } from './resource.ts'
 
 /* Warnings of losses that follow from Kubernetes objects, and that the steps of a plan do not show. */
 
@@ -27,7 +27,8 @@ export function replacedSecrets(
   return applied.filter(isSecret).flatMap((secret) => {
     const kind = components[secret.component]?.kind
     const before = running.find(({ id }) => id === secret.id)
-    if (before === undefined || (kind !== 'chart' && kind !== 'manifests')) return []
+    if (before === undefined || (kind !== 'chart' && kind !== 'manifests') || secret.id.endsWith(setValuesSuffix))
+      return []
     // The API server reports no conflict for these keys.
     const written = Object.keys(Object(secret.body).stringData ?? {})
     if (written.length > 0)

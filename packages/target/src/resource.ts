@@ -33,6 +33,9 @@ export interface Resource {
 /** Annotation of a Secret whose values are no part of the release: the name under which the target stores them. */
 export const storedValuesAnnotation = 'windlass.dev/stored-values'
 
+/** Ends the name of the Secret that holds the `--set` values of a chart. No pod reads it. */
+export const setValuesSuffix = '-windlass-set'
+
 /** A resource as its target knows it, without the fields that only a release defines. */
 export type AppliedResource = Pick<Resource, 'id' | 'component' | 'digest' | 'body'>
 

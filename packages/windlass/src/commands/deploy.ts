@@ -8,6 +8,7 @@ import type { DeployFlags } from '../deploy/deploy-stack.ts'
 import { sayWarningLines } from '../deploy/loss-warnings.ts'
 import { withRole } from '../failover/clusters.ts'
 import { withImages } from '../images/with-images.ts'
+import { checkSetValueFlags } from '../load/set-values.ts'
 import { stackFiles } from '../load/text-file.ts'
 import { loadWanted, runningStack, sayWarnings } from '../load/wanted-stack.ts'
 import { routeLines, serviceAddresses, serviceAddressLines, worthNaming } from '../operate/service-addresses.ts'
@@ -51,6 +52,7 @@ export async function deploy(options: DeployArguments, context: CommandContext):
   const chosen = only
     ? takeComponents(await runningStack(target.records, context.interruption.drain), wanted, only)
     : wanted
+  checkSetValueFlags(chosen, options)
   const stack = await withRole({ stack: chosen, target }, options, context)
   const result = await deployFile({
     stack,

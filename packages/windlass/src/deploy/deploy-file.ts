@@ -89,7 +89,9 @@ function withLock(
 /** Adds the command that repeats this deploy, which is suggested after a failure. */
 function withRepeatingCommand(options: DeployOptions): DeployOptions {
   const envFiles = hasSecretVariables(options.stack) ? options.context.envFiles : undefined
-  // The arguments of `set` may be secret.
-  const repeatedBy = options.intent.kind === 'deploy' ? deployCommand(options.flags, envFiles) : undefined
+  const { intent, flags } = options
+  // The arguments of `set` and `--set` may be secret.
+  const isRepeatable = intent.kind === 'deploy' && !flags.set && !flags.setString
+  const repeatedBy = isRepeatable ? deployCommand(flags, envFiles) : undefined
   return { repeatedBy, ...options }
 }

@@ -18,6 +18,7 @@ import { commitAround } from '../load/git-commit.ts'
 import { helmRecordWarnings } from '../load/helm-records.ts'
 import { readSources } from '../load/read-sources.ts'
 import { readRunning } from '../load/running-release.ts'
+import type { SetValueFlags } from '../load/set-values.ts'
 import { stackFileHere } from '../load/stack-file.ts'
 import { loadCurrentFile, sayWarnings } from '../load/wanted-stack.ts'
 import { procedureOf } from '../operate/procedure.ts'
@@ -39,7 +40,7 @@ import { startRulesOf } from './start-rules.ts'
 import { unreadSecretsWarning } from './unread-secrets.ts'
 
 /** Flags of `plan`, `deploy`, `up` and `set`; a flag that is not given is undefined. */
-export interface DeployFlags extends ConsentFlags {
+export interface DeployFlags extends ConsentFlags, SetValueFlags {
   /** The stack file that is deployed. */
   readonly file?: string | undefined
   readonly env?: string | undefined
@@ -102,6 +103,8 @@ export async function deployStack(options: DeployOptions): Promise<DeployResult>
     former: latestRelease(releases)?.description,
     capabilities: target.capabilities,
     cluster: target,
+    valueFlags: flags,
+    say: (notes) => sayLines(notes, context),
     warn: (warnings) => sayWarningLines(warnings, context),
     signal,
   })
@@ -189,7 +192,7 @@ export async function deployStack(options: DeployOptions): Promise<DeployResult>
 
 /** Returns the command that deploys the same stack again. */
 export function deployCommand(
-  { image = [], component = [], updateImages, atHalt, backup, rollback, keepOutputs }: DeployFlags,
+  { image = [], component = [], updateImages, atHalt, backup, rollback, keepOutputs, resetValues }: DeployFlags,
   envFiles: readonly string[] = [],
 ): Command {
   return commandOf(
@@ -199,6 +202,7 @@ export function deployCommand(
     ...envFiles.flatMap((file) => ['--env-file', file]),
     updateImages && '--update-images',
     keepOutputs && '--keep-outputs',
+    resetValues && '--reset-values',
     atHalt && '--at-halt',
     backup === false && '--no-backup',
     rollback === false && '--no-rollback',

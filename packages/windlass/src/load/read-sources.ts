@@ -1,6 +1,6 @@
 import type { Capabilities } from '@windlass/cluster/capabilities'
 import type { ClusterTarget } from '@windlass/cluster/cluster-target'
-import { continuedChart, withFormerChartNames } from '@windlass/render/chart-identity'
+import { continuedChart, releaseNameOf, withFormerChartNames } from '@windlass/render/chart-identity'
 import type { ChartObject } from '@windlass/render/chart-objects'
 import { namespaceOf } from '@windlass/render/object/context'
 import { isSecret, sourceObjects } from '@windlass/render/source-objects'
@@ -13,7 +13,8 @@ import { parseStack, type Stack, stackSchema } from '@windlass/stack/stack'
 import { storedValuesAnnotation } from '@windlass/target/resource'
 import type { OpenedTarget } from '../target/opened-target.ts'
 import { readManifestFiles } from './manifest-files.ts'
-import { renderChart } from './render-charts.ts'
+import { type ChartOptions, renderChart } from './render-charts.ts'
+import { chooseSetValues, isSetValuesSecret, type SetValueFlags, setValuesSecret } from './set-values.ts'
 
 interface SourceOptions {
   /** Description of the former release. */
@@ -22,6 +23,10 @@ interface SourceOptions {
   readonly capabilities?: ((signal: AbortSignal) => Promise<Capabilities>) | undefined
   /** The namespace in which the objects will run. Without it, the values of Secrets are left out for good. */
   readonly cluster?: { readonly [Part in 'existing' | 'storedValues']?: ClusterTarget[Part] } | undefined
+  /** The flags that set values of the charts. By default, each keeps those that the former release has recorded. */
+  readonly valueFlags?: SetValueFlags | undefined
+  /** Gets the notes that name the keys of those values. */
+  readonly say?: (notes: readonly string[]) => void
   /** Gets the warnings about the generated values of charts. */
   readonly warn?: (warnings: readonly string[]) => void
   readonly signal: AbortSignal
@@ -51,22 +56,31 @@ export async function readSources(described: Stack, options: SourceOptions): Pro
       return [name, { ...component, objects: await withValuesApart(objects, options) }]
     }
     const before = await formerChart(former?.components[continuedChart(stack, name, former) ?? name], options)
-    const existing = options.cluster?.existing
-    const chart = await renderChart({
-      stack,
-      name,
-      component,
-      before,
-      capabilities,
-      existing,
-      warn: options.warn,
-      signal,
-    })
-    // The releases of other charts have always contained their Secrets.
-    const isApart = chart.isGuest || chart.chains !== undefined || chart.valuesFiles !== undefined
-    return [name, isApart ? { ...chart, objects: await withValuesApart(chart.objects, options) } : chart]
+    return [name, await readChart({ stack, name, component, before, capabilities }, options)]
   })
   return { ...stack, components: Object.fromEntries(await Promise.all(entries)) }
+}
+
+async function readChart(
+  described: Pick<ChartOptions, 'stack' | 'name' | 'component' | 'before' | 'capabilities'>,
+  options: SourceOptions,
+): Promise<Component> {
+  const { stack, name, before } = described
+  const { cluster, valueFlags = {}, warn, say, signal } = options
+  const { values: setValues, notes } = chooseSetValues(name, before?.objects.find(isSetValuesSecret), valueFlags)
+  say?.(notes)
+  const chart = await renderChart({
+    ...described,
+    before: before && { ...before, objects: before.objects.filter((object) => !isSetValuesSecret(object)) },
+    setValues,
+    existing: cluster?.existing,
+    warn,
+    signal,
+  })
+  const recorded = setValues ? [setValuesSecret(releaseNameOf(stack, name, chart), setValues)] : []
+  // The releases of other charts have always contained their Secrets.
+  const isApart = chart.isGuest || chart.chains || chart.valuesFiles || setValues
+  return isApart ? { ...chart, objects: await withValuesApart([...chart.objects, ...recorded], options) } : chart
 }
 
 /** {@link readSources} for a command that changes nothing, and that works without the right to read Secrets and records. */

@@ -21,6 +21,7 @@ import type { ComponentOf } from '@windlass/stack/component'
 import { rulesOf } from '@windlass/stack/namespace-rules'
 import { recordAt, valueAt } from '@windlass/stack/path'
 import type { Stack } from '@windlass/stack/stack'
+import { helmArguments, type SetValues } from './set-values.ts'
 
 /** Without a cluster, charts are rendered for the newest version that Windlass was tested with. */
 export const usualCapabilities: Capabilities = { version: 'v1.35.0', apiVersions: [] }
@@ -28,12 +29,13 @@ export const usualCapabilities: Capabilities = { version: 'v1.35.0', apiVersions
 type Chart = ComponentOf<'chart'>
 type ChartWithObjects = Chart & { objects: ChartObject[] }
 
-interface ChartOptions {
+export interface ChartOptions {
   readonly stack: Stack
   readonly name: string
   readonly component: Chart
   /** The chart in the former release. */
   readonly before: ChartWithObjects | undefined
+  readonly setValues?: SetValues | undefined
   readonly capabilities: Capabilities | undefined
   readonly existing: ClusterTarget['existing'] | undefined
   readonly warn?: ((warnings: readonly string[]) => void) | undefined
@@ -80,7 +82,7 @@ async function renderUpdate(options: ChartOptions, before: ChartWithObjects): Pr
   const chart = { ...component, ...kept }
   const renderings = await renderTwice({ ...options, component: chart }, true)
   const random = randomObjects(renderings)
-  const stored = before.objects.map(normalFormOf(chart))
+  const stored = before.objects.map(normalFormOf(chart, options.setValues))
   const former = stored.map(withoutGeneratedMark)
   const live = ((await existing?.counterparts(random, signal)) ?? []).map(
     ({ object }) => object as unknown as ChartObject,
@@ -154,9 +156,12 @@ async function helmReleaseOf({ stack, name, component, existing, signal }: Chart
 }
 
 /** The form in which the objects of a chart are compared with those of the cluster, and their Secrets stored apart. */
-function normalFormOf({ isGuest, chains, valuesFiles }: Chart): (object: ChartObject) => ChartObject {
+function normalFormOf(
+  { isGuest, chains, valuesFiles }: Chart,
+  setValues: SetValues | undefined,
+): (object: ChartObject) => ChartObject {
   return (object) => {
-    if (!isGuest && !(isSecret(object) && (chains || valuesFiles))) return object
+    if (!isGuest && !(isSecret(object) && (chains || valuesFiles || setValues))) return object
     const normal = asStored(withoutNulls(object) as ChartObject)
     if (!isSecret(normal) || Object.keys(recordAt(normal, ['metadata', 'annotations'])).length > 0) return normal
     const { annotations: _, ...metadata } = normal.metadata
@@ -173,6 +178,7 @@ async function objectsOf(options: ChartOptions, isUpgrade: boolean): Promise<Ren
     // Helm splits the option at commas, as a line of CSV.
     ...valuesFiles.flatMap((file) => ['--values', /[",]/.test(file) ? `"${file.replaceAll('"', '""')}"` : file]),
     ...['--values', '-', '--kube-version', capabilities.version],
+    ...helmArguments(options.setValues),
     ...(capabilities.apiVersions.length === 0 ? [] : ['--api-versions', capabilities.apiVersions.join(',')]),
     ...(repository === undefined ? [] : ['--repo', repository]),
     ...(version === undefined ? [] : ['--version', version]),
@@ -189,7 +195,7 @@ async function objectsOf(options: ChartOptions, isUpgrade: boolean): Promise<Ren
   } catch (cause) {
     throw unusable(name, 'renders something that is no Kubernetes object', 'Check its values.', cause)
   }
-  const objects = rendered.objects.map(normalFormOf(component))
+  const objects = rendered.objects.map(normalFormOf(component, options.setValues))
   const elsewhere = objects.find(
     ({ metadata }) => ![undefined, namespace].includes(metadata['namespace'] as string | undefined),
   )

@@ -38,7 +38,7 @@ export function running(command: Command): Command {
     .option('--env <name>', 'environment of that stack file')
 }
 
-/** Adds the options that select components and images. */
+/** Adds the options that select components, images and the values of a chart. */
 export function choosing(command: Command): Command {
   return command
     .option(
@@ -48,6 +48,9 @@ export function choosing(command: Command): Command {
     )
     .option('--update-images', 'replace the images of Windlass that the release keeps by those of this version', false)
     .option('--component <name>', 'change only this component; may be repeated', collect)
+    .option('--set <key=value>', 'set a value of the chart, as in Helm; may be repeated', collect)
+    .option('--set-string <key=value>', 'set a value of the chart as a string; may be repeated', collect)
+    .option('--reset-values', 'drop the values that an earlier --set has recorded', false)
 }
 
 /** Adds the options of commands whose outcome is verified, failed or not verified. */

@@ -18,7 +18,10 @@ function notesOn(added: object, labels = {}) {
     digest: '',
     body,
   } as const
-  return keptFieldNotes([{ kind, object: object as LiveObject }], [wanted], { context: 'live', namespace: 'shop' })
+  return keptFieldNotes([{ kind, object: object as unknown as LiveObject }], [wanted], {
+    context: 'live',
+    namespace: 'shop',
+  })
 }
 
 const hotFix = inContainer({ 'f:env': { '.': {}, 'k:{"name":"WITHDRAWALS"}': { 'f:value': {} } } })

@@ -1,5 +1,5 @@
 import { isSecretObject, secretNamesOf } from '@windlass/target/object-traits'
-import type { Rendered, Resource } from '@windlass/target/resource'
+import { type Rendered, type Resource, setValuesSuffix } from '@windlass/target/resource'
 import type { AnyOperation } from '../action-operation.ts'
 import { changedKeys, changesValues } from '../changed-settings.ts'
 import { withoutContentHash } from '../secrets.ts'
@@ -28,7 +28,8 @@ export function returningSecretWarnings(
 
 /** Whether an operation changes the values of an adopted Secret, which keeps its name. */
 export function changesSecretValues(operation: AnyOperation): boolean {
-  return operation.resource.startsWith('v1/Secret/') && changesValues(operation)
+  const { resource } = operation
+  return resource.startsWith('v1/Secret/') && !resource.endsWith(setValuesSuffix) && changesValues(operation)
 }
 
 /** Names the keys of adopted Secrets that the operations of a rollback to `release` revert. */
