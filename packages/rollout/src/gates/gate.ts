@@ -3,7 +3,7 @@ import type { EarlierNodes } from '@windlass/facts/node-baseline'
 import { callReplica, type ReplicaReply } from '@windlass/facts/replica-call'
 import type { KeyedNode } from '@windlass/facts/shared-keys'
 import type { GateSpec } from '@windlass/interfaces/gate-spec'
-import type { Rendered, Workload } from '@windlass/target/resource'
+import type { Rendered, Resource, Workload } from '@windlass/target/resource'
 import type { OperationOf } from '../plan/plan.ts'
 import { workloadsOf } from '../plan/workloads.ts'
 import type { TargetContext } from '../store/target-context.ts'
@@ -19,8 +19,8 @@ export interface GateContext<Spec extends GateSpec = GateSpec> extends TargetCon
   readonly keySharers?: KeyedNode[] | undefined
   /** Ordinals of the replicas that a rollback replaces; omitted for other changes, and if it replaces all at once. */
   readonly restored?: readonly number[] | undefined
-  /** Whether a few equal exits fail a replica before its restart budget is used up. */
-  readonly failsEarly?: boolean | undefined
+  /** Once these services are ready, a few equal exits fail a replica. If omitted, it gets its whole restart budget. */
+  readonly awaitedByExits?: readonly Resource[] | undefined
   readonly operation: OperationOf<'gate'> & { readonly gate: Spec }
 }
 

@@ -29,7 +29,7 @@ export const replicasReady: Gate<Spec> = async function* (context) {
   const staysStopped = (one: ObservedReplica) => unstopped.has(one.name) || (hasDoppelganger(one) && !followsStart)
   // Include data stores that this plan does not change, because an interrupted release may have taken one down.
   const stores = storesBeside(rendered, resource.id)
-  const earlyExits = context.failsEarly ? new EarlyExits(resource.digest) : undefined
+  const earlyExits = context.awaitedByExits && new EarlyExits(resource.digest, context.awaitedByExits)
   const mayHavePredecessor = operation.scope.kind === 'replicas' && hasSpareReplica(resource.body)
   for await (const observation of target.watch({ signal })) {
     const observed = observation.resources.find((candidate) => candidate.id === resource.id)
@@ -40,7 +40,7 @@ export const replicasReady: Gate<Spec> = async function* (context) {
     const isJudged = (one: ObservedReplica) => ordinals?.includes(one.ordinal) ?? hasDoppelganger(one)
     const stopped = observed?.stopped?.find((one) => staysStopped(one) && isJudged(one))
     const excuse = excuseOfCrashes(observed, stores, observation)
-    const crashLoop = observed && earlyExits?.judge(observed)
+    const crashLoop = observed && earlyExits?.judge(observed, observation)
     if (stopped) yield { state: 'fail', reason: `${stopped.name} ${stopped.readiness.detail}` }
     else if (excuse) yield { state: 'waiting', reason: excuse }
     else if (crashLoop) yield { state: 'fail', reason: crashLoop, condition: 'CrashLoop' }

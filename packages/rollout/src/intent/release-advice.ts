@@ -8,6 +8,7 @@ import { outsideStops } from '../plan/resource/outside-stops.ts'
 import type { Release } from '../records/release.ts'
 import type { Verdict } from '../records/verdict-schema.ts'
 import { commandOf, commandText } from '../store/command.ts'
+import { flagOf } from '../store/consent.ts'
 import { type Advice, advise } from '../verdict/advise.ts'
 import type { ReleaseEnd, ReleaseIntent, WantedRelease } from './release/release-context.ts'
 import { type AdvisedRelease, readOutcome } from './release/release-outcome.ts'
@@ -40,6 +41,11 @@ function stepsOf(advice: Advice, ended: EndedRelease, advised: AdvisedRelease): 
   const { wanted, options, intent, rollbackTo } = ended
   const { outcome, working, before, backups } = advised
   if (advice.kind === 'repeat') return [repetition(intent, advice.purpose)]
+  if (advice.kind === 'accept-new-data') {
+    const { command = commandOf('deploy') } = intent
+    const accepting = { ...command, arguments: [...command.arguments, flagOf('new-data')] }
+    return [repetition({ ...intent, command: accepting }, advice.purpose)]
+  }
   // A rollback with data has restored it already, and only the same command can finish that.
   if (options.restored !== undefined && advice.kind !== 'correct') return []
   if (advice.kind === 'rollback') return working ? [repetition(rollbackTo(working), advice.purpose)] : []

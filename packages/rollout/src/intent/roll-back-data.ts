@@ -96,7 +96,9 @@ export async function rollBackWithData(
     const checks = await unverifiedChecks()
     await addRunningChecks(held, checks)
     await hold.close()
-    const testRequests = sumOfMeasurements(data.verdict.testRequests, verdict.testRequests)
+    const measured = sumOfMeasurements(data.verdict.testRequests, verdict.testRequests)
+    // No test request is sent between the parts, while the clients of the data are stopped.
+    const testRequests = measured && { ...measured, isPartial: true }
     return {
       data,
       programs: { ...programs, verdict: withUnverifiedChecks({ ...verdict, testRequests }, checks) },

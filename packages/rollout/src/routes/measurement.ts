@@ -20,6 +20,8 @@ export const measurementSchema = z.object({
   /** Requests that prove nothing are not counted. */
   total: z.int(),
   failed: z.int(),
+  /** Whether a route got no requests in a time in which it may have been down, so that the counts may hide an outage. */
+  isPartial: z.boolean().optional(),
   outages: z.array(z.object({ route: z.string(), seconds: z.int(), isOngoing: z.boolean().optional() })).readonly(),
   untested: z.array(untestedRouteSchema).readonly().optional(),
   clients: z.array(clientErrorsSchema).readonly().optional(),
@@ -44,6 +46,7 @@ export function sumOfMeasurements(...parts: readonly (Measurement | undefined)[]
   return {
     total: measured.reduce((sum, { total }) => sum + total, 0),
     failed: measured.reduce((sum, { failed }) => sum + failed, 0),
+    isPartial: measured.some(({ isPartial }) => isPartial) || undefined,
     outages: [...outages].map(([route, all]) => ({
       route,
       seconds: all.reduce((sum, one) => sum + one.seconds, 0),
@@ -58,16 +61,16 @@ export function sumOfMeasurements(...parts: readonly (Measurement | undefined)[]
 /** Puts a measurement into one line, if there is one: `0 of 84 test requests failed`. */
 export function measurementLines(measurement: Measurement | undefined): readonly string[] {
   if (measurement === undefined) return []
-  const { total, failed, outages, untested = [], clients = [], notes } = measurement
+  const { isPartial, outages, untested = [], clients = [], notes } = measurement
   const parts = [
     ...outages
       .slice(0, mostNamed)
       .map(
         ({ route, seconds, isOngoing }) =>
-          `${route} ${isOngoing ? 'is still down after' : 'was down for'} ${seconds} s`,
+          `${route} ${isOngoing ? 'is still down after' : 'was down for'} ${isPartial ? 'at least ' : ''}${seconds} s`,
       ),
     ...(outages.length > mostNamed ? [`${outages.length} routes had an outage in all`] : []),
-    total === 0 ? 'no test request was conclusive' : `${failed} of ${total} test requests failed`,
+    countText(measurement),
     ...(untested.length > 0
       ? [`${untested.length} ${untested.length === 1 ? 'route is' : 'routes are'} untested`]
       : []),
@@ -76,6 +79,15 @@ export function measurementLines(measurement: Measurement | undefined): readonly
   ]
   const worstFirst = clients.toSorted((one, other) => other.after.failed - one.after.failed)
   return [[...parts, ...worstFirst.slice(0, mostNamed).map(clientErrorsText)].join('; ')]
+}
+
+function countText({ total, failed, isPartial }: Measurement): string {
+  if (total === 0) return 'no test request was conclusive'
+  const count = `${failed} of ${total} test requests failed`
+  if (!isPartial) return count
+  return failed === 0
+    ? 'the test requests passed at the end of the change'
+    : `${count}, and they cover only a part of the change`
 }
 
 /** `clients of api got 5xx in 12.5 % of 240 responses, and in 0 % of 900 before` */

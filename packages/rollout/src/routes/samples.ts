@@ -27,9 +27,14 @@ export class Samples {
     for (const id of this.#byId.keys()) if (!ids.includes(id)) this.#byId.delete(id)
   }
 
+  /** Returns the samples from a time on, oldest first. */
+  of(id: string, fromMs: number): readonly Sample[] {
+    return (this.#byId.get(id) ?? []).filter(({ sentAtMs }) => sentAtMs >= fromMs)
+  }
+
   /** Returns the results from a time on, oldest first. */
   since(id: string, fromMs: number): readonly AskedRoute[] {
-    return (this.#byId.get(id) ?? []).filter(({ sentAtMs }) => sentAtMs >= fromMs).map(({ asked }) => asked)
+    return this.of(id, fromMs).map(({ asked }) => asked)
   }
 
   /** Returns the results that are either failures, or as good as the route has been. */

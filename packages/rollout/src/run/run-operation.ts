@@ -2,7 +2,7 @@ import type { GateReport } from '@windlass/facts/gate-state'
 import { whyNeeded } from '@windlass/facts/quorum'
 import type { Resource } from '@windlass/target/resource'
 import { askEarlierNodes } from '../gates/earlier-nodes.ts'
-import { mayFailEarly } from '../gates/early-exits.ts'
+import { awaitedByExits } from '../gates/early-exits.ts'
 import type { AnyOperation, AnyOperationOf, VolumeOperation } from '../plan/action-operation.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
 import { isSingleNode, membersOf } from '../plan/members.ts'
@@ -317,7 +317,8 @@ async function passGate(
   const wait = migrationWaitOf(context)
   const hasOwnTime = context.deadlines?.gateMs !== undefined || wait?.migrations.isExpected(operation)
   const restored = restoredOrdinals(plan, operation.resource)
-  const judged = runAnyGate({ ...gate, restored, failsEarly: !hasOwnTime && mayFailEarly(plan, operation.resource) })
+  const awaited = hasOwnTime ? undefined : awaitedByExits(plan, operation.resource)
+  const judged = runAnyGate({ ...gate, restored, awaitedByExits: awaited })
   const reports = wait?.migrations.concerns(operation) ? awaitingMigrations(judged, { ...wait, operation }) : judged
   for await (const report of reports) {
     if (report.state === 'pass') {

@@ -35,7 +35,7 @@ const longestUseMs = 40_000
  */
 export function runAnyGate(
   context: Context &
-    Pick<GateContext, 'failsEarly' | 'restored'> & {
+    Pick<GateContext, 'awaitedByExits' | 'restored'> & {
       readonly operation: AnyGate
       readonly numbers?: ReleaseNumbers | undefined
     },

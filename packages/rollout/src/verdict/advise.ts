@@ -20,12 +20,12 @@ export interface ReleaseOutcome {
 }
 
 /**
- * `repeat` is the same command. `repair` is an obstacle that only a person can remove, such as a stopped dependency. `rollback` goes
- * to the last working release, and `restore` to the release before the migration, with its data. `correct-or-restore` leaves the
- * restore to the user's look at the data.
+ * `repeat` is the same command, and `accept-new-data` adds that flag to it. `repair` is an obstacle that only a person can remove, such
+ * as a stopped dependency. `rollback` goes to the last working release, and `restore` to the release before the migration, with its data.
+ * `correct-or-restore` leaves the restore to the user's look at the data.
  */
 export type Advice =
-  | { readonly kind: 'repeat' | 'rollback'; readonly purpose: string }
+  | { readonly kind: 'repeat' | 'accept-new-data' | 'rollback'; readonly purpose: string }
   | { readonly kind: 'repair' | 'restore' | 'correct-or-restore' | 'correct' }
 
 /** Lists the steps that suit the end of a release, the best first. The user sees only the first that passes the release rules. Pure. */
@@ -34,7 +34,10 @@ export function advise(end: ReleaseOutcome): readonly Advice[] {
   if (state === 'migrating') return [{ kind: 'repeat', purpose: 'go on waiting' }]
   if (state === 'interrupted') return [{ kind: 'repeat', purpose: 'continue' }]
   if (end.fault === 'other-major-version')
-    return [{ kind: 'rollback', purpose: 'return to the old files, if no upgrade has run' }, { kind: 'correct' }]
+    return [
+      { kind: 'accept-new-data', purpose: 'continue, if you have upgraded the data with pg_upgrade' },
+      { kind: 'correct' },
+    ]
   // What the table has stopped for a reason must stay, like a rollback that the rules have partly refused. A failed check leaves the choice to the user.
   const mustStay =
     state === 'stopped' && (decision === undefined || (decision.action === 'stop' && decision.reason !== undefined))

@@ -1,10 +1,11 @@
 import { type StoredStack, storedStack } from '@windlass/stack/stored-stack'
 import { composeProjectOf } from '@windlass/target/object-traits'
-import { processSetSchema } from '@windlass/target/process-set'
 import { isJobWorkload, type Rendered } from '@windlass/target/resource'
 import { objectBody } from '@windlass/target/resource-body'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
+import { migratorsOf } from '../plan/data/may-migrate.ts'
 import { hasEffect } from '../plan/operation-effect.ts'
+import { showsReadiness } from '../plan/shows-readiness.ts'
 import type { TestSubject } from '../routes/test-request.ts'
 import { componentChanges } from '../run/component-changes.ts'
 
@@ -25,6 +26,7 @@ export class ChangeReach {
   /** Whether the change is the deletion at the end of a release. Any route may have needed what was deleted. */
   readonly isDeletion: boolean
   readonly #plan: RunnablePlan
+  readonly #description: unknown
   readonly #components: StoredStack['components']
   /** The operations that change what runs. */
   readonly operations: readonly AnyOperation[]
@@ -32,6 +34,7 @@ export class ChangeReach {
   constructor(plan: RunnablePlan, description: unknown, { isDeletion = false } = {}) {
     this.isDeletion = isDeletion
     this.#plan = plan
+    this.#description = description
     this.#components = storedStack(description).components
     this.operations = plan.operations.filter(
       (one) => changingKinds.includes(one.kind) && !('hasRun' in one && one.hasRun),
@@ -74,6 +77,16 @@ export class ChangeReach {
   unprobed(route: Route): readonly string[] {
     const programs = this.dependenciesOf(route).filter((name) => this.#components[name]?.kind !== 'ingress')
     return programs.filter((name) => this.#startsUnprobed(name))
+  }
+
+  /** Whether a route depends on a program with `migrates: true` that has no probe to show the end of its migration. */
+  mayStillMigrate(route: Route): boolean {
+    const unprobed = this.unprobed(route)
+    if (unprobed.length === 0) return false
+    const migrators = migratorsOf({ rendered: this.#plan.rendered, description: this.#description })
+    return [...migrators.values()].some(
+      ({ kind, resource }) => kind === 'declared' && unprobed.includes(resource.component),
+    )
   }
 
   #startsUnprobed(name: string): boolean {
@@ -162,16 +175,6 @@ function stopsAllPods(operation: AnyOperation, { resources, workloads }: Rendere
   const replicas = workloads.find(({ resource }) => resource === operation.resource)?.replicas ?? spec?.replicas ?? 1
   const overlaps = kind === 'Deployment' && spec?.strategy?.rollingUpdate?.maxSurge !== 0
   return spec?.strategy?.type === 'Recreate' || (replicas === 1 && !overlaps)
-}
-
-/** Whether a component's readiness is based on a probe or gate, and not only on its process running. */
-function showsReadiness(rendered: Rendered, name: string): boolean {
-  const workload = rendered.workloads.find(({ component }) => component === name)
-  if (workload === undefined) return false
-  if (isJobWorkload(rendered, workload.resource) || workload.gates.some(({ kind }) => kind !== 'replicas-ready'))
-    return true
-  const set = processSetSchema.safeParse(rendered.resources.find(({ id }) => id === workload.resource)?.body).data
-  return Boolean(set?.probes.command ?? set?.replicas[0]?.compose?.health)
 }
 
 /** Whether an object has long-running pods, none of whose containers has a readiness probe. */

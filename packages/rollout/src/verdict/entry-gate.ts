@@ -5,7 +5,7 @@ import { failsOften, furtherSamplingMs } from '../routes/frequent-failures.ts'
 import { checkedBalancers } from '../routes/load-balancers.ts'
 import type { Measurement } from '../routes/measurement.ts'
 import { changedStatusNotes, removedRouteNotes, unservedRouteNotes } from '../routes/route-changes.ts'
-import { historyOf, isFailure, remember, secureIdOf, works } from '../routes/route-history.ts'
+import { historyOf, isFailure, remember, works } from '../routes/route-history.ts'
 import { Samples } from '../routes/samples.ts'
 import type { AskedRoute } from '../routes/send-request.ts'
 import {
@@ -16,9 +16,9 @@ import {
   type TestRequest,
   type TestSubject,
 } from '../routes/test-request.ts'
-import { patienceMsOf } from '../run/deadlines.ts'
 import type { RolloutEvent } from '../run/rollout-event.ts'
 import { ChangeReach } from './change-reach.ts'
+import { controllerDelayMs, staleRouteMs } from './controller-delay.ts'
 import { failuresAmong } from './failed-results.ts'
 import type { Fault } from './fault.ts'
 import {
@@ -26,14 +26,16 @@ import {
   couldNotCheck,
   type FinalCheck,
   passedUnless,
+  type RunningPlan,
   type StartedCheck,
 } from './final-checks/final-check.ts'
+import { RoutePatience } from './route-patience.ts'
 import {
-  controllerDelayMs,
+  factsWithPast,
   faultOf,
   hasLostCertificate,
   isUndecided,
-  patienceMs,
+  leastLastingFailures,
   prevailingResult,
   type RouteCourse,
   resultsOfCourse,
@@ -41,6 +43,7 @@ import {
 import { askRoutesBefore, comparisonFor, type RoutesBefore, recordRoutes } from './routes-before.ts'
 import { leastRoundMs, roundMs, TestClient } from './test-client.ts'
 import { descriptionOf, isDeploy, mayWait, reachOf, type VerifiedRun } from './verified-run.ts'
+import { isWrongResponse } from './wrong-responses.ts'
 
 /** A route has settled after this many consecutive results without a failure. */
 const settlingResults = 3
@@ -53,10 +56,11 @@ export const routesWork: FinalCheck = {
   appliesTo: (run) =>
     (hasTestRequests(run.plan.rendered, descriptionOf(run)) && (hasGates(run) || reachOf(run).changesService)) ||
     mayDropEntry(run),
-  async start(run) {
+  async start(run, running) {
     const planEnded = new AbortController()
     const startedMs = run.clock.nowMs()
-    return new EntryGate(run, await askRoutesBefore(run, planEnded.signal), planEnded).start(startedMs)
+    const before = await askRoutesBefore(run, planEnded.signal)
+    return new EntryGate(run, before, { ...running, planEnded }).start(startedMs)
   },
 }
 
@@ -75,6 +79,14 @@ class EntryGate implements StartedCheck {
   readonly #run: VerifiedRun
   readonly #samples = new Samples()
   readonly #planEnded: AbortController
+  readonly #patience: RoutePatience
+  readonly #failEarly: RunningPlan['failEarly']
+  /** The ids of the requests that are repeated while the plan runs. */
+  #sampled: readonly string[] = []
+  /** The ids of the requests whose failure was reported before the plan had completed. */
+  readonly #failedEarly = new Set<string>()
+  /** The components that a user keeps stopped, as of the last round. */
+  #stopped: readonly string[] = []
   #before: RoutesBefore
   #reach: ChangeReach
   #courses: readonly RouteCourse[] = []
@@ -82,10 +94,12 @@ class EntryGate implements StartedCheck {
   #notes: readonly string[] = []
   #client: TestClient | undefined
 
-  constructor(run: VerifiedRun, before: RoutesBefore, planEnded: AbortController) {
+  constructor(run: VerifiedRun, before: RoutesBefore, running: RunningPlan & { readonly planEnded: AbortController }) {
     this.#run = run
     this.#before = before
-    this.#planEnded = planEnded
+    this.#planEnded = running.planEnded
+    this.#patience = new RoutePatience(run, this.#samples, running.timeline)
+    this.#failEarly = running.failEarly
     this.#reach = reachOf(run)
   }
 
@@ -109,13 +123,16 @@ class EntryGate implements StartedCheck {
       .map(({ name }) => `${name} was not tested during the change, so failures in that time are not counted`)
     const isSampled = (test: TestRequest) =>
       !unsampled.includes(test) && results.get(test.id)?.state !== 'silent' && !results.get(test.id)?.atIngress
+    const sampled = affected.filter(isSampled)
+    this.#sampled = sampled.map(({ id }) => id)
     this.#client = new TestClient({
       ...this.#run,
       description: descriptionOf(this.#run),
       signal: AbortSignal.any([signal, this.#planEnded.signal]),
-      tests: affected.filter(isSampled),
+      tests: sampled,
       history,
       samples: this.#samples,
+      onResult: (asked) => this.#judgeEarly(asked),
     })
     this.#client.run().catch(() => undefined)
     return this
@@ -162,7 +179,10 @@ class EntryGate implements StartedCheck {
   }
 
   measurement(): Measurement | undefined {
-    return this.#samples.measurement(this.#notes)
+    const measurement = this.#samples.measurement(this.#notes)
+    return (
+      measurement && { ...measurement, isPartial: this.#courses.some((one) => this.#mayHideOutage(one)) || undefined }
+    )
   }
 
   [Symbol.dispose](): void {
@@ -182,9 +202,32 @@ class EntryGate implements StartedCheck {
     return this.#run.stage === 'rollback' || state !== 'unserved'
   }
 
+  /** Whether a route works after the change, but got no requests in a time in which it may have been down. */
+  #mayHideOutage({ last, isAffected }: RouteCourse): boolean {
+    const isBuiltIn = last.route === undefined && last.checkId === undefined
+    if (this.#run.stage === 'verification' || !isAffected || !works(last) || last.isBesideCheck || isBuiltIn)
+      return false
+    const wasDown = this.#before.results.get(last.id)?.state === 'unserved'
+    return this.#sampled.length === 0 || (wasDown && !this.#sampled.includes(last.id))
+  }
+
+  /** Reports a route whose wrong responses have outlasted their patience while the plan still runs. */
+  #judgeEarly(last: AskedRoute): void {
+    if (!isDeploy(this.#run) || this.#failedEarly.has(last.id)) return
+    const compared = { ...comparisonFor(last, this.#before), last }
+    const afterwards = this.#patience.lastingFailures({ ...compared, reach: this.#reach })
+    if (afterwards === undefined) return
+    const course = { ...compared, afterwards, isAffected: true, isUnsettled: true, downSeconds: 0, failsOften: false }
+    const [failed] = failuresAmong(this.#judge(course))
+    if (failed === undefined) return
+    this.#failedEarly.add(last.id)
+    // If the decision cannot be made now, `finish` finds the same failure.
+    this.#failEarly(failed).catch(() => undefined)
+  }
+
   /** Repeats each request until its route works or times out. */
   async #settle(only?: readonly AskedRoute[]): Promise<readonly RouteCourse[]> {
-    const { clock, signal } = this.#run
+    const { clock, signal, plan } = this.#run
     const description = descriptionOf(this.#run)
     const startedMs = clock.nowMs()
     const courses = new Map<string, RouteCourse>()
@@ -201,7 +244,10 @@ class EntryGate implements StartedCheck {
         const { before, wasBroken } = comparisonFor(last, this.#before)
         const isAffected = this.#isAffected(last)
         const isOpen = this.#isOpen({ last, afterwards })
-        const hasTime = elapsedMs < patienceMsOf(this.#run, patienceMs(last, before, this.#reach))
+        // The patience may have ended during the plan, but a verdict needs several results from afterwards.
+        const hasTime =
+          this.#patience.leftMs({ last, before, reach: this.#reach }, startedMs) > 0 ||
+          (isWrongResponse(last) && this.#samples.since(last.id, startedMs).length < leastLastingFailures)
         const downSeconds = this.#samples.downSeconds(last.id)
         const isUnsettled = isOpen && !hasTime
         courses.set(last.id, {
@@ -214,7 +260,10 @@ class EntryGate implements StartedCheck {
           isUnsettled,
           failsOften: failsOften(sampled),
         })
-        const samplingMs = Math.max(furtherSamplingMs(sampled), this.#controllerDelayMs(last))
+        const samplingMs = Math.max(
+          furtherSamplingMs(sampled),
+          staleRouteMs(last, { plan, reach: this.#reach, before: this.#before }),
+        )
         const needsSamples = elapsedMs + leastRoundMs(results, description) < samplingMs
         if (needsSamples && !last.isRateLimited && isAffected && mayWait(this.#run)) doubtful.push(last)
         else if (isOpen && hasTime && (last.state === 'fails' || mayWait(this.#run))) failing.push(last)
@@ -222,37 +271,17 @@ class EntryGate implements StartedCheck {
       awaited = [...failing, ...doubtful]
       if (awaited.length === 0) break
       if (doubtful.length === 0 && ++waits === quickRounds.count + 1)
-        for (const asked of failing) this.#reportWait(asked)
+        for (const asked of failing) this.#reportWait(asked, startedMs)
       const pauseMs = waits <= quickRounds.count || doubtful.length > 0 ? quickRounds.ms : roundMs
       await clock.sleep({ ms: Math.max(pauseMs, leastRoundMs(awaited, description)), signal })
     }
     return [...courses.values()]
   }
 
-  /** Returns how long the ingress controller may keep serving the route's previous configuration. */
-  #controllerDelayMs(asked: AskedRoute): number {
-    if (this.#reach.isDeletion) return 0
-    if (this.#mayTlsChange(asked)) return controllerDelayMs.certificate
-    const { route } = asked
-    const isApplied = this.#run.plan.operations.some(
-      ({ kind, resource }) => kind === 'apply' && resource === route?.resource,
-    )
-    return route?.broaderRoute && isApplied ? controllerDelayMs.route : 0
-  }
-
-  /** Whether the plan may have given a route its certificate, or taken that away, without the controller having noticed yet. */
-  #mayTlsChange(asked: AskedRoute): boolean {
-    const { id, route, component, state, hasLostRoute = false } = asked
-    if (route?.isLocal !== false || !this.#reach.changes(component)) return false
-    if (!route.isSecure) return hasLostRoute || this.#before.results.has(secureIdOf(asked))
-    const lacksSecret = state === 'certificate-missing' && route.certificateSecret !== undefined
-    return lacksSecret && this.#before.results.get(id)?.state !== 'answers'
-  }
-
-  #reportWait(asked: AskedRoute): void {
+  #reportWait(asked: AskedRoute, completedMs: number): void {
     const { emit, clock } = this.#run
     const { before } = comparisonFor(asked, this.#before)
-    const seconds = patienceMsOf(this.#run, patienceMs(asked, before, this.#reach)) / 1_000
+    const seconds = Math.ceil(this.#patience.leftMs({ last: asked, before, reach: this.#reach }, completedMs) / 1_000)
     const reason = `${asked.facts}; waiting up to ${seconds} s for it to work`
     emit({ type: 'route-progress', component: asked.backends[0] ?? asked.component, reason, atMs: clock.nowMs() })
   }
@@ -261,6 +290,9 @@ class EntryGate implements StartedCheck {
   async #askRound(awaited: readonly TestSubject[] | undefined): Promise<readonly AskedRoute[]> {
     const { target, clock, signal, plan, stage } = this.#run
     const observation = await target.observe({ isQuick: true, isPolled: true, signal })
+    this.#stopped = observation.resources.flatMap((one) =>
+      one.stopped && one.replicas.length === 0 ? one.component : [],
+    )
     const tests = (await listTestRequests(this.#run, observation, descriptionOf(this.#run)))
       // Skip routes that the release removes. They still exist, because removals run after this gate.
       .filter(({ route }) => !route || plan.rendered.resources.some(({ id }) => id === route.resource))
@@ -282,7 +314,11 @@ class EntryGate implements StartedCheck {
     if (this.#run.stage === 'verification' && asked.state === 'fails') return true
     if (isUndecided({ before, last: asked, afterwards })) return !asked.isRateLimited || this.#isAffected(asked)
     if (!this.#isAffected(asked) || asked.state === 'unserved') return false
-    if (asked.state === 'hangs' && comparisonFor(asked, this.#before).before?.state === 'hangs') return false
+    const usual = comparisonFor(asked, this.#before).before
+    // A proxy cannot recover while its backend is stopped on purpose.
+    const needsStopped = this.#reach.dependenciesOf(asked).some((name) => this.#stopped.includes(name))
+    if (needsStopped && usual && isFailure(usual) && isFailure(asked) && !this.#reach.touches(asked)) return false
+    if (asked.state === 'hangs' && usual?.state === 'hangs') return false
     const latest = this.#samples.conclusive(asked.id).slice(-settlingResults)
     return latest.some(isFailure) || hasLostCertificate(asked, before, this.#reach)
   }
@@ -345,12 +381,4 @@ class EntryGate implements StartedCheck {
       ),
     }))
   }
-}
-
-/** Extends a failure's description with the route's earlier state, which shows whether the release may be the cause. */
-function factsWithPast(last: AskedRoute, before: AskedRoute | undefined): string {
-  if (before === undefined || !isFailure(last)) return last.facts
-  if (isFailure(before)) return `${last.facts}, and it did not work before this release either`
-  if (last.defect) return `${last.facts}. Correct it`
-  return last.state === 'hangs' ? `${last.facts}, but it answered before this release` : last.facts
 }

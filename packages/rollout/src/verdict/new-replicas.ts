@@ -13,6 +13,7 @@ export interface NewReplica {
   readonly gate: OperationOf<'gate'>
   /** The replica's state when the gate passed, or after its last excused crash. */
   first: ObservedReplica
+  readonly periodMs: number
   /** Start and end of the time in which it was seen to be ready. */
   fromMs: number
   toMs: number
@@ -24,6 +25,8 @@ export interface NewReplica {
 
 /** Time in which a replica must be ready again after the plan has replaced one of its peers, or a service that it calls. */
 const recoveryMs = 30_000
+/** A replica of a proven version only has to show that it can start. */
+const provenVersionMs = 5_000
 
 /** Whether a replica has been running without interruption since an earlier observation. */
 export function ranAt({ resources }: Observation, { name, readiness }: ObservedReplica): boolean {
@@ -50,6 +53,8 @@ export class NewReplicas {
   readonly #byName = new Map<string, NewReplica>()
   /** The ids of the workloads that have lost a pod meanwhile. */
   readonly #disrupted = new Set<string>()
+  /** The ids of the services whose new version has served clients for a whole period. */
+  readonly #proven = new Set<string>()
 
   constructor(rendered: Rendered, before: Observation, observeMs: number) {
     this.#rendered = rendered
@@ -63,13 +68,19 @@ export class NewReplicas {
   }
 
   /** Returns the remaining observation time of a replica. */
-  leftMs({ fromMs, toMs }: NewReplica): number {
-    return Math.max(0, fromMs + this.#observeMs - toMs)
+  leftMs({ fromMs, toMs, periodMs }: NewReplica): number {
+    return Math.max(0, fromMs + periodMs - toMs)
+  }
+
+  /** Shortens the period of a service's later replicas, because its first one has served clients for a whole period. */
+  markProven(resource: string): void {
+    this.#proven.add(resource)
   }
 
   /** Adds the replicas of a readiness gate that has passed, except for jobs and for those that have run long enough. */
   add(gate: OperationOf<'gate'>, { resources }: Observation, nowMs: number): void {
     if (isJob(this.#rendered, gate.resource)) return
+    const periodMs = this.#proven.has(gate.resource) ? Math.min(this.#observeMs, provenVersionMs) : this.#observeMs
     for (const first of resources.find(({ id }) => id === gate.resource)?.replicas ?? []) {
       const { name, ordinal, readiness } = first
       const isInScope = gate.scope.kind !== 'replicas' || gate.scope.ordinals.includes(ordinal)
@@ -77,7 +88,7 @@ export class NewReplicas {
       const hasPassed = readiness.state === 'ready' || (!isOlder && readiness.condition.kind === 'crashed')
       if (!isInScope || !hasPassed || hasCondition(first, 'completed') || this.#byName.has(name)) continue
       const fromMs = isOlder ? Math.min(nowMs, readiness.sinceMs) : nowMs
-      const replica = { gate, first, fromMs, toMs: nowMs, graceUntilMs: 0 }
+      const replica = { gate, first, periodMs, fromMs, toMs: nowMs, graceUntilMs: 0 }
       if (this.leftMs(replica) > 0) this.#byName.set(name, replica)
     }
   }
@@ -151,7 +162,7 @@ export class NewReplicas {
     if (successor) {
       known.first = successor
       this.#byName.set(successor.name, known)
-    } else known.fromMs -= this.#observeMs
+    } else known.fromMs -= known.periodMs
     return undefined
   }
 

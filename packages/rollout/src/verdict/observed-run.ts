@@ -2,6 +2,7 @@ import { describeError } from '@windlass/errors/describe-error'
 import { withDeadline } from '@windlass/facts/clock'
 import type { Unverified } from '@windlass/facts/gate-state'
 import type { Observation } from '@windlass/target/observation'
+import { hasSpareReplica } from '@windlass/target/process-set'
 import type { AnyOperation } from '../plan/action-operation.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
 import { isRollingService } from '../plan/resource/service-turns.ts'
@@ -9,6 +10,7 @@ import { deadlineMs, defaultDeadlines } from '../run/deadlines.ts'
 import type { Failure, RolloutEvent } from '../run/rollout-event.ts'
 import { runOperation } from '../run/run-operation.ts'
 import { type RunPlanOptions, type RunResult, runPlan } from '../run/run-plan.ts'
+import type { ChangeTimeline } from './change-timeline.ts'
 import { withCrashLines } from './crash-lines.ts'
 import { type NewReplica, NewReplicas } from './new-replicas.ts'
 
@@ -21,6 +23,9 @@ interface ObservedRunOptions extends RunPlanOptions {
   readonly isUrgent: () => boolean
   /** Checks the first new replica of a local service during its observation, before `operation` stops an old one. */
   readonly checkUnderTraffic: (operation: AnyOperation, signal: AbortSignal) => Promise<void>
+  /** Whether an ingress sends clients to a component, so that its first new replica can prove the version for the others. */
+  readonly isProvenByClients: (component: string) => boolean
+  readonly timeline: ChangeTimeline
   readonly onUnverified: (unverified: Unverified, operation?: AnyOperation) => void
 }
 
@@ -108,12 +113,17 @@ export class ObservedRun {
 
   /** Observes the first new replica of a local service. Its time starts only now, because it had no clients until it passed its checks. */
   async #tryVersion(first: NewReplica | undefined, operation: AnyOperation, signal: AbortSignal): Promise<void> {
-    const { clock, checkUnderTraffic } = this.#options
-    if (first && !this.#tried.has(operation.resource)) {
-      this.#tried.add(operation.resource)
-      first.fromMs = clock.nowMs()
+    const { clock, plan, timeline, checkUnderTraffic, isProvenByClients } = this.#options
+    const { resource, component } = operation
+    // After an interrupted deploy, a side-by-side version may have run for a whole period without clients.
+    const isBeside = plan.rendered.resources.some(({ id, body }) => id === resource && hasSpareReplica(body))
+    if ((first || isBeside) && !this.#tried.has(resource)) {
+      this.#tried.add(resource)
+      timeline.admit(component, clock.nowMs())
+      if (first) first.fromMs = clock.nowMs()
     }
     await Promise.all([first && this.#waitFor([first], operation, signal), checkUnderTraffic(operation, signal)])
+    if (first && this.#replicas.leftMs(first) === 0 && isProvenByClients(component)) this.#replicas.markProven(resource)
   }
 
   async #keepLooking(): Promise<void> {

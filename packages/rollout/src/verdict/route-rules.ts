@@ -2,10 +2,10 @@ import type { Unverified } from '@windlass/facts/gate-state'
 import { afterSuccess, isFailure, isWithdrawn, works } from '../routes/route-history.ts'
 import type { AskedRoute } from '../routes/send-request.ts'
 import { serviceOf } from '../routes/test-request.ts'
-import { routeDelayMs } from '../run/network-waits.ts'
 import type { ChangeReach } from './change-reach.ts'
 import type { Fault, FaultKind } from './fault.ts'
 import type { CheckResult } from './final-checks/final-check.ts'
+import { hasUnprobedCallee, isWrongResponse, mayBeStarting } from './wrong-responses.ts'
 
 /** All results for one route or check during a change. */
 export interface RouteCourse {
@@ -23,12 +23,9 @@ export interface RouteCourse {
   readonly failsOften: boolean
 }
 
-/** The controller of a cluster may take this long to apply the change of a route, or of its certificate. */
-export const controllerDelayMs = { route: routeDelayMs, certificate: 10_000 } as const
-
 /** The statuses that indicate a broken application. Excludes 503, which may be a maintenance page. */
 const faultStatuses = [500, 502, 504]
-const leastLastingFailures = 3
+export const leastLastingFailures = 3
 const comparedResults = 7
 
 /** Replaces an error with the most frequent recent error, so that a single outlier does not decide the outcome. */
@@ -40,11 +37,19 @@ export function prevailingResult(result: AskedRoute, results: readonly AskedRout
   return [...kinds.values()].toSorted((a, b) => b.length - a.length)[0]?.[0] ?? result
 }
 
-/** Returns how long a route may take to work after a plan has completed. */
-export function patienceMs(asked: AskedRoute, before: AskedRoute | undefined, reach: ChangeReach): number {
-  // If the backend itself returns 500, it has started and is reachable. Only its dependencies may still be starting.
-  const isOwnError = asked.status === 500 && asked.state !== 'fails' && isFault(asked, before)
-  if (isOwnError && reach.unprobed(asked).every((name) => asked.backends.includes(name))) return 30_000
+/** Whether a result is a wrong response of a route that worked, and no slow start of anything else explains it. */
+export function blamesNewVersion(asked: AskedRoute, before: AskedRoute | undefined, reach: ChangeReach): boolean {
+  const { route, status } = asked
+  // Until a cluster's controller has applied an edited route, the page may be that of another backend.
+  const mayBeMisrouted = status !== 500 && route?.isLocal === false && reach.mayRestrict(route.resource)
+  return isWrongResponse(asked) && isFault(asked, before) && !mayBeStarting(asked, reach) && !mayBeMisrouted
+}
+
+/** Returns how long a route that may still be starting can take to work after a plan has completed. */
+export function startingMs(asked: AskedRoute, before: AskedRoute | undefined, reach: ChangeReach): number {
+  // A backend that migrates and answers 500 is reachable, so it needs no time for its ingress or its own start.
+  if (asked.status === 500 && isWrongResponse(asked) && isFault(asked, before) && !hasUnprobedCallee(asked, reach))
+    return 30_000
   // The controller of a cluster may have to reprogram a load balancer.
   if (asked.route?.isLocal === false) return 60_000
   if (!isFault(asked, before)) return 15_000
@@ -196,4 +201,12 @@ function unverifiedOutage(course: RouteCourse, reach: ChangeReach): readonly Unv
   if (downSeconds === 0 || reach.interrupted(last).length > 0) return []
   const what = `${last.name} was down for ${downSeconds} s, which the plan did not announce`
   return [{ what, command: logs, kind: 'outage' }]
+}
+
+/** Extends a failure's description with the route's earlier state, which shows whether the release may be the cause. */
+export function factsWithPast(last: AskedRoute, before: AskedRoute | undefined): string {
+  if (before === undefined || !isFailure(last)) return last.facts
+  if (isFailure(before)) return `${last.facts}, and it did not work before this release either`
+  if (last.defect) return `${last.facts}. Correct it`
+  return last.state === 'hangs' ? `${last.facts}, but it answered before this release` : last.facts
 }

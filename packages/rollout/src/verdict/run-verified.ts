@@ -1,15 +1,17 @@
 import type { Unverified } from '@windlass/facts/gate-state'
+import { storedStack } from '@windlass/stack/stored-stack'
 import type { Observation } from '@windlass/target/observation'
 import type { AnyOperation } from '../plan/action-operation.ts'
 import { migrationJobsOf } from '../plan/data/migration-jobs.ts'
 import type { Failure } from '../run/rollout-event.ts'
 import { type RunPlanOptions, runPlan } from '../run/run-plan.ts'
+import { ChangeTimeline } from './change-timeline.ts'
 import { type DecidedFault, decideOn } from './circumstances.ts'
 import { withLastCrash } from './crash-lines.ts'
 import { EarlyChecks } from './early-checks/early-checks.ts'
 import { awaitSuccessors } from './evictions.ts'
 import { failedChecksAmong, failuresAmong } from './failed-results.ts'
-import { type CheckResult, unverifiedAmong } from './final-checks/final-check.ts'
+import { type CheckResult, type FailedResult, unverifiedAmong } from './final-checks/final-check.ts'
 import { RunningChecks } from './final-checks/running-checks.ts'
 import type { Trace } from './judge.ts'
 import { ObservedRun } from './observed-run.ts'
@@ -30,15 +32,22 @@ const notAwaited: CheckResult = {
 export async function runVerified(run: VerifiedRun): Promise<Seen & Pick<Trace, 'checks' | 'testRequests'>> {
   await using early = new EarlyChecks(run)
   using checks = new RunningChecks(() => early.errors.measurement())
-  if (run.stage !== 'removal' && run.plan.ends !== 'applied') await checks.start(run)
+  const awaited = run.plan.operations.filter(({ resource }) => !run.plan.bystanders?.has(resource))
+  const timeline = new ChangeTimeline(awaited, run.clock.nowMs())
+  // A release that will not be undone completes its plan, and the final check reports the same failure.
+  const failEarly = async (failed: FailedResult) => {
+    if ((await decideOn(run, failed.fault)).decision.action === 'undo') early.fail(failed)
+  }
+  if (run.stage !== 'removal' && run.plan.ends !== 'applied') await checks.start(run, { timeline, failEarly })
   const emit: RunPlanOptions['emit'] = (event) => {
+    timeline.follow(event)
     checks.follow(event)
     early.follow(event)
     run.emit(
       event.type === 'operation-stopped' && early.failed ? { ...event, detail: 'the release has failed' } : event,
     )
   }
-  const planned = await runGates({ ...run, emit }, early)
+  const planned = await runGates({ ...run, emit }, early, timeline)
   const isChecked = planned.ran.state === 'completed' && run.stage !== 'removal'
   if (isChecked && isDeploy(run) && mayWait(run) && run.plan.ends !== 'applied') await awaitSuccessors(run, run.before)
   const seen = isChecked ? await finishChecks(run, checks, planned) : planned
@@ -59,7 +68,7 @@ export async function stoppedAtGate(run: VerifiedRun, failure: Failure): Promise
   return stoppedBy(failure, await decideOn(run, { kind: 'gate', component, resource }))
 }
 
-async function runGates(run: VerifiedRun, early: EarlyChecks): Promise<Seen> {
+async function runGates(run: VerifiedRun, early: EarlyChecks, timeline: ChangeTimeline): Promise<Seen> {
   const found: Unverified[] = []
   const onUnverified = (one: Unverified, operation?: AnyOperation) => {
     if (!operation || !isReconnecting(operation, run)) found.push(one)
@@ -77,6 +86,8 @@ async function runGates(run: VerifiedRun, early: EarlyChecks): Promise<Seen> {
     cutShort: run.observe?.cutShort,
     isUrgent,
     checkUnderTraffic: early.underTraffic.bind(early),
+    isProvenByClients: (component: string) => isProvenByClients(run, component),
+    timeline,
   }
   const ran = isObserved(run) ? await new ObservedRun({ ...guarded, ...observed }).run() : await runPlan(guarded)
   if (ran.state === 'completed') await early.dataCompared
@@ -84,6 +95,13 @@ async function runGates(run: VerifiedRun, early: EarlyChecks): Promise<Seen> {
   if (ran.state === 'failed') return stoppedAtGate(run, await withLastCrash(ran.failure, run.plan.rendered, run))
   const [stop] = await decideOnEach(run, early.failed ? [early.failed] : [])
   return stop ? stoppedBy(stop.failure, stop) : { ran, unverified: ran.state === 'completed' ? found : [] }
+}
+
+/** Whether a route leads to a service that does not sign. Each replica of a worker or a signer may have a task of its own. */
+function isProvenByClients(run: VerifiedRun, name: string): boolean {
+  const { components } = storedStack(descriptionOf(run))
+  const isRouted = Object.values(components).some(({ routes }) => routes?.some(({ component }) => component === name))
+  return isRouted && !components[name]?.signs
 }
 
 /** Records the failures among these results, and decides on each. */

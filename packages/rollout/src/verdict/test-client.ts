@@ -3,7 +3,7 @@ import type { Observation } from '@windlass/target/observation'
 import type { RunnablePlan } from '../plan/action-operation.ts'
 import { isFailure, type RouteHistory, withHistory } from '../routes/route-history.ts'
 import type { Samples } from '../routes/samples.ts'
-import { sendRequest } from '../routes/send-request.ts'
+import { type AskedRoute, sendRequest } from '../routes/send-request.ts'
 import { listTestRequests, type TestRequest, type TestSubject } from '../routes/test-request.ts'
 import type { RolloutEvent } from '../run/rollout-event.ts'
 import type { TargetContext } from '../store/target-context.ts'
@@ -15,6 +15,8 @@ interface TestClientOptions extends TargetContext {
   readonly tests: readonly TestRequest[]
   readonly history: RouteHistory
   readonly samples: Samples
+  /** Gets each result once it is among the samples. */
+  readonly onResult: (asked: AskedRoute) => void
 }
 
 export const roundMs = 1_000
@@ -81,6 +83,7 @@ export class TestClient {
     const asked = withHistory(await sendRequest(this.#options, test, before), history)
     signal.throwIfAborted()
     samples.add(asked, sentAtMs)
+    this.#options.onResult(asked)
     if (isFailure(asked) && !this.#isRefreshing) await this.#refresh()
   }
 

@@ -2,9 +2,11 @@ import type { RouteReply } from '@windlass/target/entry-route'
 import { withCondition } from '@windlass/target/observation'
 import { expect, test } from 'vitest'
 import { goodBody, simulatedResource } from '../../testing/simulated-body.ts'
-import { chainRelease, nodesOf } from '../../testing/simulated-release.ts'
+import { chainRelease, nodesOf, workload } from '../../testing/simulated-release.ts'
 import { type SiteState, simulatedSite } from '../../testing/simulated-site.ts'
+import { change } from '../change/change.ts'
 import { verifyRelease } from '../intent/release/verify-release.ts'
+import { startIntent, stopIntent } from '../intent/replica-intents.ts'
 import { measurementLines } from '../routes/measurement.ts'
 
 const lineOf = (result: object) => measurementLines(Object(result).verdict.testRequests).join()
@@ -305,3 +307,31 @@ test.each([
     })
   },
 )
+
+test('a count of test requests that were sent only after the change is left out', async () => {
+  const { deploy, context } = await simulatedSite(() => 200)
+  expect(lineOf(await deploy(2))).toMatch(/^0 of \d+ test requests failed/)
+  const named = (component: string | undefined) => ({ component })
+  await change(context, stopIntent(['web'], named))
+  const result = await change(context, startIntent(['web'], named))
+  expect(lineOf(result)).toBe('the test requests passed at the end of the change')
+})
+
+test.each([
+  ['is stopped on purpose', true, 0],
+  ['runs', false, 15],
+])('a route that failed already, and whose callee %s, is waited for accordingly', async (_, isStopped, waitSeconds) => {
+  const store = (version: number) => simulatedResource({ id: 'sim/db', body: { ...goodBody, replicas: 1, version } })
+  let status = 200
+  const { deploy, context, clock } = await simulatedSite(() => status, {
+    beside: (version) => ({ resources: [store(version)], workloads: [workload(store(version), 1)] }),
+    settings: { web: { talksTo: ['db'] } },
+    observeMs: 0,
+  })
+  const named = (component: string | undefined) => ({ component })
+  if (isStopped) await change(context, stopIntent(['api'], named))
+  status = 502
+  const startedMs = clock.nowMs()
+  expect(await deploy(2)).toMatchObject({ state: 'deployed', verdict: { outcome: 'not-verified' } })
+  expect(Math.abs((clock.nowMs() - startedMs) / 1_000 - waitSeconds)).toBeLessThan(4)
+})

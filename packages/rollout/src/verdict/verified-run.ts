@@ -5,6 +5,7 @@ import type { RunnablePlan } from '../plan/action-operation.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { FactRecorder } from '../records/fact-recorder.ts'
 import type { Release } from '../records/release.ts'
+import { patienceMsOf } from '../run/deadlines.ts'
 import type { RunPlanOptions } from '../run/run-plan.ts'
 import { ChangeReach } from './change-reach.ts'
 import type { Circumstances } from './decide.ts'
@@ -59,7 +60,10 @@ export interface DescribedRun extends Pick<VerifiedRun, 'release' | 'description
   readonly plan: RunnablePlan
 }
 
-const describedSchema = z.object({ timeouts: z.object({ observeSeconds: z.number() }) })
+const describedSchema = z.object({
+  timeouts: z.object({ observeSeconds: z.number().optional(), patienceSeconds: z.number().optional() }),
+})
+const defaultPatienceSeconds = 30
 
 export function isObserved(options: VerifiedRun): boolean {
   return observeMsOf(options) > 0 && urgentRun(options) === undefined
@@ -75,6 +79,12 @@ export function observeMsOf({ observe, release }: VerifiedRun): number {
   if (observe === undefined) return 0
   const seconds = describedSchema.safeParse(release?.description).data?.timeouts.observeSeconds
   return observe.chosenMs ?? (seconds === undefined ? observe.defaultMs : seconds * 1000)
+}
+
+/** Returns how long a new version may give wrong responses. */
+export function wrongResponsesMsOf(run: VerifiedRun): number {
+  const seconds = describedSchema.safeParse(descriptionOf(run)).data?.timeouts.patienceSeconds
+  return patienceMsOf(run, (seconds ?? defaultPatienceSeconds) * 1000)
 }
 
 /** Whether nothing ran before. The part of a deploy that follows its jobs counts too, if it replaces nothing. */

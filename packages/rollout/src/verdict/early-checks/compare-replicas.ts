@@ -9,11 +9,12 @@ import { patienceMsOf } from '../../run/deadlines.ts'
 import { isEvicted, isOnItsWay, movesOffLostMachine, successorMs } from '../evictions.ts'
 import type { FailedResult } from '../final-checks/final-check.ts'
 import { leastRoundMs, roundMs } from '../test-client.ts'
-import { descriptionOf, mayWait, observeMsOf, reachOf, type VerifiedRun } from '../verified-run.ts'
+import { descriptionOf, mayWait, observeMsOf, reachOf, type VerifiedRun, wrongResponsesMsOf } from '../verified-run.ts'
+import { isWrongResponse, mayBeStarting } from '../wrong-responses.ts'
 import type { FirstPodErrors } from './first-pod-errors.ts'
 
-/** A new replica may be warming up. It gets as long as a route does after the observation period, on top of that period. */
-const patienceMs = { probed: 30_000, unprobed: 60_000 }
+/** A new replica that may still be starting gets this time on top of the observation period. */
+const startingMs = { probed: 30_000, unprobed: 60_000 }
 
 export interface Comparison {
   readonly tests: readonly ReplicaRequest[]
@@ -44,10 +45,16 @@ export async function compareReplicas(
 ): Promise<FailedResult | undefined> {
   const { clock, signal, emit } = run
   const { id, component } = workload
-  const isUnprobed = tests.some((test) => reachOf(run).unprobed(test).length > 0)
-  const limitMs = observeMsOf(run) + patienceMsOf(run, isUnprobed ? patienceMs.unprobed : patienceMs.probed)
+  const reach = reachOf(run)
+  const isUnprobed = tests.some((test) => reach.unprobed(test).length > 0)
+  const wrongMs = wrongResponsesMsOf(run)
+  const limitMs = Math.max(
+    wrongMs,
+    observeMsOf(run) + patienceMsOf(run, startingMs[isUnprobed ? 'unprobed' : 'probed']),
+  )
   const startedMs = clock.nowMs()
   let endMs = startedMs + limitMs
+  let wrongSinceMs: number | undefined
   for (let round = 0; mayWait(run); round++) {
     const pair = await findPair(run, workload)
     if (pair === undefined) return undefined
@@ -58,6 +65,7 @@ export async function compareReplicas(
     if (awaitsSuccessor && clock.nowMs() - startedMs < successorMs) {
       await clock.sleep({ ms: roundMs, signal })
       endMs = clock.nowMs() + limitMs
+      wrongSinceMs = undefined
       continue
     }
     const worst = await worstRegression(run, tests, pair)
@@ -68,9 +76,15 @@ export async function compareReplicas(
     const reachesClients = !id.startsWith('processes/') && serves(next)
     if (reachesClients && result.status !== undefined && isConclusive(worst))
       errors.add({ component, pod: next.name, name: test.name, atMs: clock.nowMs() })
-    if (awaitsOthers()) endMs = clock.nowMs() + limitMs
-    if (clock.nowMs() >= endMs) return isConclusive(worst) ? resultOfRegression(run, workload, worst) : undefined
-    const reason = `${detail}; waiting up to ${limitMs / 1_000} s before another one is replaced`
+    if (awaitsOthers()) {
+      endMs = clock.nowMs() + limitMs
+      wrongSinceMs = undefined
+    }
+    const isBlamed = reachesClients && isWrongResponse(result) && !mayBeStarting(test, reach)
+    if (isBlamed) wrongSinceMs ??= clock.nowMs()
+    const dueMs = isBlamed && wrongSinceMs !== undefined ? wrongSinceMs + wrongMs : endMs
+    if (clock.nowMs() >= dueMs) return isConclusive(worst) ? resultOfRegression(run, workload, worst) : undefined
+    const reason = `${detail}; waiting up to ${(isBlamed ? wrongMs : limitMs) / 1_000} s before another one is replaced`
     if (round === 1) emit({ type: 'route-progress', component, reason, atMs: clock.nowMs() })
     await clock.sleep({ ms: Math.max(roundMs, leastRoundMs(tests, descriptionOf(run))), signal })
   }

@@ -40,6 +40,14 @@ test.for([
   expect(version()).toBe(running)
 })
 
+test('after a major upgrade, the first advice is the flag, with which the deploy passes', async () => {
+  const { stack, identities, deployNext } = await deployDatabase()
+  identities.set(2, { ...original, id: 'b', majorVersion: '17' })
+  const command = { name: 'deploy', arguments: ['--accept-new-data'] }
+  expect(await deployNext()).toMatchObject({ next: [{ command, purpose: expect.stringContaining('pg_upgrade') }] })
+  expect(await stack.deploy({ consents: new Set(['new-data']) })).toMatchObject({ outcome: 'verified' })
+})
+
 test.for([
   { removals: ['keep'], outcome: 'not-verified' },
   { removals: ['delete'], outcome: 'verified' },

@@ -156,7 +156,9 @@ export class DataContinuity {
       `${name} has started on another database than before, which may be empty: its data is now in ${identity.directory}, and was in ${earlier?.directory}`,
       ...(isSameVersion ? [] : [`PostgreSQL has gone from ${earlier?.majorVersion} to ${identity.majorVersion}`]),
       'Neither copy is deleted, and running clients may have written to the new one',
-      `Keep the mount and PGDATA as they were, or deploy with ${flagOf('new-data')}`,
+      isSameVersion
+        ? `Keep the mount and PGDATA as they were, or deploy with ${flagOf('new-data')}`
+        : `After pg_upgrade, deploy with ${flagOf('new-data')}. If you have not upgraded the data, return to the old version with \`windlass rollback\``,
     ].join('. ')
     return {
       state: 'failed',

@@ -72,7 +72,7 @@ export class EarlyChecks implements AsyncDisposable {
     this.dataCompared = this.dataCompared.then(async () => {
       try {
         const failed = await this.data.afterGate(resource, isLast)
-        if (failed) this.#fail(failed)
+        if (failed) this.fail(failed)
       } catch (error) {
         const what = `the data of ${component} could not be compared: ${describeError(error).message}`
         this.data.unverified.push({ what, command: 'windlass verify', kind: 'unobserved' })
@@ -100,7 +100,7 @@ export class EarlyChecks implements AsyncDisposable {
     if (comparison === undefined || workload === undefined) return
     this.#passed.delete(resource)
     const failed = await checkUnderTraffic({ ...this.#run, signal }, workload, comparison)
-    if (failed) this.#fail(failed)
+    if (failed) this.fail(failed)
   }
 
   /** Ends the comparisons, so that none pauses or resumes a workload after its plan. */
@@ -151,7 +151,7 @@ export class EarlyChecks implements AsyncDisposable {
       const { message: detail, code, hint } = describeError(error)
       const failure = { cause: 'target-error', component, detail, code, hint, atMs: this.#run.clock.nowMs() } as const
       if (!signal.aborted)
-        this.#fail({
+        this.fail({
           state: 'failed',
           name: component,
           failure: { ...failure, ordinals: [] },
@@ -191,7 +191,7 @@ export class EarlyChecks implements AsyncDisposable {
       (isComparable && (await compareReplicas(run, workload, comparison)))
     this.#held.delete(workload.id)
     if (isComparable && !failed) this.#passed.set(workload.id, comparison)
-    if (failed) this.#fail(withHookAdvice(failed, this.#laterParts(workload)))
+    if (failed) this.fail(withHookAdvice(failed, this.#laterParts(workload)))
     else await this.#run.target.probation?.end(workload, signal)
   }
 
@@ -250,7 +250,8 @@ export class EarlyChecks implements AsyncDisposable {
     return this.#requests
   }
 
-  #fail(failed: FailedResult): void {
+  /** Ends the plan with a failure. */
+  fail(failed: FailedResult): void {
     this.failed ??= failed
     this.#stop.abort()
   }

@@ -2,6 +2,7 @@ import type { Resource } from '@windlass/target/resource'
 import { expect, test } from 'vitest'
 import { deployOptions } from '../../../testing/simulated-release.ts'
 import { simulate } from '../../../testing/simulation.ts'
+import { ChangeTimeline } from '../change-timeline.ts'
 import type { VerifiedRun } from '../verified-run.ts'
 import { balancersRespond } from './balancer-check.ts'
 
@@ -31,7 +32,7 @@ async function resultOfSilence({ policies, formerPolicies = [], serviceField = '
   const edit = ({ id }: Resource, path: string) => ({ kind: 'apply', resource: id, difference: [{ path }] })
   const operations = [edit(service, serviceField), ...objectsOf(policies).map((policy) => edit(policy, 'spec'))]
   let response: object = { kind: 'answer' }
-  const check = await balancersRespond.start({
+  const run = {
     ...deployOptions({ target, clock, rendered }),
     target: { ...target, loadBalancerHost: async () => '192.0.2.1', callRoute: async () => response },
     stage: 'release',
@@ -39,7 +40,9 @@ async function resultOfSilence({ policies, formerPolicies = [], serviceField = '
     description: { components: {}, checkedWorkloads: [{ name: 'shop', checks }] },
     before,
     previous: { rendered: before },
-  } as unknown as VerifiedRun)
+  } as unknown as VerifiedRun
+  const timeline = new ChangeTimeline(run.plan.operations, clock.nowMs())
+  const check = await balancersRespond.start(run, { timeline, failEarly: async () => undefined })
   response = { kind: 'silent', detail: 'timed out' }
   return check.finish(async () => world.observe())
 }

@@ -8,6 +8,7 @@ import type { AnyOperation } from '../../plan/action-operation.ts'
 import { operationOn } from '../../plan/plan-context.ts'
 import { predecessorOrdinal } from '../../plan/resource/service-turns.ts'
 import type { RolloutEvent } from '../../run/rollout-event.ts'
+import { ChangeTimeline } from '../change-timeline.ts'
 import type { VerifiedRun } from '../verified-run.ts'
 import { clientsGetNoMoreErrors } from './client-errors.ts'
 
@@ -64,8 +65,10 @@ test.each<[string, AnyOperation]>([
     observe: { defaultMs: 20_000, isRequired: true },
   } as unknown as VerifiedRun
 
-  const check = await clientsGetNoMoreErrors.start(run)
-  check.follow?.({ type: 'operation-finished', operation: operation.id, atMs: changedAtMs } as RolloutEvent)
+  const timeline = new ChangeTimeline([operation], changedAtMs)
+  const check = await clientsGetNoMoreErrors.start(run, { timeline, failEarly: async () => undefined })
+  if (operation.kind === 'replace-replica') timeline.admit('api', changedAtMs)
+  timeline.follow({ type: 'operation-finished', operation: operation.id, atMs: changedAtMs } as RolloutEvent)
   expect(await check.finish(async () => world.observe())).toMatchObject([{ unverified: { kind: 'client-errors' } }])
   expect(check.measurement?.()?.clients).toMatchObject([{ after: { requests: 20, failed: 20 } }])
 })

@@ -1,12 +1,11 @@
 import type { ClientResponse } from '@windlass/target/entry-route'
 import { hasSpareReplica } from '@windlass/target/process-set'
-import type { AnyOperation } from '../../plan/action-operation.ts'
 import { migratorsOf } from '../../plan/data/may-migrate.ts'
-import { predecessorOrdinal } from '../../plan/resource/service-turns.ts'
 import { readVerdicts } from '../../records/verdicts.ts'
 import { type ClientErrors, clientErrorsText } from '../../routes/measurement.ts'
 import { hasIngress } from '../../routes/test-request.ts'
 import { hasRisen } from '../../traffic/compare-versions.ts'
+import type { ChangeTimeline } from '../change-timeline.ts'
 import { countsOf, failsMostClients, responsesSince } from '../client-responses.ts'
 import {
   descriptionOf,
@@ -23,7 +22,7 @@ import type { CheckResult, FinalCheck } from './final-check.ts'
 const comparedMs = 15 * 60_000
 
 /**
- * Compares the share of server errors that real clients got from each affected backend, before the change and since its last step.
+ * Compares the share of server errors that real clients got from each affected backend, before the change and on its new version.
  * A rise fails a release only if it hits most of them. Missing counts and little traffic change no outcome.
  */
 export const clientsGetNoMoreErrors: FinalCheck = {
@@ -33,51 +32,81 @@ export const clientsGetNoMoreErrors: FinalCheck = {
     (run.stage === 'release' || run.stage === 'action') &&
     hasIngress(run.plan.rendered) &&
     reachOf(run).changesService,
-  async start(run) {
-    const { plan } = run
+  async start(run, { timeline }) {
     const before = await usualCounts(run)
-    const lastStepAtMs = new Map<string, number>()
-    let compared: readonly ClientErrors[] = []
+    let compared: readonly Counted[] = []
     return {
-      follow(event) {
-        if (event.type !== 'operation-finished' && event.type !== 'operation-progress') return
-        const operation = plan.operations.find(({ id }) => id === event.operation)
-        // A side-by-side version already has the routes while its predecessor waits for the observation period.
-        if (operation && (event.type === 'operation-finished' || retiresPredecessor(operation, run)))
-          lastStepAtMs.set(operation.id, lastStepAtMs.get(operation.id) ?? event.atMs)
-      },
       async finish() {
-        const sinceMs = Math.max(...lastStepAtMs.values())
-        const leftMs = sinceMs + observeMsOf(run) - run.clock.nowMs()
-        if (leftMs > 0 && needsOwnObservation(run, [...before.keys()]))
-          await run.clock.sleep({ ms: leftMs, signal: run.signal })
-        compared = compare(run, before, await responsesSince(run, sinceMs))
+        const reach = reachOf(run)
+        const logged = (await responsesSince(run, 0)).map(({ backend }) => backend)
+        const backends = [...new Set([...before.keys(), ...logged])].filter((name) => reach.affects(routeTo(name)))
+        const counted = await Promise.all(
+          backends.map((backend) => count(run, timeline, { backend, before: before.get(backend) ?? countsOf([]) })),
+        )
+        compared = counted.filter(({ errors }) => errors.after.requests > 0)
         return compared.length > 0
-          ? compared.flatMap((errors) => resultsOf(errors, run))
+          ? compared.flatMap(({ errors }) => resultsOf(errors, run))
           : [{ state: 'not-applicable' }]
       },
-      measurement: () =>
-        compared.length > 0 ? { total: 0, failed: 0, outages: [], notes: [], clients: compared } : undefined,
+      measurement() {
+        if (compared.length === 0) return undefined
+        const notes = compared.flatMap(({ note }) => note ?? [])
+        return { total: 0, failed: 0, outages: [], notes, clients: compared.map(({ errors }) => errors) }
+      },
     }
   },
 }
 
-function retiresPredecessor(operation: AnyOperation, { plan }: VerifiedRun): boolean {
-  if (operation.kind !== 'replace-replica' || operation.ordinal !== predecessorOrdinal) return false
-  return plan.rendered.resources.some(({ id, body }) => id === operation.resource && hasSpareReplica(body))
+interface Counted {
+  readonly errors: ClientErrors
+  readonly note?: string | undefined
 }
 
-/**
- * Whether a deploy affects backends with clients in a way that the observation of new replicas may not cover. A migration starts no
- * replica, and a side-by-side version may get its routes only after that period.
- */
-function needsOwnObservation(run: VerifiedRun, usedBackends: readonly string[]): boolean {
-  if (!isDeploy(run) || !isObserved(run) || !mayWait(run) || run.observe?.cutShort) return false
-  const reach = reachOf(run)
+const routeTo = (backend: string) => ({ component: backend, backends: [backend] })
+
+/** Counts the responses of a backend since its first new replica got clients, or else since it and all that it calls were replaced. */
+async function count(
+  run: VerifiedRun,
+  timeline: ChangeTimeline,
+  { backend, before }: Omit<ClientErrors, 'after'>,
+): Promise<Counted> {
+  const { clock, signal } = run
+  const dependencies = reachOf(run).dependenciesOf(routeTo(backend))
+  const readyAtMs = (names: readonly string[]) => timeline.readyAtMs(names) ?? clock.nowMs()
+  const mayObserve = before.requests > 0 && isDeploy(run) && isObserved(run) && mayWait(run) && !run.observe?.cutShort
+  const since = async (fromMs: number, { awaitsPeriod }: { readonly awaitsPeriod: boolean }) => {
+    const leftMs = fromMs + observeMsOf(run) - clock.nowMs()
+    if (awaitsPeriod && mayObserve && leftMs > 0) await clock.sleep({ ms: leftMs, signal })
+    const responses = (await responsesSince(run, fromMs)).filter((one) => one.backend === backend)
+    return { backend, before, after: countsOf(withoutLateStart(run, backend, responses)) }
+  }
+  const replacedAtMs = readyAtMs(dependencies)
+  const admittedAtMs = timeline.admittedAtMs(backend)
+  // A migration starts no replica, so no other observation covers it.
+  if (admittedAtMs === undefined)
+    return { errors: await since(replacedAtMs, { awaitsPeriod: runsMigration(run, dependencies) }) }
+
+  const callees = dependencies.filter((name) => name !== backend)
+  const mixed = await since(Math.max(admittedAtMs, readyAtMs(callees)), { awaitsPeriod: true })
+  if (before.requests === 0 || !hasRisen(mixed.after, before) || isSideBySide(run, backend)) return { errors: mixed }
+  // Old replicas may have given these errors, or have diluted them, so the new version is counted alone.
+  const latest = await since(replacedAtMs, { awaitsPeriod: false })
+  const errors = failsMostClients(latest.after) ? latest : await since(replacedAtMs, { awaitsPeriod: true })
+  if (hasRisen(errors.after, before)) return { errors }
+  return {
+    errors,
+    note: `clients of ${backend} got ${mixed.after.failed} responses with 5xx while both versions served`,
+  }
+}
+
+function isSideBySide({ plan }: VerifiedRun, backend: string): boolean {
+  return plan.rendered.resources.some(({ component, body }) => component === backend && hasSpareReplica(body))
+}
+
+function runsMigration(run: VerifiedRun, components: readonly string[]): boolean {
   const migrators = migratorsOf({ rendered: run.plan.rendered, description: descriptionOf(run) })
-  return (
-    usedBackends.some((backend) => reach.affects({ component: backend, backends: [backend] })) &&
-    reach.operations.some((one) => migrators.get(one.resource)?.kind === 'job' || retiresPredecessor(one, run))
+  return reachOf(run).operations.some(
+    ({ resource, component }) => components.includes(component) && migrators.get(resource)?.kind === 'job',
   )
 }
 
@@ -98,29 +127,17 @@ async function usualCounts(run: VerifiedRun): Promise<ReadonlyMap<string, Client
   ])
 }
 
-function compare(
+/** Drops the first errors after an announced outage of a program without a probe, which counts as ready while it still starts. */
+function withoutLateStart(
   run: VerifiedRun,
-  before: ReadonlyMap<string, ClientErrors['before']>,
-  after: readonly ClientResponse[],
-): readonly ClientErrors[] {
+  backend: string,
+  responses: readonly ClientResponse[],
+): readonly ClientResponse[] {
   const reach = reachOf(run)
-  return [...Map.groupBy(after, ({ backend }) => backend)].flatMap(([backend, responses]) => {
-    const route = { component: backend, backends: [backend] }
-    if (!reach.affects(route)) return []
-    // A program without a probe counts as ready while its announced outage still lasts.
-    const mayStartLate = reach.unprobed(route).some((name) => reach.interrupted(route).includes(name))
-    const firstServed = mayStartLate
-      ? Math.max(
-          0,
-          responses.findIndex(({ status }) => status < 500),
-        )
-      : 0
-    return {
-      backend,
-      before: before.get(backend) ?? countsOf([]),
-      after: countsOf(responses.slice(firstServed)),
-    }
-  })
+  const route = routeTo(backend)
+  const mayStartLate = reach.unprobed(route).some((name) => reach.interrupted(route).includes(name))
+  const firstServed = responses.findIndex(({ status }) => status < 500)
+  return mayStartLate && firstServed > 0 ? responses.slice(firstServed) : responses
 }
 
 function resultsOf(errors: ClientErrors, { stage, release, clock }: VerifiedRun): readonly CheckResult[] {

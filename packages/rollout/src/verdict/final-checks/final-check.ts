@@ -2,6 +2,7 @@ import type { Unverified } from '@windlass/facts/gate-state'
 import type { Observation } from '@windlass/target/observation'
 import type { Measurement } from '../../routes/measurement.ts'
 import type { Failure, RolloutEvent } from '../../run/rollout-event.ts'
+import type { ChangeTimeline } from '../change-timeline.ts'
 import type { Fault } from '../fault.ts'
 import type { VerifiedRun } from '../verified-run.ts'
 
@@ -20,13 +21,20 @@ export interface FailedResult {
   readonly fault: Fault
 }
 
+/** What a check can learn from its plan, and do to it, while that runs. */
+export interface RunningPlan {
+  readonly timeline: ChangeTimeline
+  /** Reports a failure that is certain already, so that a rollback need not wait for the end of the plan. */
+  failEarly(failed: FailedResult): Promise<void>
+}
+
 /** A check that a completed plan must pass to be verified. If one of its methods throws, it is inconclusive. */
 export interface FinalCheck {
   /** Names what is checked, before the words "could not be checked". */
   readonly subject: string
   appliesTo(run: VerifiedRun): boolean
   /** Notes the state before the plan runs. */
-  start(run: VerifiedRun): StartedCheck | Promise<StartedCheck>
+  start(run: VerifiedRun, running: RunningPlan): StartedCheck | Promise<StartedCheck>
 }
 
 export interface StartedCheck extends Partial<Disposable> {

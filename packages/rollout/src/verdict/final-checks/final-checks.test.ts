@@ -9,8 +9,8 @@ function tracePhases(): () => string | undefined {
   const phase = new AsyncLocalStorage<string>()
   for (const check of finalChecks) {
     const { start, subject } = check
-    vi.spyOn(check, 'start').mockImplementation(async (run) => {
-      const started = await phase.run(`${subject}, before`, start, run)
+    vi.spyOn(check, 'start').mockImplementation(async (run, running) => {
+      const started = await phase.run(`${subject}, before`, start, run, running)
       const finish = started.finish.bind(started)
       started.finish = (finalState) => phase.run(`${subject}, after`, finish, finalState)
       return started

@@ -3,7 +3,7 @@ import type { Observation } from '@windlass/target/observation'
 import { type Measurement, sumOfMeasurements } from '../../routes/measurement.ts'
 import type { RolloutEvent } from '../../run/rollout-event.ts'
 import type { VerifiedRun } from '../verified-run.ts'
-import { type CheckResult, couldNotCheck, type FinalCheck, type StartedCheck } from './final-check.ts'
+import { type CheckResult, couldNotCheck, type FinalCheck, type RunningPlan, type StartedCheck } from './final-check.ts'
 import { finalChecks } from './final-checks.ts'
 
 /** Runs the final checks of one plan. This is the only place that catches their errors, and it never turns one into a pass. */
@@ -17,9 +17,9 @@ export class RunningChecks implements Disposable {
   }
 
   /** Starts the checks that apply. One that cannot start must not hold up the change, which may be a repair. */
-  async start(run: VerifiedRun): Promise<void> {
+  async start(run: VerifiedRun, running: RunningPlan): Promise<void> {
     for (const check of finalChecks.filter((one) => one.appliesTo(run))) {
-      const start = async () => check.start(run)
+      const start = async () => check.start(run, running)
       const started = await start()
         .catch(start)
         .catch((error: unknown) => ({ finish: () => Promise.reject(error) }))

@@ -24,6 +24,23 @@ test('a pipe gets a sign of life while something is awaited', () => {
   )
 })
 
+test.each([
+  ['has served', true, '  node  rolled back, down for up to 2 s\n'],
+  ['has never been ready', false, '  node  rolled back, down for up to 22 s\n'],
+])('the downtime of a rollback after a version that %s', (_, hasServed, line) => {
+  const { terminal, stderr } = recordedTerminal()
+  using reporter = briefReporter(terminal)
+  const components = [{ component: 'node', effect: 'updated', operations: 1, hasOutage: true }] as const
+  const replace = (stage: 'release' | 'rollback', atMs: number, isFinished: boolean) => {
+    reporter.emit({ type: 'plan-started', stage, operations: 1, components, warnings: [], atMs })
+    reporter.emit({ type: 'operation-started', ...ofNode, kind: 'apply', stage, reason: 'node changes', atMs })
+    if (isFinished) reporter.emit({ type: 'operation-finished', ...ofNode, stage, tookMs: 2_000, atMs: atMs + 2_000 })
+  }
+  replace('release', 0, hasServed)
+  replace('rollback', 20_000, true)
+  expect(stderr()).toContain(line)
+})
+
 test('a terminal gets one line, which makes room for a warning', () => {
   const { terminal, stderr } = recordedTerminal()
   using reporter = briefReporter({ ...terminal, stderr: { ...terminal.stderr, isTerminal: true } })

@@ -104,7 +104,7 @@ function nameOf({ component, replicas }: ComponentChange): string {
 /** Gives the line of a component once all its operations have finished. */
 class ComponentLines {
   #open = new Map<string, ComponentChange & { readonly finished: Set<string> }>()
-  /** An outage counts from the start of the release until the end of its rollback. */
+  /** The outage of a component that has not become ready counts from the start of the release until the end of its rollback. */
   readonly #startedAtMs = new Map<string, number>()
   #width = 0
 
@@ -123,6 +123,7 @@ class ComponentLines {
     if (change === undefined || change.finished.add(operation).size < change.operations) return []
     const took = roughDurationText(atMs - (this.#startedAtMs.get(component) ?? atMs))
     this.#open.delete(component)
+    this.#startedAtMs.delete(component)
     const effect = stage === 'removal' ? 'stopped' : change.effect
     const words = change.isHandedBack ? 'handed back' : (stage === 'rollback' && rollbackEffects[effect]) || effect
     return [`  ${nameOf(change).padEnd(this.#width)}  ${words}${change.hasOutage ? ', down for up to' : ' in'} ${took}`]

@@ -1,0 +1,38 @@
+import type { AnyOperation } from '../plan/action-operation.ts'
+import type { RolloutEvent } from '../run/rollout-event.ts'
+
+/** Records when the components of a plan got their clients, and when they were replaced and ready. */
+export class ChangeTimeline {
+  readonly #operations: readonly AnyOperation[]
+  readonly #startedAtMs: number
+  readonly #finishedAtMs = new Map<string, number>()
+  readonly #admittedAtMs = new Map<string, number>()
+
+  constructor(operations: readonly AnyOperation[], startedAtMs: number) {
+    this.#operations = operations
+    this.#startedAtMs = startedAtMs
+  }
+
+  follow(event: RolloutEvent): void {
+    // The end of an observation is reported as a second end of its gate.
+    if (event.type === 'operation-finished' && !this.#finishedAtMs.has(event.operation))
+      this.#finishedAtMs.set(event.operation, event.atMs)
+  }
+
+  /** Records that the first new replica of a service has got clients, while old ones still run. */
+  admit(component: string, atMs: number): void {
+    this.#admittedAtMs.set(component, atMs)
+  }
+
+  admittedAtMs(component: string): number | undefined {
+    return this.#admittedAtMs.get(component)
+  }
+
+  /** Returns since when these components, or else all, have been replaced and ready. It is `undefined` until they are. */
+  readyAtMs(components?: readonly string[]): number | undefined {
+    const times = this.#operations
+      .filter(({ component }) => components?.includes(component) ?? true)
+      .map(({ id }) => this.#finishedAtMs.get(id))
+    return times.every((atMs) => atMs !== undefined) ? Math.max(this.#startedAtMs, ...times) : undefined
+  }
+}
