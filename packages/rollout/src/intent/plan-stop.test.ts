@@ -102,3 +102,13 @@ test('the first advice for a program that fails is to start what it needs', asyn
   const { symptoms } = await diagnoseRelease({ ...simulation, ...options, component: 'app' })
   expect(symptoms[0]?.steps[0]?.command).toBe('start node')
 })
+
+test('a stop warns only of the clients that run', async () => {
+  const simulation = simulate()
+  const rendered = chainRelease({})
+  await simulation.deploy(rendered)
+  const warnings = () => planStop({ rendered, observation: simulation.world.observe(), component: 'node' }).warnings
+  expect(warnings()).toEqual(['app needs node, and is not stopped with it.'])
+  await act(simulation, planStop, { component: 'app' })
+  expect(warnings()).toEqual([])
+})

@@ -181,8 +181,9 @@ function clientWarnings({ id, component }: Resource, options: RestartOptions): s
   const clients = options.rendered.resources.filter(
     (other) => other.component !== component && other.needs.includes(id) && choicesOf(options, other).length === 0,
   )
-  const names = new Set(
-    clients.filter((client) => !isJobWorkload(options.rendered, client.id)).map((client) => client.component),
-  )
+  const runs = (client: Resource) =>
+    !isJobWorkload(options.rendered, client.id) &&
+    !isAllStopped(options.observation.resources.find((one) => one.id === client.id))
+  const names = new Set(clients.filter(runs).map((client) => client.component))
   return [...names].map((name) => `${name} needs ${component}, and is not stopped with it.`)
 }

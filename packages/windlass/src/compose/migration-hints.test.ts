@@ -3,7 +3,8 @@ import { expect, test } from 'vitest'
 import { composeMigrationHints } from './migration-hints.ts'
 
 const containers = [
-  { service: 'db', kind: 'service', image: 'docker.io/library/postgres:15', needs: [] },
+  { service: 'db-init', kind: 'job', image: 'docker.io/library/postgres:15', needs: [] },
+  { service: 'db', kind: 'service', image: 'docker.io/library/postgres:15', needs: ['db-init'] },
   { service: 'web', kind: 'service', image: 'shop:1', needs: ['db'] },
   { service: 'seed', kind: 'job', image: 'shop:1', needs: ['db'] },
   { service: 'proxy', kind: 'service', image: 'caddy:2', needs: ['web'] },

@@ -11,6 +11,7 @@ export function composeMigrationHints({ components }: Stack): readonly string[] 
     const clients = containers
       .filter(({ kind, needs }) => kind === 'service' && needs.some((needed) => databases.includes(needed)))
       .map(({ service }) => service)
+      .filter((service) => !databases.includes(service))
     return migrationHints(clients.filter((service) => !Object.hasOwn(migrates, service)))
   })
 }
