@@ -182,7 +182,7 @@ export const suites: readonly Suite[] = [
     minutes: 5,
     sources: ['packages/local/src/{backups,code}', 'packages/rollout/src/intent/*.ts'],
     project: 'exhaustive',
-    tests: ['test/local/backups/{restored-jobs,rules-after-rollback}.exhaustive'],
+    tests: ['test/local/backups/{migration-backups,restored-jobs,rules-after-rollback}.exhaustive'],
   },
   {
     name: 'releases',

@@ -179,7 +179,7 @@ export interface ComponentProgress {
 }
 
 export interface OperationProgress {
-  readonly kind: 'apply' | 'replace-replica' | 'gate' | 'remove' | 'grow-volumes'
+  readonly kind: 'apply' | 'replace-replica' | 'gate' | 'remove' | 'grow-volumes' | 'back-up'
   readonly reason: string
   readonly state: StepState
   /** The reason for the wait: a finding while it runs, before that the components that come first. */

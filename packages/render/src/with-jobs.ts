@@ -1,6 +1,7 @@
 import { runsForVariable } from '@windlass/interfaces/process-environment'
 import type { Component } from '@windlass/stack/component'
 import { originalNameOf } from '@windlass/stack/former-name'
+import { runsOnlyForListedFiles } from '@windlass/stack/job-triggers'
 import type { Stack } from '@windlass/stack/stack'
 import { withoutFolders } from '@windlass/stack/without-folders'
 import { digestOf } from '@windlass/target/canonical-json'
@@ -18,7 +19,7 @@ export function withJobs(stack: Stack): Stack {
   const components = Object.entries(stack.components).map(([name, component]): [string, Component] => {
     const waitsFor = jobs.filter(({ before }) => before.includes(name)).map((job) => job.name)
     const needing: Component = { ...component, needs: [...new Set([...component.needs, ...waitsFor])] }
-    if (needing.kind !== 'job') return [name, needing]
+    if (needing.kind !== 'job' || runsOnlyForListedFiles(needing)) return [name, needing]
     return [name, { ...needing, env: { ...needing.env, ...runsFor(needing, stack) } }]
   })
   return { ...stack, components: Object.fromEntries(components) }

@@ -147,7 +147,12 @@ export class SimulatedApp {
     const consents = new Set(command.consents)
     const [subject, flag] = command.arguments
     if (command.name === 'deploy') {
-      const options = { command, preparations: [backupFirst], rollbackOnFailure: subject !== '--no-rollback' }
+      const options = {
+        command,
+        preparations: [backupFirst],
+        backsUp: true,
+        rollbackOnFailure: subject !== '--no-rollback',
+      }
       return change(context, releaseIntent(appRelease(this.file, this.#second.fault), options), { consents })
     }
     const to = rollbackDestination({ releases: await this.simulation.releases(), number: Number(subject) })

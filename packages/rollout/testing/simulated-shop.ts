@@ -137,8 +137,8 @@ export class SimulatedShop {
     const [subject, flag] = command.arguments
     if (command.name === 'deploy') {
       const wanted = releaseOf(this.file)
-      const preparations = [backupFirst]
-      return (await change(changeContext, releaseIntent(wanted, { command, preparations }), { consents })).verdict
+      const options = { command, preparations: [backupFirst], backsUp: true }
+      return (await change(changeContext, releaseIntent(wanted, options), { consents })).verdict
     }
     if (command.name === 'restart')
       return (

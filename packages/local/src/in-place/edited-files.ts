@@ -1,6 +1,8 @@
 import { resolve } from 'node:path'
+import { outputsFileVariable } from '@windlass/interfaces/job-outputs'
 import { isSource } from '../code/file-kinds.ts'
-import { manifestPath, readManifestAt } from '../code/manifest.ts'
+import { rerunsJob } from '../code/listed-files.ts'
+import { type CodeRule, manifestPath, readManifestAt } from '../code/manifest.ts'
 import { readCode, stampOf } from '../code/read-code.ts'
 import { WrittenFiles } from '../code/written-files.ts'
 import { mountedVersion } from '../compose/prepare-project.ts'
@@ -24,7 +26,7 @@ export async function editedFiles(root: string): Promise<readonly string[]> {
 
 async function editedCode(home: Home, set: DesiredSet): Promise<readonly string[]> {
   const release = appliedRelease(home, set)
-  if (release) return editedSources(home, release.sources)
+  if (release) return deployedAmong(await editedSources(home, release.sources), set, release.sources.rule)
   const version = appliedVersion(set)
   const known = version && readManifestAt(manifestPath(home, version))
   if (known === undefined) return []
@@ -33,7 +35,20 @@ async function editedCode(home: Home, set: DesiredSet): Promise<readonly string[
     (await readCode({ home, rule, known, written })).changes.map(({ path }) => resolve(rule.directory, path))
   const changed = await changedWith(new WrittenFiles(home))
   // Any other file may have been written by a program since the supervisor last looked.
-  return changed.every((path) => isSource(path)) ? changed : changedWith(await presentWrites(home, [known]))
+  const edited = changed.every((path) => isSource(path))
+    ? changed
+    : await changedWith(await presentWrites(home, [known]))
+  return deployedAmong(edited, set, rule)
+}
+
+/** Keeps the edits that a deploy would act on. It leaves a job without outputs alone for files that its `rerunOn` does not list. */
+function deployedAmong(
+  paths: readonly string[],
+  { applied: [first] }: DesiredSet,
+  { listed, directory }: Pick<CodeRule, 'listed' | 'directory'>,
+): readonly string[] {
+  if (listed === undefined || outputsFileVariable in (first?.launch.environment ?? {})) return paths
+  return paths.filter((path) => rerunsJob(path, listed, directory))
 }
 
 /** Returns the mounted files of a compose service that differ from what its release holds. */

@@ -1,12 +1,10 @@
 import { resolve } from 'node:path'
-import { digestOf } from '@windlass/target/canonical-json'
 import type { Observation } from '@windlass/target/observation'
 import type { ProcessSet } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'
 import { withBackupSecrets } from '../backups/backup-secrets.ts'
 import { recordLatest, repairCode, storeCode } from '../code/code-store.ts'
 import { unrestorableFiles } from '../code/damaged-code.ts'
-import { chosenBy } from '../code/list-code.ts'
 import { type CodeVersion, type Manifest, manifestPath, readManifestAt } from '../code/manifest.ts'
 import { imageFiles, type WatchedCode } from '../code/watched-code.ts'
 import { WrittenFiles } from '../code/written-files.ts'
@@ -32,7 +30,7 @@ import { refuseReplacedLinks } from '../releases/stranded-data.ts'
 import { recordAmbiguous } from '../state/ambiguous-secrets.ts'
 import { readDesiredSet } from '../state/desired-set.ts'
 import type { HiddenValues } from '../state/hidden-values.ts'
-import { processSetOf } from '../state/render-desired.ts'
+import { processSetOf, withBody } from '../state/render-desired.ts'
 import { recordStartRules, type StartRules } from '../state/start-rules.ts'
 import { readChainPrograms, readInstalledClients } from './installed-clients.ts'
 import { interpreterOf } from './interpreter.ts'
@@ -45,6 +43,7 @@ import {
   withRevisions,
 } from './revision.ts'
 import { type SecretContext, withSecretFiles } from './secret-variables.ts'
+import { checkRerunPaths, completedVersionOf } from './unchanged-jobs.ts'
 
 /** The code of one resource, read but not stored yet. */
 interface ReadCode {
@@ -131,14 +130,17 @@ async function readRelease(request: PrepareRequest): Promise<PreparedRelease> {
     else if (set.prepare) {
       const planned = await readBuild(rendered, options)
       builds.push(planned)
-      resources.push(withBody(rendered, { content: planned.content }))
+      const { content } = completedVersionOf(rendered, planned.sources, options) ?? planned
+      resources.push(withBody(rendered, { content }))
     } else {
       const prepared = await prepareCode(home, rendered, { ...options.code, revisions })
-      const { content, manifest } = prepared
-      const resource = content === undefined ? rendered : withBody(rendered, { content })
-      const advice = await deployAdvice({ home, component, prepared, running: runningInPlace(home, id) })
-      resources.push(resource)
-      codeById.set(id, { manifest, advice })
+      const completed = completedVersionOf(rendered, prepared.present.manifest, options)
+      const { content } = completed ?? prepared
+      resources.push(content === undefined ? rendered : withBody(rendered, { content }))
+      if (completed === undefined) {
+        const advice = await deployAdvice({ home, component, prepared, running: runningInPlace(home, id) })
+        codeById.set(id, { manifest: prepared.manifest, advice })
+      }
       manifests.set(component, prepared.present.manifest)
       remarks.push(...markerRemarks(component, prepared.present))
     }
@@ -160,7 +162,7 @@ async function readRelease(request: PrepareRequest): Promise<PreparedRelease> {
     directory: options.code.directory,
     warnings: [
       ...secrets.warnings,
-      ...unmatchedRerunWarnings(revised, options.code),
+      ...checkRerunPaths(revised, options.code),
       ...keptInterpreterWarnings(revised, options),
       ...revised.flatMap((resource) => revisionWarnings(resource, options)),
     ],
@@ -172,17 +174,6 @@ async function readRelease(request: PrepareRequest): Promise<PreparedRelease> {
     remarks: [...remarks, ...unfollowedRemarks(manifests, new WrittenFiles(home))],
     seen: { manifests: [...manifests.values()], images, sources: builds.map(({ sources }) => sources) },
   }
-}
-
-/** Warns of the entries of `rerunOn` that match no file, because a misspelt one would never run the job. */
-function unmatchedRerunWarnings(resources: readonly Resource[], { rerunOn }: CodeOptions): readonly string[] {
-  return resources.flatMap((resource) =>
-    (rerunOn?.[resource.component] ?? [])
-      .filter(
-        (entry) => !entry.startsWith('!') && chosenBy([entry], processSetOf(resource).directory ?? '.').length === 0,
-      )
-      .map((entry) => `No file in the directory of ${resource.component} matches ${entry} under \`rerunOn\`.`),
-  )
 }
 
 async function readBuild(
@@ -242,11 +233,6 @@ function withImage(
     needsBuildKit,
   })
   return withBody(resource, { program: image })
-}
-
-function withBody(resource: Resource, changes: Partial<ProcessSet>): Resource {
-  const body = { ...(resource.body as ProcessSet), ...changes }
-  return { ...resource, body, digest: digestOf(body) }
 }
 
 /** Stores the code of a release, all of it before the first program starts and can change it. */

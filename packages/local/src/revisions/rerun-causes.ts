@@ -1,4 +1,4 @@
-import { join, matchesGlob, relative, resolve } from 'node:path'
+import { join } from 'node:path'
 import { parseEnv } from 'node:util'
 import { runsForVariable } from '@windlass/interfaces/process-environment'
 import { canonicalJson } from '@windlass/target/canonical-json'
@@ -7,11 +7,11 @@ import type { JobVersions, RerunCauses } from '@windlass/target/release-queries'
 import type { Resource } from '@windlass/target/resource'
 import { storedFile } from '../code/code-store.ts'
 import { isDotenv } from '../code/file-kinds.ts'
+import { isListed } from '../code/listed-files.ts'
 import { type CodeChange, codeChanges, manifestPath, readManifestAt } from '../code/manifest.ts'
 import { readCode } from '../code/read-code.ts'
 import { WrittenFiles } from '../code/written-files.ts'
 import { readFileIfPresent } from '../files/atomic-file.ts'
-import { isInside, upFrom } from '../files/file-facts.ts'
 import { type Home, setNameOf } from '../files/home.ts'
 import { readSources, sourceChanges } from '../releases/read-sources.ts'
 import { hasCompletedRun } from '../state/finished-jobs.ts'
@@ -99,23 +99,6 @@ async function compareCode(
     hasOtherPackages: before.packages !== present.manifest.packages,
     previousText: (name) => before.files[name] && readFileIfPresent(storedFile(home, before.files[name].hash)),
   }
-}
-
-/** A list that has only entries with `!` selects all other files. */
-function isListed(name: string, entries: readonly string[], directory: string): boolean {
-  const path = resolve(directory, name)
-  const matches = (entry: string) => {
-    const place = resolve(directory, entry.replace(/^!/, ''))
-    const pattern = relative(directory, place)
-    return (
-      isInside(path, place) ||
-      upFrom(path).some((above) => !isInside(directory, above) && matchesGlob(relative(directory, above), pattern))
-    )
-  }
-  const { included, excluded = [] } = Object.groupBy(entries, (entry) =>
-    entry.startsWith('!') ? 'excluded' : 'included',
-  )
-  return (included?.some(matches) ?? true) && !excluded.some(matches)
 }
 
 function changedKeys(name: string, { directory, previousText }: Comparison): readonly string[] {

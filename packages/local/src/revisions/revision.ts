@@ -37,7 +37,7 @@ export interface RevisionContext {
   readonly environment: Readonly<Record<string, string | undefined>>
 }
 
-interface ReviseOptions extends RevisionContext {
+export interface ReviseOptions extends RevisionContext {
   readonly code: CodeOptions
   readonly clients?: InstalledClients
   readonly missing: 'refuse' | 'keep'

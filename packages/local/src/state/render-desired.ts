@@ -1,6 +1,7 @@
 import { join } from 'node:path'
 import { CodedError } from '@windlass/errors/coded-error'
 import { configFileVariable } from '@windlass/interfaces/process-environment'
+import { digestOf } from '@windlass/target/canonical-json'
 import { type ProcessReplica, type ProcessSet, processSetSchema, reloadsConfig } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'
 import { dataDirectoryOf, dataDirectoryVariable, type Home, setNameOf } from '../files/home.ts'
@@ -160,4 +161,10 @@ export function holdReplicas(
     const now = present.find((replica) => replica.ordinal === next.ordinal)
     return now === undefined || now.revision === next.revision ? next : now
   })
+}
+
+/** Returns a resource with these fields in its process set, and the digest that follows from them. */
+export function withBody(resource: Resource, changes: Partial<ProcessSet>): Resource {
+  const body = { ...(resource.body as ProcessSet), ...changes }
+  return { ...resource, body, digest: digestOf(body) }
 }

@@ -15,7 +15,7 @@ import type { HeldChangeContext } from './change-context.ts'
 
 /** The settings that differ between releases, rollbacks, removals and actions. */
 export interface RunSettings
-  extends Pick<RunPlanOptions, 'stage' | 'journal' | 'migrations' | 'numbers' | 'onFailure' | 'timeoutMs'>,
+  extends Pick<RunPlanOptions, 'stage' | 'journal' | 'backUp' | 'migrations' | 'numbers' | 'onFailure' | 'timeoutMs'>,
     Pick<VerifiedRun, 'release' | 'description' | 'previous' | 'unfinished' | 'endsChange' | 'facts' | 'wayBack'> {
   /** Operations that run only after the change's outcome has been recorded. */
   readonly postponed?: readonly AnyOperation[]

@@ -1,126 +1,116 @@
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
-import { nameIn, namesIn, originalNameOf } from '@windlass/stack/former-name'
-import type { Rendered } from '@windlass/target/resource'
 import type { Volumes } from '@windlass/target/target'
 import type { BackedUpComponent, VolumeRequest } from '@windlass/target/volumes'
-import { hasData } from '../check/read-situation.ts'
-import { changedData } from '../plan/data/changed-data.ts'
-import type { Plan } from '../plan/plan.ts'
 import { strategyOf } from '../plan/plan-strategy.ts'
-import { breakingMigrationOf } from '../records/breaking-migration.ts'
-import { unfinishedReleases } from '../records/history.ts'
-import type { Release } from '../records/release.ts'
 import { recordBackup, recordEarlierBackup } from '../records/release-backups.ts'
 import type { RolloutEvent } from '../run/rollout-event.ts'
 import { backUp } from './back-up.ts'
 import { haltsAhead } from './release/halt-height.ts'
-import type { Preparation } from './release/release-context.ts'
+import type { BackupPlan, PlannedBackup } from './release/plan-backups.ts'
+import { skipBackupHint } from './release/backup-steps.ts'
+import type { Preparation, PreparationFacts } from './release/release-context.ts'
+
+type Facts = PreparationFacts & BackupPlan & { readonly volumes: Volumes }
 
 /**
- * Backs up what a release is about to migrate, as the running release describes it, and records that for a rollback.
+ * Takes the planned backups of the components that run, and records them for a rollback. Says what happens to the others.
  * Throws `WINDLASS_BACKUP_FAILED`.
  */
-export const backupFirst: Preparation = async (facts) => {
-  const { changeContext, plan, description, current, releases, consents, isDryRun, say } = facts
-  const { migrations = [] } = facts.situation
-  const { target, signal } = changeContext
-  const { volumes, records } = target
-  if (volumes === undefined || current === undefined) return
-  const rendered = await withAddedBackups(volumes, facts, current)
-  const all = volumes.backedUp(rendered)
-  const running = namesIn(current.description ?? description)
-  const changes = changedData({ rendered: plan.rendered, description }, current, plan.operations)
-  /** The components without the setting `backup`, by the reason why they should have one. */
-  const unprotected = new Map<string, string[]>()
-  const runningName = (wanted: string) => nameIn(running, namesIn(description), wanted) ?? wanted
-  for (const [wanted, { why, deservesBackup }] of changes) {
-    const component = runningName(wanted)
-    const isLeftOut =
-      all.some((one) => one.component === component) || migrations.some(({ others }) => others.includes(wanted))
-    if (deservesBackup && !isLeftOut && (await hasData({ target, signal }, current, component)))
-      unprotected.set(why, [...(unprotected.get(why) ?? []), component])
+export const backupFirst: Preparation = async (given) => {
+  const { backupPlan, changeContext, isDryRun } = given
+  const { volumes } = changeContext.target
+  if (backupPlan === undefined || volumes === undefined) return
+  const facts = { ...given, ...backupPlan, volumes }
+  sayUnprotected(facts)
+  if (isDryRun) await sayNewImages(facts)
+  for (const backup of facts.backups) await prepareBackup(backup, facts)
+}
+
+async function prepareBackup(backup: PlannedBackup, facts: Facts): Promise<void> {
+  const { say } = facts
+  const { component, resource } = backup.backedUp
+  const { why, migrators } = backup.change
+  switch (backup.timing) {
+    case 'first':
+      say(`${component} is backed up first: ${why}.${stopNotice(backup.backedUp)}`)
+      return takeFirst(backup, facts)
+    case 'step':
+      if (migrators.some((one) => one.resource.id === resource))
+        say(`${component} has no backup from before its new program, because it does not run.`)
+      return say(`${component} is started and backed up first: ${why}.`)
+    case 'impossible':
+      return say(`${component} is not backed up first, because it does not run, although ${why}.`)
+    case 'migrating':
+      return say(`${component} is not backed up now, because it may be migrating its data.`)
+    case 'recent':
+      return say(`${component} is not backed up again, because the failed release has done that within the last hour.`)
+    case 'costly':
+      return relyOnEarlier(backup, facts)
   }
-  for (const [why, names] of unprotected) {
-    const subject = `${names.length > 1 ? 'Each of ' : ''}${names.join(', ')}`
-    const advice = volumes.withAddedBackups
-      ? 'With `backup` and a watcher, the deploy takes one first.'
-      : 'To take one, deploy `backup` without this change first.'
-    say(`${subject} lacks a backup to return to: ${why}. ${advice}`)
+}
+
+async function takeFirst({ backedUp, owner }: PlannedBackup, facts: Facts): Promise<void> {
+  const { changeContext, plan, previous, volumes, consents, isDryRun, say } = facts
+  const request = requestFor(backedUp, facts)
+  if (isDryRun)
+    return volumes
+      .checkBackup?.(request)
+      .catch((error: unknown) => say(`That backup would fail: ${describeError(error).message}`))
+  await backUpOrRefuse(changeContext, {
+    release: { rendered: previous.rendered, isApplied: true },
+    backedUp,
+    report: say,
+    consents,
+    beforeRelease: { isHalted: isHalted(backedUp, facts) },
+  })
+  // A failed release may have migrated this data. Its backup must not replace the one from before that.
+  if (plan.intent.kind === 'rollback' && plan.intent.to === previous.number) return
+  await recordBackup({ volumes, records: changeContext.target.records, backedUp, request }, owner)
+}
+
+async function relyOnEarlier({ backedUp, owner, change }: PlannedBackup, facts: Facts): Promise<void> {
+  const { changeContext, plan, previous, volumes, isDryRun, say } = facts
+  const request = requestFor(backedUp, facts)
+  // Advise a manual backup only in a dry run. During a deploy, it is too late.
+  const advice = isDryRun ? ` ${await lastBackupNote(volumes, backedUp, request)}` : ''
+  say(`${backedUp.component} is not backed up first: ${change.why}.${advice}`)
+  // After a failed release the newest backup may hold migrated data, and at a halt every second counts.
+  if (isDryRun || owner.isRetry || isHalted(backedUp, facts) || plan.intent.kind === 'rollback') return
+  const place = { volumes, records: changeContext.target.records, backedUp, request }
+  await recordEarlierBackup(place, owner, previous.finishedAtMs ?? previous.createdAtMs)
+}
+
+/** A plan names all data that lacks the setting `backup`. A deploy names only that of nodes, whose client may convert it for good. */
+function sayUnprotected({ unprotected, volumes, isDryRun, say }: Facts): void {
+  const named = [...unprotected].filter(
+    ([, { deservesBackup, migrators }]) =>
+      deservesBackup && (isDryRun || migrators.some(({ kind }) => kind === 'chain')),
+  )
+  const advice = volumes.withAddedBackups
+    ? 'With `backup` and a watcher, the deploy takes one first.'
+    : 'To take one, deploy `backup` without this change first.'
+  for (const [why, entries] of Map.groupBy(named, ([, change]) => change.why)) {
+    const names = entries.map(([component]) => component).join(', ')
+    say(`${entries.length > 1 ? 'Each of ' : ''}${names} lacks a backup to return to: ${why}. ${advice}`)
   }
-  for (const backedUp of isDryRun ? all : []) {
+}
+
+async function sayNewImages(facts: Facts): Promise<void> {
+  const { plan, previous, backups, volumes, say } = facts
+  for (const backedUp of volumes.backedUp(previous.rendered)) {
     const { component, resource } = backedUp
     const hasNewImage = plan.operations.some(
       (one) => one.resource === resource && one.difference.some(({ path }) => /\bimage$/.test(path)),
     )
-    if (!hasNewImage || [...changes.keys()].map(runningName).includes(component)) continue
-    const note = await lastBackupNote(volumes, backedUp, { rendered, component, report: say, signal })
+    if (!hasNewImage || backups.some((one) => one.backedUp.resource === resource)) continue
+    const note = await lastBackupNote(volumes, backedUp, requestFor(backedUp, facts))
     say(`${component} gets a new image, and is not backed up first. ${note}`)
-  }
-  for (const [wanted, { why, isLikely, isRepeat }] of changes) {
-    const component = runningName(wanted)
-    const backedUp = all.find((found) => found.component === component)
-    // The backup could stop that replica, and would hold data that is half migrated.
-    if (migrations.some(({ resource, others }) => resource === backedUp?.resource || others.includes(wanted))) {
-      say(`${component} is not backed up now, because it may be migrating its data.`)
-      continue
-    }
-    const request = { rendered, component, report: say, signal }
-    const owner = { component: originalNameOf(running, component), release: current.number }
-    // A backup of data on which the running release fails cannot serve a rollback to it, even if the failed release has ended.
-    const isRetry =
-      unfinishedReleases(releases).length > 0 ||
-      (await breakingMigrationOf(changeContext, current, releases)) !== undefined
-    const isHalted = haltUpgrades(plan, current).includes(wanted)
-    // A copy may stop a node for hours, so take one automatically only if a migration is likely.
-    if (backedUp === undefined || !(isLikely || backedUp.places[0] === 'snapshot')) {
-      // Advise a manual backup only in a dry run. During a deploy, it is too late.
-      const advice = backedUp && isDryRun ? ` ${await lastBackupNote(volumes, backedUp, request)}` : ''
-      if (backedUp) say(`${component} is not backed up first: ${why}.${advice}`)
-      // After a failed release the newest backup may hold migrated data, and at a halt every second counts.
-      if (backedUp && !isDryRun && !isRetry && !isHalted && plan.intent.kind !== 'rollback')
-        await recordEarlierBackup(
-          { volumes, records, backedUp, request },
-          owner,
-          current.finishedAtMs ?? current.createdAtMs,
-        )
-      continue
-    }
-    say(`${component} is backed up first: ${why}.${stopNotice(backedUp)}`)
-    if (isDryRun) {
-      await volumes
-        .checkBackup?.(request)
-        .catch((error: unknown) => say(`That backup would fail: ${describeError(error).message}`))
-      continue
-    }
-    await backUpOrRefuse(changeContext, {
-      release: { rendered, isApplied: true },
-      backedUp,
-      report: say,
-      consents,
-      beforeRelease: { isHalted },
-    })
-    // A failed release may have migrated this data. Its backup must not replace the one from before that.
-    if (plan.intent.kind === 'rollback' && plan.intent.to === current.number) continue
-    // A job that is forced to run, as after a restore, finds other data.
-    const precedesRepeat = (isRepeat && !isRetry && !plan.rerunJobs?.length) || undefined
-    await recordBackup({ volumes, records, backedUp, request }, { ...owner, precedesRepeat }, { isRetry })
   }
 }
 
-/** Returns the running release with the backups that this one adds, for the components that have data already. */
-async function withAddedBackups(
-  volumes: Volumes,
-  { plan, changeContext }: Parameters<Preparation>[0],
-  current: Release,
-): Promise<Rendered> {
-  if (volumes.withAddedBackups === undefined) return current.rendered
-  const known = volumes.backedUp(current.rendered).map(({ resource }) => resource)
-  const added: string[] = []
-  for (const { component, resource } of volumes.backedUp(plan.rendered))
-    if (!known.includes(resource) && (await hasData(changeContext, current, component))) added.push(resource)
-  const resources = plan.rendered.resources.filter(({ id }) => added.includes(id))
-  return volumes.withAddedBackups(current.rendered, { ...plan.rendered, resources })
+function requestFor({ component }: BackedUpComponent, { previous, changeContext, say }: Facts): VolumeRequest {
+  return { rendered: previous.rendered, component, report: say, signal: changeContext.signal }
 }
 
 /** Takes a backup without which a change must not begin. Throws `WINDLASS_BACKUP_FAILED`. */
@@ -132,8 +122,7 @@ export async function backUpOrRefuse(...[changeContext, backup]: Parameters<type
   const unverified = await backUp({ ...changeContext, emit }, backup).catch((cause: unknown) => {
     if (!isCodedError(cause)) throw cause
     const message = `Nothing was changed: ${backedUp.component} could not be backed up. ${cause.message}`
-    const hint = 'Correct the cause, or pass --no-backup to go on without a backup.'
-    throw new CodedError('WINDLASS_BACKUP_FAILED', message, { hint, cause })
+    throw new CodedError('WINDLASS_BACKUP_FAILED', message, { hint: skipBackupHint, cause })
   })
   for (const { what } of unverified) report(`warning: ${what}`)
 }
@@ -171,8 +160,8 @@ export function stopNotice({ component, stopsReplicas, replicas }: BackedUpCompo
     : ` The backup stops ${component}, so its callers get errors until its changed files are copied.`
 }
 
-/** The components that a plan upgrades while their chain stands at its halt height. */
-function haltUpgrades({ rendered, intent }: Plan, current: Pick<Plan, 'rendered'>): readonly string[] {
-  const halts = strategyOf(intent).runsOneTimeSteps ? haltsAhead(rendered, [current]) : []
-  return halts.flatMap(({ workloads }) => workloads.map(({ component }) => component))
+/** Whether a plan upgrades a component while its chain stands at its halt height. */
+function isHalted({ resource }: BackedUpComponent, { plan, previous }: Facts): boolean {
+  const halts = strategyOf(plan.intent).runsOneTimeSteps ? haltsAhead(plan.rendered, [previous]) : []
+  return halts.some(({ workloads }) => workloads.some((one) => one.resource === resource))
 }

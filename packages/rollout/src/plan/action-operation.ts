@@ -2,7 +2,7 @@ import type { Upload } from '@windlass/data/upload'
 import type { Unverified } from '@windlass/facts/gate-state'
 import { z } from 'zod'
 import { keptFilesSchema, purposeSchema, restoreSchema } from '../store/restore-record.ts'
-import { type Operation, operationFields, operationSchema, type Plan } from './plan.ts'
+import { backUpSchema, type Operation, operationFields, operationSchema, type Plan } from './plan.ts'
 
 const replicasSchema = z.array(z.strictObject({ ordinal: z.int(), name: z.string() }))
 
@@ -29,8 +29,7 @@ const actionOperationSchema = z.discriminatedUnion('kind', [
     stores: z.array(z.string()).optional(),
   }),
   z.strictObject({ kind: z.literal('start-replicas'), ...operationFields, replicas: replicasSchema }),
-  /** Takes a backup as the schedule does. */
-  z.strictObject({ kind: z.literal('back-up'), ...operationFields }),
+  backUpSchema,
   /** Fills new volumes from backups, beside those in use. */
   z.strictObject({
     kind: z.literal('fill-volumes'),

@@ -1,6 +1,6 @@
 import type { FieldOwner } from '@windlass/target/difference'
 import { hasEffect, storedOperation } from './operation-effect.ts'
-import type { FieldChange, Obstacle, Operation, Plan, Safety } from './plan.ts'
+import type { FieldChange, Obstacle, Operation, Plan, Safety, StoredOperation } from './plan.ts'
 
 /** Summary of a plan, for printing and for `--json`. */
 export interface PlanDescription {
@@ -9,12 +9,12 @@ export interface PlanDescription {
   readonly headline: string
   /** If it adopts objects: how many, and how many pods it restarts. */
   readonly adoption?: { readonly objects: number; readonly restartedPods: number } | undefined
-  readonly counts: Readonly<Record<Operation['kind'], number>>
+  readonly counts: Readonly<Record<StoredOperation['kind'], number>>
   /** The least safe level among all operations. */
   readonly safety: Safety
   /** People read these changes of each component in each phase, in the order in which they start. */
   readonly components: readonly ComponentDescription[]
-  /** Programs read these operations, as the history stores them. Each starts once those in its `after` have finished. */
+  /** Programs read these operations. Each starts once those in its `after` have finished. */
   readonly operations: readonly Operation[]
   readonly warnings: readonly string[]
   readonly replacedOutputs?: Plan['replacedOutputs']
@@ -124,7 +124,7 @@ function gateReasons(gates: readonly Operation[], workloads: ReadonlySet<string>
 
 function headline(counts: PlanDescription['counts'], operations: readonly Operation[]): string {
   const changed = new Set(operations.filter(({ kind }) => kind !== 'gate').map(({ component }) => component)).size
-  const changes = counts.apply + counts['replace-replica'] + counts.remove + counts['grow-volumes']
+  const changes = operations.length - counts.gate
   if (changes === 0 && counts.gate === 0) return 'Nothing to do: everything runs as described.'
   if (changes === 0) return `Nothing changes; ${counted(counts.gate, 'gate')} to pass.`
   const verb = changed === 1 ? 'changes' : 'change'

@@ -132,12 +132,28 @@ export const operationSchema = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('grow-volumes'), ...operationFields }),
 ])
 
+/** Takes a backup as the schedule does. The record of a release never has it, because older commands refuse unknown kinds. */
+export const backUpSchema = z.strictObject({
+  kind: z.literal('back-up'),
+  ...operationFields,
+  /** In a release, the backup is recorded for a rollback to this earlier one. */
+  owner: z
+    .strictObject({
+      component: z.string(),
+      release: z.int(),
+      precedesRepeat: z.boolean().optional(),
+      isRetry: z.boolean(),
+    })
+    .optional(),
+})
+
 export type ReleasePurpose = z.infer<typeof intentSchema>
 export type FieldChange = z.infer<typeof fieldChangeSchema>
 export type CanaryGate = z.infer<typeof canaryGateSchema>
 export type Effect = z.infer<typeof effectSchema>
 export type Safety = z.infer<typeof safetySchema>
-export type Operation = z.infer<typeof operationSchema>
+export type StoredOperation = z.infer<typeof operationSchema>
+export type Operation = StoredOperation | z.infer<typeof backUpSchema>
 export type OperationOf<K extends Operation['kind']> = Extract<Operation, { kind: K }>
 
 /**

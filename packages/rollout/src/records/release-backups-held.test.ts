@@ -4,7 +4,7 @@ import { backupsFor, newerDataNote, recordBackup, recordEarlierBackup } from './
 
 type Listed = readonly { readonly atMs: number; readonly problem?: string }[]
 
-const db = (release: number) => ({ component: 'db', release })
+const db = (release: number) => ({ component: 'db', release, isRetry: false })
 
 /** Simulates the copies of a database with two replicas. `held` has the times of those that are exempt from `keep`. */
 function database() {
@@ -29,10 +29,10 @@ function database() {
   const request = { component: 'db', report: (text: string) => reports.push(text), signal }
   const backedUp = { places: ['copy'], replicas: ['db-0', 'db-1'] }
   const place = { volumes, records, backedUp, request } as unknown as Parameters<typeof recordBackup>[0]
-  const backUp = (owner: ReturnType<typeof db>, atMs: number, isRetry?: true) => {
+  const backUp = (owner: ReturnType<typeof db>, atMs: number, isRetry = false) => {
     copies.unshift({ atMs: atMs + 1 }, { atMs })
     world.records.set(`release-${String(owner.release).padStart(6, '0')}`, {})
-    return recordBackup(place, owner, isRetry ? { isRetry } : {})
+    return recordBackup(place, { ...owner, isRetry })
   }
   const suited = (release: number) => backupsFor(release, records, signal)
   return { world, place, volumes, copies, held, reports, interruption, backUp, suited }
@@ -40,16 +40,16 @@ function database() {
 
 test('the newest usable copy of each replica is held', async () => {
   const { place, copies, held, suited } = database()
-  expect([await recordBackup(place, db(1), {}), await suited(1)]).toEqual([undefined, []])
+  expect([await recordBackup(place, db(1)), await suited(1)]).toEqual([undefined, []])
   copies.push({ atMs: 40, problem: 'the dump is empty' }, { atMs: 30 }, { atMs: 20 }, { atMs: 10 })
-  expect(await recordBackup(place, db(1), {})).toEqual({ ...db(1), sinceMs: 20, atMs: 30, isHeld: true })
+  expect(await recordBackup(place, db(1))).toEqual({ component: 'db', release: 1, sinceMs: 20, atMs: 30, isHeld: true })
   expect([...held]).toEqual([30, 20])
   expect((await suited(1)).map(newerDataNote)).toEqual([expect.stringMatching(/of db .* 1970-01-01T00:00:00.030Z.$/)])
 })
 
 test('a hold ends only when its release has left the history, and only for its own component', async () => {
   const { world, held, backUp, suited } = database()
-  await backUp({ component: 'cache', release: 1 }, 5)
+  await backUp({ ...db(1), component: 'cache' }, 5)
   for (const release of [1, 2]) await backUp(db(release), release * 10)
   world.records.delete('release-000001')
   await backUp(db(3), 30)

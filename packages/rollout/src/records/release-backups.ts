@@ -57,7 +57,10 @@ export async function backupsFor(
 
 type RecordedBackup = z.infer<typeof backupSchema>
 
-type BackupOwner = Pick<RecordedBackup, 'component' | 'release' | 'precedesRepeat'>
+/** Says for which release a backup is recorded. That of a retry never replaces the one from before the first attempt. */
+export type BackupOwner = Pick<RecordedBackup, 'component' | 'release' | 'precedesRepeat'> & {
+  readonly isRetry: boolean
+}
 
 interface BackupPlace {
   readonly volumes: Volumes
@@ -74,7 +77,7 @@ export async function recordEarlierBackup(place: BackupPlace, owner: BackupOwner
   const request = { ...place.request, signal: AbortSignal.any([signal, AbortSignal.timeout(earlierBackupMs)]) }
   try {
     // The time of a copy is in whole seconds.
-    const found = await recordBackup({ ...place, request }, owner, { notBeforeMs: deployedAtMs - 1_000 })
+    const found = await recordBackup({ ...place, request }, owner, deployedAtMs - 1_000)
     if (found)
       report(`\`rollback --restore\` would return ${component} to its backup of ${new Date(found.atMs).toISOString()}.`)
   } catch (error) {
@@ -88,8 +91,8 @@ export async function recordEarlierBackup(place: BackupPlace, owner: BackupOwner
 /** Records the newest backup and exempts it from `keep`. Those of releases that have left the history lose that exemption. */
 export async function recordBackup(
   place: BackupPlace,
-  owner: BackupOwner,
-  { isRetry = false, notBeforeMs = 0 },
+  { isRetry, ...owner }: BackupOwner,
+  notBeforeMs = 0,
 ): Promise<RecordedBackup | undefined> {
   const { volumes, records, backedUp, request } = place
   const { component, report, signal } = request

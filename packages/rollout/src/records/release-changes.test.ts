@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { FieldChange, Operation } from '../plan/plan.ts'
+import type { FieldChange, StoredOperation } from '../plan/plan.ts'
 import { operationOn } from '../plan/plan-context.ts'
 import type { Release } from './release.ts'
 import { releaseChanges } from './release-changes.ts'
@@ -19,7 +19,7 @@ function release(number: number, components: object, more: Partial<Release> = {}
   }
 }
 
-function apply(id: string, ...difference: FieldChange[]): Operation {
+function apply(id: string, ...difference: FieldChange[]): StoredOperation {
   const fields = operationOn({ id, component: 'api', phase: 'application' }, [])
   return { ...fields, id, kind: 'apply', reason: 'api changes', replicas: 'all', difference }
 }

@@ -11,9 +11,9 @@ import type { ComponentChange } from './rollout-event.ts'
 export function componentChanges({ operations, rendered, keptStops = [] }: RunnablePlan): readonly ComponentChange[] {
   return [...Map.groupBy(operations, ({ component }) => component)].flatMap(([component, all]) => {
     const stays = rendered.resources.some((resource) => resource.component === component)
-    const changes = all.filter(
-      (one) => one.kind !== 'gate' && !(one.kind === 'apply' && one.hasRun) && !(one.kind === 'remove' && stays),
-    )
+    const changes = all
+      .filter((one) => one.kind !== 'gate' && !(one.kind === 'back-up' && one.owner))
+      .filter((one) => !(one.kind === 'apply' && one.hasRun) && !(one.kind === 'remove' && stays))
     if (changes.length === 0) return []
     // A quota that is lifted during a rollout has existed before.
     const isReapplied = changes.every(({ resource }) =>

@@ -7,10 +7,16 @@ import type { MigrationJob } from '@windlass/target/migration-job'
 import type { Target } from '@windlass/target/target'
 import type { RunnablePlan } from '../plan/action-operation.ts'
 import type { OperationOf } from '../plan/plan.ts'
+import type { TargetContext } from '../store/target-context.ts'
 import type { ReleaseNumbers } from '../traffic/canary-gates.ts'
 import type { Migrations } from './migrations.ts'
+import type { VolumeWork } from './volume-operations.ts'
+
+/** Runs the operation `back-up` of a release. */
+export type BackUpStep = (operation: OperationOf<'back-up'>, work: VolumeWork & TargetContext) => Promise<void>
 
 export interface OperationContext {
+  readonly backUp?: BackUpStep | undefined
   readonly plan: RunnablePlan
   readonly numbers?: ReleaseNumbers | undefined
   /** The nodes of chains before the run changed them, by resource; omitted if gates do not compare with them. */

@@ -22,7 +22,7 @@ export async function* operationWaits(operation: Operation, context: WaitContext
   if (operation.kind === 'replace-replica')
     for await (const decision of replacementDecisions(operation, context))
       if (decision.state === 'waiting') yield decision
-  yield* changeWaits(operation, context)
+  if (operation.kind !== 'back-up') yield* changeWaits(operation, context)
 }
 
 /** An operation that changes something: everything but a gate, and work on volumes, which reports its waits itself. */

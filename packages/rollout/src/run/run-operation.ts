@@ -65,7 +65,9 @@ async function runOnVolumes(operation: VolumeOperation, context: OperationContex
   const work = { target, rendered: plan.rendered, component: operation.component, report, signal: stopSignal }
   switch (operation.kind) {
     case 'back-up':
-      return backUpNodes({ ...work, clock }, operation.resource, plan.beforeRelease)
+      return context.backUp
+        ? context.backUp(operation, { ...work, clock })
+        : backUpNodes({ ...work, clock }, operation.resource, plan.beforeRelease)
     case 'fill-volumes':
       if (operation.restore.source?.kind === 'sibling') await untilSpared(operation, context)
       return operation.restore.source

@@ -15,7 +15,7 @@ import { ClearedRun } from './cleared-run.ts'
 import { componentChanges } from './component-changes.ts'
 import { deadlineMs, defaultDeadlines, limitHint, stopDeadlineMs } from './deadlines.ts'
 import type { Migrations } from './migrations.ts'
-import type { OperationProgress } from './operation-context.ts'
+import type { BackUpStep, OperationProgress } from './operation-context.ts'
 import { blamedIn, endOf, type OperationFault, type OperationOutcome, readyNow } from './operation-outcome.ts'
 import { PhaseTracker } from './phase-tracker.ts'
 import type { Emit, Failure, Stage } from './rollout-event.ts'
@@ -57,6 +57,7 @@ export interface RunPlanOptions {
   /** A gate that fails for a shared validator key adds the nodes that report it. */
   readonly keySharers?: KeyedNode[] | undefined
   readonly journal?: OperationJournal
+  readonly backUp?: BackUpStep | undefined
   /** Delays an operation. Its time limit starts afterwards. */
   readonly delay?: (operation: AnyOperation, signal: AbortSignal) => Promise<void>
   /** Waits until an operation is least disruptive, and reports why it is waiting. Runs after `delay`. */

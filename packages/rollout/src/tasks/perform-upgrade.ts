@@ -71,6 +71,7 @@ async function deployUpgrade(
     { description: stack, rendered, environment: base.environment, intent: { kind: 'deploy' } },
     {
       preparations,
+      backsUp: prepared.backsUp,
       dueUpgrade: { prepared, base: base.number },
       say: (line) => watching.logger.info(line),
       command: commandOf('deploy'),

@@ -1,6 +1,9 @@
+import type { Component } from '../component.ts'
 import { outputNamesOf, usedOutputs } from '../derived/job-outputs.ts'
 import { alternatives } from '../finding.ts'
 import { eachComponent, type Findings } from './system.ts'
+
+type Job = Extract<Component, { kind: 'job' }>
 
 /** Reports outputs that a job cannot have, and references to outputs that no job writes. */
 export const checkOutputs = eachComponent(({ draft, system }) => {
@@ -22,10 +25,7 @@ export const checkOutputs = eachComponent(({ draft, system }) => {
     return { path, severity, message: `\`${job}\` has no output \`${name}\``, hint, ...alternatives(name, names) }
   })
   if (draft.kind !== 'job') return references
-  if (outputNamesOf(draft).length === 0) {
-    const hint = 'Declare its `outputs`, or choose the code of the job with `files`.'
-    return [references, draft.rerunOn ? { path: ['rerunOn'], message: 'is only for a job with outputs', hint } : []]
-  }
+  if (outputNamesOf(draft).length === 0) return [references, checkRerunOn(draft)]
   const inCluster = {
     path: ['secretOutputs'],
     message: 'would be readable in the status of the pod',
@@ -39,3 +39,13 @@ export const checkOutputs = eachComponent(({ draft, system }) => {
     draft.secretOutputs !== undefined && system.target !== 'local' ? inCluster : [],
   ]
 })
+
+/** Reports a `rerunOn` with which a job without outputs would never get new code. */
+function checkRerunOn({ rerunOn, schedule }: Pick<Job, 'rerunOn' | 'schedule'>): Findings {
+  const path = ['rerunOn']
+  if (rerunOn === undefined) return []
+  if (schedule !== undefined)
+    return { path, message: 'is not for a scheduled job', hint: 'Choose the code of the job with `files`.' }
+  const hint = 'List its migrations and the lockfile.'
+  return rerunOn.length === 0 ? { path, message: 'is empty, so the job would never get new code', hint } : []
+}

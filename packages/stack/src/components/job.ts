@@ -43,7 +43,7 @@ export const jobSchema = z
       )
       .optional()
       .describe(
-        'On a local target, with outputs and `run`: the only files whose change runs the job again; may be empty',
+        'On a local target, with `run`: the only files whose change runs the job again, such as its migrations',
       ),
     retries: z.int().min(0).max(100).default(3).describe('Number of retries after a failure'),
     deadlineSeconds: z

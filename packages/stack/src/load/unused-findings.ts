@@ -81,7 +81,8 @@ function warningAt(path: Path, target: StackTarget): StackFinding {
   const message = `has no effect on ${target === 'local' ? 'this component on one machine' : 'Kubernetes'}`
   const hints: Readonly<Record<string, string>> = {
     backup: 'No backup is made. Add a component of kind watcher, which makes them.',
-    rerunOn: 'Every change to the job or its image replaces its outputs, unless you deploy with --keep-outputs.',
+    rerunOn:
+      'Every change to the job or its image runs it again. A deploy with --keep-outputs spares a job with outputs.',
     schedule: 'The job runs once for each change. Add a component of kind watcher, and it follows its schedule.',
   }
   return { path, at: 'key', severity: 'warning', message, hint: hints[String(path.at(-1))] ?? 'Remove it.' }

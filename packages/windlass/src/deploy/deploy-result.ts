@@ -150,7 +150,14 @@ export function planLines(plan: PlanDescription): readonly string[] {
   ]
 }
 
-const signs = { apply: '~', 'replace-replica': '↻', remove: '-', gate: '?', 'grow-volumes': '+' } as const
+const signs = {
+  apply: '~',
+  'replace-replica': '↻',
+  remove: '-',
+  gate: '?',
+  'grow-volumes': '+',
+  'back-up': '+',
+} as const
 
 /** Limit per resource: a new dashboard has thousands of fields, too many to read here. */
 const maxFields = 40

@@ -45,12 +45,13 @@ export async function releaseOn(
     warnings.push(...permitted.standingWarnings)
   const stack = wanted.description === null ? undefined : parseStack(wanted.description)
   const cancel: Preparation = ({ isDryRun }) => (isDryRun ? undefined : cancelUpgrade(place))
+  const backsUp = stack !== undefined && flags.backup !== false
   const preparations = [
     ...(stack ? [lossWarnings(stack, (text) => sayWarningLines([text], context))] : []),
-    ...(stack && flags.backup !== false ? [tryCopies, backupFirst] : []),
+    ...(backsUp ? [tryCopies, backupFirst] : []),
     ...(flags.cancelUpgrade ? [cancel] : []),
   ]
-  return (options) => releaseIntent({ ...wanted, rendered, warnings }, { ...options, preparations, say })
+  return (options) => releaseIntent({ ...wanted, rendered, warnings }, { ...options, preparations, backsUp, say })
 }
 
 /** Returns the settings from which the namespace, its rules and its priority classes are made, as text. */

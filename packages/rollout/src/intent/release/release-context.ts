@@ -14,6 +14,7 @@ import type { FactRecorder } from '../../records/fact-recorder.ts'
 import type { Release } from '../../records/release.ts'
 import type { ReleaseDetails } from '../../records/release-details.ts'
 import type { DecidedFault } from '../../verdict/circumstances.ts'
+import type { BackupPlan } from './plan-backups.ts'
 
 /** A change context whose lock is held, with the environment that its releases are recorded for. */
 export interface LockedContext extends HeldChangeContext {
@@ -70,6 +71,7 @@ export type Preparation = (facts: PreparationFacts) => void | Promise<void>
 
 export interface PreparationFacts extends ReleaseFacts, DraftOptions {
   readonly changeContext: ChangeContext
+  readonly backupPlan?: BackupPlan | undefined
   say(line: string): void
 }
 

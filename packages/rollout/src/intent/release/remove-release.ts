@@ -11,6 +11,7 @@ import { removalRules } from '../../check/release/removal-rules.ts'
 import { endedStopWarnings } from '../../check/unnamed-starts.ts'
 import { sentence } from '../../findings/finding.ts'
 import { chainGateOf } from '../../plan/chain-gate.ts'
+import { releaseOperations } from '../../plan/operation-effect.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { planRemoval } from '../../plan/release/plan-removal.ts'
 import { hiddenRemovalWarnings } from '../../plan/resource/hidden-resources.ts'
@@ -115,7 +116,7 @@ async function beginRemoval(
     intent: { kind: 'remove' },
     description: null,
     rendered: { resources: [], workloads: [] },
-    operations: [...plan.operations],
+    operations: releaseOperations(plan.operations),
   })
 
   // Objects that a good release has adopted stay as it left them.

@@ -11,7 +11,7 @@ import { unservedRevisions } from '../../check/release/unserved-revisions.ts'
 import type { Situation } from '../../check/situation.ts'
 import { observeChains } from '../../findings/observe-chains.ts'
 import type { Aftermath } from '../../findings/paragraph.ts'
-import { storedOperation } from '../../plan/operation-effect.ts'
+import { releaseOperations } from '../../plan/operation-effect.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { planRelease } from '../../plan/release/plan-release.ts'
 import { planRemoval } from '../../plan/release/plan-removal.ts'
@@ -123,7 +123,7 @@ async function draftRollBack(run: FailedRun): Promise<Draft<Plan, { readonly att
     async begin(_changeContext, plan) {
       const release = {
         ...run.release,
-        rollback: { to: run.fallback?.release.number, operations: plan.operations.map(storedOperation) },
+        rollback: { to: run.fallback?.release.number, operations: releaseOperations(plan.operations) },
       }
       // A failed write, for example because of a quota, must not prevent restoring service.
       await writeRelease({ records: target.records, signal: lost, release }).catch(() => lost.throwIfAborted())
@@ -210,7 +210,7 @@ async function writeMixed(run: ReleaseRun, back: Release, { intent, operations }
     by: run.release.by,
     createdAtMs: atMs,
     finishedAtMs: atMs,
-    operations: operations.map(storedOperation),
+    operations: releaseOperations(operations),
   }
   await writeRelease({ records: target.records, signal, release: mixed })
 }

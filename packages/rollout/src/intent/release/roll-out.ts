@@ -19,7 +19,7 @@ import type { DueUpgrade } from '../../check/release/release-facts.ts'
 import { releaseRules } from '../../check/release/release-rules.ts'
 import type { Situation } from '../../check/situation.ts'
 import { observeChains } from '../../findings/observe-chains.ts'
-import { storedOperation } from '../../plan/operation-effect.ts'
+import { releaseOperations } from '../../plan/operation-effect.ts'
 import type { Operation, Plan } from '../../plan/plan.ts'
 import { planRelease } from '../../plan/release/plan-release.ts'
 import { removalPhase } from '../../plan/release/plan-removal.ts'
@@ -39,21 +39,22 @@ import {
   type UsableHistory,
   unfinishedReleases,
 } from '../../records/history.ts'
-import { repeatableSetups } from '../../records/lost-setups.ts'
 import { changedBy, type Release } from '../../records/release.ts'
-import { forgetRestoredJobs, undoneJobs } from '../../records/restored-jobs.ts'
+import { forgetRestoredJobs } from '../../records/restored-jobs.ts'
 import { returnWarnings } from './abandoned-canary.ts'
+import { withBackupStep } from './backup-steps.ts'
 import { buildFirst, servicesWithoutBuild } from './build-first.ts'
 import { fallbackRelease, recoverRelease, runsWhole, stoppedFallback } from './fallback-release.ts'
 import { awaitHaltHeights } from './halt-height.ts'
 import { impatientProbes } from './impatient-probes.ts'
 import { outageWarnings, revertedCalleeWarnings } from './outage-warnings.ts'
 import { findOutputJobs, sparedAmong, withOutputJobs } from './output-jobs.ts'
+import { planBackups } from './plan-backups.ts'
+import { planJobs } from './plan-jobs.ts'
 import { startRelease } from './record-release.ts'
 import type { LockedContext, Preparation, ReleaseEnd, WantedRelease } from './release-context.ts'
 import { restorableRelease } from './restorable-release.ts'
 import { resumedStops } from './resumed-stops.ts'
-import { assumedMigrationWarnings, forcedRuns, overdueJobs, overdueWarning, rollbackJobs } from './rollback-jobs.ts'
 import { begunRelease } from './run-release.ts'
 import { settledObservation } from './settled-observation.ts'
 import { takenBackWarnings } from './taken-back.ts'
@@ -70,6 +71,8 @@ export interface RollOutOptions {
   /** Steps that run before the builds. `preparations` run after them. */
   readonly confirmations?: readonly Preparation[]
   readonly preparations?: readonly Preparation[]
+  /** Whether to plan backups of the data that the release may migrate. The preparation `backupFirst` takes those that precede it. */
+  readonly backsUp?: boolean | undefined
   /** Shows what the release waits for before it begins. */
   readonly say?: ((line: string) => void) | undefined
   /** The watcher has seen the chains of this upgrade halt, so that the release need not wait for that. */
@@ -133,8 +136,10 @@ export async function draftRelease(
     dueUpgrade,
     followsRestore: options.restored !== undefined,
   }
+  const backupPlan = options.backsUp ? await planBackups({ ...facts, plan: prepared.plan }) : undefined
+  const steps = backupPlan?.backups.filter(({ timing }) => timing === 'step') ?? []
   return {
-    plan: prepared.plan,
+    plan: steps.reduce(withBackupStep, prepared.plan),
     situation,
     rules: releaseRules(facts, wanted.intent),
     mayRunInPart: restoresOthers,
@@ -146,7 +151,7 @@ export async function draftRelease(
       for (const preparation of dueUpgrade
         ? preparations
         : [...(options.confirmations ?? []), buildFirst, pullFirst, awaitHaltHeights, ...preparations])
-        await preparation({ ...facts, changeContext: at, plan, consents, isDryRun, say })
+        await preparation({ ...facts, changeContext: at, plan, backupPlan, consents, isDryRun, say })
       return notes
     },
     begin: (held, plan) =>
@@ -180,7 +185,7 @@ async function beginRelease(
 
   await forgetRestoredJobs({ target, signal: lost }, plan.rendered, releases)
   const number = recovered ? recovered.number + 1 : nextNumber
-  const operations = plan.operations.map(storedOperation)
+  const operations = releaseOperations(plan.operations)
   const known = { releases, observation, plan, recovered }
   const fallback = stoppedFallback(known, options.continues) ?? fallbackRelease(known)
   const earlier = await readEarlierFacts({ target, signal: lost }, releases, fallback?.release)
@@ -257,17 +262,7 @@ async function planFromState(
     current !== undefined &&
     (runsAhead(rendered, current, observation) || (restored.length > 0 && current.number !== intent.to))
   const rollback = { destination: wanted, current: describedNow(wanted, releases) }
-  const overdue = await overdueJobs(context, rollback, releases)
-  const setups = intent.kind === 'deploy' && !options.dueUpgrade ? await repeatableSetups(context, wanted) : []
-  const jobs =
-    intent.kind === 'rollback'
-      ? rollbackJobs(rollback, {
-          observation,
-          undone: await undoneJobs(context, wanted, releases),
-          reruns: options.reruns,
-          overdue,
-        })
-      : forcedRuns(rendered, [...overdue, ...setups.map(({ job }) => job)], observation)
+  const { jobs, warningsFor } = await planJobs(context, rollback, { ...options, releases, observation })
   const outputFacts = { target, signal, rendered, releases, observation, forced: jobs.rerunJobs, keepsOutputs }
   const outputJobs = intent.kind === 'rollback' ? [] : await findOutputJobs({ ...outputFacts, revertedJobs })
   const planned = planRelease({
@@ -321,9 +316,7 @@ async function planFromState(
       ...takenBack,
       ...returned,
       ...kept.warnings,
-      ...assumedMigrationWarnings(rollback, kept, options.isDryRun),
-      ...overdue.map((job) => overdueWarning(job, kept)),
-      ...setups.map(({ job, store }) => `${job.component} runs again, because the data of ${store} is gone.`),
+      ...warningsFor(kept),
       ...(options.isDryRun ? outageWarnings(kept, description, observation) : []),
       ...unstrippedRouteWarnings(storedStack(description).components),
       ...revertedCalleeWarnings(kept, description),

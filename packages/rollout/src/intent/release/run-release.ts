@@ -24,6 +24,7 @@ import { type CheckResult, unverifiedAmong } from '../../verdict/final-checks/fi
 import { isTouched, type Trace } from '../../verdict/judge.ts'
 import { mayBeNeeded } from '../../verdict/needed-resources.ts'
 import { undoRisks } from '../../verdict/undo-risks.ts'
+import { backUpInRelease } from './backup-steps.ts'
 import { completeAdoption } from './complete-adoption.ts'
 import { backupsOfMigrations, lastingEffects, withAttempts } from './lasting-effects.ts'
 import { outlastMigrations } from './outlast-migrations.ts'
@@ -69,6 +70,7 @@ export async function begunRelease(
       unfinished: run.unfinished,
       endsChange: run.followsRestore,
       journal: facts.following(journal),
+      backUp: backUpInRelease,
       facts,
       wayBack: { destination: fallback?.release, obstacles },
       migrations,

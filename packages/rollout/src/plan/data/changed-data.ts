@@ -15,7 +15,11 @@ export interface DataChange {
   readonly deservesBackup: boolean
   /** Whether the only cause is a migration that has already run with the same build and settings. */
   readonly isRepeat?: boolean
+  /** The workloads that may change the data. The component itself may be among them. */
+  readonly migrators: readonly Migrator[]
 }
+
+type Cause = Omit<DataChange, 'migrators'>
 
 const otherProgram = 'another image, command or variable may change its data'
 
@@ -29,15 +33,27 @@ export function changedData(
   const changes = new Map<string, DataChange>()
   for (const [id, migrator] of migratorsOf(wanted)) {
     const starts = operations.filter((operation) => operation.resource === id && startsProgram(operation))
-    const hasNewCode = starts.some(({ difference }) => difference.some(({ path }) => path.startsWith('file ')))
+    const hasNewCode =
+      starts.some(({ difference }) => difference.some(({ path }) => path.startsWith('file '))) ||
+      hasOtherCode(migrator.resource, running)
     if (starts.length === 0 || !(changed.has(id) || hasNewCode || migrator.kind === 'job')) continue
     const { component } = migrator.resource
     const own = migrator.hasOwnData ? ownChange(migrator, starts, { wanted, running }) : undefined
-    if (own) changes.set(component, { ...(changes.get(component) ?? own), isRepeat: false })
+    const migratorsOfData = (name: string) => [...(changes.get(name)?.migrators ?? []), migrator]
+    if (own)
+      changes.set(component, {
+        ...(changes.get(component) ?? own),
+        isRepeat: false,
+        migrators: migratorsOfData(component),
+      })
     const repeats = migrator.kind === 'job' && isRepeatedMigration(migrator.resource, running.rendered)
     for (const other of migrator.others) {
       const isRepeat = repeats && changes.get(other)?.isRepeat !== false
-      changes.set(other, { ...likely(`${component} may migrate its data`), isRepeat })
+      changes.set(other, {
+        ...likely(`${component} may migrate its data`),
+        isRepeat,
+        migrators: migratorsOfData(other),
+      })
     }
   }
   return changes
@@ -48,11 +64,17 @@ export function startsProgram(operation: Operation): boolean {
   return operation.kind === 'replace-replica' || (operation.kind === 'apply' && !operation.hasRun)
 }
 
+/** After `down`, a plan lists no changed files. */
+function hasOtherCode({ id, body }: Migrator['resource'], { rendered }: DescribedRelease): boolean {
+  const before = rendered.resources.find((one) => one.id === id)
+  return before !== undefined && processBody(before.body).content !== processBody(body).content
+}
+
 function ownChange(
   { kind, resource }: Migrator,
   starts: readonly Operation[],
   { wanted, running }: Readonly<Record<'wanted' | 'running', DescribedRelease>>,
-): DataChange | undefined {
+): Cause | undefined {
   const { rendered, description } = wanted
   if (kind === 'declared') return likely('its new version may migrate its data')
   if (kind !== 'chain')
@@ -85,6 +107,6 @@ function installedPrograms({ rendered }: DescribedRelease, { id }: Migrator['res
   return environment?.WINDLASS_REVISION?.match(/program:\S+/g)?.join()
 }
 
-function likely(why: string): DataChange {
+function likely(why: string): Cause {
   return { why, isLikely: true, deservesBackup: true }
 }

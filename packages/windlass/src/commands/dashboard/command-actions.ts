@@ -116,7 +116,8 @@ export class CommandActions implements AsyncDisposable {
     const { releases } = await readHistory({ records: this.#records, signal: this.#context.interruption.drain })
     const destination = releases.find(({ number }) => number === to)
     const number = (releases.at(-1)?.number ?? 0) + 1
-    return destination && releaseChanges({ ...destination, number, operations: [...operations] }, releases)
+    const changes = operations.filter((one) => one.kind !== 'back-up')
+    return destination && releaseChanges({ ...destination, number, operations: changes }, releases)
   }
 
   #end(task: Task, outcome: NonNullable<Task['outcome']>): void {

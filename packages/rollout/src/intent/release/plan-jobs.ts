@@ -1,0 +1,49 @@
+import type { DescribedRelease } from '@windlass/target/holders-of'
+import type { Observation } from '@windlass/target/observation'
+import type { DraftOptions } from '../../change/intent.ts'
+import type { DueUpgrade } from '../../check/release/release-facts.ts'
+import type { Plan } from '../../plan/plan.ts'
+import { repeatableSetups } from '../../records/lost-setups.ts'
+import type { Release } from '../../records/release.ts'
+import { undoneJobs } from '../../records/restored-jobs.ts'
+import type { TargetContext } from '../../store/target-context.ts'
+import { dueMigrations } from './due-migrations.ts'
+import type { WantedRelease } from './release-context.ts'
+import { assumedMigrationWarnings, forcedRuns, overdueJobs, overdueWarning, rollbackJobs } from './rollback-jobs.ts'
+
+interface JobFacts extends DraftOptions {
+  readonly releases: readonly Release[]
+  readonly observation: Observation
+  readonly reruns?: readonly string[] | undefined
+  readonly dueUpgrade?: DueUpgrade | undefined
+}
+
+/** Decides which jobs a release skips, and which it runs although they count as completed. `warningsFor` explains that. */
+export async function planJobs(
+  context: Pick<TargetContext, 'target' | 'signal'>,
+  rollback: { readonly destination: WantedRelease; readonly current: DescribedRelease },
+  { releases, observation, reruns, dueUpgrade, consents, isDryRun }: JobFacts,
+) {
+  const { destination: wanted } = rollback
+  const overdue = await overdueJobs(context, rollback, releases)
+  const warningsFor = (plan: Plan) => [
+    ...assumedMigrationWarnings(rollback, plan, isDryRun),
+    ...overdue.map((job) => overdueWarning(job, plan)),
+  ]
+  if (wanted.intent.kind === 'rollback') {
+    const undone = await undoneJobs(context, wanted, releases)
+    return { jobs: rollbackJobs(rollback, { observation, undone, reruns, overdue }), warningsFor }
+  }
+  const setups = wanted.intent.kind === 'deploy' && !dueUpgrade ? await repeatableSetups(context, wanted) : []
+  const due = [
+    ...setups.map(({ job, store }) => ({ job, cause: `the data of ${store} is gone` })),
+    ...(await dueMigrations(context, { wanted, releases, acceptsNewData: consents.has('new-data') })),
+  ]
+  return {
+    jobs: forcedRuns(wanted.rendered, [...overdue, ...due.map(({ job }) => job)], observation),
+    warningsFor: (plan: Plan) => [
+      ...warningsFor(plan),
+      ...due.map(({ job, cause }) => `${job.component} runs again, because ${cause}.`),
+    ],
+  }
+}
