@@ -51,7 +51,7 @@ export const checkVariableForms = eachComponent(({ draft, system }) => {
     const message = `\`${found[0]}\` is not replaced: the program gets this text`
     const hint = isSetHere(found[1] ?? '')
       ? `Write $(${found[1]}).`
-      : 'Write the value itself, or $(NAME) for a variable that Windlass sets. `secrets` and `secretEnv` pass on a variable of your shell.'
+      : 'Write the value itself, or $(NAME) for a variable that Windlass sets. `secretEnv: { NAME: { from: env } }` passes on a variable of your shell.'
     return { path: ['env', variable], severity: 'warning', message, hint }
   })
 })

@@ -2,14 +2,16 @@ import { ownPorts } from '../components/custom-chain.ts'
 import { mostMountedBytes } from '../components/settings/container.ts'
 import type { Draft } from '../draft.ts'
 import { alternatives } from '../finding.ts'
+import { recordAt } from '../path.ts'
 import { isBuiltinProgram, isProgramFile } from '../program.ts'
 import { eachComponent, type Findings, type System } from './system.ts'
 
 /** Reports mounts, published ports, commands and variables of a user's program that cannot work as they are written. */
-export const checkOwnPrograms = eachComponent(({ draft, system }) => {
+export const checkOwnPrograms = eachComponent(({ draft, system, name }) => {
   if (draft.kind !== 'service' && draft.kind !== 'job' && draft.kind !== 'database' && draft.kind !== 'chain') return []
   return [
-    checkSecretVariables(draft),
+    // A secret whose source is invalid is missing from the draft, and is reported by itself.
+    checkSecretVariables(draft, recordAt(system.components, [name, 'secrets'])),
     checkMounts(draft, system),
     draft.kind === 'job' ? [] : checkServing(draft, system),
   ]
@@ -17,7 +19,7 @@ export const checkOwnPrograms = eachComponent(({ draft, system }) => {
 
 type Program = Extract<Draft, { readonly kind: 'service' | 'job' | 'database' | 'chain' }>
 
-function checkSecretVariables({ secretEnv = {}, secrets = {}, env = {} }: Program): Findings {
+function checkSecretVariables({ secretEnv = {}, env = {} }: Program, secrets: object): Findings {
   return Object.entries(secretEnv).map(([variable, secret]): Findings => {
     const path = ['secretEnv', variable]
     if (Object.hasOwn(env, variable)) return { path, at: 'key', message: 'is also set in `env`', hint: 'Remove one.' }

@@ -1,4 +1,5 @@
 import { isRecord, type Path, recordAt, valueAt } from '../path.ts'
+import { declareInlineSecrets } from './inline-secrets.ts'
 import { type EnvironmentChoice, overridePaths } from './place.ts'
 
 /**
@@ -30,14 +31,17 @@ export function environmentComponents(description: unknown, place: EnvironmentCh
       valueAt(description, [...path, 'kinds', kindOf(base)]),
       valueAt(description, [...path, 'components', name]),
     ])
-    return [name, withSecrets(patches.reduce(patched, base), secrets)] as const
+    return { name, ...declareInlineSecrets(patches.reduce(patched, base)) }
   })
 
   return {
-    components: Object.fromEntries(components),
-    placeOf([_, name = '', ...rest]) {
+    components: Object.fromEntries(components.map(({ name, component }) => [name, withSecrets(component, secrets)])),
+    placeOf([_, name = '', ...inside]) {
       const kind = kindOf(valueAt(description, ['components', name]))
-      if (rest[0] === 'secrets' && Object.hasOwn(secrets, rest[1] ?? '')) return [...root, ...rest]
+      const secret = inside[0] === 'secrets' ? String(inside[1]) : ''
+      if (inside[0] === 'secrets' && Object.hasOwn(secrets, secret)) return [...root, ...inside]
+      const variable = components.find((one) => one.name === name)?.variables.get(secret)
+      const rest = variable === undefined ? inside : ['secretEnv', variable, ...inside.slice(2)]
       const written = overrides.toReversed().flatMap((path): Path[] => [
         [...path, 'components', name, ...rest],
         [...path, 'kinds', kind, ...rest],

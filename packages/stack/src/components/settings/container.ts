@@ -2,6 +2,7 @@ import { outputReferences } from '@windlass/interfaces/job-outputs'
 import { tcpPortSchema } from '@windlass/interfaces/quantities'
 import { z } from 'zod'
 import { containerPathSchema, nameSchema, portNameSchema, secretNameSchema, variablesSchema } from '../name.ts'
+import { secretSourceSchema } from './secret.ts'
 
 /** All files of a component share one ConfigMap, which holds 1 MiB. */
 export const mostMountedBytes = 900_000
@@ -62,6 +63,11 @@ const migratesSchema = z
   .optional()
   .describe('Whether a new version may migrate data at its start, so that it must not be stopped')
 
+/** Loading moves each source to `secrets`, so a loaded component has only names here. */
+const secretOfVariableSchema = z
+  .union([secretNameSchema, z.strictObject({ from: z.literal('env') }), secretSourceSchema])
+  .pipe(secretNameSchema)
+
 /** Fields of every component that runs a program of the user. None has a default, so that no earlier release changes. */
 export const ownProgramFields = {
   migrates: migratesSchema,
@@ -70,9 +76,9 @@ export const ownProgramFields = {
     .optional()
     .describe('Files, volumes and directories by their path'),
   secretEnv: z
-    .record(variablesSchema.keyType, secretNameSchema)
+    .record(variablesSchema.keyType, secretOfVariableSchema)
     .optional()
-    .describe('Variables that hold the value of a secret, each with the name of one under `secrets`'),
+    .describe('Variables that hold the value of a secret, each with its source, or the name of one under `secrets`'),
 }
 
 /** Fields of such a component that keeps running. */
