@@ -208,9 +208,9 @@ export const suites: readonly Suite[] = [
   {
     name: 'dumps',
     minutes: 7,
-    sources: ['packages/local/src/backups'],
+    sources: ['packages/local/src/backups', 'packages/render/src/{processes/postgres.ts,scripts/start-postgres.sh}'],
     project: 'exhaustive',
-    tests: ['test/local/backups/dumps-*'],
+    tests: ['test/local/backups/dumps-*', 'test/local/postgres-preset.exhaustive'],
     needs: ['databases'],
     place: 'loopback',
   },

@@ -16,6 +16,7 @@ type ScriptName =
   | 'run-node'
   | 'start-broker'
   | 'start-client'
+  | 'start-postgres'
   | 'start-redis'
   | 'start-redis-proxy'
   | 'start-validator'

@@ -22,10 +22,15 @@ export function portVariable(port: string): string {
  * The prefixes of the variables in which `caller` gets the address of a component. Those of a former name stay. A job runs
  * again when its variables change, so it gets those of the new name only if its settings refer to them.
  */
-export function addressPrefixes(caller: object, name: string, formerName: string | undefined): readonly string[] {
+export function addressPrefixes(
+  caller: object,
+  name: string,
+  formerName: string | undefined,
+  suffixes = 'HOST|PORT',
+): readonly string[] {
   const prefix = environmentName(name)
   if (formerName === undefined || formerName === name) return [prefix]
   const isJob = 'kind' in caller && caller.kind === 'job'
-  const isReferredTo = new RegExp(`\\b${prefix}_(HOST|PORT)\\b`).test(JSON.stringify(caller))
+  const isReferredTo = new RegExp(`\\b${prefix}_(${suffixes})\\b`).test(JSON.stringify(caller))
   return isJob && !isReferredTo ? [environmentName(formerName)] : [environmentName(formerName), prefix]
 }

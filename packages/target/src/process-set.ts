@@ -4,8 +4,13 @@ import { z } from 'zod'
 import { localBackupSchema } from './local-backup.ts'
 import { secretValueSourceSchema } from './secret-source.ts'
 
-/** A probe of a process: `GET path` of a named port, 2xx and 3xx pass. */
-export const processProbeSchema = z.strictObject({ port: z.string(), path: z.string() })
+/** A probe of a process: `GET path` of a named port, 2xx and 3xx pass. With an empty path, it only connects. */
+export const processProbeSchema = z.strictObject({
+  port: z.string(),
+  path: z.string(),
+  /** Begins a login instead, as `pg_isready` does. */
+  protocol: z.literal('postgres').optional(),
+})
 
 export const processReplicaSchema = z.strictObject({
   /** `node-0` */
@@ -24,7 +29,11 @@ export const processSecretSchema = z.strictObject({
   name: z.string(),
   /** Variable that contains the path of the file with the value. */
   fileVariable: z.string(),
-  source: secretValueSourceSchema,
+  source: z.union([
+    secretValueSourceSchema,
+    /** The target generates the value. It is the same for all secrets with this label. */
+    z.strictObject({ from: z.literal('generated'), label: z.string() }),
+  ]),
 })
 
 /**

@@ -20,13 +20,14 @@ export async function probe(options: {
   readonly mask?: ((text: string) => string) | undefined
   readonly signal: AbortSignal
 }): Promise<ProbeResult> {
-  const { path, port: portName } = options.probe
+  const { path, protocol, port: portName } = options.probe
   const port = options.ports[portName]
   if (port === undefined)
     return { state: 'fail', detail: `The probe ${path} uses the port ${portName}, which does not exist.` }
   const timeout = AbortSignal.timeout(options.timeoutMs)
   try {
     const signal = AbortSignal.any([options.signal, timeout])
+    if (protocol === 'postgres') return await probePostgres(port, signal)
     if (path === '') return await onLoopback((host) => probeConnection(host, port, signal))
     return judge({ path, port }, await loopbackRequest({ port, method: 'GET', path, signal }), options.mask)
   } catch (error) {
@@ -51,6 +52,26 @@ function probeConnection(host: string, port: number, signal: AbortSignal): Promi
     socket.on('end', () => end({ state: 'fail', detail: `port ${port} accepts no connections yet` })).resume()
     socket.on('connect', () => setTimeout(end, openMs, { state: 'pass' }))
   })
+}
+
+/** Sends a startup message. Like `pg_isready`, it accepts every answer except the error `cannot_connect_now`. */
+async function probePostgres(port: number, signal: AbortSignal): Promise<ProbeResult> {
+  const parameters = Buffer.from('user\0postgres\0\0')
+  const header = Buffer.alloc(8)
+  header.writeInt32BE(header.length + parameters.length)
+  const protocolVersion = 3
+  header.writeInt16BE(protocolVersion, 4)
+  const socket = connect({ port, host: '127.0.0.1', signal })
+  socket.write(Buffer.concat([header, parameters]))
+  for await (const chunk of socket) {
+    const answer = String(chunk)
+    if (!/^[RE]\0/.test(answer)) break
+    const fields = answer.split('\0')
+    if (!fields.includes('C57P03')) return { state: 'pass' }
+    const reason = fields.findLast((field) => field.startsWith('M'))?.slice(1)
+    return { state: 'fail', detail: `PostgreSQL accepts no connections: ${reason}` }
+  }
+  return { state: 'fail', detail: `port ${port} does not answer like PostgreSQL` }
 }
 
 /** Whether nothing listens on a port of the address that Caddy dials. */

@@ -124,6 +124,7 @@ export function hasOtherSource(id: string, secret: ProcessSecret, revisions: Rev
 /** Names a secret with its source, but without a directory: the project may be moved. */
 export function partOf({ name, source }: ProcessSecret): string {
   if (source.from === 'literal') return name
+  if (source.from === 'generated') return `${name}/generated`
   return `${name}/${encodeURIComponent(source.from === 'env' ? source.variable : basename(source.path))}`
 }
 

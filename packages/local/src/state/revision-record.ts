@@ -39,12 +39,12 @@ export class RevisionRecord {
 
   /** A digest that may be shown: without the key, nobody can test a guess of the value against it. */
   fingerprint(value: string): string {
-    const stored = this.#read()?.key
-    if (stored === undefined) this.#newKey ??= randomBytes(32).toString('hex')
-    return createHmac('sha256', stored ?? this.#newKey ?? '')
-      .update(value)
-      .digest('hex')
-      .slice(0, 16)
+    return createHmac('sha256', this.#key()).update(value).digest('hex').slice(0, 16)
+  }
+
+  /** Derives a secret from the key. It lasts as long as the home, and no fingerprint reveals it. */
+  generatedSecret(label: string): string {
+    return createHmac('sha256', `secret ${this.#key()}`).update(label).digest('hex').slice(0, 32)
   }
 
   /** Whether the file of a secret is named after this value. */
@@ -90,6 +90,13 @@ export class RevisionRecord {
   discard(): void {
     this.#newKey = undefined
     this.#added.clear()
+  }
+
+  #key(): string {
+    const stored = this.#read()?.key
+    if (stored !== undefined) return stored
+    this.#newKey ??= randomBytes(32).toString('hex')
+    return this.#newKey
   }
 
   #read(): z.infer<typeof recordSchema> | undefined {

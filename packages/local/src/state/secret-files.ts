@@ -9,6 +9,7 @@ import type { Home } from '../files/home.ts'
 import { type DesiredSet, type Launch, readDesiredSet } from './desired-set.ts'
 import { HiddenValues } from './hidden-values.ts'
 import { builtDirectory } from './release-directories.ts'
+import { RevisionRecord } from './revision-record.ts'
 
 /** A secret with its value, which exists only in memory and in its file. */
 export interface ResolvedSecret {
@@ -25,6 +26,8 @@ export function resolveSecrets(options: {
   readonly component: string
   readonly secrets: readonly ProcessSecret[]
   readonly environment: Readonly<Record<string, string | undefined>>
+  /** A command that deploys must pass its record, whose key may not be stored yet. */
+  readonly revisions?: RevisionRecord | undefined
   /** Values that are not read from their source, by the name of the secret. */
   readonly known?: ReadonlyMap<string, string> | undefined
 }): ResolvedSecret[] {
@@ -73,13 +76,15 @@ export function changedSecrets(
   ]
 }
 
-function readValue(secret: ProcessSecret, { component, environment }: Parameters<typeof resolveSecrets>[0]): string {
+function readValue(secret: ProcessSecret, options: Parameters<typeof resolveSecrets>[0]): string {
+  const { home, component, environment, revisions = new RevisionRecord(home) } = options
   const { name, source } = secret
   const missing = (from: string, rest: { hint: string; cause?: unknown }) => {
     const message = `The secret ${name} of ${component} comes from ${from}.`
     return new CodedError('LOCAL_SECRET_MISSING', message, { ...rest, details: { secret: name, component } })
   }
   if (source.from === 'literal') return source.value
+  if (source.from === 'generated') return revisions.generatedSecret(source.label)
   if (source.from === 'env') {
     const value = environment[source.variable]
     if (value) return value

@@ -12,6 +12,7 @@ import { clientPortOf, portsOf } from '../object/ports.ts'
 import { endpointGates, serviceProbes } from '../service-health.ts'
 import { addressPrefixes } from '../variable-names.ts'
 import { commandProbeOf, containerSettings, isContainer, withPublishedPorts } from './container-settings.ts'
+import { hasPostgresPreset, withPostgresLogins, withPostgresServer } from './postgres.ts'
 import { loopback, processSet, rpcUrls } from './process-set.ts'
 
 /** A program of the user: a service, a job or a database. */
@@ -31,6 +32,7 @@ export function programProcesses(name: string, program: Program, { components, p
   const container = isContainer(program)
     ? { ...containerSettings(program), ports: inside, dataPath, calls: callablePorts(called) }
     : undefined
+  const host = container ? containerHost : loopback
   const set = processSet({
     name,
     component: { ...program, image: run[0] ?? image },
@@ -38,7 +40,7 @@ export function programProcesses(name: string, program: Program, { components, p
     directory,
     container,
     config: isTraffic ? { ...config, urls: chainUrls(program, components) } : config,
-    connections: isTraffic ? {} : connectionVariables(program, called, container ? containerHost : loopback),
+    connections: isTraffic ? {} : connectionVariables(program, called, host),
     ...(program.kind === 'job'
       ? { ports, replicas: 1, restart: retried(program) }
       : {
@@ -59,7 +61,9 @@ export function programProcesses(name: string, program: Program, { components, p
   const secretNames = secretOutputs.length > 0 ? { [secretOutputsVariable]: secretOutputs.join(',') } : undefined
   const { prepare, shared } = program.kind !== 'database' && program.run && program.prepare ? program : {}
   const environment = { ...set.environment, ...outputs, ...secretNames }
-  return { ...set, environment, secretVariables: secretEnv, prepare, shared }
+  const own = { ...set, environment, secretVariables: secretEnv, prepare, shared }
+  const client = isTraffic ? own : withPostgresLogins(own, { caller: program, called, host })
+  return hasPostgresPreset(program) ? withPostgresServer(client, name, program) : client
 }
 
 type Called = readonly (readonly [string, Component])[]

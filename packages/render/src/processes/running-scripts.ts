@@ -7,11 +7,12 @@ import type { Rendered } from '@windlass/target/resource'
 import { changesDrainSeconds } from '../drain-seconds.ts'
 import { renderProcesses } from './render-processes.ts'
 
-/** The components whose processes depend on the version of Windlass: nodes of other programs, validators, and Caddy. */
+/** The components whose processes depend on the version of Windlass: nodes of other programs, validators, Caddy and PostgreSQL. */
 function scriptedComponents({ components }: Stack): readonly string[] {
   return Object.entries(components).flatMap(([name, component]) =>
     component.kind === 'validator' ||
     component.kind === 'ingress' ||
+    (component.kind === 'database' && component.preset) ||
     (component.kind === 'chain' && (component.beacon || component.facts))
       ? name
       : [],
@@ -20,7 +21,7 @@ function scriptedComponents({ components }: Stack): readonly string[] {
 
 /**
  * Renders a stack to processes. Those that the description has not changed keep the scripts and limits that they run with: an update
- * of Windlass restarts no node, no validator and no ingress.
+ * of Windlass restarts no node, validator, ingress or database.
  */
 export function renderWithRunningScripts(
   stack: Stack,

@@ -21,6 +21,7 @@ import { checkLocalForm, checkLocalPorts, checkVariableForms } from './local-for
 import { checkChartValues, checkManifests } from './manifests.ts'
 import { checkObjectNames, checkPodNames, checkServiceNames } from './object-names.ts'
 import { checkCompose, checkOwnPrograms } from './own-programs.ts'
+import { checkPostgres } from './postgres.ts'
 import { checkReceivers } from './receivers.ts'
 import { checkCycles, checkPortNames, checkReferences } from './references.ts'
 import { checkNamedSecrets, checkPlainSecrets, checkSecrets, checkTestSecrets } from './secrets.ts'
@@ -50,6 +51,7 @@ const everywhere: readonly Check[] = [
   checkDailyLimits,
   checkVariableForms,
   checkOwnPrograms,
+  checkPostgres,
   checkOutputs,
   checkCompose,
 ]

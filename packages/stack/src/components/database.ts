@@ -19,6 +19,12 @@ import {
 export const databaseSchema = z
   .strictObject({
     kind: z.literal('database').describe('A database with its own volume'),
+    preset: z
+      .enum(['postgres'])
+      .optional()
+      .describe(
+        'On one machine: run the installed PostgreSQL with a generated password; its clients get NAME_URL and NAME_PASSWORD',
+      ),
     ...placementFields('infrastructure'),
     replicas: replicasSchema.default(1),
     ...programFields,
@@ -35,3 +41,21 @@ export const databaseSchema = z
     probes: probesSchema.default({}),
   })
   .meta({ id: 'database' })
+
+/** The port 5432 often belongs to the server that the package of PostgreSQL has started. */
+const postgresPort = 15_432
+
+/** The defaults that `preset: postgres` gives a database as it is written. */
+export function postgresDefaults(written: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
+  const { ports, backup } = written
+  const hasOwnMethod = (settings: object) => ['dump', 'load', 'stop', 'before'].some((key) => key in settings)
+  const isDumped = backup instanceof Object && !hasOwnMethod(backup) && Object(backup).method !== 'archive'
+  const defaults = {
+    image: 'postgres',
+    run: ['postgres'],
+    // On SIGTERM, the server waits for its clients to disconnect.
+    stopSignal: 'SIGINT',
+    ports: ports ?? { sql: postgresPort },
+  }
+  return isDumped ? { ...defaults, backup: { preset: 'postgres' } } : defaults
+}

@@ -11,6 +11,7 @@ import {
   isComponentKind,
 } from '../component.ts'
 import { customChainDefaults } from '../components/custom-chain.ts'
+import { postgresDefaults } from '../components/database.ts'
 import { isBundledSample } from '../components/detector.ts'
 import { ethereumDefaults } from '../components/ethereum.ts'
 import { defaultBackupImage } from '../components/settings/backup.ts'
@@ -209,6 +210,7 @@ function defaultsOf(value: Fields, target: StackTarget | undefined): Fields {
   const { kind, image } = value
   const clientDefaults = customChainDefaults(value, target === 'local') ?? ethereumDefaults(value, target === 'local')
   if (clientDefaults !== undefined) return clientDefaults
+  if (kind === 'database' && value['preset'] === 'postgres') return postgresDefaults(value)
   if (kind === 'chain' && target === 'local') {
     const readiness = value['replicas'] === 1 ? { readiness: { minPeers: 0 } } : {}
     return { config: { rateLimitPerSecond: localRateLimitPerSecond, ...readiness } }

@@ -14,7 +14,8 @@ PGUSER=$(setting user)
 # These options override the settings that the dump gives to roles and databases.
 export PGUSER PGHOST="$scratch" PGPORT=5432 PGOPTIONS='-c statement_timeout=0 -c default_transaction_read_only=off'
 
-as_owner() {
+as_owner() (
+  cd /
   if [ "$(id -u)" != 0 ] || [ "${owner%:*}" = 0 ]; then
     "$@"
   elif switch=$(command -v gosu || command -v su-exec); then
@@ -22,7 +23,7 @@ as_owner() {
   else
     setpriv --reuid "${owner%:*}" --regid "${owner#*:}" --clear-groups "$@"
   fi
-}
+)
 
 create_cluster() (
   # initdb needs a name for its user. The official images bring this library for a user who has none.
@@ -63,6 +64,11 @@ summarise_errors() {
 
 mkdir -p "$directory"
 restore_owner
+# On one machine, only root can enter the state directory. The owner then reaches the cluster through an open descriptor.
+if ! as_owner test -x "$directory"; then
+  exec 9<"$directory"
+  directory=/proc/self/fd/9
+fi
 create_cluster </dev/null
 { saved_licence && setting parameter; } >"$scratch/postgresql.conf"
 restore_owner
