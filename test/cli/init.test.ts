@@ -45,6 +45,26 @@ describe('windlass init and check', () => {
     expect((await place.run(['scale', 'node', '4'])).stderr).toContain('Start the stack file in this directory')
   })
 
+  test('say that the example ignores the project, and replace it only while it is unedited', async () => {
+    await using project = await Place.make()
+    project.write('Procfile', 'web: node server.js\n')
+    expect((await project.done(['init'])).stdout).toMatch(/is an example.*Procfile: windlass init --from Procfile/s)
+    const example = project.read('windlass.yaml')
+    project.write('windlass.yaml', `${example}# mine\n`)
+    expect((await project.run(['init', '--from', 'Procfile'])).stderr).toContain('WINDLASS_FILE_EXISTS')
+    project.write('windlass.yaml', example)
+    await project.done(['init', '--from', 'Procfile'])
+    expect(project.read('windlass.yaml')).toContain('node server.js')
+    await project.done(['check'])
+  })
+
+  test('describe a dapp that has a folder of this name, and list its gaps', async () => {
+    await using project = await Place.make()
+    project.write('dapp/foundry.toml', '')
+    expect((await project.done(['init', '--from', 'dapp'])).stdout).toMatch(/contracts: \.\/dapp.*windlass check/s)
+    expect((await project.run(['check'])).stdout).toMatch(/^windlass.yaml:\d+:\d+: components.contracts.run: is a gap/m)
+  })
+
   test('write nothing if there is no such template', async () => {
     const end = await place.run(['init', 'other.yaml', '--from', 'lucd'])
     expect(end).toMatchObject({ exitCode: 64, stdout: '' })

@@ -80,6 +80,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     'program',
     'commands',
     'server',
+    'project',
     'adopt',
     'failover',
     'backups',

@@ -59,7 +59,7 @@ export const windlassErrors = {
   ],
   WINDLASS_FILE_EXISTS: [
     '`windlass init` found an existing file with this name and left it unchanged. Name another file, or overwrite it',
-    'with `--force`.',
+    'with `--force`. Only an unedited example is replaced without that flag.',
   ],
   WINDLASS_GATEWAY_MISSING: [
     'A release moves an HTTPRoute to a Gateway that the cluster does not have, so no controller would serve it.',

@@ -24,6 +24,7 @@ import { clusterFindings, inCluster, nodesElsewhere } from './clusters.ts'
 import { environmentComponents } from './environment-components.ts'
 import { environmentFindings, environmentNames, impliedEnvironment, omittedComponents } from './environments.ts'
 import { separateExternalChains } from './external-chains.ts'
+import { withGaps } from './gaps.ts'
 import { type ReadJsonFiles, withKeystores } from './keystores.ts'
 import { withSignatures } from './monitors.ts'
 import { withMountedFiles } from './mounted-files.ts'
@@ -274,7 +275,7 @@ function assemble(source: Source, placeName: string, options: LoadOptions) {
         ...external.findings,
         ...keyed.findings,
         ...lostRecipients(components, source.mistyped).map(recipientWarning),
-        ...findings,
+        ...withGaps(findings, merged.components),
         // An invalid chain is missing from the stack.
         ...(stack && ![...findings, ...external.findings].some(({ severity = 'error' }) => severity === 'error')
           ? followerFindings(stack)

@@ -39,7 +39,7 @@ export function addDescribingCommands(program: Command, run: Run): void {
     .argument('[file]', 'file to write', 'windlass.yaml')
     .option(
       '--from <source>',
-      `your manifests, kustomize tree or chart, may be repeated; or a template: ${templateNames.join(', ')} (default: local)`,
+      `your Procfile, compose file, manifests, kustomize tree or chart, may be repeated; dapp for the folders of a dapp; or a template: ${templateNames.join(', ')} (default: local)`,
       collect,
     )
     .option('--namespace <name>', 'namespace in which these files run')

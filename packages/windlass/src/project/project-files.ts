@@ -1,0 +1,99 @@
+import { existsSync, globSync, readFileSync, statSync } from 'node:fs'
+import { basename, dirname, join, relative } from 'node:path'
+import { jsonIn } from '@windlass/interfaces/json-text'
+import { recordAt } from '@windlass/stack/path'
+
+/** These folders hold installed packages or build output. */
+const generatedFolders = ['node_modules', 'vendor', 'venv', 'lib', 'dist', 'build', 'out']
+
+/** Finds the paths in a folder that match a pattern, relative to it and the shallowest first. */
+export function findIn(folder: string, ...patterns: readonly string[]): readonly string[] {
+  const depthOf = (path: string) => path.split('/').length
+  return globSync(patterns, { cwd: folder, exclude: (path) => generatedFolders.includes(basename(path)) })
+    .filter((path) => !path.split('/').some((part) => generatedFolders.includes(part)))
+    .toSorted((a, b) => depthOf(a) - depthOf(b) || a.localeCompare(b))
+}
+
+/** Returns the content of a file, or nothing if there is no such file. */
+export function bytesOf(path: string): Buffer {
+  return statSync(path, { throwIfNoEntry: false })?.isFile() ? readFileSync(path) : Buffer.alloc(0)
+}
+
+/** Returns the first of these scripts that the package.json in a folder has. */
+export function findScript(folder: string, ...names: readonly string[]): string | undefined {
+  const scripts = recordAt(jsonIn(String(bytesOf(join(folder, 'package.json')))), ['scripts'])
+  return names.find((name) => name in scripts)
+}
+
+export interface Installation {
+  readonly commands: readonly (readonly string[])[]
+  /** The lockfiles, relative to the folder. */
+  readonly lockfiles: readonly string[]
+  /** The program that runs the scripts of package.json. */
+  readonly runner: string
+  /** The words that a shell line needs before it, to find the installed programs. */
+  readonly shellPrefix: string
+}
+
+const nodeInstallers: Readonly<Record<string, readonly string[]>> = {
+  'pnpm-lock.yaml': ['pnpm', 'install', '--frozen-lockfile'],
+  'yarn.lock': ['yarn', 'install', '--frozen-lockfile'],
+  'bun.lock': ['bun', 'install', '--frozen-lockfile'],
+  'bun.lockb': ['bun', 'install', '--frozen-lockfile'],
+  'package-lock.json': ['npm', 'ci', '--include=dev'],
+  'npm-shrinkwrap.json': ['npm', 'ci', '--include=dev'],
+}
+
+const createVenv = ['python3', '-m', 'venv', '.venv']
+const pythonInstallers: Readonly<Record<string, readonly (readonly string[])[]>> = {
+  'uv.lock': [['uv', 'sync', '--frozen']],
+  'poetry.lock': [createVenv, ['poetry', 'install', '--no-root']],
+  'Pipfile.lock': [createVenv, ['pipenv', 'sync']],
+  'requirements.txt': [createVenv, ['.venv/bin/pip', 'install', '-r', 'requirements.txt']],
+}
+
+const bundlerCommands = [
+  ['bundle', 'config', 'set', '--local', 'deployment', 'true'],
+  ['bundle', 'install'],
+]
+
+/** Derives the installation of a folder's packages from its lockfiles. That of a workspace lies above it, at most in `root`. */
+export function installationOf(folder: string, root: string): Installation {
+  const has = (name: string) => existsSync(join(folder, name))
+  const node = has('package.json') ? nodeInstallation(folder, root) : undefined
+  const python = Object.entries(pythonInstallers).find(([name]) => has(name))
+  const ruby = has('Gemfile.lock') ? 'Gemfile.lock' : undefined
+  return {
+    commands: [...(python?.[1] ?? []), ...(ruby ? bundlerCommands : []), ...(node ? [node.command] : [])],
+    lockfiles: [python?.[0], ruby, node?.lockfile && relative(folder, node.lockfile)].flatMap((name) => name ?? []),
+    runner: node?.command[0] ?? 'npm',
+    shellPrefix: python ? '. .venv/bin/activate; ' : '',
+  }
+}
+
+function nodeInstallation(folder: string, root: string): { command: readonly string[]; lockfile?: string } {
+  for (const [name, command] of Object.entries(nodeInstallers)) {
+    const lockfile = join(folder, name)
+    if (!existsSync(lockfile)) continue
+    const isModernYarn = name === 'yarn.lock' && bytesOf(lockfile).includes('__metadata:')
+    return { command: isModernYarn ? ['yarn', 'install', '--immutable'] : command, lockfile }
+  }
+  const isBelowRoot = folder.startsWith(`${root}/`)
+  return isBelowRoot ? nodeInstallation(dirname(folder), root) : { command: ['npm', 'install', '--include=dev'] }
+}
+
+/** Returns the `rerunOn` of a migration job, or `undefined` if the folder has no migrations in a usual place. */
+export function migrationFilesOf(folder: string, { lockfiles }: Installation): readonly string[] | undefined {
+  const holdsFiles = (pattern: string) => findIn(folder, `${pattern}/*`).length > 0
+  // The pattern also covers the folders that are added later, such as that of a new Django app.
+  const named = ['migrations', '*/migrations', '*/*/migrations'].some(holdsFiles) ? ['**/migrations/**'] : []
+  const found = [...named, ...['db/migrate', 'drizzle', 'alembic/versions'].filter(holdsFiles)]
+  return found.length > 0 ? [...found, ...lockfiles] : undefined
+}
+
+/** Whether the manifests in a folder name a client of PostgreSQL, or Heroku's add-on. */
+export function usesPostgres(folder: string): boolean {
+  const manifests = ['package.json', 'app.json', 'requirements.txt', 'pyproject.toml', 'Pipfile', 'Gemfile', 'go.mod']
+  const client = /["'](pg|pg-promise|postgres)["']|psycopg|asyncpg|heroku-postgresql|lib\/pq|jackc\/pgx/
+  return manifests.some((name) => client.test(String(bytesOf(join(folder, name)))))
+}
