@@ -129,7 +129,9 @@ export function findSecretVariable(
 
 function usesIn(resource: Resource): readonly Use[] {
   const { secrets, backup } = processSetOf(resource)
-  const ofBackup = Object.entries(backup?.secrets ?? {}).map(([name, source]) => ({ name, fileVariable: name, source }))
+  const ofBackup = Object.entries(backup?.secrets ?? {}).map(
+    ([name, source]): ProcessSecret => ({ name, fileVariable: name, source }),
+  )
   return [...secrets, ...ofBackup].flatMap((secret) =>
     secret.source.from === 'env'
       ? { resource, secret, variable: secret.source.variable, isOfBackup: ofBackup.includes(secret) }
