@@ -10,6 +10,8 @@ export interface DashboardState {
   readonly overview: Overview
   /** The newest release while it is made, and after that how it ended; `null` if there is none. */
   readonly rollout: Rollout | null
+  /** `null` if no ingress has logged a response in the last hour. */
+  readonly traffic: Traffic | null
   readonly chains: readonly Chain[]
   readonly detectors: readonly DetectorState[]
   /** The latest first. */
@@ -40,7 +42,7 @@ export interface Overview {
   /** The running build and the recent unsuccessful ones, the latest first. */
   readonly builds?: readonly Build[] | undefined
   /**
-   * `reading`: the components are known, but not yet what runs of them. `checking`: all replicas are ready, but have not
+   * `reading`: the components are known, but not yet what runs of them. `checking`: the replicas are known, but have not
    * been asked yet whether they work.
    */
   readonly state: 'healthy' | 'degraded' | 'unhealthy' | 'unknown' | 'reading' | 'checking'
@@ -58,6 +60,19 @@ export interface Overview {
 }
 
 export type Build = BuildAttempt
+
+/** The responses to real clients in each minute of the last hour, from the first that has any. */
+export interface Traffic {
+  /** The start of each minute. The last one is not over yet. */
+  readonly timesMs: readonly number[]
+  readonly routes: readonly {
+    /** Its host and path. */
+    readonly name: string
+    readonly requests: readonly number[]
+    /** The responses with a status of 500 or above. */
+    readonly errors: readonly number[]
+  }[]
+}
 
 export interface Reason {
   readonly state: 'degraded' | 'unhealthy' | 'unknown'

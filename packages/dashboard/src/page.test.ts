@@ -346,6 +346,43 @@ test('shows a running build with its log, and no finished release', async () => 
   })
 })
 
+test('claims nothing about a failed release until the checks have answered', async () => {
+  const source = simulatedSource(typical, { rollout: failedRollout })
+  let state: Overview['state'] = 'checking'
+  const overview: DashboardSource['live']['overview'] = async (...request) => ({
+    ...(await source.live.overview(...request)),
+    state,
+  })
+  await withPage({ ...source, live: { ...source.live, overview } }, async () => {
+    const good = browser.page.locator('table.components .mark.good')
+    await browser.page.locator('h1', { hasText: /failed.*Checking what serves/ }).waitFor()
+    expect(await good.count()).toBe(0)
+    state = 'degraded'
+    await browser.page.locator('h1', { hasText: /failed.* serves?\./ }).waitFor()
+    expect(await good.count()).toBeGreaterThan(0)
+  })
+})
+
+test('plots the requests and errors of each route, with the releases', async () => {
+  const { signal } = new AbortController()
+  const [newest = expect.fail()] = await simulatedSource(typical).live.releases(signal, undefined)
+  const timesMs = [-1, 0, 1].map((minute) => newest.createdAtMs + minute * 60_000)
+  const routes = [
+    { name: 'shop/', requests: [500, 500, 0], errors: [0, 1, 0] },
+    { name: 'shop/api', requests: [10, 10, 20], errors: [0, 0, 10] },
+  ]
+  await withPage(simulatedSource(typical, { traffic: { timesMs, routes } }), async () => {
+    const panel = browser.page.getByRole('region', { name: 'What clients get' })
+    const name = `Errors, in percent; now: shop/ none, shop/api 50; releases: ${newest.number}`
+    await panel.getByRole('img', { name }).locator('canvas').waitFor()
+    expect(await panel.locator('dd').allTextContents()).toEqual([
+      '1,000 requests, 1 % errors',
+      '40 requests, 25 % errors',
+    ])
+    expect(await barriers('all')).toEqual([])
+  })
+})
+
 test('copies what a wallet needs', async () => {
   const { page } = browser
   await withPage(simulatedSource(typical), async () => {

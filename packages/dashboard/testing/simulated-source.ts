@@ -44,6 +44,7 @@ export function simulatedSource(amounts: Amounts, state: Partial<DashboardState>
         components: listOf(amounts.components, (index) => component(index, reads++)),
       })),
       rollout: of('rollout', () => null),
+      traffic: of('traffic', () => null),
       chains: of('chains', () => (amounts.nodes === 0 ? [] : [chain(amounts)])),
       detectors: of('detectors', () =>
         amounts.nodes === 0

@@ -18,7 +18,7 @@ export interface Builds {
   /** Lists the components without a directory. Only those whose sources this command has read can be built. */
   missing(resources: readonly Resource[]): readonly { readonly component: string; readonly canBuild: boolean }[]
 
-  /** Lists the running build and the recent unsuccessful ones, the oldest first. */
+  /** Lists the running build and the unsuccessful ones since the last success of each component, the oldest first. */
   attempts(): readonly BuildAttempt[]
 
   /** Creates the missing directories, and changes nothing that runs. */

@@ -79,6 +79,8 @@ export type RouteReply =
 /** A response that an ingress has given to a client other than Windlass. */
 export interface ClientResponse {
   readonly atMs: number
+  /** The host and the path of its route. */
+  readonly route?: string | undefined
   readonly backend: string
   readonly status: number
 }

@@ -153,8 +153,11 @@ export interface Target extends Caller, ReleaseQueries {
     limits: { readonly timeoutMs: number; readonly signal: AbortSignal },
   ): Promise<RouteReply>
 
-  /** Reads the latest responses to real clients. Only a target that runs the ingress itself has them. */
-  clientResponses?(signal: AbortSignal): Promise<readonly ClientResponse[]>
+  /**
+   * Reads the latest responses to real clients, and with `sinceMs` at least those that are logged since then. Only a target that
+   * runs the ingress itself has them.
+   */
+  clientResponses?(signal: AbortSignal, sinceMs?: number): Promise<readonly ClientResponse[]>
 
   /** Lists the pods that have left their workload, but may still be finishing requests. */
   drainingPods?(signal: AbortSignal): Promise<readonly string[]>

@@ -78,6 +78,7 @@ test('a build that fails, times out or is killed replaces nothing', async () => 
   rmSync(hold)
   expect(await windlass('deploy')).toMatch(/^0 /)
   expect(await get()).toBe('two')
+  expect(await windlass('history')).not.toContain('build of api')
 })
 
 test('a build gets the sources, but no secret file, key or data', async () => {

@@ -69,8 +69,7 @@ async function lookFirst(options: OverviewOptions & { readonly show: Show }): Pr
   if (observation === undefined) return
   const unread = { chains: undefined, endpoints: undefined, survey: undefined, holder: undefined, gaps: [] }
   const status = statusIn({ atMs: Date.now(), releases, observation, ...unread })
-  const overview = overviewOf(options, { releases, status })
-  show(overview.state === 'healthy' ? { ...overview, state: 'checking' } : overview)
+  show({ ...overviewOf(options, { releases, status }), state: 'checking' })
 }
 
 function overviewOf(

@@ -17,6 +17,7 @@ import { ReleaseLog } from './release-log.ts'
 import type { Words } from './rollout-of.ts'
 import { RolloutReader } from './rollout-reader.ts'
 import { searchChain } from './search-chain.ts'
+import { TrafficReader } from './traffic-reader.ts'
 
 /** Reads what the page shows from a target: the history, what runs, the chains and the detectors. */
 export function releaseSource(options: {
@@ -38,6 +39,7 @@ export function releaseSource(options: {
   const log = new ReleaseLog({ records, signal: options.signal })
   const rollouts = new RolloutReader(options)
   const actions = new ActionReader(target)
+  const traffic = new TrafficReader(target)
   const chains = new ChainReader(target)
   const detectors = new DetectorReader(askDetector)
   const histories = new AddressHistories()
@@ -46,6 +48,7 @@ export function releaseSource(options: {
     live: {
       overview: (signal, show) => readOverview({ ...options, log, signal, show }),
       rollout: async (signal) => rollouts.read(await log.read(), signal),
+      traffic: (signal) => traffic.read(Date.now(), signal),
       chains: async (signal) => chains.read(await log.running(), signal),
       detectors: async (signal) => detectors.read(await log.running(), signal),
       async releases(signal) {

@@ -66,12 +66,19 @@ export function recordRunning(
   ])
 }
 
-/** Records the end of the running build. A successful one is dropped, because its release follows. */
-export function recordEnd(home: Home, state: 'succeeded' | 'failed' | 'interrupted'): void {
+/** Records why the running build has ended without a result. */
+export function recordFailure(home: Home, state: 'failed' | 'interrupted'): void {
   const attempts = readStored(home)
   const last = attempts.at(-1)
   if (last?.state !== 'running') return
-  write(home, state === 'succeeded' ? attempts.slice(0, -1) : attempts.with(-1, { ...last, state }))
+  write(home, attempts.with(-1, { ...last, state }))
+}
+
+/** Drops all attempts of a resource whose build has succeeded, because its release follows. */
+export function recordSuccess(home: Home, id: string): void {
+  const attempts = readStored(home)
+  const others = attempts.filter((attempt) => attempt.id !== id)
+  if (others.length < attempts.length) write(home, others)
 }
 
 /** Reads the end of a build's log, with the error that it reports. */

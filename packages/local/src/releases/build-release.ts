@@ -19,7 +19,7 @@ import {
   type SourceFile,
 } from '../state/release-directories.ts'
 import { expanded, withVariables } from '../state/render-desired.ts'
-import { buildLogOf, lastBuildLines, recordEnd, recordRunning } from './build-attempts.ts'
+import { buildLogOf, lastBuildLines, recordFailure, recordRunning, recordSuccess } from './build-attempts.ts'
 import { createLocation } from './build-location.ts'
 import { writeInventory } from './inventory.ts'
 import { buildLogMask } from './mask-build-log.ts'
@@ -61,7 +61,7 @@ export async function buildRelease(build: PlannedBuild, context: BuildContext): 
     recordBuiltRelease(path, build.sources, Date.now())
   } catch (error) {
     await deleteRelease(home, path)
-    recordEnd(home, signal.aborted ? 'interrupted' : 'failed')
+    recordFailure(home, signal.aborted ? 'interrupted' : 'failed')
     if (earlier) {
       // The record of a missing build still says with which files its job has run.
       mkdirSync(path)
@@ -69,7 +69,7 @@ export async function buildRelease(build: PlannedBuild, context: BuildContext): 
     }
     throw error
   }
-  recordEnd(home, 'succeeded')
+  recordSuccess(home, build.id)
 }
 
 /** Creates the directory that will hold the files of a build, and returns its path. */

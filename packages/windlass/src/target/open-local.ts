@@ -64,7 +64,7 @@ export function openLocal(context: EnvFileContext, timeouts: Timeouts = {}): Loc
     entryRoutes: async () => caddyRoutes(home),
     callRoute,
     probation: localProbation(home),
-    clientResponses: (signal) => clientResponses(home, signal),
+    clientResponses: (signal, sinceMs) => clientResponses(home, signal, sinceMs),
     missingImages,
     probeReplica: (replica) => probeReplica(home, replica),
     unverifiedFiles: (options) => unverifiedFiles(home, options),

@@ -37,6 +37,7 @@ export function ComponentRows(options: {
   const isChanging =
     rollout?.state === 'running' || actions.some(({ status, isDrill }) => status === 'running' && !isDrill)
   const allowsChanges = overview?.allowsChanges === true
+  const isChecking = overview?.state === 'checking'
   // An unchanged component is the same object: it is not drawn again.
   return useMemo(() => {
     const { name, kind, phase, wanted, replicas, links, canScale } = component
@@ -49,7 +50,9 @@ export function ComponentRows(options: {
     const hasPrograms = replicas.length > 0 && phase !== 'external'
     const canSwitch = allowsChanges && hasPrograms && isPermanent(component) && !shownPhases.has(phase)
     // During a change, replicas start and stop as planned.
-    const alarm = component.problem && !isChanging ? toneOf(component.problem) : undefined
+    const problemTone = component.problem && !isChanging ? toneOf(component.problem) : undefined
+    // A replica that runs is not green until it has been checked.
+    const alarm = problemTone ?? (isChecking && component.runs && isWhole(component) ? 'idle' : undefined)
     // A rollback puts back the earlier run of a job, which is done.
     const isFailedJob = failedIn !== undefined && kind === 'job'
     // The headline has the error of the release. After a rollback, an error is a new one.
@@ -125,7 +128,7 @@ export function ComponentRows(options: {
           ))}
       </>
     )
-  }, [component, chosen, isChanging, isRead, failedIn, allowsChanges])
+  }, [component, chosen, isChanging, isChecking, isRead, failedIn, allowsChanges])
 }
 
 /** An `alarm` is the tone of a finding, which overrides that of the state. */

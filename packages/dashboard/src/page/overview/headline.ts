@@ -57,6 +57,7 @@ function releaseHeadline(overview: Overview, rollout: Rollout | null | undefined
         sentence: `${name} ${rollout?.release === release && rollout?.assurance === 'verified' ? 'is verified, and serves' : 'serves'}.`,
       }
     case 'checking':
+      if (outage) return { tone: 'warn', sentence: outage }
       return { tone: 'busy', sentence: `${name} runs. Checking whether it works …` }
     case 'degraded':
       // Adopted workloads that are scaled to zero are no outage, but they do not serve either.
@@ -116,7 +117,8 @@ function outageSentence({ components }: Overview): string | undefined {
   return `${names} ${isOne ? 'does' : 'do'} not serve${rest}.`
 }
 
-function servingSentence({ components }: Overview): string {
+function servingSentence({ state, components }: Overview): string {
+  if (state === 'reading' || state === 'checking') return 'Checking what serves …'
   const ready = components.flatMap(({ replicas }) => replicas).filter(({ state }) => state === 'ready')
   const numbers = [...new Set(ready.flatMap(({ release }) => release ?? []))].toSorted((one, other) => one - other)
   if (numbers.length > 1) return `Parts of releases ${listText(numbers.map(String))} serve.`

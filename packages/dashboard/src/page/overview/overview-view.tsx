@@ -14,6 +14,7 @@ import { standingFailure } from './headline.ts'
 import { HeadlineBanner } from './headline-banner.tsx'
 import { BackupsPanel, ClustersPanel, DrillsPanel, EditsNotice, KeysPanel } from './result-panels.tsx'
 import { RolloutPanel } from './rollout-panel.tsx'
+import { TrafficPanel } from './traffic-panel.tsx'
 import { WalletPanels } from './wallet-panels.tsx'
 
 const shownAlerts = 4
@@ -21,7 +22,7 @@ const shownNodes = 8
 
 /** Shows everything at a glance; the other views have the details. */
 export function OverviewView() {
-  const { overview, rollout, chains = [], detectors = [], actions = [] } = useLive().state
+  const { overview, rollout, traffic, chains = [], detectors = [], actions = [] } = useLive().state
   if (overview === undefined) return <Pending>Loading the release</Pending>
   const isRunning = rollout?.state === 'running'
   const { deploy } = overview
@@ -40,6 +41,7 @@ export function OverviewView() {
       <ActionsPanel actions={current} />
       {isRunning && <RolloutPanel rollout={rollout} />}
       {overview.components.length > 0 && <ComponentsPanel {...overview} failed={failed} />}
+      {traffic && <TrafficPanel traffic={traffic} />}
       <KeysPanel keys={overview.keys} />
       {chains.length + detectors.length > 0 && (
         <div class="side">
