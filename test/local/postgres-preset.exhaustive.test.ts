@@ -118,7 +118,7 @@ require('node:http').createServer((_, response) => response.end(answer())).liste
       'web: node server.js\nrelease: psql "$DATABASE_URL" -f migrations/1.sql\nMail_Worker: sleep 3600\nconsole: node\n',
     'package.json': '{}',
     'package-lock.json': '{ "lockfileVersion": 3, "packages": {} }',
-    'migrations/1.sql': "create table orders as select 'first'",
+    'migrations/1.sql': "create table orders as select 'first' as item",
     'server.js': server,
     '.env.example': `PORT=${place.ports.p2p}\nGREETING='hello '\nSESSION_SECRET=\nDATABASE_URL=postgres://localhost/shop\n`,
     '.env': `SESSION_SECRET='private '\nDATABASE_URL=postgres://production@127.0.0.1:${place.ports.otherP2p}/shop\n`,
@@ -135,7 +135,11 @@ require('node:http').createServer((_, response) => response.end(answer())).liste
   const page = async () => (await fetch(`http://localhost:${place.ports.p2p}`)).text()
   expect(await page()).toBe('hello private first\n')
 
+  place.write('migrations/1.sql', "update orders set item = 'second'")
+  await place.done(['deploy'])
+  expect(await page()).toBe('hello private second\n')
+
   place.write('server.js', `${server}throw new Error('a typo')`)
   expect(await outputOf(place, ['deploy'], 3)).toContain('a typo')
-  expect(await page()).toBe('hello private first\n')
+  expect(await page()).toBe('hello private second\n')
 })

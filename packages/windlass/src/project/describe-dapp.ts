@@ -73,7 +73,7 @@ export function describeDapp(root: string, { directory, available }: ProjectPlac
     ([what, folder]) => `${what}: ${folder ? `./${relative(root, folder)}` : 'not found'}`,
   )
   const recipes = 'docs/setup/contracts.md has deploy scripts for Hardhat and Foundry.'
-  return { text, remarks: [`Folders of the ${found.join('; ')}.`, ...variableRemarks(variables, available), recipes] }
+  return { text, remarks: [`Folders for ${found.join('; ')}.`, ...variableRemarks(variables, available), recipes] }
 }
 
 function contractsPart(found: string | undefined, { root, directory }: DappPlace): Part {

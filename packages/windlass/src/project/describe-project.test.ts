@@ -47,7 +47,7 @@ describe('a Procfile', () => {
       release: {
         kind: 'job',
         before: ['mail-worker', 'process-2nd', 'db-2', 'web'],
-        rerunOn: ['**/migrations/**', 'pnpm-lock.yaml'],
+        rerunOn: ['src/migrations', 'pnpm-lock.yaml'],
       },
       web: {
         run: ['sh', '-c', line],
@@ -69,6 +69,11 @@ describe('a Procfile', () => {
     const { problems, components } = await fromProcfile(files)
     expect(problems).toEqual([])
     expect(components.release.rerunOn).toBeUndefined()
+  })
+
+  test('also covers the migrations of later Django apps', async () => {
+    const { components } = await fromProcfile({ Procfile: 'release: a', 'manage.py': '', 'shop/migrations/1.py': '' })
+    expect(components.release.rerunOn).toEqual(['*/migrations'])
   })
 
   test.each([
@@ -165,7 +170,7 @@ describe('a dapp', () => {
     expect(gaps).toEqual(['components.contracts.run', 'components.migrate.run'])
     expect(components).toMatchObject({
       contracts: { directory: '/project/packages/chain', prepare: [['forge', 'build']], rerunOn: ['src'] },
-      migrate: { needs: ['node', 'db'], rerunOn: ['**/migrations/**', '../package-lock.json'] },
+      migrate: { needs: ['node', 'db'], rerunOn: ['migrations', '../package-lock.json'] },
       api: {
         run: ['npm', 'run', 'start'],
         env: { RPC_URL: 'http://$(NODE_HOST):$(NODE_PORT)', CONTRACT_ADDRESS: '$(contracts.address)' },

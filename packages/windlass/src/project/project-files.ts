@@ -84,10 +84,11 @@ function nodeInstallation(folder: string, root: string): { command: readonly str
 
 /** Returns the `rerunOn` of a migration job, or `undefined` if the folder has no migrations in a usual place. */
 export function migrationFilesOf(folder: string, { lockfiles }: Installation): readonly string[] | undefined {
-  const holdsFiles = (pattern: string) => findIn(folder, `${pattern}/*`).length > 0
-  // The pattern also covers the folders that are added later, such as that of a new Django app.
-  const named = ['migrations', '*/migrations', '*/*/migrations'].some(holdsFiles) ? ['**/migrations/**'] : []
-  const found = [...named, ...['db/migrate', 'drizzle', 'alembic/versions'].filter(holdsFiles)]
+  const holdsFiles = (place: string) => findIn(folder, `${place}/*`).length > 0
+  const patterns = ['migrations', '*/migrations', '*/*/migrations', 'db/migrate', 'drizzle', 'alembic/versions']
+  // Each new app of Django brings a folder, which only a pattern covers.
+  const places = existsSync(join(folder, 'manage.py')) ? patterns : findIn(folder, ...patterns)
+  const found = places.filter(holdsFiles)
   return found.length > 0 ? [...found, ...lockfiles] : undefined
 }
 
