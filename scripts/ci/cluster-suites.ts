@@ -55,6 +55,16 @@ export const clusterSuites: readonly Suite[] = [
     place: 'cluster',
   },
   {
+    name: 'cluster-beside-helm',
+    minutes: 8,
+    waits: true,
+    sources: ['packages/cluster/src/{change,observe}', 'packages/rollout/src/verdict/early-checks'],
+    project: 'cluster',
+    tests: ['test/cluster/beside-helm'],
+    needs: ['cluster'],
+    place: 'cluster',
+  },
+  {
     name: 'cluster-adoption',
     minutes: 9,
     sources: ['packages/render/src/charts', 'packages/cluster/src/change'],

@@ -99,7 +99,7 @@ test('a bad version of an adopted Deployment gets one pod, and its writable volu
   expect(created.trim().split('\n')).toHaveLength(4)
 
   expect(await returning('201')).toMatchObject({ outcome: 'verified' })
-  expect(await read('deployment', 'api', '--output=jsonpath={.spec.paused}')).toBe('')
+  expect(await read('deployment', 'api', '--output=jsonpath={.spec.minReadySeconds}')).toBe('')
 })
 
 test('a new pod may need another Deployment of its manifests, which takes longer than the check would wait', async () => {

@@ -66,24 +66,25 @@ test('behind an allow list, the checks of manifests go to a pod, and a release t
   expect(await deploy(place, impatient)).toMatchObject({ left: 'rolled-back', cause, testRequests: { notes } })
 })
 
-test('only one pod of a version that answers 500 ever serves, even if the command is killed', async () => {
+test('a version that answers 500 gets one pod, and a killed command leaves nothing that blocks kubectl or outlasts a deploy', async () => {
   const entry = { ...gatewayTo('first.requests.test'), form: 'ingress' }
   await using place = await CommandPlace.make({ stack: { components: { api: { ...api, replicas: 3 }, entry } } })
   const read = (...words: string[]) => kubectl(place.namespace, 'get', ...words)
-  const paused = () => read('deployment', 'tested-api', '--output=jsonpath={.spec.paused}')
   await place.ends(0, 'deploy')
 
   place.write({ api: { env: { STATUS: '500' } } })
+  expect(await deploy(place, impatient)).toMatchObject({ left: 'rolled-back', cause: { component: 'api' } })
+  const created = await read('events', '--field-selector=reason=SuccessfulCreate', '--output=name')
+  expect(created.trim().split('\n')).toHaveLength(4)
+
   const command = place.start(['deploy'])
   await command.line(/before another one is replaced/)
   command.signal('SIGKILL')
   await command.ended
-  expect(await paused()).toBe('true')
-  expect((await place.run('status')).stdout).toContain('tested-api is paused')
-  await kubectl(place.namespace, 'delete', 'leases', '--all')
+  expect((await place.run('status')).stdout).toContain('tested-api is held back')
+  await kubectl(place.namespace, 'rollout', 'undo', 'deployment/tested-api')
 
-  expect(await deploy(place, impatient)).toMatchObject({ left: 'rolled-back', cause: { component: 'api' } })
-  expect(await paused()).toBe('')
-  const created = await read('events', '--field-selector=reason=SuccessfulCreate', '--output=name')
-  expect(created.trim().split('\n')).toHaveLength(4)
+  place.write()
+  expect(await deploy(place)).toMatchObject({ outcome: 'verified' })
+  expect(await read('deployment', 'tested-api', '--output=jsonpath={.spec.minReadySeconds}')).toBe('5')
 })

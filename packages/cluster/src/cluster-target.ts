@@ -23,14 +23,13 @@ import { SharedInformers } from './api/live/shared-informers.ts'
 import { SilentKinds } from './api/live/silent-kinds.ts'
 import { WatchCache } from './api/live/watch-cache.ts'
 import type { NamespaceScope } from './api/ownership.ts'
-import { probationAnnotation } from './api/ownership.ts'
 import { clusterVolumes } from './backups/cluster-volumes.ts'
 import { applyResource } from './change/apply/apply-resource.ts'
 import { expandClaims } from './change/apply/claim-sizes.ts'
 import { completeAdoption } from './change/apply/complete-adoption.ts'
 import { listSigners, runTask } from './change/ethereum-operations.ts'
 import { followMigration } from './change/migrations/follow-migration.ts'
-import { clusterProbation } from './change/probation.ts'
+import { ClusterProbation } from './change/probation.ts'
 import { removeResource } from './change/remove/remove-resource.ts'
 import { replacePod, restartPod, Turns } from './change/replace/replace-replica.ts'
 import { isCronJob, runCronJob } from './change/replace/scheduled-runs.ts'
@@ -145,14 +144,15 @@ export function createClusterTarget(options: ClusterTargetOptions): ClusterTarge
   const mirror = new Mirror(context)
   const records = new SecretRecords(scope, { randomId: randomUUID })
   const shared = { summary: new SharedRecords(scope, 'summary'), repairs: new SharedRecords(scope, 'repairs') }
-  const probation = clusterProbation(scope)
+  const probation = new ClusterProbation(scope, (signal) =>
+    observeNamespace(context, { isQuick: true, isPolled: true, signal }),
+  )
   const apply: Target['apply'] = async (request) => {
     await keeper.write(request.resource, request.signal)
     const resource = await storedValues.write(request.resource, request.signal)
-    const applied = await applyResource(context, { ...request, resource })
+    const applied = await applyResource(context, { ...request, resource, isHeld: probation.holds(resource) })
     mirror.applied(applied)
-    const pausedFor = applied.metadata.annotations?.[probationAnnotation]
-    if (pausedFor !== undefined && pausedFor !== resource.digest) await probation.end(resource, request.signal)
+    await probation.applied(resource, applied, request.signal)
   }
   return {
     description: `kubernetes (${connection.context}, namespace ${namespace})`,
@@ -249,6 +249,7 @@ export function createClusterTarget(options: ClusterTargetOptions): ClusterTarge
       await context.inventory.remove(signal)
     },
     [Symbol.dispose]() {
+      probation[Symbol.dispose]()
       caller[Symbol.dispose]()
     },
   }

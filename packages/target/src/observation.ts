@@ -50,7 +50,7 @@ export interface ObservedResource {
   readonly digest: string
   /** Whether the target can restore the state that the resource had before a release adopted it. */
   readonly isAdopted?: true | undefined
-  /** Whether Windlass has paused its rolling update, to check the first new replica. */
+  /** Whether Windlass holds its rolling update, to check the first new replica. */
   readonly isOnProbation?: true | undefined
   readonly readiness: Readiness
   readonly replicas: readonly ObservedReplica[]

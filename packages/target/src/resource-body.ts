@@ -23,6 +23,8 @@ interface ObjectBody {
   readonly metadata?: { readonly name?: string; readonly namespace?: string; readonly annotations?: object }
   readonly spec?: {
     readonly paused?: boolean
+    readonly minReadySeconds?: number
+    readonly progressDeadlineSeconds?: number
     readonly replicas?: number
     readonly strategy?: {
       readonly type?: string

@@ -264,7 +264,8 @@ export interface Target extends Caller, ReleaseQueries {
 
 /**
  * Limits the harm of a revision until its first replica has passed its checks. On one machine, that replica gets no clients while an
- * old one serves. In a cluster, a Deployment's rolling update is paused, until it ends or another revision is applied.
+ * old one serves. In a cluster, a Deployment keeps its old pods, until the probation ends or another revision is applied. It must
+ * begin before the revision is applied, and runs out soon after the process has died.
  */
 export interface Probation {
   begin(resource: Resource, signal: AbortSignal): Promise<void>

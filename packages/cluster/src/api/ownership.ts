@@ -71,5 +71,7 @@ export interface NamespaceScope {
   readonly isWatcher?: boolean | undefined
 }
 
-/** Marks a Deployment that Windlass has paused, with the digest of the revision whose first pod it checks. */
-export const probationAnnotation = 'windlass.dev/probation'
+/** Marks a Deployment whose rollout Windlass holds, with the digest of the revision whose first pod it checks. */
+export const holdAnnotation = 'windlass.dev/held-revision'
+/** Marks a Deployment that 0.5.0 has paused for that purpose. */
+export const pauseAnnotation = 'windlass.dev/probation'

@@ -1,21 +1,101 @@
+import { setTimeout as delay } from 'node:timers/promises'
+import type { Observation } from '@windlass/target/observation'
+import type { Resource } from '@windlass/target/resource'
 import type { Probation } from '@windlass/target/target'
-import { patchObject } from '../api/live/collection.ts'
-import { parseResourceId } from '../api/live/live-object.ts'
-import { type NamespaceScope, probationAnnotation } from '../api/ownership.ts'
+import { patchObject, readObject } from '../api/live/collection.ts'
+import { type LiveObject, parseResourceId } from '../api/live/live-object.ts'
+import { holdAnnotation, type NamespaceScope, pauseAnnotation } from '../api/ownership.ts'
+import { extendedHold, restoredSpec } from '../pods/held-rollout.ts'
 
-/** Pauses and resumes Deployments. A StatefulSet needs neither, because Windlass replaces its pods itself. */
-export function clusterProbation({ connection, namespace }: NamespaceScope): Probation {
-  const pauseFor = async (id: string, digest: string | null, signal: AbortSignal) => {
-    const { kind, name } = parseResourceId(id)
-    if (kind !== 'Deployment') return
-    const content = {
-      metadata: { annotations: { [probationAnnotation]: digest } },
-      spec: { paused: digest === null ? null : true },
+const lookMs = 2_000
+
+interface Hold {
+  readonly digest: string
+  readonly renewal: AbortController
+}
+
+/** Holds the rollouts of Deployments for as long as this process lives. Windlass replaces the pods of a StatefulSet itself. */
+export class ClusterProbation implements Probation, Disposable {
+  readonly #scope: NamespaceScope
+  readonly #observe: (signal: AbortSignal) => Promise<Observation>
+  /** By the id of the Deployment. */
+  readonly #holds = new Map<string, Hold>()
+
+  constructor(scope: NamespaceScope, observe: (signal: AbortSignal) => Promise<Observation>) {
+    this.#scope = scope
+    this.#observe = observe
+  }
+
+  /** Changes nothing yet: the hold is applied together with the revision, so that there is no moment without it. */
+  async begin(resource: Resource): Promise<void> {
+    if (!isDeployment(resource)) return
+    this.#forget(resource.id)
+    const renewal = new AbortController()
+    this.#holds.set(resource.id, { digest: resource.digest, renewal })
+    this.#keepExtending(resource, renewal.signal).catch(() => undefined)
+  }
+
+  holds({ id, digest }: Resource): boolean {
+    return this.#holds.get(id)?.digest === digest
+  }
+
+  /** Takes note of an applied object, which has ended the hold or the pause of any other revision. */
+  async applied(resource: Resource, live: LiveObject, signal: AbortSignal): Promise<void> {
+    if (!this.holds(resource)) this.#forget(resource.id)
+    if (!isDeployment(resource) || live.metadata.annotations?.[pauseAnnotation] === undefined) return
+    const content = { metadata: { annotations: { [pauseAnnotation]: null } } }
+    await patchObject(this.#scope.connection, this.#pathOf(resource), content, { signal })
+  }
+
+  async end(resource: Resource, signal: AbortSignal): Promise<void> {
+    if (!isDeployment(resource)) return
+    this.#forget(resource.id)
+    const { connection } = this.#scope
+    const path = this.#pathOf(resource)
+    const live = await readObject({ connection, path, signal })
+    if (live === undefined) return
+    const metadata = { annotations: { [holdAnnotation]: null, [pauseAnnotation]: null } }
+    await patchObject(connection, path, { metadata, spec: restoredSpec(live, Object(resource.body)) }, { signal })
+  }
+
+  [Symbol.dispose](): void {
+    for (const id of this.#holds.keys()) this.#forget(id)
+  }
+
+  #forget(id: string): void {
+    this.#holds.get(id)?.renewal.abort()
+    this.#holds.delete(id)
+  }
+
+  async #keepExtending(resource: Resource, signal: AbortSignal): Promise<void> {
+    for (;;) {
+      await delay(lookMs, undefined, { signal, ref: false })
+      // The lead of the hold leaves time for further attempts.
+      await this.#extend(resource, signal).catch(() => undefined)
     }
-    await patchObject(connection, `/apis/apps/v1/namespaces/${namespace}/deployments/${name}`, content, { signal })
   }
-  return {
-    begin: ({ id, digest }, signal) => pauseFor(id, digest, signal),
-    end: ({ id }, signal) => pauseFor(id, null, signal),
+
+  async #extend(resource: Resource, signal: AbortSignal): Promise<void> {
+    const { atMs, resources } = await this.#observe(signal)
+    const readySince = (resources.find(({ id }) => id === resource.id)?.replicas ?? [])
+      .filter(({ digest, readiness }) => digest === resource.digest && readiness.state === 'ready')
+      .map(({ readiness }) => readiness.sinceMs)
+    if (readySince.length === 0) return
+    const { connection } = this.#scope
+    const path = this.#pathOf(resource)
+    const live = await readObject({ connection, path, signal })
+    if (live?.metadata.annotations?.[holdAnnotation] !== resource.digest) return
+    const spec = extendedHold(live, Object(resource.body), (atMs - Math.min(...readySince)) / 1_000)
+    // The version keeps this patch from bringing back a hold that has ended meanwhile.
+    const metadata = { resourceVersion: live.metadata.resourceVersion }
+    if (spec) await patchObject(connection, path, { metadata, spec }, { answers: [409], signal })
   }
+
+  #pathOf({ id }: Resource): string {
+    return `/apis/apps/v1/namespaces/${this.#scope.namespace}/deployments/${parseResourceId(id).name}`
+  }
+}
+
+function isDeployment({ id }: Resource): boolean {
+  return id.startsWith('apps/v1/Deployment/')
 }

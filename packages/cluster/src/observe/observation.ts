@@ -8,9 +8,9 @@ import {
   formerStateAnnotation,
   isIn,
   type NamespaceScope,
-  probationAnnotation,
 } from '../api/ownership.ts'
 import { stackPods } from '../pods/component-pods.ts'
+import { isHeld } from '../pods/held-rollout.ts'
 import { isDetached, ordinalOf, revisionOf, setNameOf } from '../pods/stateful-set.ts'
 import { failed } from '../readiness/judge.ts'
 import { type AppliedObject, ObjectIndex, type ObservedKind, type ObservedObjects } from '../readiness/object-index.ts'
@@ -85,7 +85,7 @@ export function observationOf(scope: Pick<NamespaceScope, 'namespace' | 'stack'>
         area,
         digest: isTerminating(object) ? '' : (annotations[digestAnnotation] ?? ''),
         isAdopted: annotations[formerStateAnnotation] !== undefined ? true : undefined,
-        isOnProbation: annotations[probationAnnotation] !== undefined ? true : undefined,
+        isOnProbation: (kind.kind === 'Deployment' && isHeld(object)) || undefined,
         ...judge(applied, index),
       }
     })

@@ -16,6 +16,7 @@ import {
 } from '../api/live/live-object.ts'
 import { appliedAtMs, digestAnnotation, restartBudgetAnnotation } from '../api/ownership.ts'
 import { inOrder, presentPods } from '../pods/component-pods.ts'
+import { isHeld } from '../pods/held-rollout.ts'
 import { hasJobEnded, lingeringSidecars } from '../pods/job-runs.ts'
 import { type LiveStatefulSet, ordinalOf, revisionOf } from '../pods/stateful-set.ts'
 import {
@@ -35,8 +36,9 @@ const revisionAnnotation = 'deployment.kubernetes.io/revision'
 /** Ready if all desired pods exist, run the current template and are ready. */
 export const judgeDeployment: WorkloadJudge<Live<IDeployment>> = (deployment, index) => {
   // A paused one keeps its revision when its template changes.
-  const isHeld = deployment.spec?.paused === true && !deployment.status?.updatedReplicas
-  const moves = isObserved(deployment) && !isHeld
+  const isPaused = deployment.spec?.paused === true && !deployment.status?.updatedReplicas
+  // Each extension of a hold is a generation, during which the new pods must not pass for old ones.
+  const moves = (isObserved(deployment) || isHeld(deployment)) && !isPaused
   const sets = index.revisionsOf(deployment)
   // If the number of replicas changes too, the controller reports a generation as observed before it has begun the new revision.
   const current = sets.find(({ metadata }) =>

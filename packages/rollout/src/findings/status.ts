@@ -82,7 +82,7 @@ export interface ReleaseStatusReport {
   readonly alarms?: ReleaseSnapshot['alarms']
   readonly topics?: ReleaseSnapshot['topics']
   readonly deploy?: ReleaseSnapshot['deploy']
-  /** The ids of the Deployments whose update a deploy has paused at its first new pod; omitted if there are none. */
+  /** The ids of the Deployments whose update a deploy holds at its first new pod; omitted if there are none. */
   readonly pausedUpdates?: readonly string[] | undefined
 }
 

@@ -16,15 +16,28 @@ export async function endFailedPods(
   context: OperationContext,
   apply: (version: Resource) => Promise<void>,
 ): Promise<OperationResult> {
-  const { plan, target, clock, deadlines, stopSignal: signal } = context
+  const { plan } = context
   const { id, digest, body } = resource
   const wasUnready = plan.intent?.kind === 'rollback' && plan.failedBefore?.get(id) === digest
   if (!wasUnready || !id.startsWith('apps/v1/') || whyPodsAreHeld(body) !== undefined) return { state: 'done' }
-  const isDeployment = id.startsWith('apps/v1/Deployment/')
   // Windlass replaces the pods of its own StatefulSets itself.
   const workload = plan.rendered.workloads.find((one) => one.resource === id)
-  if (workload && !isDeployment) return { state: 'done' }
-  const endMs = clock.nowMs() + Math.max({ ...defaultDeadlines, ...deadlines }.gateMs, workload?.turnoverMs ?? 0)
+  if (workload && !id.startsWith('apps/v1/Deployment/')) return { state: 'done' }
+  return removeOtherPods(resource, { ...context, turnoverMs: workload?.turnoverMs }, apply)
+}
+
+/** Waits until only pods of the applied `resource` serve, and has those of a Deployment's other versions removed. */
+export async function removeOtherPods(
+  resource: Resource,
+  context: Pick<OperationContext, 'target' | 'clock' | 'deadlines' | 'stopSignal' | 'report'> & {
+    readonly turnoverMs?: number | undefined
+  },
+  apply: (version: Resource) => Promise<void>,
+): Promise<OperationResult> {
+  const { target, clock, deadlines, stopSignal: signal, turnoverMs = 0 } = context
+  const { id, digest, body } = resource
+  const isDeployment = id.startsWith('apps/v1/Deployment/')
+  const endMs = clock.nowMs() + Math.max({ ...defaultDeadlines, ...deadlines }.gateMs, turnoverMs)
   let isHurried = false
   try {
     for (; ; await clock.sleep({ ms: lookMs, signal })) {

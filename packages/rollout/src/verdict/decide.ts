@@ -59,14 +59,14 @@ const because = {
   oldVersion: 'the old version fails on the migrated data',
   clients: ({ component }: Case) =>
     `any client can provoke errors. If that is the cause, confirm it with \`windlass verify --checked ${component}\``,
-  breaking: (it: Case) =>
+  breaking: (it: Pick<Case, 'breakingMigration'>) =>
     it.breakingMigration && `the old version fails on the data that ${it.breakingMigration} has migrated`,
   late: (it: Case) =>
     it.lateMigration && `${it.lateMigration} has migrated data, and no old pod was left to be tested on it`,
   node: (it: Case) => it.node && `it has changed the nodes of ${it.node}`,
   signer: (it: Case) => it.signer && `it has changed the signer ${it.signer}`,
   store: (it: Case) => it.store && `it has changed the image of ${it.store}, which keeps data`,
-  program: (it: Case) => it.program && `${it.program} may have migrated data`,
+  program: (it: UndoRisks) => it.program && `${it.program} may have migrated data`,
   untested: ({ untestedMigration: job }: Case) =>
     job && `${job} may have migrated data, and no check has shown that the old version works on it`,
 }
@@ -102,4 +102,19 @@ export function decide(fault: Fault, circumstances: Circumstances): Decision {
     if (reason) return { action, reason: reason === true ? undefined : reason }
   }
   throw new Error('The last row of the table applies to every fault.')
+}
+
+/** What is known about a Deployment whose release ends, without a rollback, before its first new pod has passed. */
+interface HeldRollout extends Pick<Circumstances, 'program' | 'breakingMigration' | 'isMigrating'> {
+  readonly hasOldPod: boolean
+  /** Whether an old pod has just passed, on today's data, a request that the new one has failed. */
+  readonly oldPodPasses: boolean
+}
+
+/** Says why such a Deployment must not get its old template back. Otherwise that only ends the new pods. Pure. */
+export function whyNotPutBack(it: HeldRollout): string | undefined {
+  if (!it.hasOldPod) return 'no old pod serves'
+  if (it.oldPodPasses) return undefined
+  if (it.isMigrating) return 'a replica may still be migrating its data'
+  return because.breaking(it) || because.program(it) || undefined
 }

@@ -90,7 +90,7 @@ async function runGates(run: VerifiedRun, early: EarlyChecks, timeline: ChangeTi
     timeline,
   }
   const ran = isObserved(run) ? await new ObservedRun({ ...guarded, ...observed }).run() : await runPlan(guarded)
-  if (ran.state === 'completed') await early.dataCompared
+  if (ran.state === 'completed') await Promise.all([early.dataCompared, early.endHolds()])
   found.push(...early.data.unverified, ...early.errors.unverified(), ...early.staleFollowers)
   if (ran.state === 'failed') return stoppedAtGate(run, await withLastCrash(ran.failure, run.plan.rendered, run))
   const [stop] = await decideOnEach(run, early.failed ? [early.failed] : [])

@@ -102,7 +102,7 @@ function resultLines(result: UpgradingResult, target: string): readonly string[]
     case 'applied':
       return [`release ${result.release.number} was applied to ${target}, but not verified`]
     case 'interrupted':
-      return [`release ${result.release.number} was interrupted and is incomplete`]
+      return [`release ${result.release.number} was interrupted and is incomplete`, ...(result.remarks ?? [])]
     case 'failed':
     case 'rolled-back':
     case 'rollback-failed': {

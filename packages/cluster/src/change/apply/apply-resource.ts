@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
+import type { FieldOwner } from '@windlass/target/difference'
 import { refusesDuplicateRoute } from '@windlass/target/entry-route'
 import type { Target } from '@windlass/target/target'
 import type { IJob } from 'kubernetes-models/batch/v1'
@@ -16,6 +17,7 @@ import {
   replicasManager,
   stackLabel,
 } from '../../api/ownership.ts'
+import { holdFields, withHold, withoutLeftovers } from '../../pods/held-rollout.ts'
 import {
   forDryRun,
   holdingStrategy,
@@ -39,6 +41,11 @@ import { immutableError } from './immutable.ts'
 import { type ApplyOptions, applyObject, takeAddedFields } from './server-side-apply.ts'
 import { type WantedObject, wantedObject, withClaimsLike } from './wanted-object.ts'
 
+type ApplyRequest = Parameters<Target['apply']>[0] & {
+  /** Whether the rollout of this Deployment stops at its first new pods. */
+  readonly isHeld?: boolean
+}
+
 interface ApplyContext {
   readonly scope: NamespaceScope
   readonly kinds: ServedKinds
@@ -51,7 +58,7 @@ interface ApplyContext {
  */
 export async function applyResource(
   { scope, kinds, inventory }: ApplyContext,
-  { resource, replicas, takes = [], adopts, hasRun, migration, stopped = [], signal }: Parameters<Target['apply']>[0],
+  { resource, replicas, takes = [], adopts, hasRun, migration, stopped = [], isHeld, signal }: ApplyRequest,
 ): Promise<LiveObject> {
   signal.throwIfAborted()
   const { apiVersion, kind, name } = parseResourceId(resource.id)
@@ -68,9 +75,11 @@ export async function applyResource(
   const before = adopts || hasClaims || mayBeStopped ? await readObject({ connection, path, signal }) : undefined
   if (before && !isTerminating(before)) await removeOutdatedMark({ connection, path, live: before, signal })
   const sized = withClaimsLike(before && !isTerminating(before) ? before : undefined, withKeptSize(described, claims))
-  const adopted = adopts && before ? withFormerState(sized, before) : sized
+  const restored = withoutLeftovers(before, sized)
+  const held = isHeld ? withHold(restored, resource.digest, before) : restored
+  const adopted = adopts && before ? withFormerState(held, before) : held
   const object = stopped.length > 0 ? asStopped(adopted, stopped.length) : keepingStopped(before, adopted)
-  const request = { connection, path, object, takes, signal }
+  const request = { connection, path, object, takes: isHeld ? [...takes, ...ownersOfHold(before)] : takes, signal }
   const applyOnce = async (): Promise<LiveObject> => {
     await takeAddedFields(request)
     if (`${apiVersion}/${kind}` === 'batch/v1/Job') return applyJob(scope, request, { hasRun, migration })
@@ -93,6 +102,12 @@ export async function applyResource(
     const live = await readObject({ connection, path, signal })
     throw immutableError({ error, id: resource.id, live, wanted: object }) ?? error
   }
+}
+
+/** Others may share the fields of a hold without a conflict in the plan: Helm after an upgrade, and kubectl after an undo. */
+function ownersOfHold(live: LiveObject | undefined): readonly FieldOwner[] {
+  const managers = (live?.metadata.managedFields ?? []).map(({ manager = '' }) => manager)
+  return managers.flatMap((owner) => holdFields.map((field) => ({ owner, field })))
 }
 
 /** The controllers of these kinds keep no pod at an older revision, and pausing them would stop new pods too. */
@@ -142,7 +157,7 @@ interface WantedRequest extends ApplyOptions {
 async function applyJob(
   scope: NamespaceScope,
   request: WantedRequest,
-  { hasRun, migration }: Pick<Parameters<Target['apply']>[0], 'hasRun' | 'migration'>,
+  { hasRun, migration }: Pick<ApplyRequest, 'hasRun' | 'migration'>,
 ): Promise<LiveObject> {
   const { connection, path, signal } = request
   const live = await readObject<Live<IJob>>({ connection, path, signal })

@@ -22,6 +22,7 @@ import {
 import { tryApply } from '../../change/apply/server-side-apply.ts'
 import { wantedObject } from '../../change/apply/wanted-object.ts'
 import { protectedLike } from '../../change/migrations/protect-job.ts'
+import { hasLeftovers } from '../../pods/held-rollout.ts'
 import { keepingStopped } from '../../pods/stopped-pods.ts'
 import type { AppliedObject, ObservedObjects } from '../../readiness/object-index.ts'
 import { isJudgedByContent } from '../../readiness/readiness-of.ts'
@@ -79,7 +80,8 @@ export async function differencesOf(
     }
     const isSame = present.object.metadata.annotations?.[digestAnnotation] === resource.digest
     const { removed } = sortAddedFields(present.object, object, asked.isOfUserFiles)
-    if (isSame && ownsAll(present.object, object) && removed.length === 0)
+    const needsRestoring = !scope.isWatcher && hasLeftovers(present.object, object)
+    if (isSame && ownsAll(present.object, object) && removed.length === 0 && !needsRestoring)
       return smallerVolumes(scope, { id, object, signal })
     const holder = { kind: 'this-release' } as const
     const isConverted = present.kind.storedAs !== undefined

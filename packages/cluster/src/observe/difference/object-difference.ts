@@ -7,11 +7,18 @@ import type { IStorageClass } from 'kubernetes-models/storage.k8s.io/v1'
 import { ownerOfField, sortAddedFields, undescribedFields, withoutFields } from '../../api/live/added-fields.ts'
 import { readIfAllowed } from '../../api/live/collection.ts'
 import type { Live, LiveObject } from '../../api/live/live-object.ts'
-import { digestAnnotation, fieldManager, formerStateAnnotation, type NamespaceScope } from '../../api/ownership.ts'
+import {
+  digestAnnotation,
+  fieldManager,
+  formerStateAnnotation,
+  holdAnnotation,
+  type NamespaceScope,
+} from '../../api/ownership.ts'
 import { lackingBytes, type SizedClaim, sizedClaims, withKeptSize } from '../../change/apply/claim-sizes.ts'
 import { type FixedField, fixedFields, fixedInWords, isImmutable, recipeOf } from '../../change/apply/immutable.ts'
 import { type FieldConflict, isAutoscaled, replicasField, tryApply } from '../../change/apply/server-side-apply.ts'
 import { type WantedObject, withClaimsLike } from '../../change/apply/wanted-object.ts'
+import { withoutLeftovers } from '../../pods/held-rollout.ts'
 import { forDryRun } from '../../pods/stateful-set.ts'
 import { standInsForNewClaims } from './new-claims.ts'
 
@@ -28,13 +35,15 @@ export interface DifferenceOptions {
 
 /** Finds the changes that applying one object would make in the cluster, by a server-side dry run. Changes nothing. */
 export async function objectDifference(scope: NamespaceScope, asked: DifferenceOptions): Promise<ResourceDifference> {
-  const options = { ...asked, object: forDryRun(asked.live, withClaimsLike(asked.live, asked.object)) }
+  const restored = withoutLeftovers(asked.live, asked.object)
+  const options = { ...asked, object: forDryRun(asked.live, withClaimsLike(asked.live, restored)) }
   const { id, holder, live } = options
   const claims = await sizedClaims(scope, options)
   const object = withKeptSize(options.object, claims)
   const volumes = claims.some((claim) => lackingBytes(claim) > 0) ? 'grow' : 'same'
   const undescribed = options.isGuest && holder.kind === 'others' ? undescribedFields(live, object) : undefined
-  const plain = { ...noDifference, id, holder, volumes, undescribed } as const
+  const hasLeftovers = restored !== asked.object || undefined
+  const plain = { ...noDifference, id, holder, volumes, undescribed, hasLeftovers } as const
   try {
     const { applied, ...tried } = await tryChange(scope, { ...options, object })
     const states = comparableStates(live, applied, object)
@@ -312,10 +321,11 @@ function comparableStates(live: object, applied: object, wanted: WantedObject) {
   return wanted.kind === 'Secret' ? { from: hidden(from, from), to: hidden(to, from) } : { from, to }
 }
 
-/** Annotations that repeat the rest of the object. That of kubectl contains the values of a Secret. */
+/** Annotations that repeat the rest of the object or mark a hold. That of kubectl contains the values of a Secret. */
 const uncompared: ReadonlySet<string> = new Set([
   digestAnnotation,
   formerStateAnnotation,
+  holdAnnotation,
   'kubectl.kubernetes.io/last-applied-configuration',
 ])
 

@@ -25,6 +25,7 @@ import { planRelease } from '../../plan/release/plan-release.ts'
 import { removalPhase } from '../../plan/release/plan-removal.ts'
 import { failedBefore } from '../../plan/replica-state.ts'
 import { withResumed } from '../../plan/resource/outside-stops.ts'
+import { unheldWarnings } from '../../plan/resource/rollout-hold.ts'
 import { isFormerPolicy } from '../../plan/transition/former-policies.ts'
 import { FactRecorder, readEarlierFacts } from '../../records/fact-recorder.ts'
 import {
@@ -318,6 +319,7 @@ async function planFromState(
       ...kept.warnings,
       ...warningsFor(kept),
       ...(options.isDryRun ? outageWarnings(kept, description, observation) : []),
+      ...(options.isDryRun ? unheldWarnings(kept, observation) : []),
       ...unstrippedRouteWarnings(storedStack(description).components),
       ...revertedCalleeWarnings(kept, description),
       ...changedKeyWarnings(situation),

@@ -32,6 +32,7 @@ import { finishRelease } from './record-release.ts'
 import type { ReleaseEnd, ReleaseRun } from './release-context.ts'
 import { type FailedRun, type FailureEnd, rollBack } from './roll-back.ts'
 import { jobsToRerun } from './rollback-jobs.ts'
+import { settleHolds } from './settle-holds.ts'
 
 interface ReleaseSettings {
   readonly obstacles: Omit<Circumstances, 'change'>
@@ -191,7 +192,7 @@ async function partlyRefused(run: ReleaseRun): Promise<Ending<ReleaseEnd>> {
 }
 
 async function interrupted(run: ReleaseRun): Promise<Ending<ReleaseEnd>> {
-  const remarks = migrationRemarks(run.facts.own)
+  const remarks = [...(await settleHolds(run)), ...migrationRemarks(run.facts.own)]
   const paragraph = [`Release ${run.release.number} was interrupted by the user.`, ...remarks].join('\n')
   const release = await finishRelease(run, { ...run.release, status: 'interrupted', paragraph })
   const result = { state: 'interrupted', release, remarks } as const
@@ -222,6 +223,8 @@ async function recover(
 
   const failed = { ...release, failure, runbook: diagnosis.runbook, evidence: record }
   const end = await endFailure({ ...run, release: failed }, migrations)
+  const ending = { fault: decided.fault, isMigrating: end.aftermath.kind === 'migrating' }
+  const settled = end.status === 'rolled-back' ? [] : await settleHolds(run, ending)
   const attempt = { events: run.events, evidence, isRolledBack: end.status === 'rolled-back' }
   const stays =
     end.aftermath.kind === 'nothing-changed' || end.aftermath.kind === 'migrating' || !run.fallback
@@ -236,7 +239,7 @@ async function recover(
     input,
     aftermath,
   })
-  const remarks = [summary, ...migrationRemarks(run.facts.own)]
+  const remarks = [summary, ...settled, ...migrationRemarks(run.facts.own)]
   const stored = withUnverified([...remarks, ...stays.map(({ what }) => what)].join('\n'), unverified)
   const entry = await finishRelease(run, { ...end.release, status: end.status, paragraph: stored })
   const rollback = { destination: release, current: run.current }

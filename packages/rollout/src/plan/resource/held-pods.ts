@@ -14,8 +14,7 @@ export function reviewHeldPods(context: PlanContext, resource: Resource, differe
   const [, kind, name] = /^apps\/v1\/(\w+)\/(.+)$/.exec(id) ?? []
   const pods = holder.kind === 'others' ? holder.pods : context.observed.get(id)?.replicas.length
   if (kind === undefined || !pods || replicas !== 'restart' || way.kind === 'recreate') return
-  // Windlass's own pause ends when another version is applied.
-  const held = whyPodsAreHeld(body) ?? (context.observed.get(id)?.isOnProbation ? undefined : whyPodsAreHeld(to))
+  const held = whyPodsAreHeld(body) ?? whyPodsAreHeld(to)
   if (held === undefined) return
   const why = `${kind} ${name} ${held} would not be replaced, so the change is not verified on them`
   if (!isGuest || context.gates === 'none' || !context.refusesRiskyChanges) {

@@ -150,10 +150,16 @@ function ownersInWords(owners: readonly FieldOwner[]): string {
 }
 
 /** Says how a resource differs although its wanted version was the last one applied. */
-function driftOf({ changedBy, owners, volumes }: ResourceDifference): string {
+function driftOf(difference: ResourceDifference): string {
+  if (hasOnlyLeftovers(difference)) return 'still has settings of an unfinished release'
+  const { changedBy, owners, volumes } = difference
   const changers = [...changedBy, ...owners]
   if (volumes === 'grow' && changers.length === 0) return 'has smaller volumes than described'
   return `was changed by ${whoIn(changers)}`
+}
+
+function hasOnlyLeftovers({ hasLeftovers, changedBy, owners }: ResourceDifference): boolean {
+  return hasLeftovers === true && changedBy.length + owners.length === 0
 }
 
 function whoIn(owners: readonly FieldOwner[]): string {
@@ -178,7 +184,7 @@ export function drifted(rendered: Rendered, observation: Observation | undefined
     const { id } = difference
     const wanted = rendered.resources.find((resource) => resource.id === id)
     const observed = resources.find((resource) => resource.id === id)
-    if (wanted === undefined || observed?.digest !== wanted.digest) return []
+    if (wanted === undefined || observed?.digest !== wanted.digest || hasOnlyLeftovers(difference)) return []
     const facts = `${id} ${driftOf(difference)}`
     return [{ component: wanted.component, difference, facts }]
   })

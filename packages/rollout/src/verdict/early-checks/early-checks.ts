@@ -2,10 +2,10 @@ import { describeError } from '@windlass/errors/describe-error'
 import type { Unverified } from '@windlass/facts/gate-state'
 import { givenNameOf, isJobObject } from '@windlass/target/object-traits'
 import type { Resource } from '@windlass/target/resource'
-import { objectBody } from '@windlass/target/resource-body'
 import type { AnyOperation } from '../../plan/action-operation.ts'
 import { lateMigrationsOf } from '../../plan/data/may-migrate.ts'
 import { serves } from '../../plan/replica-state.ts'
+import { replacesServingPods, whyNotHeld } from '../../plan/resource/rollout-hold.ts'
 import { isServedBy, type ReplicaRequest, unchangedRequests } from '../../routes/replica-requests.ts'
 import { hasTestRequests } from '../../routes/test-request.ts'
 import type { RolloutEvent } from '../../run/rollout-event.ts'
@@ -40,6 +40,8 @@ export class EarlyChecks implements AsyncDisposable {
   readonly #comparisons = new Map<string, Promise<void>>()
   /** The ids of the workloads whose update waits for a comparison. */
   readonly #held = new Set<string>()
+  /** The Deployments that keep their old pods for now. */
+  readonly #heldRollouts = new Set<Resource>()
   /** The comparisons that have passed and have yet to be repeated under traffic, by the id of the workload. */
   readonly #passed = new Map<string, Comparison>()
   #requests: Promise<readonly ReplicaRequest[]> | undefined
@@ -103,7 +105,13 @@ export class EarlyChecks implements AsyncDisposable {
     if (failed) this.fail(failed)
   }
 
-  /** Ends the comparisons, so that none pauses or resumes a workload after its plan. */
+  /** Ends the holds of a completed plan, whose Deployments have no old pod left. If that fails, the confirmation reports it. */
+  async endHolds(): Promise<void> {
+    const { lost, signal } = this.#run
+    await Promise.allSettled([...this.#heldRollouts].map((workload) => this.#endProbation(workload, lost ?? signal)))
+  }
+
+  /** Ends the comparisons, so that none ends a probation after its plan. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#stop.abort()
     await Promise.allSettled(this.#comparisons.values())
@@ -131,21 +139,18 @@ export class EarlyChecks implements AsyncDisposable {
 
   /** Guards a Deployment. Its controller replaces the pods, so the comparison runs beside the gate that waits for them. */
   async #beforeDeploymentStep({ kind }: AnyOperation, workload: Resource): Promise<void> {
-    const { plan, stage, before, signal } = this.#run
+    const { target, before, signal } = this.#run
     const { id, component } = workload
-    if (stage === 'verification' || this.#comparisons.has(id) || kind === 'apply' || kind === 'remove') return
-    const observed = before.resources.find((one) => one.id === id)
-    const rollout = plan.rendered.workloads.find(({ resource }) => resource === id)
-    // If a manifest sets `paused`, the field belongs to the user.
-    const mayPause = objectBody(workload.body).spec?.paused === undefined
-    // A canary has compared the versions already, and a pause would keep the controller from replacing broken pods.
-    const isCompared = kind === 'gate' && mayPause && !rollout?.trial && observed?.replicas.every(serves)
-    if (!isCompared && !observed?.isOnProbation) return
+    if (kind === 'apply') return this.#holdRollout(workload)
+    if (!this.#heldRollouts.has(workload)) {
+      const isAbandoned = before.resources.some((one) => one.id === id && one.isOnProbation)
+      if (isAbandoned && kind !== 'gate' && kind !== 'remove') await target.probation?.end(workload, signal)
+      return
+    }
+    if (kind !== 'gate' || this.#comparisons.has(id)) return
     const guard = async () => {
-      const hasRequests =
-        kind === 'gate' && (await this.#requestsFor(workload)).length > 0 && !this.oldVersion?.hasFailed
-      const isPaused = (hasRequests && (await this.#pauseAtFirstPod(workload))) || observed?.isOnProbation
-      if (isPaused) await this.#compare(workload, signal)
+      await this.#awaitFirstPod(workload)
+      await this.#compare(workload, signal)
     }
     const guarding = guard().catch((error: unknown) => {
       const { message: detail, code, hint } = describeError(error)
@@ -159,23 +164,32 @@ export class EarlyChecks implements AsyncDisposable {
         })
     })
     this.#comparisons.set(id, guarding)
-    if (kind !== 'gate') await guarding
   }
 
-  /** Pauses a rolling update once it has created a pod, and waits until that serves. Returns whether it has paused anything. */
-  async #pauseAtFirstPod(workload: Resource): Promise<boolean> {
+  /** Makes a Deployment keep its old pods, if its first new one can be compared with them. */
+  async #holdRollout(workload: Resource): Promise<void> {
+    const { target, plan, before, signal } = this.#run
+    // A canary has compared the versions already.
+    const hasCanary = plan.rendered.workloads.some(({ resource, trial }) => resource === workload.id && trial)
+    if (hasCanary || !replacesServingPods(workload, before) || whyNotHeld(workload, before) !== undefined) return
+    if ((await this.#requestsFor(workload)).length === 0 || this.oldVersion?.hasFailed) return
+    this.#heldRollouts.add(workload)
+    await target.probation?.begin(workload, signal)
+  }
+
+  /** Waits until a new pod serves, or no old one does. */
+  async #awaitFirstPod({ id, digest }: Resource): Promise<void> {
     const { target, signal } = this.#run
-    let isPaused = false
     for await (const { resources } of target.watch({ signal })) {
-      const replicas = resources.find(({ id }) => id === workload.id)?.replicas ?? []
-      const fresh = replicas.filter(({ digest }) => digest === workload.digest)
-      if (!replicas.some((one) => !fresh.includes(one) && serves(one))) break
-      if (fresh.length > 0 && !isPaused) await target.probation?.begin(workload, signal)
-      isPaused ||= fresh.length > 0
-      if (fresh.some(serves)) break
+      const serving = resources.find((one) => one.id === id)?.replicas.filter(serves) ?? []
+      if (serving.length === 0 || serving.some((one) => one.digest === digest)) break
     }
     signal.throwIfAborted()
-    return isPaused
+  }
+
+  async #endProbation(workload: Resource, signal: AbortSignal): Promise<void> {
+    await this.#run.target.probation?.end(workload, signal)
+    this.#heldRollouts.delete(workload)
   }
 
   /** Compares the first new replica with an old one, and ends its probation unless it has failed. */
@@ -192,7 +206,7 @@ export class EarlyChecks implements AsyncDisposable {
     this.#held.delete(workload.id)
     if (isComparable && !failed) this.#passed.set(workload.id, comparison)
     if (failed) this.fail(withHookAdvice(failed, this.#laterParts(workload)))
-    else await this.#run.target.probation?.end(workload, signal)
+    else await this.#endProbation(workload, signal)
   }
 
   /** Whether a workload calls a component that the plan has yet to change, and whose new version it may need. */

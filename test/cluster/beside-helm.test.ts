@@ -1,0 +1,148 @@
+import { execFile } from 'node:child_process'
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { expect, onTestFinished, test } from 'vitest'
+import { shopProgram } from '../support/fixtures/shop-site.ts'
+import { CommandPlace } from './harness/command-place.ts'
+import { kubectl } from './harness/kubectl.ts'
+
+const template = `apiVersion: apps/v1
+kind: Deployment
+metadata: { name: api }
+spec:
+  replicas: {{ .Values.replicas }}
+  progressDeadlineSeconds: 60
+  selector: { matchLabels: { app: api } }
+  template:
+    metadata: { labels: { app: api } }
+    spec:
+      containers:
+        - name: api
+          image: node:24-bookworm-slim
+          command: ${JSON.stringify(['node', '--eval', shopProgram])}
+          env: [{ name: WINDLASS_HTTP_PORT, value: "8080" }, { name: STATUS, value: "{{ .Values.status }}" }]
+          readinessProbe: { httpGet: { path: /ready, port: 8080 }, periodSeconds: 2, timeoutSeconds: 5 }
+---
+apiVersion: v1
+kind: Service
+metadata: { name: api }
+spec: { selector: { app: api }, ports: [{ port: 80, targetPort: 8080 }] }
+`
+
+/** A bad version is held until its test ends the command. */
+const patient = { patienceSeconds: 300 }
+
+/** Installs a chart with Helm, and adopts it. Helm's record stays. */
+async function adoptedChart(replicas: number, timeouts = {}) {
+  const shop = { kind: 'chart', chart: './chart', releaseName: 'shop', checks: { api: [{ get: '/items' }] } }
+  const rules = { podSecurity: 'unchanged', defaultDeny: false, quota: false, limits: false }
+  const place = await CommandPlace.make({ stack: { components: { shop } }, settings: { rules, timeouts } })
+  onTestFinished(() => place[Symbol.asyncDispose]())
+  const { directory, namespace } = place
+  mkdirSync(join(directory, 'chart/templates'), { recursive: true })
+  writeFileSync(join(directory, 'chart/Chart.yaml'), 'apiVersion: v2\nname: shop\nversion: 1.0.0\n')
+  writeFileSync(join(directory, 'chart/values.yaml'), `replicas: ${replicas}\nstatus: 200\n`)
+  writeFileSync(join(directory, 'chart/templates/api.yaml'), template)
+  const upgrade = [
+    'upgrade',
+    'shop',
+    './chart',
+    '--install',
+    '--create-namespace',
+    '--atomic',
+    '--namespace',
+    namespace,
+  ]
+  const helm = (...flags: string[]) => promisify(execFile)('helm', [...upgrade, ...flags], { cwd: directory })
+  const run = (...words: string[]) => kubectl(namespace, ...words)
+  await helm()
+  await place.ends(0, 'deploy')
+  return {
+    place,
+    helm,
+    run,
+    field: (path: string) => run('get', 'deployment/api', `--output=jsonpath={${path}}`),
+    /** The status of each pod that is not terminating. */
+    async statuses() {
+      const pods = await place.objects('/api/v1', 'pods')
+      const staying = pods.filter(({ metadata }) => metadata.deletionTimestamp === undefined)
+      return staying.map((pod) => Object(pod).spec.containers[0].env[1].value).toSorted()
+    },
+    /** Starts the deploy of a version that answers 500, and waits until its first pod has failed a check. */
+    async startBadDeploy() {
+      const command = place.start(['deploy', '--set', 'status=500'])
+      await command.line(/before another one is replaced/)
+      return command
+    },
+  }
+}
+
+test('a single old pod outlasts the first timer of its hold, and an interrupted deploy puts it back', async () => {
+  const { startBadDeploy, field, statuses } = await adoptedChart(1, patient)
+  const command = await startBadDeploy()
+  // By then, the hold has also outgrown the chart's progress deadline.
+  await expect.poll(async () => Number(await field('.spec.minReadySeconds')), { timeout: 120_000 }).toBeGreaterThan(60)
+  expect(await statuses()).toEqual(['200', '500'])
+  command.signal('SIGINT')
+  expect((await command.ended).stdout).toContain('api has its old version back')
+  await expect.poll(statuses).toEqual(['200'])
+  expect([await field('.spec.minReadySeconds'), await field('.spec.progressDeadlineSeconds')]).toEqual(['', '60'])
+})
+
+test('beside an unready old pod, a bad version gets one pod, which goes even without a rollback', async () => {
+  const { place, run, field, statuses } = await adoptedChart(3)
+  await run('exec', 'deployment/api', '--', 'node', '--eval', `fetch('http://127.0.0.1:8080/unready')`)
+  await expect.poll(() => field('.status.readyReplicas')).toBe('2')
+  const { stdout } = await place.ends(1, 'deploy', '--set', 'status=500', '--no-rollback')
+  expect(stdout).toContain('api has its old version back')
+  await expect.poll(statuses).toEqual(['200', '200', '200'])
+  const created = await run('get', 'events', '--field-selector=reason=SuccessfulCreate', '--output=name')
+  expect(created.trim().split('\n')).toHaveLength(4)
+  expect(await field('.spec.strategy.rollingUpdate.maxUnavailable')).toBe('25%')
+})
+
+test('after a kill, Helm repairs the release, and the next deploy removes the hold', async () => {
+  const { place, helm, startBadDeploy, field, statuses } = await adoptedChart(3, patient)
+  const command = await startBadDeploy()
+  await expect.poll(async () => Number(await field('.spec.minReadySeconds'))).toBeGreaterThan(30)
+  command.signal('SIGKILL')
+  await command.ended
+  await helm('--set', 'status=201')
+  expect((await statuses()).filter((status) => status !== '200')).toEqual(['201', '201', '201'])
+  await place.ends(0, 'deploy', '--set', 'status=201', '--force-conflicts')
+  expect(await field('.spec.minReadySeconds')).toBe('')
+})
+
+test('a deploy ends the pause of 0.5.0, and the strategy that a killed rollback has left', async () => {
+  const { place, run, field } = await adoptedChart(1)
+  const metadata = { annotations: { 'windlass.dev/probation': 'digest' } }
+  const spec = { paused: true, strategy: { rollingUpdate: { maxUnavailable: '100%' } } }
+  for (const flags of [[], ['--set', 'status=201']]) {
+    await run('patch', 'deployment/api', '--field-manager=windlass', '--patch', JSON.stringify({ metadata, spec }))
+    await place.ends(0, 'deploy', ...flags)
+    expect([await field('.spec.paused'), await field('..maxUnavailable')]).toEqual(['', '25%'])
+    expect((await place.ends(0, 'deploy')).stdout).toContain('nothing to do')
+  }
+})
+
+test('a release passes beside an autoscaler, keeps a hot fix, and records its --set', async () => {
+  const { place, run, field } = await adoptedChart(1)
+  await run('autoscale', 'deployment/api', '--min=2', '--max=2')
+  await run('set', 'env', 'deployment/api', 'WITHDRAWALS=off')
+  await expect.poll(() => field('.spec.replicas')).toBe('2')
+  await run('rollout', 'status', 'deployment/api')
+
+  const { stdout, stderr } = await place.ends(0, 'deploy', '--set', 'status=201,token=hunter2', '--observe', '10')
+  expect(stderr).toContain('loses what an autoscaler has set: spec.replicas')
+  expect(await field('..env[*].value')).toBe('8080 201 off')
+  const planned = await place.ends(0, 'plan', '--json')
+  expect(planned.stderr).toContain('keeps the values of an earlier --set: status, token')
+  expect(JSON.stringify([stdout, stderr, planned, await place.json('history', '2')])).not.toContain('hunter2')
+
+  const [, removal = ''] = /To remove it: kubectl (.*)/.exec(stdout) ?? []
+  await run(...removal.split(' '))
+  await place.ends(0, 'rollback')
+  expect(await field('..env[*].value')).toBe('8080 200')
+  expect((await place.ends(0, 'plan')).stderr).not.toContain('earlier --set')
+})
