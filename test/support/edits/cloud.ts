@@ -26,6 +26,7 @@ function pairOf(site: Site, round: number): readonly Edit[] {
   const textOf = ({ change }: Edit) => JSON.stringify(change)
   const edits = editsAt(site)
     .filter(({ targets, outages }) => targets.includes('cluster') && !outages?.includes('cluster'))
+    .filter(({ byOthers, killedAfter }) => !byOthers && !killedAfter)
     // A plain deploy does not take these back.
     .filter((edit) => !/formerName|storage/.test(textOf(edit)))
   const versions = edits.filter((edit) => /^\{"\w+":\{"env":\{"VERSION":"\w+"\}\}\}$/.test(textOf(edit)))

@@ -10,6 +10,12 @@ export interface Project extends Site, AsyncDisposable {
   readonly origin: string
   write(components: Overrides): void
   run(...words: string[]): Promise<CommandEnd>
+  /** Only a project in a cluster has these. */
+  readonly others?: {
+    /** Runs a kubectl command, and waits until the pods have followed it. */
+    kubectl(command: string): Promise<void>
+    killDeployAfter(deployment: string): Promise<void>
+  }
 }
 
 /** Without any observation, two versions would hardly ever serve together. */
@@ -61,6 +67,8 @@ async function* faultsOf(edit: Edit, project: Project, client: Client): AsyncIte
     const { verdict } = JSON.parse(result.end.stdout)
     if (isFailing ? verdict?.left !== 'rolled-back' : verdict?.outcome !== 'verified')
       yield `${label}: ${verdict ? JSON.stringify(verdict) : result.end.stdout}`
+    const notice = command === 'deploy' ? edit.byOthers?.notice : undefined
+    if (notice && !result.end.stderr.includes(notice)) yield `${label}: it does not say "${notice}"`
     const mayReset = (plan.stdout + plan.stderr).includes('may reset a connection')
     const unannounced = failures.filter(({ path }) => !announced.includes(project.host + path))
     for (const [text, same] of Map.groupBy(unannounced, ({ path, what }) => `${path}: ${what}`))
@@ -71,7 +79,10 @@ async function* faultsOf(edit: Edit, project: Project, client: Client): AsyncIte
   }
 
   project.write(edited)
+  if (edit.byOthers) await project.others?.kubectl(edit.byOthers.before)
+  if (edit.killedAfter) await project.others?.killDeployAfter(edit.killedAfter)
   if (yield* faultsOfCommand('deploy', edited)) yield* faultsOfCommand('rollback', system)
+  for (const command of edit.byOthers?.undo ?? []) await project.others?.kubectl(command)
   if (edit.crashing === undefined) return
   project.write(merge(edited, { [edit.crashing]: { env: { CRASHES: 'yes' } } }))
   yield* faultsOfCommand('deploy', system, true)

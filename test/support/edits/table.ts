@@ -10,6 +10,10 @@ export interface Edit {
   readonly outages?: readonly TargetName[]
   /** The edit is repeated with a version of this component that crashes. */
   readonly crashing?: string
+  /** Others run this kubectl command before the edit, and `undo` after its rollback. The deploy must print `notice`. */
+  readonly byOthers?: { readonly before: string; readonly undo?: readonly string[]; readonly notice: string }
+  /** A first deploy of the edit is killed when it has applied this Deployment. */
+  readonly killedAfter?: string
 }
 
 const all = ['programs', 'cluster', 'compose'] as const
@@ -20,8 +24,29 @@ const cluster = ['cluster'] as const
 const compose = ['compose'] as const
 
 export function editsAt(site: Site): readonly Edit[] {
-  return [...wiringEdits(site), ...entryEdits(site), ...settingEdits(site), ...dataEdits(site)]
+  return [...wiringEdits(site), ...entryEdits(site), ...settingEdits(site), ...dataEdits(site), ...sharedEdits]
 }
+
+const newApi = { change: { api: { env: { VERSION: 'api2' } } }, targets: cluster }
+
+/** Windlass is not alone in the cluster, and its job may be cancelled. */
+const sharedEdits: readonly Edit[] = [
+  {
+    ...newApi,
+    name: 'release beside an autoscaler of others',
+    byOthers: {
+      before: 'autoscale deployment/tested-api --min=3 --max=3',
+      undo: ['delete hpa tested-api', 'scale deployment/tested-api --replicas=2'],
+      notice: 'loses what an autoscaler has set: spec.replicas',
+    },
+  },
+  {
+    ...newApi,
+    name: 'release after a hot fix',
+    byOthers: { before: 'set env deployment/tested-api WITHDRAWALS=off', notice: 'loses what kubectl-set has set' },
+  },
+  { ...newApi, name: 'release after a cancelled job', killedAfter: 'tested-api' },
+]
 
 function settingEdits(site: Site): readonly Edit[] {
   const probe = { port: 'http', path: '/ready/too' }
