@@ -1,0 +1,162 @@
+/**
+ * What clients get during releases of a chart like a block explorer's, with Windlass and with `helm upgrade --atomic` in turn.
+ * Needs a cluster with Traefik in the namespace `ingress`, and Helm 3.
+ */
+import { execFile } from 'node:child_process'
+import { randomUUID } from 'node:crypto'
+import { once } from 'node:events'
+import { mkdir, writeFile } from 'node:fs/promises'
+import { get } from 'node:http'
+import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import { promisify } from 'node:util'
+import { type Benchmark, programOf } from './measure/version.ts'
+
+const requestMs = 200
+/** Clients go on for this long after a command, because its old pods may still be ending. */
+const afterwardsMs = 5_000
+
+const server = `require('http').createServer(({ url }, response) => {
+  response.writeHead(url === '/ready' ? 200 : Number(process.env.STATUS)).end()
+}).listen(8080)
+process.on('SIGTERM', () => process.exit())`
+
+function containerOf(name: string, program: string, status = '200') {
+  const env = Object.entries({ VERSION: '{{ .Values.version }}', STATUS: status })
+  const command = ['node', '--eval', program]
+  return { name, image: 'node:24-bookworm-slim', command, env: env.map(([name, value]) => ({ name, value })) }
+}
+
+/** Like most public charts, this one has no `preStop`, so both tools may lose requests. */
+function deploymentOf(name: string, status?: string): object {
+  const labels = { app: name }
+  const readinessProbe = { httpGet: { path: '/ready', port: 8080 }, periodSeconds: 2, timeoutSeconds: 3 }
+  const containers = [{ ...containerOf(name, server, status), readinessProbe }]
+  const replicas = name === 'api' ? 'API_REPLICAS' : 1
+  const spec = { replicas, selector: { matchLabels: labels }, template: { metadata: { labels }, spec: { containers } } }
+  return { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name }, spec }
+}
+
+function chartTemplate(): string {
+  const routes = Object.entries({ '/api': 'api', '/': 'frontend' })
+  const services = routes.map(([, name]) => {
+    const spec = { selector: { app: name }, ports: [{ port: 80, targetPort: 8080 }] }
+    return { apiVersion: 'v1', kind: 'Service', metadata: { name }, spec }
+  })
+  const paths = routes.map(([path, name]) => ({
+    path,
+    pathType: 'Prefix',
+    backend: { service: { name, port: { number: 80 } } },
+  }))
+  const rules = [{ host: '{{ .Release.Namespace }}.example.test', http: { paths } }]
+  const objects = [
+    deploymentOf('api', '{{ .Values.status }}'),
+    deploymentOf('indexer'),
+    deploymentOf('frontend'),
+    ...services,
+    {
+      apiVersion: 'networking.k8s.io/v1',
+      kind: 'Ingress',
+      metadata: { name: 'explorer' },
+      spec: { ingressClassName: 'traefik', rules },
+    },
+    {
+      apiVersion: 'batch/v1',
+      kind: 'Job',
+      metadata: { name: 'migrate', annotations: { 'helm.sh/hook': 'pre-install,pre-upgrade' } },
+      spec: { template: { spec: { restartPolicy: 'Never', containers: [containerOf('migrate', '0')] } } },
+    },
+  ]
+  const text = objects.map((object) => JSON.stringify(object, null, 2)).join('\n---\n')
+  return text.replace('"API_REPLICAS"', '{{ .Values.replicas }}')
+}
+
+/** Each release follows a good one with the same number of replicas. */
+const releases = {
+  'good release': { replicas: 3, status: 200 },
+  'answers 500, one replica': { replicas: 1, status: 500 },
+}
+
+export const measure: Benchmark = async ({ version, directory, signal }) => {
+  const prefix = `windlass-bench-${randomUUID().slice(0, 8)}`
+  const run = async (command: string, ...args: readonly string[]) =>
+    (await promisify(execFile)(command, args, { cwd: directory, signal })).stdout.trim()
+  const helm = ['upgrade', 'explorer', './chart', '--install', '--create-namespace', '--atomic']
+  const tools = {
+    helm: (values: string) => run('helm', ...helm, '--namespace', `${prefix}-helm`, '--set', values),
+    windlass: (values: string) =>
+      run(process.execPath, programOf(version, 'windlass'), 'deploy', '--env', 'test', '--set', values),
+  }
+  const context = await run('kubectl', 'config', 'current-context')
+  const address = await run('kubectl', 'get', 'service/traefik', '-n', 'ingress', '-o', 'jsonpath={..ingress[0].ip}')
+  await mkdir(join(directory, 'chart/templates'), { recursive: true })
+  await writeFile(join(directory, 'chart/Chart.yaml'), 'apiVersion: v2\nname: explorer\nversion: 1.0.0\n')
+  await writeFile(join(directory, 'chart/templates/all.yaml'), chartTemplate())
+  await writeFile(join(directory, 'windlass.yaml'), JSON.stringify(chartStack(context, `${prefix}-windlass`)))
+
+  const figures: Record<string, number> = {}
+  try {
+    for (const [tool, upgrade] of Object.entries(tools))
+      for (const [release, { replicas, status }] of Object.entries(releases)) {
+        const isServed = () => requestSucceeds(address, `${prefix}-${tool}.example.test`)
+        await upgrade(`version=old,replicas=${replicas},status=200`)
+        do await delay(afterwardsMs, undefined, { signal })
+        while (!(await isServed()))
+        const upgraded = upgrade(`version=new,replicas=${replicas},status=${status}`)
+        // Windlass exits with 3 after a rollback.
+        const seen = await requestsDuring(status === 200 ? upgraded : upgraded.catch(() => ''), isServed)
+        for (const [figure, value] of Object.entries(seen)) figures[`${release}, ${tool}, ${figure}`] = value
+      }
+    return figures
+  } finally {
+    const namespaces = Object.keys(tools).map((tool) => `${prefix}-${tool}`)
+    await promisify(execFile)('kubectl', ['delete', 'namespace', ...namespaces, '--ignore-not-found', '--wait=false'])
+  }
+}
+
+/** Sends five requests a second during a command, without waiting for their responses. */
+async function requestsDuring(command: Promise<unknown>, isServed: () => Promise<boolean>) {
+  const startedMs = performance.now()
+  const sent: Promise<{ readonly atMs: number; readonly isGood: boolean }>[] = []
+  const client = setInterval(() => {
+    const atMs = performance.now()
+    sent.push(isServed().then((isGood) => ({ atMs, isGood })))
+  }, requestMs)
+  try {
+    await command
+    const tookMs = performance.now() - startedMs
+    await delay(afterwardsMs)
+    const requests = await Promise.all(sent)
+    const failedAtMs = requests.filter(({ isGood }) => !isGood).map(({ atMs }) => atMs)
+    return {
+      s: tookMs / 1_000,
+      requests: requests.length,
+      'failed requests': failedAtMs.length,
+      'first to last failure, s': ((failedAtMs.at(-1) ?? 0) - (failedAtMs[0] ?? 0)) / 1_000,
+      'fails afterwards': Number(!requests.at(-1)?.isGood),
+    }
+  } finally {
+    clearInterval(client)
+  }
+}
+
+async function requestSucceeds(address: string, host: string): Promise<boolean> {
+  const options = { headers: { host }, agent: false, signal: AbortSignal.timeout(5_000) }
+  const [response] = await once(get(`http://${address}/api/items`, options), 'response').catch(() => [])
+  return response?.resume().statusCode === 200
+}
+
+function chartStack(context: string, namespace: string): object {
+  const explorer = {
+    kind: 'chart',
+    chart: './chart',
+    releaseName: 'explorer',
+    checks: { api: [{ get: '/api/items' }] },
+  }
+  const rules = { podSecurity: 'unchanged', defaultDeny: false, quota: false, limits: false }
+  return {
+    name: 'explorer',
+    components: { explorer },
+    environments: { test: { target: { kubernetes: { context, namespace } }, rules } },
+  }
+}
