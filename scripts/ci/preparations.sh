@@ -99,8 +99,10 @@ prepare_cluster() {
 }
 
 own_images() {
-  local names
-  npm run --silent images >"$work/images" && mapfile -t names <"$work/images" && cluster push "${names[@]}"
+  local names only=()
+  # The required suites run no other image of ours.
+  [ "${mode-}" != required ] || only=(stand-in)
+  npm run --silent images -- "${only[@]}" >"$work/images" && mapfile -t names <"$work/images" && cluster push "${names[@]}"
 }
 
 # The images of others that the stacks run in their test environment, or that stand beside one.
