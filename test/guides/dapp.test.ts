@@ -1,4 +1,4 @@
-import { globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { createPublicClient, getAddress, http, parseAbi } from 'viem'
 import { expect, test } from 'vitest'
@@ -8,20 +8,8 @@ import { Reader, readGuide } from './runner/reader.ts'
 
 const page = 'docs/setup/programs.md'
 
-/** PostgreSQL refuses to run as root, so there it gets another user id, in a user namespace. */
-async function providePostgres(reader: Reader): Promise<void> {
-  const [installed = '/usr/bin'] = globSync('/usr/lib/postgresql/*/bin')
-  const asUser = process.getuid?.() === 0 ? 'unshare --map-user=65534 --map-group=65534' : ''
-  const bin = join(reader.directory, '../bin')
-  mkdirSync(bin)
-  for (const name of ['initdb', 'postgres'])
-    writeFileSync(join(bin, name), `#!/bin/sh\nexec ${asUser} ${installed}/${name} "$@"\n`, { mode: 0o755 })
-  await reader.run(`export PATH="${bin}:$PATH"`)
-}
-
 test('clients get the old page, contract and packages after each rollback, and lose no request', async () => {
   const reader = new Reader()
-  await providePostgres(reader)
   const steps = readGuide(page)
   const startOf = (heading: string) => steps.findIndex(({ section }) => section === heading)
   const [firstChange, reset] = [startOf('Edit a README'), startOf('Reset the chain')]
