@@ -75,8 +75,8 @@ async function describeTemplate(
   const sources = projectSourceLines(directory, file)
   const remarks = [
     'This is an example with three nodes and a detector. It runs none of your code.',
-    ...(sources.length > 0 ? ['To replace it with a stack for your own files:', ...sources] : []),
     nextStep({ name, file }),
+    ...(sources.length > 0 ? ['Or replace it with a stack for your own files:', ...sources] : []),
   ]
   return { text, remarks }
 }

@@ -31,8 +31,9 @@ export function TrafficPanel({ traffic }: { readonly traffic: Traffic }) {
   return (
     <Panel
       title="What clients get"
+      class="wide"
       about="These are the responses of the ingress, without Windlass's test requests. An error has a status of 500 or above. A numbered line is a release."
-      aside={`the last ${countText(timesMs.length, 'minute')}`}
+      aside={`the last ${timesMs.length} min`}
     >
       <Facts facts={Object.fromEntries(totals)} />
       <div class="side">
