@@ -348,7 +348,8 @@ export interface LeaseHolder {
 }
 
 export type LeaseResult =
-  | { readonly state: 'acquired'; readonly lease: Lease }
+  /** `wasFree`: no expired lease was taken over. Only a lock that outlives its holder tells. */
+  | { readonly state: 'acquired'; readonly lease: Lease; readonly wasFree?: boolean }
   | { readonly state: 'held'; readonly by: LeaseHolder }
 
 /** Held until released, or until it expires without renewal. */

@@ -56,7 +56,12 @@ async function acquire(options: LockOptions) {
   let announced: string | undefined
   for (;;) {
     const result = await lock.acquire({ holder, ttlMs, signal })
-    if (result.state !== 'held') return result.lease
+    if (result.state !== 'held') {
+      if (!result.wasFree || firstSeen === undefined || isWatcher(firstSeen)) return result.lease
+      // A command that has released its lock was alive, and may have outdated what this one has read.
+      await result.lease[Symbol.asyncDispose]()
+      throw await lockedError(firstSeen, options)
+    }
     const { by } = result
     firstSeen ??= by
     const leftMs = untilMs - clock.nowMs()

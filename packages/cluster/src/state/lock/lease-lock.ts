@@ -45,7 +45,7 @@ export class KubernetesLock implements LeaseLock, Permit {
       const transitions = found === undefined ? 0 : found.transitions + 1
       const wanted: WantedLease = { acquisition, holder, ttlMs, acquiredAtMs: atMs, renewedAtMs: atMs, transitions }
       const stored = await (found === undefined ? api.create(wanted, signal) : api.replace(found, wanted, signal))
-      if (stored !== undefined) return this.#acquired(stored)
+      if (stored !== undefined) return { ...this.#acquired(stored), wasFree: found === undefined }
     }
   }
 
@@ -62,7 +62,7 @@ export class KubernetesLock implements LeaseLock, Permit {
     await this.#held?.renew()
   }
 
-  #acquired(stored: StoredLease): LeaseResult {
+  #acquired(stored: StoredLease): { readonly state: 'acquired'; readonly lease: Lease } {
     this.#held = holdLease(this.#api, stored)
     return { state: 'acquired', lease: this.#held }
   }
