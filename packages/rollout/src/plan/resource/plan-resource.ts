@@ -111,7 +111,16 @@ function planHaltUpgrade(options: ChangeStep & { readonly workload: Workload }):
 /** Whether the wanted revision of a resource had failed before. A described workload is repaired, unless it is a scheduled job. */
 function hadFailed({ context, resource, workload }: ChangeStep): boolean {
   const isRepaired = workload !== undefined && !hasCondition(context.observed.get(resource.id), 'scheduled-run-failed')
-  return !isRepaired && context.failedBefore.get(resource.id) === resource.digest
+  const staysUnready = hasOnlyLostReadiness(context.observed.get(resource.id), resource.digest)
+  return (!isRepaired || staysUnready) && context.failedBefore.get(resource.id) === resource.digest
+}
+
+/** Whether a pod of this revision of a Deployment has become unready, and none has failed. A plan replaces only failed pods. */
+function hasOnlyLostReadiness(observed: ObservedResource | undefined, digest: string): boolean {
+  if (!observed?.id.startsWith('apps/v1/Deployment/')) return false
+  const states = observed.replicas.filter((one) => one.digest === digest).map(({ readiness }) => readiness)
+  const hasFailedPod = states.some(({ state }) => state === 'failed')
+  return !hasFailedPod && states.some(({ condition }) => condition.kind === 'probe-fails' && condition.wasReady)
 }
 
 /** Whether the resource had failed before and is not changed by the plan. If so, adds a warning. */
