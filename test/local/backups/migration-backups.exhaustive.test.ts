@@ -38,7 +38,7 @@ function shop(place: Place, context: TestContext) {
         { needs: ['db'], ...api },
         {
           db: { ...db, ports: { http: place.ports.rpc } },
-          migrate: job && { ...migrate, retries: 0, ...job },
+          migrate: job && { ...migrate, ...job },
           watcher: { kind: 'watcher', ports: { api: place.ports.metrics } },
         },
       )
@@ -74,6 +74,9 @@ test('a database that does not run is started and dumped before a migration, and
   await cutPower()
   place.write('api/migrations/3.sql', 'third ')
   place.write('marks/full', '')
+  expect(await windlass('up --detach')).toMatch(/^1 .*Nothing was changed: db could not be backed up.*--no-backup/s)
+  expect([place.read(rows), await get()]).toEqual(['first second ', '1'])
+  await windlass('down --yes')
   expect(await windlass('up --detach')).toMatch(/^3 .*Nothing was migrated: db could not be backed up.*--no-backup/s)
   expect([place.read(rows), await get()]).toEqual(['first second ', '1'])
 
@@ -99,15 +102,19 @@ test('a retry after `down` keeps the backup from before the migration', async (c
   expect(place.read(rows)).toBe('first ')
 })
 
-test('the last release serves after a power cut, although the build of an edit fails', async (context) => {
+test('the last release serves after a power cut, although an edit fails in its build or at its start', async (context) => {
   await using place = await Place.make()
-  const { describe, effectsOf, cutPower, get } = shop(place, context)
+  const { describe, effectsOf, windlass, cutPower, get } = shop(place, context)
   describe(undefined, { prepare: [['node', '--check', 'main.js']] })
   await effectsOf('up --detach')
   await cutPower()
   place.write('api/main.js', 'a typo')
   await effectsOf('up --detach', 1)
-  await expect.poll(get).toBe('1')
+  expect(await get()).toBe('1')
+  await cutPower()
+  place.write('api/main.js', 'process.exit(1)')
+  expect(await windlass('up --detach')).toMatch(/^3 .*starting release 1 again/s)
+  expect(await get()).toBe('1')
 })
 
 test('a database is dumped before its own new program, if the old one runs', async (context) => {

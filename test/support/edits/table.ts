@@ -299,6 +299,7 @@ export const settingsWithoutRow: Readonly<Record<string, string>> = {
   outputs: 'The dapp guide tests its edits from outside.',
   prepare: code,
   publish: 'It moves a port of this machine, as `ports` does for a program.',
+  preset: 'It needs PostgreSQL, and the test of the preset covers it.',
   rerunOn: 'It replaces no replica, and the dapp guide tests it.',
   rollout: 'The suite cluster-traffic tests canaries under requests.',
   secretOutputs: 'Its users are replaced as for a new secret.',

@@ -48,13 +48,13 @@ test('a job that is stopped at its time limit has failed, also if it then exits 
   expect(finding.detail).toContain('was stopped because it ran for more than 5 s')
 })
 
-test('a service that keeps crashing is tried at growing intervals, until it has run for a while', () => {
+test('a service that keeps crashing is tried once a minute, until it has run for a while', () => {
   const restOf = (loops: number, ranMs: number) => {
     const exit = exitAt(ranMs)
     const restart = { policy: 'always', budget: 3, windowMs: 60_000 } as const
     return judgeEnd({ restart, exits: [exit], exit, unwell: undefined, loops }).restMs
   }
-  expect([1, 2, 3, 4, 50].map((loops) => restOf(loops, 100) / 60_000)).toEqual([2, 4, 8, 15, 15])
+  expect([1, 50].map((loops) => restOf(loops, 100))).toEqual([60_000, 60_000])
   expect(restOf(4, 61_000)).toBe(250)
 })
 

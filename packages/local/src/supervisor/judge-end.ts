@@ -20,8 +20,8 @@ const ended = { ...completed, reason: 'Ended' } as const
 const endedWellHint = ' (a service must stay in the foreground, also when its input is closed, as it is here)'
 const firstRestMs = 250
 const longestRestMs = 30_000
-const firstLoopRestMs = 60_000
-const longestLoopRestMs = 900_000
+/** Docker waits no longer either. The cause of a crash loop may end at any time, as the outage of a provider does. */
+const loopRestMs = 60_000
 
 /**
  * Judges an unrequested end of a run. `exits` are the ends that count against the budget, the current one last. The
@@ -52,7 +52,6 @@ export function judgeEnd(options: {
   const count = exits.filter((past) => past.endedAtMs > exit.endedAtMs - windowMs).length
   const loops = exit.endedAtMs - exit.startedAtMs < windowMs ? (options.loops ?? 0) : 0
   const isTriedAgain = policy === 'always' && budget > 0
-  const loopRestMs = Math.min(longestLoopRestMs, firstLoopRestMs * 2 ** loops)
   const again = isTriedAgain ? `; it is tried again in ${loopRestMs / 1_000} s` : ''
   if (loops > 0)
     return { finding: { state: 'failed', reason: 'CrashLoop', detail: `${what}${again}` }, restMs: loopRestMs }

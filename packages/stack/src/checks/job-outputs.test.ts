@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { checkStack } from '../load/load-stack.ts'
+import { checkStack, loadStack } from '../load/load-stack.ts'
 
 test.each([
   [{ rerunOn: ['migrations'] }, []],
@@ -11,4 +11,15 @@ test.each([
   const text = JSON.stringify({ name: 'shop', components })
   const { problems } = await checkStack({ path: 'stack.yaml', readFile: async () => text })
   expect(problems.filter(({ severity }) => severity === 'error').map(({ message }) => message)).toEqual(errors)
+})
+
+test.each([
+  [{ rerunOn: ['migrations'] }, 0],
+  [{ rerunOn: ['migrations'], retries: 2 }, 2],
+  [{ rerunOn: ['contracts'], outputs: ['address'] }, 3],
+  [{}, 3],
+])('a job with %j has %i retries', async (settings, retries) => {
+  const text = JSON.stringify({ name: 'shop', components: { job: { kind: 'job', run: ['migrate'], ...settings } } })
+  const loaded = await loadStack({ path: 'stack.yaml', readFile: async () => text })
+  expect(loaded).toMatchObject({ stack: { components: { job: { retries } } } })
 })

@@ -45,7 +45,12 @@ export const jobSchema = z
       .describe(
         'On a local target, with `run`: the only files whose change runs the job again, such as its migrations',
       ),
-    retries: z.int().min(0).max(100).default(3).describe('Number of retries after a failure'),
+    retries: z
+      .int()
+      .min(0)
+      .max(100)
+      .default(3)
+      .describe('Number of retries after a failure; by default none for a migration with `rerunOn`'),
     deadlineSeconds: z
       .int()
       .min(1)

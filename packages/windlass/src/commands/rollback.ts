@@ -5,6 +5,7 @@ import type { ChangeContext } from '@windlass/rollout/change-context'
 import type { Command } from '@windlass/rollout/command'
 import { commandOf, commandText } from '@windlass/rollout/command'
 import { type ConsentFlags, consentsOf, flagOf } from '@windlass/rollout/consent'
+import { isBroken } from '@windlass/rollout/failed-checks'
 import { isHalfway, latestRelease, readHistory } from '@windlass/rollout/history'
 import type { OutputReplacement } from '@windlass/rollout/plan'
 import type { Release } from '@windlass/rollout/release'
@@ -229,7 +230,9 @@ async function rollBackProgramsAndData(rollback: Rollback): Promise<CommandResul
 
   // To undo this rollback, the user must roll forward first: only the newer program can read the replaced data.
   const forward = state === 'deployed' ? [`rollback ${latestRelease(releases)?.number}`] : []
-  const undo = [...forward, ...names.map((name) => `restore ${name} --undo`)].map(windlass).join(' && ')
+  // A rollback to a broken release exits with 1, although its programs run.
+  const separator = isBroken(latestRelease(releases)) ? '; ' : ' && '
+  const undo = [...forward, ...names.map((name) => `restore ${name} --undo`)].map(windlass).join(separator)
   const lines = [
     ...(state === 'unchanged'
       ? [verdict.cause?.what ?? `release ${number} runs on ${target.description}: all gates passed`]

@@ -12,10 +12,12 @@ import { OutputStages, usedJobs } from './outputs/output-stages.ts'
 import { settleOutputs } from './outputs/present-outputs.ts'
 import { choosesToKeep, replacementAnnouncer, sameContractRemarks, withKeptOutputs } from './outputs/replace-outputs.ts'
 import { ReleaseSeries } from './release-series.ts'
+import { resumeFirst } from './resume-first.ts'
 import { findUpgrade, refuseEarlyChanges, settleUpgrade, type UpgradingResult } from './upgrade/deploy-upgrade.ts'
 
 /** Deploys a stack file. Most stacks need one release, which {@link deployStack} renders and runs. */
 export async function deployFile(given: DeployOptions): Promise<UpgradingResult> {
+  if (!given.flags.dryRun && given.intent.kind === 'deploy') await resumeFirst(given)
   // An upgrade at a halt height may be left to the watcher. The rest of the stack is deployed now.
   const whole = withRepeatingCommand(given)
   const upgrade = await findUpgrade(whole)

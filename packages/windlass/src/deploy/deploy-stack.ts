@@ -35,7 +35,6 @@ import { outdatedCaches } from './outdated-pods.ts'
 import { keepingOutputs } from './outputs/kept-outputs.ts'
 import { releaseOn, withTargetNotes } from './release-on.ts'
 import { confirmRepeatedMigrations } from './repeated-migrations.ts'
-import { resumeFirst } from './resume-first.ts'
 import { withRunningSecrets } from './running-secrets.ts'
 import { startRulesOf } from './start-rules.ts'
 import { unreadSecretsWarning } from './unread-secrets.ts'
@@ -174,7 +173,6 @@ export async function deployStack(options: DeployOptions): Promise<DeployResult>
     confirmations: [
       ...(standing ? [confirmOlderCheckout(standing, asking, context)] : []),
       confirmRepeatedMigrations(asking.yes, context),
-      resumeFirst(target),
     ],
     command: options.repeatedBy,
     continues: isLocal ? ({ description }) => Object(description).name === stack.name : undefined,

@@ -1,21 +1,39 @@
+import { setTimeout as delay } from 'node:timers/promises'
 import { maySign } from '@windlass/interfaces/signing'
-import type { Preparation } from '@windlass/rollout/release-context'
+import { crashOf, hasCondition } from '@windlass/target/condition'
 import { holdersOf } from '@windlass/target/holders-of'
-import type { OpenedTarget } from '../target/opened-target.ts'
+import type { ObservedReplica } from '@windlass/target/observation'
+import { readRunning } from '../load/running-release.ts'
+import type { DeployOptions } from './deploy-stack.ts'
+import { undeployedEdits } from './undeployed-edits.ts'
+
+/** A replica that takes longer is left to the plan. */
+const startMs = 60_000
+const lookMs = 250
 
 /**
- * Starts the last release again after a power cut, so that it serves while the next one is built, and also if that build fails. The
- * first step of the plan would start it too. A node or signer that the plan changes must not start in its old version.
+ * Starts the last release again after a power cut, as a boot does, if there are edits to deploy. It then serves during their build, and
+ * they get the same checks as in any deploy. A stack with a signer starts only through a checked plan.
  */
-export function resumeFirst(target: OpenedTarget): Preparation {
-  return async ({ changeContext: { signal }, observation, plan, current, isDryRun, say }) => {
-    const isBuilding = (target.builds?.missing(plan.rendered.resources) ?? []).length > 0
-    if (!observation.isAllStopped || current === undefined || !isBuilding || isDryRun) return
-    const isChanged = (id: string) =>
-      plan.operations.some(({ kind, resource }) => resource === id && (kind === 'apply' || kind === 'remove'))
-    const guarded = holdersOf(current).filter(({ isChain, signs }) => isChain || maySign(signs))
-    if (guarded.some(({ resource }) => isChanged(resource))) return
-    say(`starting release ${current.number} again, which serves meanwhile`)
-    await target.supervise({ signal })
+export async function resumeFirst({ target, flags, context }: DeployOptions): Promise<void> {
+  const signal = context.interruption.drain
+  if (target.place !== undefined || !(await target.observe({ isQuick: true, signal })).isAllStopped) return
+  const { release } = await readRunning(target, signal)
+  if (release?.status !== 'deployed' || holdersOf(release).some(({ signs }) => maySign(signs))) return
+  if ((await undeployedEdits(flags, target, context)).length === 0) return
+  if (context.format === 'text')
+    context.terminal.stderr.write(`starting release ${release.number} again, which serves meanwhile\n`)
+  await target.supervise({ signal })
+  const endMs = Date.now() + startMs
+  for (;;) {
+    const { resources } = await target.observe({ isQuick: true, signal })
+    if (!resources.some(({ replicas }) => replicas.some(isStarting)) || Date.now() >= endMs) return
+    await delay(lookMs, undefined, { signal })
   }
+}
+
+/** The end of a process in the power cut counts as a crash, so only a crash loop shows that a replica will not start. */
+function isStarting(replica: ObservedReplica): boolean {
+  const isStuck = crashOf(replica)?.phase === 'looping' || hasCondition(replica, 'blocked')
+  return replica.readiness.state !== 'ready' && !isStuck
 }

@@ -15,6 +15,14 @@ PGUSER=${PGUSER:-$(secret POSTGRES_USER)}
 PGPASSWORD=${PGPASSWORD:-$(secret POSTGRES_PASSWORD)}
 export PGHOST PGPORT PGUSER PGPASSWORD
 
+# After a power cut, the port is open while the server still recovers. pg_isready then exits with 1.
+for _ in $(seq 600); do
+  status=0
+  pg_isready --quiet || status=$?
+  [ "$status" = 1 ] || break
+  sleep 1
+done
+
 query() {
   psql --no-psqlrc --no-password --no-align --tuples-only --dbname template1 --command "$1"
 }

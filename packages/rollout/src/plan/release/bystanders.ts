@@ -1,6 +1,7 @@
 import type { Unverified } from '@windlass/facts/gate-state'
 import { firstLine } from '@windlass/interfaces/log-text'
 import { canonicalJson } from '@windlass/target/canonical-json'
+import { crashOf } from '@windlass/target/condition'
 import { isJobWorkload, type Resource } from '@windlass/target/resource'
 import { chainGateOf } from '../chain-gate.ts'
 import { fieldDifference } from '../field-difference.ts'
@@ -16,11 +17,35 @@ import { isHidden } from '../resource/hidden-resources.ts'
 export function bystandersOf(context: PlanContext, operations: readonly Operation[]): ReadonlySet<string> {
   const { rendered } = context
   const concerned = concernedComponents(context, operations)
+  const crashing = crashingWorkers(context)
   const isBystander = ({ id, component }: Resource) =>
+    crashing.includes(id) ||
     (!context.runsOneTimeSteps && isJobWorkload(rendered, id) && !context.dueJobs.has(id)) ||
     (context.unwellBefore.has(id) && !context.unproven.has(id)) ||
     concerned?.has(component) === false
   return new Set(rendered.resources.filter(isBystander).map(({ id }) => id))
+}
+
+/**
+ * Finds the services that were crashing before a deploy which also changes a healthy workload, and that nothing needs. A rollback would
+ * not repair them, and would take the other change back.
+ */
+function crashingWorkers(context: PlanContext): readonly string[] {
+  const { rendered, observed, previous, runsOneTimeSteps } = context
+  const services = rendered.workloads.filter((one) => one.rolling.kind !== 'once' && chainGateOf(one) === undefined)
+  const wasCrashing = (id: string) => {
+    const { digest, replicas = [] } = observed.get(id) ?? {}
+    const isLastGood = previous?.resources.some((one) => one.id === id && one.digest === digest) === true
+    return isLastGood && !context.unproven.has(id) && replicas.length > 0 && replicas.every((one) => crashOf(one))
+  }
+  const changesHealthy = rendered.resources.some(
+    (one) => services.some(({ resource }) => resource === one.id) && !wasCrashing(one.id) && isChanged(context, one),
+  )
+  if (!runsOneTimeSteps || !changesHealthy) return []
+  return services
+    .filter(({ gates }) => gates.every(({ kind }) => kind !== 'validator-duties'))
+    .map(({ resource }) => resource)
+    .filter((id) => wasCrashing(id) && !rendered.resources.some(({ needs }) => needs.includes(id)))
 }
 
 /** These objects act on all pods of a namespace. */
