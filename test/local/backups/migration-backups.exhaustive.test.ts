@@ -60,7 +60,8 @@ function shop(place: Place, context: TestContext) {
 test('a database that does not run is started and dumped before a migration, and only before one', async (context) => {
   await using place = await Place.make()
   const { describe, effectsOf, windlass, cutPower, get } = shop(place, context)
-  describe({ files: ['.'] })
+  describe({ files: ['.'], migrates: true })
+  expect(await windlass('plan')).toContain('If migrate fails, it is started 3 more times')
   expect(await effectsOf('up --detach')).toBe('job')
   await windlass('down --yes')
   expect(await effectsOf('up --detach')).toBe('')

@@ -65,7 +65,11 @@ function stepsOf(advice: Advice, ended: EndedRelease, advised: AdvisedRelease): 
   }
   if (advice.kind === 'restore')
     return [{ kind: 'command', purpose: `restore the backup, which ${loss}`, command, rehearse }]
-  const task = `if the migration has damaged the data, run \`windlass ${commandText(command)}\`, which ${loss}. Correct the cause`
+  const restore = `\`windlass ${commandText(command)}\`, which ${loss}`
+  const task =
+    advice.kind === 'correct-or-restore'
+      ? `if the migration has damaged the data, run ${restore}. Correct the cause`
+      : `the only way back is ${restore}. To lose nothing, correct the cause`
   return [{ kind: 'person', task, afterwards, rehearse }]
 }
 

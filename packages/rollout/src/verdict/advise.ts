@@ -22,11 +22,11 @@ export interface ReleaseOutcome {
 /**
  * `repeat` is the same command, and `accept-new-data` adds that flag to it. `repair` is an obstacle that only a person can remove, such
  * as a stopped dependency. `rollback` goes to the last working release, and `restore` to the release before the migration, with its data.
- * `correct-or-restore` leaves the restore to the user's look at the data.
+ * `correct-or-restore` leaves the restore to the user's look at the data, and `correct-unless-urgent` to the urgency of the fault.
  */
 export type Advice =
   | { readonly kind: 'repeat' | 'accept-new-data' | 'rollback'; readonly purpose: string }
-  | { readonly kind: 'repair' | 'restore' | 'correct-or-restore' | 'correct' }
+  | { readonly kind: 'repair' | 'restore' | 'correct-or-restore' | 'correct-unless-urgent' | 'correct' }
 
 /** Lists the steps that suit the end of a release, the best first. The user sees only the first that passes the release rules. Pure. */
 export function advise(end: ReleaseOutcome): readonly Advice[] {
@@ -51,7 +51,8 @@ export function advise(end: ReleaseOutcome): readonly Advice[] {
     { kind: 'repair' },
     ...(end.mayHaveDamagedData && !end.needsOldData ? ([{ kind: 'correct-or-restore' }] as const) : []),
     ...(wayBack || []),
-    ...(end.needsOldData ? ([{ kind: 'restore' }] as const) : []),
+    // The version of a kept release runs, and may still take writes that a restore would lose.
+    ...(end.needsOldData ? ([{ kind: state === 'kept' ? 'correct-unless-urgent' : 'restore' }] as const) : []),
     { kind: 'correct' },
   ]
 }

@@ -21,7 +21,7 @@ function adviceOf(end: Ended): string {
       step.kind === 'command'
         ? commandText(step.command)
         : step.task.includes('--restore')
-          ? 'correct, and restore if damaged'
+          ? 'correct, or restore'
           : 'correct',
     )
     .join(', or ')

@@ -9,6 +9,8 @@ const outputNamesSchema = z
   .array(z.string().regex(/^[A-Za-z_]\w*$/, 'expected the name of an output: letters, digits, underscores'))
   .optional()
 
+export const defaultRetries = 3
+
 export const jobSchema = z
   .strictObject({
     kind: z.literal('job').describe('A program that runs once per release and succeeds with exit code 0'),
@@ -49,7 +51,7 @@ export const jobSchema = z
       .int()
       .min(0)
       .max(100)
-      .default(3)
+      .default(defaultRetries)
       .describe('Number of retries after a failure; by default none for a migration with `rerunOn`'),
     deadlineSeconds: z
       .int()

@@ -1,7 +1,10 @@
+import { defaultRetries } from '@windlass/stack/job'
+import { storedStack } from '@windlass/stack/stored-stack'
 import type { DescribedRelease } from '@windlass/target/holders-of'
 import type { Observation } from '@windlass/target/observation'
 import type { DraftOptions } from '../../change/intent.ts'
 import type { DueUpgrade } from '../../check/release/release-facts.ts'
+import { startsProgram } from '../../plan/data/changed-data.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { repeatableSetups } from '../../records/lost-setups.ts'
 import type { Release } from '../../records/release.ts'
@@ -43,7 +46,19 @@ export async function planJobs(
     jobs: forcedRuns(wanted.rendered, [...overdue, ...due.map(({ job }) => job)], observation),
     warningsFor: (plan: Plan) => [
       ...warningsFor(plan),
+      ...retryWarnings(wanted, plan),
       ...due.map(({ job, cause }) => `${job.component} runs again, because ${cause}.`),
     ],
   }
+}
+
+/** Warns before one machine runs a declared migration with the default retries, which were released and cannot change. */
+function retryWarnings({ description }: DescribedRelease, { operations }: Plan): readonly string[] {
+  const { target, components } = storedStack(description)
+  const started = new Set(operations.filter(startsProgram).map(({ component }) => component))
+  return [...started].flatMap((name) => {
+    const { kind, migrates, retries } = components[name] ?? {}
+    if (target !== 'local' || kind !== 'job' || migrates !== true || retries !== defaultRetries) return []
+    return `If ${name} fails, it is started ${retries} more times, and each attempt may change data again. To prevent that, set \`retries: 0\`.`
+  })
 }
