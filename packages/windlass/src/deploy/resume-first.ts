@@ -1,4 +1,4 @@
-import { setTimeout as delay } from 'node:timers/promises'
+import { systemClock as clock } from '@windlass/facts/clock'
 import { maySign } from '@windlass/interfaces/signing'
 import { crashOf, hasCondition } from '@windlass/target/condition'
 import { holdersOf } from '@windlass/target/holders-of'
@@ -24,11 +24,11 @@ export async function resumeFirst({ target, flags, context }: DeployOptions): Pr
   if (context.format === 'text')
     context.terminal.stderr.write(`starting release ${release.number} again, which serves meanwhile\n`)
   await target.supervise({ signal })
-  const endMs = Date.now() + startMs
+  const endMs = clock.nowMs() + startMs
   for (;;) {
     const { resources } = await target.observe({ isQuick: true, signal })
-    if (!resources.some(({ replicas }) => replicas.some(isStarting)) || Date.now() >= endMs) return
-    await delay(lookMs, undefined, { signal })
+    if (!resources.some(({ replicas }) => replicas.some(isStarting)) || clock.nowMs() >= endMs) return
+    await clock.sleep({ ms: lookMs, signal })
   }
 }
 
