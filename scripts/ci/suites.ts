@@ -1,4 +1,5 @@
 import { clusterSuites } from './cluster-suites.ts'
+import { guideSuites } from './guide-suites.ts'
 import type { Suite } from './suite.ts'
 
 /** This table defines the suites, the sources that they test, and the files of their Vitest projects. */
@@ -215,20 +216,6 @@ export const suites: readonly Suite[] = [
     place: 'loopback',
   },
   {
-    name: 'restore-guide',
-    minutes: 5,
-    waits: true,
-    sources: [
-      'docs/operate/{backups,restore,roll-back}.md',
-      'packages/local/src/backups',
-      'packages/rollout/src/intent/*.ts',
-    ],
-    project: 'guides',
-    tests: ['test/guides/restores'],
-    needs: ['databases', 'installed'],
-    place: 'offline',
-  },
-  {
     name: 'external-nodes',
     minutes: 6,
     sources: [
@@ -265,26 +252,6 @@ export const suites: readonly Suite[] = [
     project: 'chains',
     tests: ['test/chains/second-signer'],
     needs: ['minid'],
-  },
-  {
-    name: 'cosmos-guide',
-    minutes: 6,
-    waits: true,
-    sources: ['docs/chains/cosmos.md'],
-    project: 'guides',
-    tests: ['test/guides/cosmos'],
-    needs: ['minid', 'installed'],
-    place: 'offline',
-  },
-  {
-    name: 'clique-guide',
-    minutes: 16,
-    waits: true,
-    sources: ['docs/chains/clique.md', 'packages/chain/src/{consensus/clique,network}', 'packages/facts/src/judge'],
-    project: 'guides',
-    tests: ['test/guides/clique'],
-    needs: ['installed', 'tutorial'],
-    place: 'offline',
   },
   {
     name: 'stall-advice',
@@ -364,45 +331,6 @@ export const suites: readonly Suite[] = [
     needs: ['cluster', 'podman'],
     place: 'docker',
   },
-  {
-    name: 'dapp-guide',
-    minutes: 10,
-    waits: true,
-    sources: ['docs/setup/{programs,contracts}.md', 'packages/local/src/releases', 'packages/render/src/processes'],
-    project: 'guides',
-    tests: ['test/guides/dapp'],
-    needs: ['dapp', 'installed'],
-    place: 'offline',
-  },
-  {
-    name: 'laptop-guides',
-    minutes: 6,
-    waits: true,
-    sources: ['docs/systems', 'stacks/{anomaly,lucid,xai}.yaml', 'packages/stack/src/load'],
-    project: 'guides',
-    tests: ['test/guides/laptop'],
-    needs: ['installed'],
-    place: 'offline',
-  },
-  {
-    name: 'monitors-guide',
-    minutes: 3,
-    waits: true,
-    sources: ['docs/detector/monitors.md', 'packages/detect/src/analyse/monitors', 'packages/windlass/src/watcher'],
-    project: 'guides',
-    tests: ['test/guides/monitors'],
-    needs: ['installed', 'tutorial'],
-    place: 'offline',
-  },
-  {
-    name: 'wallet-guide',
-    minutes: 3,
-    waits: true,
-    sources: ['docs/detector/wallet.md', 'packages/detect/src/analyse', 'packages/detect/src/models'],
-    project: 'guides',
-    tests: ['test/guides/wallet'],
-    needs: ['installed', 'tutorial'],
-    place: 'offline',
-  },
+  ...guideSuites,
   ...clusterSuites,
 ]

@@ -73,7 +73,7 @@ export class OwnAddresses {
     return namesIn(this.#listed, [...Object.values(roles), ...movements.flatMap(({ from, to }) => [from, to])])
   }
 
-  /** Returns the names of the listed and monitored addresses through which an exploit ran, whoever lost the money. */
+  /** Returns the names of the listed and monitored addresses through which an exploit ran, even if others lost the money. */
   exploitedNames({ detector }: Finding, { target, movements, subject }: ChainEvent): string[] {
     if (!exploitRules.has(detector)) return []
     const loggers = (subject.transaction.logs ?? []).map(({ address }) => parseAddress(address))

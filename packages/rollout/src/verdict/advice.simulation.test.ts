@@ -17,7 +17,7 @@ function chosenStories(): readonly Story[] {
   return [...groups.values()].flatMap((stories) => stories.at(-1 - (testSeed() % stories.length)) ?? [])
 }
 
-/** Returns the command that the operator is told to type next, after doing what only a person can do. */
+/** Returns the command that the operator is advised to type next, after doing what only a person can do. */
 async function advisedAfter(app: SimulatedApp, end: Ended): Promise<Command | undefined> {
   if (end === 'killed') return (await app.simulation.health()).openChange?.command
   const [step, ...others] = end.verdict.next

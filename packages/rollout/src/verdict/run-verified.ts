@@ -116,8 +116,8 @@ async function decideOnEach(run: VerifiedRun, results: readonly CheckResult[]) {
 function stoppedBy(failure: Failure, decided: DecidedFault): Seen {
   const { reason } = decided.decision
   const sentences = [failure.hint, 'No further replica was replaced.', `Nothing is undone, because ${reason}.`]
-  const told = reason === undefined ? failure : { ...failure, hint: sentences.filter(Boolean).join(' ') }
-  return { ran: { state: 'failed', failure: told }, unverified: [], decided }
+  const explained = reason === undefined ? failure : { ...failure, hint: sentences.filter(Boolean).join(' ') }
+  return { ran: { state: 'failed', failure: explained }, unverified: [], decided }
 }
 
 async function finishChecks(run: VerifiedRun, checks: RunningChecks, planned: Seen): Promise<Seen> {

@@ -46,11 +46,11 @@ export function failureLines(
   return [`${subject} failed: ${what}`, ...log.slice(-count).map(quotedLogLine), ...after]
 }
 
-/** Shows the end of the log of the component at fault, unless the lines that were `told` quote it already. */
-export function untoldLogLines({ cause, logLines }: Verdict, told: readonly string[]): readonly string[] {
+/** Shows the end of the log of the component at fault, unless the `printed` lines quote it already. */
+export function unquotedLogLines({ cause, logLines }: Verdict, printed: readonly string[]): readonly string[] {
   const log = logLines.filter((line) => line.trim() !== '')
-  const isTold = log.some((line) => told.some((text) => text.includes(line.trim().slice(0, longestLogLine))))
-  if (isTold || log.length === 0 || cause?.component === undefined || cause.parts) return []
+  const isQuoted = log.some((line) => printed.some((text) => text.includes(line.trim().slice(0, longestLogLine))))
+  if (isQuoted || log.length === 0 || cause?.component === undefined || cause.parts) return []
   return [`The last lines of ${cause.component}:`, ...log.slice(-mostLogLines).map(quotedLogLine)]
 }
 

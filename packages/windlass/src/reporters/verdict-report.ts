@@ -2,7 +2,7 @@ import { measurementLines, untestedLines } from '@windlass/rollout/measurement'
 import { isRisk } from '@windlass/rollout/unverified'
 import { nextStepLine, type Verdict, verdictLines } from '@windlass/rollout/verdict-schema'
 import { type CommandResult, exitCode } from '../command.ts'
-import { servingLine, untoldLogLines } from './brief-result.ts'
+import { servingLine, unquotedLogLines } from './brief-result.ts'
 
 /**
  * Adds the verdict of a result to its text, its data and its exit code. `windlass` gives a command the options that select the same
@@ -26,7 +26,7 @@ export function withVerdictShown(
       ...measurementLines(verdict.testRequests),
       ...(outcome === 'failed' ? [] : untestedLines(verdict.testRequests)),
       ...verdictLines({ ...shown, next: [] }, windlass),
-      ...untoldLogLines(verdict, result.lines),
+      ...unquotedLogLines(verdict, result.lines),
       ...(verdict.whyKept === undefined ? [] : [servingLine(verdict)]),
       ...(more.length > 0 ? [`details: ${more.join('; ')}`] : []),
       ...verdict.next.map((step) => nextStepLine(step, windlass)),

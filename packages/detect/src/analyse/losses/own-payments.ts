@@ -103,7 +103,7 @@ function isUnconfirmed({ owner, token }: OwnChange, event: ChainEvent, context: 
   const { own, assets, history, holdings } = context
   const isSentByOwn = !event.subject.transaction.isSenderAssumed && own.isListed(event.sender)
   if (token === undefined || isSentByOwn || !isForgeable({ token }, owner, { event, history, assets })) return false
-  // Whoever sends a token as spam can also take it back. A balance that such transfers explain confirms nothing.
+  // The sender of a spam token can also take it back. A balance that such transfers explain confirms nothing.
   const arrived = holdings?.holdingOf(owner, token).balance ?? Infinity
   return (ownBalanceOf(event, owner, token) ?? 0) <= (1 + roundingShare) * arrived
 }
