@@ -118,6 +118,26 @@ test('the last release serves after a power cut, although an edit fails in its b
   expect(await get()).toBe('1')
 })
 
+test('after a power cut during a migration, `up` warns that it starts again, and takes no second backup', async (context) => {
+  await using place = await Place.make()
+  const { describe, effectsOf, windlass, cutPower, get } = shop(place, context)
+  describe({ rerunOn: ['migrate.sh'] })
+  await effectsOf('up --detach')
+  const hangs = join(place.directory, 'marks/hangs')
+  place.write('marks/hangs', '')
+  place.write('api/migrate.sh', `${place.read('api/migrate.sh')}; [ ! -e ${hangs} ] || exec tail -f /dev/null`)
+  const deploy = place.start(['deploy'])
+  await expect.poll(() => place.read('marks/log')).toBe('job dump job ')
+  process.kill(deploy.pid, 'SIGKILL')
+  await deploy.ended
+  await cutPower()
+  rmSync(hangs)
+  const output = await windlass('up --detach')
+  expect(output).toMatch(/^0 .*migrate did not complete in release 2, and starts again/s)
+  expect(output).not.toContain('serves meanwhile')
+  expect([await get(), (await listBackups(place)).length]).toEqual(['1', 1])
+})
+
 test('a database is dumped before its own new program, if the old one runs', async (context) => {
   await using place = await Place.make()
   const { describe, effectsOf, windlass } = shop(place, context)

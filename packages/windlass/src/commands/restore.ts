@@ -225,7 +225,7 @@ async function finished(opened: OpenedBackups, restores: readonly Restore[], end
   const keptLines = [
     options.undo
       ? `the restored volumes are kept, with what was written to them: ${kept.join(', ')}`
-      : `the backup is restored, and the replaced volumes are kept; to return to them: ${undo}`,
+      : `the backup is restored, and the replaced volumes are kept; to return to them, without what is written from now on: ${undo}`,
     target.place
       ? `to delete them: kubectl -n ${target.place.namespace} delete pvc ${kept.join(' ')}`
       : `they are in ${keptPlaces.join('; ')}`,

@@ -237,7 +237,7 @@ async function rollBackProgramsAndData(rollback: Rollback): Promise<CommandResul
     ...(state === 'unchanged'
       ? [verdict.cause?.what ?? `release ${number} runs on ${target.description}: all gates passed`]
       : ofPrograms.lines),
-    `the backup of ${names.join(', ')} is restored, and the replaced volumes are kept; to return to them: ${undo}`,
+    `the backup of ${names.join(', ')} is restored, and the replaced volumes are kept; to return to them, without what is written from now on: ${undo}`,
     ...warnings,
   ]
   return { ...ofPrograms, lines }

@@ -6,9 +6,10 @@ import type { DraftOptions } from '../../change/intent.ts'
 import type { DueUpgrade } from '../../check/release/release-facts.ts'
 import { startsProgram } from '../../plan/data/changed-data.ts'
 import type { Plan } from '../../plan/plan.ts'
+import { unfinishedReleases } from '../../records/history.ts'
 import { repeatableSetups } from '../../records/lost-setups.ts'
 import type { Release } from '../../records/release.ts'
-import { undoneJobs } from '../../records/restored-jobs.ts'
+import { migratingJobs, undoneJobs } from '../../records/restored-jobs.ts'
 import type { TargetContext } from '../../store/target-context.ts'
 import { dueMigrations } from './due-migrations.ts'
 import type { WantedRelease } from './release-context.ts'
@@ -47,6 +48,7 @@ export async function planJobs(
     warningsFor: (plan: Plan) => [
       ...warningsFor(plan),
       ...retryWarnings(wanted, plan),
+      ...interruptionWarnings(releases, observation),
       ...due.map(({ job, cause }) => `${job.component} runs again, because ${cause}.`),
     ],
   }
@@ -60,5 +62,19 @@ function retryWarnings({ description }: DescribedRelease, { operations }: Plan):
     const { kind, migrates, retries } = components[name] ?? {}
     if (target !== 'local' || kind !== 'job' || migrates !== true || retries !== defaultRetries) return []
     return `If ${name} fails, it is started ${retries} more times, and each attempt may change data again. To prevent that, set \`retries: 0\`.`
+  })
+}
+
+/** Warns of a migration that a power cut has interrupted. The machine starts it again together with everything else. */
+function interruptionWarnings(
+  releases: readonly Release[],
+  { isAllStopped, resources }: Observation,
+): readonly string[] {
+  const [unfinished] = unfinishedReleases(releases)
+  if (!isAllStopped || unfinished === undefined) return []
+  return migratingJobs(unfinished).flatMap(({ resource: { id, digest, component } }) => {
+    const isOpen = resources.some((one) => one.id === id && one.digest === digest && one.readiness.state !== 'ready')
+    if (!isOpen) return []
+    return `${component} did not complete in release ${unfinished.number}, and starts again from its beginning. Unless it uses a transaction, check the data afterwards.`
   })
 }
