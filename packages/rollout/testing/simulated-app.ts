@@ -223,9 +223,13 @@ export class SimulatedApp {
         if (id === 'sim/worker' && version === 2 && fault === 'worker is rejected')
           throw new CodedError('CLUSTER_INVALID', 'The worker is invalid.', { hint: 'Correct it.' })
         const { storage } = world
-        await apply(request)
-        if (id === 'sim/migrate' && !request.hasRun && behaviour === 'good')
+        const applied = apply(request)
+        // A job does its work even if the command that has started it is killed.
+        await Promise.race([applied, simulated.killed])
+        const hasStarted = id === 'sim/migrate' && !request.hasRun && this.#appliedVersion(id) === version
+        if (hasStarted && behaviour === 'good')
           storage.volumes.set(storage.volumeOf('data-db-0'), [...storage.rowsOf('data-db-0'), version])
+        await applied
       },
       observe: (options) => {
         const isEdited = fault === 'worker is changed by others' && this.#appliedVersion('sim/worker') === 2

@@ -45,6 +45,8 @@ export async function askRoutesBefore(run: VerifiedRun, ended: AbortSignal): Pro
       results.set(test.id, await askWithRetries(context, test, { observation, history: known })),
     ),
   )
+  // After an interruption, the deadline below ends without having awaited the requests.
+  asking.catch(() => undefined)
   await (isDeploy(run) ? asking : withDeadline({ clock, ms: hurriedMs, signal, task: () => asking }))
   const asked = [...results.values()]
   // A restore stops the clients of a database first. Their routes worked before that, and must work again afterwards.
