@@ -6,9 +6,9 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { freePortRange } from '../packages/interfaces/testing/free-ports.ts'
-import { processesIn } from '../test/support/harness/home-processes.ts'
 import { type Benchmark, programOf } from './measure/version.ts'
 import { fillSql, writeApplication, writeServer } from './pm2/application.ts'
+import { cutPower } from './pm2/power-cut.ts'
 import { pm2Tool, portCount, type Tool, windlassTool } from './pm2/tools.ts'
 
 export const defaultRuns = 1
@@ -60,7 +60,7 @@ async function figuresOf(tool: Tool, directory: string, url: string) {
 
   await edit(6)
   await tool.deploy({ replicas: 2 })
-  for (const pid of processesIn(directory)) kill(pid)
+  await cutPower(directory)
   await edit(7)
   await writeFile(join(directory, 'app/migrations/2.sql'), 'create table if not exists notes (text text)')
   const resumed = await untilServed(url, undefined, () => tool.up())
@@ -102,12 +102,4 @@ async function versionAt(url: string): Promise<string | undefined> {
   return fetch(url, request)
     .then((response) => (response.ok ? response.text() : undefined))
     .catch(() => undefined)
-}
-
-function kill(pid: number): void {
-  try {
-    process.kill(pid, 'SIGKILL')
-  } catch {
-    // It has ended with its parent.
-  }
 }
