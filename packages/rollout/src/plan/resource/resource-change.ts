@@ -31,21 +31,50 @@ export function resourceChange(
 ): ResourceChange {
   const difference = context.differences.get(resource.id)
   if (!difference) return unknownChange
-  const { holder, owners, changedBy, way, refused, volumes, replicas } = difference
+  const { holder, owners, changedBy, way, volumes, replicas } = difference
   const subject = subjectOf(context, resource)
-  const isApplied = context.observed.get(resource.id)?.digest === resource.digest
   const obstruct: Obstruct = (obstacle) => context.obstacles.push({ resource: resource.id, ...obstacle })
+  const review = { context, resource, workload, difference, subject, obstruct }
+  const takes = [...changedBy, ...owners]
+  const growsVolumes = volumes === 'grow'
 
   if (workload === undefined) reviewHeldPods(context, resource, difference)
   reviewScaledVolumes(context, resource, difference)
   reviewInheritedFields(context, resource, difference)
-  const review = { context, subject, obstruct }
-  const takes = [...changedBy, ...owners]
   if (holder.kind === 'others' || holder.kind === 'another-release') {
     const refusal = adoptionRefusal({ context, resource, workload, subject, holder, difference })
     if (refusal) obstruct({ code: 'ROLLOUT_NAME_TAKEN', ...refusal })
     return refusal ? unknownChange : { ...unknownChange, adopts: true, takes }
   }
+  reviewRejection(review)
+  if (volumes === 'fixed')
+    context.warnings.push(
+      `The kept volumes of ${subject} stay smaller than described, because their storage class cannot expand them.`,
+    )
+  if (holder.kind === 'none') return { ...unknownChange, growsVolumes }
+
+  const isApplied = context.observed.get(resource.id)?.digest === resource.digest
+  if (owners.length > 0 && context.owned === 'yield' && isApplied) {
+    context.warnings.push(`${subject} keeps the fields set by other managers: ${ownersInWords(owners)}.`)
+    return { ...unknownChange, way: 'leave' }
+  }
+  reviewOverwrite(review)
+  reviewWay(review)
+  if (volumes === 'larger') adviseLarger(review)
+  const reset = growsVolumes && takes.length === 0 ? '' : ' and is reset'
+  return {
+    way: way.kind === 'recreate' || way.kind === 'around-replicas' ? way.kind : 'in-place',
+    growsVolumes,
+    takes,
+    adopts: !context.observed.has(resource.id),
+    drift: isApplied ? `${driftOf(difference)}${reset}` : undefined,
+    restarts: replicas === 'unknown' ? undefined : replicas === 'restart',
+  }
+}
+
+/** Reports that the cluster, or its ingress controller, does not accept the resource as it is now. */
+function reviewRejection({ context, resource, difference, subject, obstruct }: Review): void {
+  const { refused } = difference
   if (duplicateRoutes(context, resource).length > 0)
     context.warnings.push(
       `The controller refuses duplicate paths, so requests may fail for a moment while ${subject} takes over. A component that is renamed with \`formerName\` keeps its Ingress.`,
@@ -57,47 +86,37 @@ export function resourceChange(
       hint: 'Correct it in its file.',
     })
   else if (refused !== undefined) context.warnings.push(`The cluster rejects ${subject}: ${refused}`)
-  if (volumes === 'fixed')
-    context.warnings.push(
-      `The kept volumes of ${subject} stay smaller than described, because their storage class cannot expand them.`,
-    )
-  if (holder.kind === 'none') return { ...unknownChange, growsVolumes: volumes === 'grow' }
-  if (owners.length > 0 && context.owned === 'refuse')
+}
+
+/** Reports the changes of others that the plan would overwrite. */
+function reviewOverwrite({ context, resource, difference, subject, obstruct }: Review): void {
+  const { owners } = difference
+  context.warnings.push(...overwriteWarnings(context, resource, difference))
+  if (owners.length === 0) return
+  if (context.owned === 'refuse')
     obstruct({
       code: 'ROLLOUT_FIELD_OWNED',
       why: `other field managers changed ${subject}: ${ownersInWords(owners)}`,
       hint: 'Remove these fields from the stack file, release them in the other manager, or take them over with `--force-conflicts`.',
       consent: 'conflicts',
     })
-  if (owners.length > 0 && context.owned === 'yield' && isApplied) {
-    context.warnings.push(`${subject} keeps the fields set by other managers: ${ownersInWords(owners)}.`)
-    return { ...unknownChange, way: 'leave' }
-  }
-  context.warnings.push(...overwriteWarnings(context, resource, difference))
-  if (owners.length > 0 && context.owned !== 'refuse')
-    context.warnings.push(`${subject} takes over fields from other managers: ${ownersInWords(owners)}.`)
+  else context.warnings.push(`${subject} takes over fields from other managers: ${ownersInWords(owners)}.`)
+}
+
+/** Reports that the resource cannot be changed in place. */
+function reviewWay(review: Review): void {
+  const { context, resource, difference, subject, obstruct } = review
+  const { way } = difference
   if (way.kind === 'none')
     obstruct({ code: 'ROLLOUT_IMMUTABLE', why: `${subject} cannot be changed: ${way.why}`, hint: way.hint })
-  if (context.adopted.has(resource.id) && (way.kind === 'recreate' || way.kind === 'around-replicas'))
+  else if (context.adopted.has(resource.id) && (way.kind === 'recreate' || way.kind === 'around-replicas'))
     // The former state is stored in the object itself, so it would be lost if the object were recreated.
     obstruct({
       code: 'ROLLOUT_NAME_TAKEN',
       why: `${subject} existed before this release, and cannot be changed in place as described`,
       hint: 'Remove it, or choose another name.',
     })
-  else if (way.kind === 'recreate') adviseRecreation(review, workload, way.fields)
-  if (volumes === 'larger') adviseLarger(review)
-
-  return {
-    way: way.kind === 'recreate' || way.kind === 'around-replicas' ? way.kind : 'in-place',
-    growsVolumes: volumes === 'grow',
-    takes,
-    adopts: !context.observed.has(resource.id),
-    drift: isApplied
-      ? `${driftOf(difference)}${volumes === 'grow' && takes.length === 0 ? '' : ' and is reset'}`
-      : undefined,
-    restarts: replicas === 'unknown' ? undefined : replicas === 'restart',
-  }
+  else if (way.kind === 'recreate') adviseRecreation(review, way.fields)
 }
 
 /** A custom resource may become valid with a definition that the same release changes. A rollback is always tried. */
@@ -119,8 +138,7 @@ const unknownChange: ResourceChange = {
   restarts: undefined,
 }
 
-function adviseRecreation(review: Review, workload: Workload | undefined, fields: readonly string[]): void {
-  const { context, subject, obstruct } = review
+function adviseRecreation({ context, workload, subject, obstruct }: Review, fields: readonly string[]): void {
   const fixed = `${fields.join(', ')} cannot be changed in place`
   if (workload?.rolling.kind === 'one-at-a-time' && !context.consents.has('quorum-loss'))
     obstruct({
@@ -166,8 +184,17 @@ function whoIn(owners: readonly FieldOwner[]): string {
   return [...new Set(owners.map(({ owner }) => owner))].join(' and ') || 'an unknown user'
 }
 
-/** A resource by its name in messages, and how to add an obstacle for it to the plan. */
-type Review = { readonly context: PlanContext; readonly subject: string; readonly obstruct: Obstruct }
+/** A resource that differs from its desired state, and how to add an obstacle for it to the plan. */
+interface Review {
+  readonly context: PlanContext
+  readonly resource: Resource
+  readonly workload: Workload | undefined
+  readonly difference: ResourceDifference
+  /** The name of the resource in messages. */
+  readonly subject: string
+  readonly obstruct: Obstruct
+}
+
 type Obstruct = (obstacle: Omit<Obstacle, 'resource'>) => void
 
 interface Drifted {

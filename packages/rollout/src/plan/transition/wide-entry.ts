@@ -14,6 +14,14 @@ interface Listener {
   readonly mark: string
 }
 
+/** Where a service listens in its running and in its desired version. */
+interface Service extends Readonly<Record<'before' | 'after', readonly Listener[]>> {
+  readonly resource: Resource
+}
+
+/** The ports to which a route leads in the running and in the desired version of Caddy. */
+type RoutedPorts = Readonly<Record<'before' | 'after', readonly number[]>>
+
 /**
  * Returns the running version of Caddy with the desired upstreams added to each route whose service moves to other ports, or gains
  * replicas while its only one is replaced. Returns `undefined` if there is no such route.
@@ -22,7 +30,7 @@ interface Listener {
  */
 export function wideEntry(context: PlanContext, applied: Resource, desired: Resource): Resource | undefined {
   if (!reloadsConfig(applied.body)) return undefined
-  const sets = context.rendered.resources.map((resource) => ({
+  const services = context.rendered.resources.map((resource) => ({
     resource,
     before: listenersOf(appliedVersion(context, resource.id)),
     after: listenersOf(resource),
@@ -30,31 +38,41 @@ export function wideEntry(context: PlanContext, applied: Resource, desired: Reso
   const body = structuredClone(applied.body)
   for (const route of proxyRoutes(body)) {
     const next = proxyRoutes(desired.body).find(({ match }) => canonicalJson(match) === canonicalJson(route.match))
-    const [from, to] = [upstreamPortsOf(route), next ? upstreamPortsOf(next) : []]
-    const gainsReplicas = from.length === 1 && to.length > 1
-    const moved = sets.find(({ resource, before, after }) => {
-      if (hasOwnPort(before, after, from) && hasOwnPort(after, before, to)) return true
-      const isRouted = before.some(({ port }) => from.includes(port) && to.includes(port))
-      return gainsReplicas && isRouted && !changesSinceApplied(context, resource).every(isScaling)
-    })
-    if (moved === undefined) continue
-    const listeners = [...moved.before, ...moved.after]
-    const addresses = [...new Set([...from, ...to])].map((port) => `127.0.0.1:${port}`)
-    const { handlers, dials } = substitutedUpstreams(addresses, (address) => {
-      const marks = listeners.filter(({ port }) => port === upstreamPort(address)).map(({ mark }) => mark)
-      return { file: { root: markDirectory, try_files: marks } }
-    })
-    const proxy = {
-      ...route.handle.at(-1),
-      upstreams: dials.map((dial) => ({ dial })),
-      // While no replica is ready, Caddy must not remember a failure, and has to try another port soon.
-      health_checks: {},
-      load_balancing: { selection_policy: { policy: 'random' }, try_duration: '5s', try_interval: '10ms' },
-    }
-    route.handle.splice(0, route.handle.length, ...handlers, proxy)
+    const ports = { before: upstreamPortsOf(route), after: next ? upstreamPortsOf(next) : [] }
+    const service = services.find((one) => movesToOtherPorts(one, ports) || growsWhileReplaced(context, one, ports))
+    if (service !== undefined) widen(route, service, ports)
   }
   const digest = digestOf(body)
   return digest === digestOf(applied.body) ? undefined : { ...applied, body, digest }
+}
+
+function movesToOtherPorts({ before, after }: Service, ports: RoutedPorts): boolean {
+  return hasOwnPort(before, after, ports.before) && hasOwnPort(after, before, ports.after)
+}
+
+/** Whether a service gains replicas in the release that replaces its only one. */
+function growsWhileReplaced(context: PlanContext, { resource, before }: Service, ports: RoutedPorts): boolean {
+  const gainsReplicas = ports.before.length === 1 && ports.after.length > 1
+  const isRouted = before.some(({ port }) => ports.before.includes(port) && ports.after.includes(port))
+  return gainsReplicas && isRouted && !changesSinceApplied(context, resource).every(isScaling)
+}
+
+/** Changes a route in place, so that it sends requests to whichever replica of either version is ready. */
+function widen(route: ReturnType<typeof proxyRoutes>[number], service: Service, ports: RoutedPorts): void {
+  const listeners = [...service.before, ...service.after]
+  const addresses = [...new Set([...ports.before, ...ports.after])].map((port) => `127.0.0.1:${port}`)
+  const { handlers, dials } = substitutedUpstreams(addresses, (address) => {
+    const marks = listeners.filter(({ port }) => port === upstreamPort(address)).map(({ mark }) => mark)
+    return { file: { root: markDirectory, try_files: marks } }
+  })
+  const proxy = {
+    ...route.handle.at(-1),
+    upstreams: dials.map((dial) => ({ dial })),
+    // While no replica is ready, Caddy must not remember a failure, and has to try another port soon.
+    health_checks: {},
+    load_balancing: { selection_policy: { policy: 'random' }, try_duration: '5s', try_interval: '10ms' },
+  }
+  route.handle.splice(0, route.handle.length, ...handlers, proxy)
 }
 
 function listenersOf(resource: Resource | undefined): readonly Listener[] {
