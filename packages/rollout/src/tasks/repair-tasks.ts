@@ -3,6 +3,7 @@ import { describeError } from '@windlass/errors/describe-error'
 import { firstLine } from '@windlass/interfaces/log-text'
 import { change } from '../change/change.ts'
 import type { ChangeContext } from '../change/change-context.ts'
+import type { ReleaseSnapshot } from '../findings/snapshot.ts'
 import { type ActionFacts, actionIntent } from '../intent/action-intent.ts'
 import { type OpenCanary, openCanaries, planReturn, returnText } from '../intent/release/abandoned-canary.ts'
 import { brokenOffRelease, expectedRelease } from '../records/history.ts'
@@ -52,33 +53,38 @@ export function repairs(watching: Watching): WatcherTask {
       for (const [what, atMs] of triedAtMs) if (nowMs - atMs > restMs) triedAtMs.delete(what)
       const isUsedUp = state.repairsAtMs.length >= perDay
       watch.setFound('repairs', [], isUsedUp ? [`no more repairs for now: there were ${perDay} within a day`] : [])
-      const { holder, releases = [] } = snapshot
-      if (state.incidents.open.length === 0 || isUsedUp || holder !== 'free' || brokenOffRelease(releases)) return
-      if (snapshot.openChange?.isIndivisible) return
+      if (state.incidents.open.length === 0 || isUsedUp || !isAtRest(snapshot)) return
+
       const growths = withVolumeSize ? volumeRepairs(snapshot, grow, withVolumeSize) : []
-      for (const repair of [...driftRepairs(snapshot, revert), ...growths, ...restarts]) {
-        const incident = state.incidents.open.find(({ members }) =>
-          members.some((one) => one.component === repair.component),
-        )
-        if (incident === undefined || triedAtMs.has(repair.what)) continue
-        const done = await attempt(watching, repair, signal)
-        if (done !== 'locked') triedAtMs.set(repair.what, clock.nowMs())
-        const unverifiedCheck = done === 'verified' ? '' : ', but not verified'
-        if (done === 'verified' || done === 'not-verified')
-          incident.repairs = [...incident.repairs, `Repaired by the watcher${unverifiedCheck}: ${repair.what}.`].slice(
-            -3,
-          )
-        return
-      }
+      const incidentOf = ({ component }: Repair) =>
+        state.incidents.open.find(({ members }) => members.some((one) => one.component === component))
+      const repair = [...driftRepairs(snapshot, revert), ...growths, ...restarts].find(
+        (one) => incidentOf(one) !== undefined && !triedAtMs.has(one.what),
+      )
+      const incident = repair && incidentOf(repair)
+      if (!repair || !incident) return
+      const outcome = await attempt(watching, repair, signal)
+      if (outcome !== 'locked') triedAtMs.set(repair.what, clock.nowMs())
+      const note = repairNotes[outcome]
+      if (note) incident.repairs = [...incident.repairs, `${note}: ${repair.what}.`].slice(-3)
     },
   }
 }
 
-async function attempt(
-  watching: Watching,
-  repair: Repair,
-  signal: AbortSignal,
-): Promise<Verdict['outcome'] | 'locked' | 'not'> {
+/** Whether no command changes the stack, and none has left a change half done. */
+function isAtRest({ holder, releases = [], openChange }: ReleaseSnapshot): boolean {
+  return holder === 'free' && !brokenOffRelease(releases) && !openChange?.isIndivisible
+}
+
+type RepairOutcome = Verdict['outcome'] | 'locked' | 'not'
+
+/** What an incident says about a repair that has been made. */
+const repairNotes: Partial<Record<RepairOutcome, string>> = {
+  verified: 'Repaired by the watcher',
+  'not-verified': 'Repaired by the watcher, but not verified',
+}
+
+async function attempt(watching: Watching, repair: Repair, signal: AbortSignal): Promise<RepairOutcome> {
   const { target, watch, clock, words } = watching
   const { what } = repair
   const plan = async ({ releases, signal }: ActionFacts) => {

@@ -85,60 +85,104 @@ const mostMembers = 200
 /** Updates the incidents in place with the results of one poll, and returns the changes to report. */
 export function followIncidents(incidents: Incidents, look: IncidentLook): readonly IncidentChange[] {
   const { atMs, troubles } = look
-  const relapses = incidents.open.flatMap((incident) => takeRelapses(incident, look))
-  const known = new Set(incidents.open.flatMap(({ members }) => members.map(({ key }) => key)))
-  const fresh = byCause(
-    troubles.filter(({ key }) => !known.has(key)),
-    look,
-  )
-  const untold = troubles.filter((trouble) => {
-    const owner = incidents.open.find((incident) => has(incident, trouble))
-    return (owner ? [owner] : incidents.open).some((incident) => isFurtherFault(incident, trouble))
-  })
-  count(incidents.pending, new Set([...fresh.map(({ key }) => key), ...untold.map(faultKey)]), look)
+  const news = countNews(incidents, look)
   const changes = new Map<Incident, IncidentChange['type']>()
-  for (const trouble of fresh) {
-    if (incidents.open.some((incident) => has(incident, trouble))) continue
-    const hasLasted = isLasting(incidents.pending[trouble.key]?.looks ?? 0, trouble, look)
-    const cause = incidents.open.find((incident) => explains(incident, trouble, look))
-    const isWorse = cause !== undefined && worsens(cause, trouble)
-    if (cause !== undefined && (!isWorse || hasLasted)) {
-      if (isWorse && !changes.has(cause)) changes.set(cause, 'worse')
-      // A warning of jail is outdated once the key is jailed.
-      if (trouble.isUrgent && trouble.isCritical && !troubles.some((one) => has(cause, one)))
-        cause.title = trouble.facts
-      join(cause, [trouble], incidents)
-    } else if (hasLasted) changes.set(open(incidents, trouble, fresh, look), 'problem')
+  // An incident gets one message for a poll, and the earlier reasons below matter more.
+  const report = (incident: Incident, type: IncidentChange['type'] | undefined) => {
+    if (type !== undefined && !changes.has(incident)) changes.set(incident, type)
+  }
+  for (const trouble of news.fresh) {
+    const placed = place(trouble, incidents, news.fresh, look)
+    if (placed) report(placed.incident, placed.type)
   }
   for (const incident of incidents.open) {
-    const relapse = relapses.find((trouble) => has(incident, trouble))
+    const relapse = news.relapses.find((trouble) => has(incident, trouble))
     if (relapse === undefined || changes.has(incident)) continue
     incident.title = relapse.facts
-    changes.set(incident, 'worse')
+    report(incident, 'worse')
   }
   const patient = { ...look, afterMs: Math.max(look.afterMs, recoveryMs) }
-  const further = untold.filter((one) => isLasting(incidents.pending[faultKey(one)]?.looks ?? 0, one, patient))
+  const further = news.otherFaults.filter((one) => isLasting(incidents.pending[faultKey(one)], one, patient))
   for (const incident of incidents.open) {
-    if (!changes.has(incident) && further.some((trouble) => has(incident, trouble))) changes.set(incident, 'further')
+    if (further.some((trouble) => has(incident, trouble))) report(incident, 'further')
     noteFaults(incident, look, changes.has(incident))
   }
   for (const incident of incidents.open)
     if (isOver(incident, look, incidents)) changes.set(incident, 'over')
-    else if (!changes.has(incident) && outlastsCause(incident, look)) changes.set(incident, 'remains')
-    else if (!changes.has(incident) && isDueAgain(incident, look)) changes.set(incident, 'lasts')
-  incidents.closed = [
-    ...incidents.closed.filter(({ quietSinceMs = 0 }) => atMs - quietSinceMs < rememberedMs),
-    ...incidents.open.filter((incident) => changes.get(incident) === 'over'),
-  ]
-  incidents.open = incidents.open.filter((incident) => changes.get(incident) !== 'over')
+    else if (!changes.has(incident)) report(incident, reminderOf(incident, look))
+  close(incidents, (incident) => changes.get(incident) === 'over', atMs)
+
   return [...changes].map(([incident, type]) => {
     if (type === 'lasts') incident.repeatedAtMs = atMs
     else if (type !== 'over') incident.reportedAtMs = atMs
     const seen = troubles.filter((trouble) => has(incident, trouble))
-    const isNews = (trouble: Trouble) =>
-      Number((type === 'worse' ? [...fresh, ...relapses] : further).includes(trouble))
-    return { type, incident, troubles: byCause(seen, look).toSorted((a, b) => isNews(b) - isNews(a)) }
+    const reasons = type === 'worse' ? [...news.fresh, ...news.relapses] : further
+    const isReason = (trouble: Trouble) => Number(reasons.includes(trouble))
+    return { type, incident, troubles: byCause(seen, look).toSorted((a, b) => isReason(b) - isReason(a)) }
   })
+}
+
+/** The troubles of a poll that no message has named yet. */
+interface News {
+  /** Those that belong to no incident, with likely causes first. */
+  readonly fresh: readonly Trouble[]
+  /** The urgent ones that are back after a recovery. */
+  readonly relapses: readonly Trouble[]
+  /** Those of a replica that was reported with another fault. */
+  readonly otherFaults: readonly Trouble[]
+}
+
+/** Finds the news of a poll, and counts in how many polls each was seen. */
+function countNews({ open, pending }: Incidents, look: IncidentLook): News {
+  const ownerOf = (trouble: Trouble) => open.find((incident) => has(incident, trouble))
+  const relapses = open.flatMap((incident) => takeRelapses(incident, look))
+  const unowned = look.troubles.filter((trouble) => ownerOf(trouble) === undefined)
+  const fresh = byCause(unowned, look)
+  const otherFaults = look.troubles.filter((trouble) => {
+    const owner = ownerOf(trouble)
+    return (owner ? [owner] : open).some((incident) => isFurtherFault(incident, trouble))
+  })
+  count(pending, new Set([...fresh.map(({ key }) => key), ...otherFaults.map(faultKey)]), look)
+  return { fresh, relapses, otherFaults }
+}
+
+/**
+ * Adds a fresh trouble to the incident that explains it, or opens one. Returns the message that this needs, if any. A trouble that
+ * would need one waits until it has lasted.
+ */
+function place(
+  trouble: Trouble,
+  incidents: Incidents,
+  fresh: readonly Trouble[],
+  look: IncidentLook,
+): Omit<IncidentChange, 'troubles'> | undefined {
+  // An incident that has just opened takes the effects of its cause with it.
+  if (incidents.open.some((incident) => has(incident, trouble))) return undefined
+  const cause = incidents.open.find((incident) => explains(incident, trouble, look))
+  if (cause !== undefined && !worsens(cause, trouble)) {
+    join(cause, [trouble], incidents)
+    return undefined
+  }
+  if (!isLasting(incidents.pending[trouble.key], trouble, look)) return undefined
+  if (cause === undefined) return { type: 'problem', incident: open(incidents, trouble, fresh, look) }
+  // A warning of jail is outdated once the key is jailed.
+  if (trouble.urgency === 'urgent' && trouble.isCritical && !look.troubles.some((one) => has(cause, one)))
+    cause.title = trouble.facts
+  join(cause, [trouble], incidents)
+  return { type: 'worse', incident: cause }
+}
+
+/** Returns the message that an incident without news needs, if any. */
+function reminderOf(incident: Incident, look: IncidentLook): 'remains' | 'lasts' | undefined {
+  if (outlastsCause(incident, look)) return 'remains'
+  return isDueAgain(incident, look) ? 'lasts' : undefined
+}
+
+/** Closes the incidents that have ended, and forgets those that ended long ago. */
+function close(incidents: Incidents, hasEnded: (incident: Incident) => boolean, atMs: number): void {
+  const recent = incidents.closed.filter(({ quietSinceMs = 0 }) => atMs - quietSinceMs < rememberedMs)
+  incidents.closed = [...recent, ...incidents.open.filter(hasEnded)]
+  incidents.open = incidents.open.filter((incident) => !hasEnded(incident))
 }
 
 /** Counts how long each trouble of an incident has been absent, and returns the urgent ones that are back after a recovery. */
@@ -152,7 +196,7 @@ function takeRelapses(
     const trouble = troubles.find((one) => one.key === key)
     const hadRecovered = absentLooks * everyMs >= recoveryMs
     const isNewOccurrence = (trouble?.occurrence ?? 0) > (member.occurrence ?? Number.POSITIVE_INFINITY)
-    if (trouble?.isUrgent && (hadRecovered || isNewOccurrence)) relapses.push(trouble)
+    if (trouble?.urgency === 'urgent' && (hadRecovered || isNewOccurrence)) relapses.push(trouble)
     if (isNewOccurrence || member.occurrence === undefined) member.occurrence = trouble?.occurrence
     if (trouble) member.absentLooks = undefined
     else if (!hadRecovered && !hidden?.has(key) && !isSuppressed(component)) member.absentLooks = absentLooks + 1
@@ -161,8 +205,8 @@ function takeRelapses(
 }
 
 function worsens({ isCritical, isShared }: Incident, trouble: Trouble): boolean {
-  if (trouble.isUrgent) return true
-  return (trouble.isCritical && !isCritical) || (trouble.isSilentNode === true && !isShared)
+  if (trouble.urgency === 'urgent') return true
+  return (trouble.isCritical && !isCritical) || (trouble.kind === 'silent-node' && !isShared)
 }
 
 /** Whether a replica of the incident has another fault than those that were reported. */
@@ -209,8 +253,13 @@ function count(pending: Incidents['pending'], seen: ReadonlySet<string>, { atMs 
   }
 }
 
-function isLasting(looks: number, { isSlow, isCertain }: Trouble, { afterMs, everyMs }: IncidentLook): boolean {
-  return isCertain || (looks - 1) * everyMs >= (isSlow ? Math.max(afterMs, slowAfterMs) : afterMs)
+function isLasting(
+  counted: Incidents['pending'][string] | undefined,
+  { isSlow, urgency }: Trouble,
+  { afterMs, everyMs }: IncidentLook,
+): boolean {
+  const seenMs = ((counted?.looks ?? 0) - 1) * everyMs
+  return urgency !== undefined || seenMs >= (isSlow ? Math.max(afterMs, slowAfterMs) : afterMs)
 }
 
 /** Sorts problems so that likely causes come before their effects. */
@@ -220,12 +269,12 @@ function byCause(troubles: readonly Trouble[], { uses }: IncidentLook): readonly
     components.map((one) => [one, components.filter((other) => dependsOn(uses, one, other)).length]),
   )
   const depthOf = ({ component, isShared }: Trouble) => (isShared ? 0 : (depths.get(component ?? '') ?? 1))
-  const order = (one: Trouble, other: Trouble, flag: 'isChange' | 'isEffect' | 'isCritical' | 'isSlow') =>
+  const order = (one: Trouble, other: Trouble, flag: 'isEffect' | 'isCritical' | 'isSlow') =>
     Number(one[flag] ?? false) - Number(other[flag] ?? false)
   return troubles.toSorted(
     (a, b) =>
       depthOf(a) - depthOf(b) ||
-      order(b, a, 'isChange') ||
+      Number(b.kind === 'outside-change') - Number(a.kind === 'outside-change') ||
       order(a, b, 'isEffect') ||
       order(a, b, 'isSlow') ||
       order(b, a, 'isCritical') ||
@@ -239,7 +288,7 @@ function has({ members }: Incident, trouble: Trouble): boolean {
 
 function explains(incident: Incident, trouble: Trouble, { atMs, uses, afterMs }: IncidentLook): boolean {
   const { isShared, members, reportedAtMs, quietSinceMs = atMs } = incident
-  if (trouble.isStop) return false
+  if (trouble.kind === 'outside-stop') return false
   if (isFurtherFault(incident, trouble)) return true
   if (atMs - reportedAtMs > spreadMs || atMs - quietSinceMs > afterMs) return false
   if (isOfOtherWorkload(incident, trouble)) return false

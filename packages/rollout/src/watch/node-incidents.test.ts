@@ -72,7 +72,7 @@ test('a disagreement with the reference is followed by one message once the node
 test('an alarm about missed blocks gets the title of the jail that follows', () => {
   const incidents = incidentsSchema.parse({})
   const settings = { atMs: 0, afterMs: 0, everyMs: minuteMs, uses: {}, isSuppressed: () => false, newId: () => 'id' }
-  const urgent = { component: 'node', isCritical: true, isUrgent: true, likely: '', next: '' }
+  const urgent = { component: 'node', isCritical: true, urgency: 'urgent' as const, likely: '', next: '' }
   for (const facts of ['misses blocks', 'is jailed'])
     followIncidents(incidents, { ...settings, troubles: [{ ...urgent, key: facts, facts }] })
   expect(incidents.open.map(({ title }) => title)).toEqual(['is jailed'])
@@ -89,7 +89,7 @@ test('a second jailing is sent while the incident is still open, but a short gap
     newId: () => 'id',
   }
   const other: Trouble = { key: 'peers', component: 'node', isCritical: false, facts: '', likely: '', next: '' }
-  const jail: Trouble = { ...other, key: 'jail', isCritical: true, isUrgent: true }
+  const jail: Trouble = { ...other, key: 'jail', isCritical: true, urgency: 'urgent' }
   const look = (isJailed: boolean) =>
     followIncidents(incidents, { ...settings, troubles: isJailed ? [other, jail] : [other] }).map(
       ({ type, troubles }) => `${type} ${troubles[0]?.key}`,
@@ -101,7 +101,7 @@ test('a second jailing is sent while the incident is still open, but a short gap
 test('a second jailing is reported although no look saw the key in between', () => {
   const incidents = incidentsSchema.parse({})
   const settings = { atMs: 0, afterMs: 0, everyMs: minuteMs, uses: {}, isSuppressed: () => false, newId: () => 'id' }
-  const jail = { key: 'jail', component: 'node', isCritical: true, isUrgent: true, likely: '', next: '' }
+  const jail = { key: 'jail', component: 'node', isCritical: true, urgency: 'urgent' as const, likely: '', next: '' }
   const look = (occurrence: number) =>
     followIncidents(incidents, { ...settings, troubles: [{ ...jail, occurrence, facts: `until ${occurrence}` }] }).map(
       ({ type, incident }) => `${type} ${incident.title}`,

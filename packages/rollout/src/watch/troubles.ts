@@ -17,6 +17,15 @@ import { expectedRelease } from '../records/history.ts'
 import { watcherIn } from '../records/release.ts'
 import { nextStepLine } from '../records/verdict-schema.ts'
 
+/** The problems that incidents treat differently from others. */
+type TroubleKind =
+  /** A change made outside Windlass explains the other problems of its component. */
+  | 'outside-change'
+  /** A person has stopped a container through Docker, so no open incident explains it. */
+  | 'outside-stop'
+  /** Each further unresponsive node brings the chain closer to a halt. */
+  | 'silent-node'
+
 /** A problem that the watcher tracks across polls. */
 export interface Trouble {
   /** The key stays the same while the problem lasts, even if its reported cause changes. */
@@ -31,20 +40,16 @@ export interface Trouble {
   readonly isCritical: boolean
   /** Whether the problem usually resolves itself, as when a replica starts. It is then reported only after minutes. */
   readonly isSlow?: boolean | undefined
-  /** Whether a single check is enough to confirm the problem. */
-  readonly isCertain?: boolean | undefined
-  /** Whether the problem puts stake at risk. It gets a message of its own, also during another incident or a change. */
-  readonly isUrgent?: boolean | undefined
+  /**
+   * `certain`: a single check is enough to confirm the problem. `urgent`: it also puts stake at risk, so it gets a message of its own,
+   * even during another incident or a change.
+   */
+  readonly urgency?: 'certain' | 'urgent' | undefined
   /** Whether the problem can affect every component, like a full disk. */
   readonly isShared?: boolean | undefined
   /** Whether another problem explains this one. */
   readonly isEffect?: boolean | undefined
-  /** Whether the problem is a change made outside Windlass, which explains the other problems of the component. */
-  readonly isChange?: boolean | undefined
-  /** Whether the problem is an unresponsive node. Each further such node brings the chain closer to a halt. */
-  readonly isSilentNode?: boolean | undefined
-  /** Whether the problem is a stop through Docker. A person has made it, so no open incident explains it. */
-  readonly isStop?: boolean | undefined
+  readonly kind?: TroubleKind | undefined
   /** One sentence. */
   readonly facts: string
   readonly likely: string
@@ -60,39 +65,52 @@ export function troublesIn(snapshot: ReleaseSnapshot, words: CommandWords): read
   )
   const essential = new Set(essentialFindings(findings).map(({ component, cause }) => `${component} ${cause}`))
   return findings.map((finding): Trouble => {
-    const { cause, state, component, workload, replica, subject, facts } = finding
-    const { notify, topic: about } = causes[cause]
-    const commands = nextSteps(finding).filter(({ command }) => command)
-    const { likely, steps } =
-      (cause === 'cut-off' && canaryAdvice(snapshot, words)) || adviceOn(finding, words, commands)
+    const { cause, state, component, workload, occurrence, facts } = finding
+    const { notify } = causes[cause]
     const isCritical = state === 'unhealthy' || hasTrait(finding, 'critical')
-    const isChange = about === 'outside-change'
-    const topic = component === undefined || about === 'separate' ? cause : isChange ? 'change' : 'serving'
-    const kind = about === 'running-replica' ? cause : 'down'
     return {
-      key: keyOf(component, notify === 'at-once' ? cause : topic, replica ?? subject ?? workload, isCritical),
+      ...identityOf(finding, isCritical),
+      ...adviceOf(finding, snapshot, words),
       component: groupOf(finding),
       workload,
-      fault: topic === 'serving' && replica !== undefined ? { replica, kind } : undefined,
-      occurrence: finding.occurrence,
+      occurrence,
+      kind: kindOf(finding),
       isCritical,
       isSlow: state === 'unknown' || notify === 'late' || (!isCritical && mayBeStarting(finding, snapshot)),
       // Every restart misses some blocks, so misses are urgent only once half of the allowance is used.
-      isUrgent: notify === 'at-once' && isCritical,
-      isCertain: notify === 'at-once' && isCritical,
+      urgency: notify === 'at-once' && isCritical ? 'urgent' : undefined,
       isShared: component === undefined && state !== 'healthy',
       isEffect: !essential.has(`${component} ${cause}`),
-      isStop: cause === 'stopped-outside',
-      isChange,
-      isSilentNode: cause === 'not-answering' && replica !== undefined,
       facts: sentence(withComponent(finding, firstLine(facts))),
-      likely,
-      next:
-        (cause === 'release-failed' ? advisedStep(snapshot, words) : undefined) ??
-        steps[0]?.command ??
-        words.windlass('diagnose'),
     }
   })
+}
+
+/** Returns what identifies a problem across polls. Most causes only say why a replica does not serve, and so share a key. */
+function identityOf(finding: Finding, isCritical: boolean): Pick<Trouble, 'key' | 'fault'> {
+  const { cause, component, workload, replica, subject } = finding
+  const { notify, topic: about } = causes[cause]
+  const sharedTopic = about === 'outside-change' ? 'change' : 'serving'
+  const topic = component === undefined || about === 'separate' ? cause : sharedTopic
+  const kind = about === 'running-replica' ? cause : 'down'
+  return {
+    key: keyOf(component, notify === 'at-once' ? cause : topic, replica ?? subject ?? workload, isCritical),
+    fault: topic === 'serving' && replica !== undefined ? { replica, kind } : undefined,
+  }
+}
+
+function kindOf({ cause, replica }: Finding): TroubleKind | undefined {
+  if (causes[cause].topic === 'outside-change') return 'outside-change'
+  if (cause === 'stopped-outside') return 'outside-stop'
+  return cause === 'not-answering' && replica !== undefined ? 'silent-node' : undefined
+}
+
+function adviceOf(finding: Finding, snapshot: ReleaseSnapshot, words: CommandWords): Pick<Trouble, 'likely' | 'next'> {
+  const commands = nextSteps(finding).filter(({ command }) => command)
+  const ofCanary = finding.cause === 'cut-off' ? canaryAdvice(snapshot, words) : undefined
+  const { likely, steps } = ofCanary ?? adviceOn(finding, words, commands)
+  const ofVerdict = finding.cause === 'release-failed' ? advisedStep(snapshot, words) : undefined
+  return { likely, next: ofVerdict ?? steps[0]?.command ?? words.windlass('diagnose') }
 }
 
 /** Returns the step that the verdict of the newest release names, if that has failed. */
@@ -160,7 +178,7 @@ export function deadNode(component: string, { name, lastEnd }: ObservedReplica, 
     component,
     fault: { replica: name, kind: 'down' },
     isCritical: false,
-    isCertain: true,
+    urgency: 'certain',
     facts: sentence(`${name} ${lastEnd ? firstLine(lastEnd.detail) : 'has ended'}`),
     likely: 'It crashed or hung, and was started again. The log of that run says why.',
     next: words.windlass(`logs ${name} --previous`),

@@ -160,11 +160,11 @@ export class Watch {
     const failed = failedForeignUpgrades(this.state.foreignUpgrades, snapshot)
     const escalated = (trouble: Trouble): Trouble =>
       trouble.fault?.kind === 'down' && failed.includes(trouble.component ?? '')
-        ? { ...trouble, isCritical: true, isCertain: true, isUrgent: true }
+        ? { ...trouble, isCritical: true, urgency: 'urgent' }
         : trouble
     const others = [...this.#found.values()].flatMap(({ troubles }) => troubles)
     const troubles = [...seen.map(escalated), ...others].filter(
-      ({ component, isUrgent }) => isUrgent || !isChanged(component),
+      ({ component, urgency }) => urgency === 'urgent' || !isChanged(component),
     )
     const changes = followIncidents(this.state.incidents, {
       atMs,
