@@ -1,25 +1,21 @@
 import type { ChainGateSpec } from '@windlass/interfaces/gate-spec'
-import { sourceOf } from '../ask/node-source.ts'
-import { type AnsweringNode, answeringNodes, type NodeFacts } from '../judge/chain-facts.ts'
+import { answeringNodes, type NodeFacts } from '../judge/chain-facts.ts'
 import {
-  behindNetwork,
   describeStall,
   findRuleConflict,
   headAgeMs,
   isLeftBehind,
   type RuleConflict,
   stallAtOneLook,
-  whyRejecting,
 } from '../judge/chain-problems.ts'
 import { describeDispute } from '../judge/disputes.ts'
 import { keepingPeers, whyPowerLost } from '../judge/node-baseline.ts'
-import { describeOldHead, hasOldHead, missingOf, type NodeView, networkHeightOf, phaseOf } from '../judge/node-phase.ts'
-import { bestHeightOf, compareChains } from '../judge/same-hash.ts'
 import { seesNetwork } from '../judge/sees-network.ts'
 import { whyStalled } from '../judge/stall-cause.ts'
-import { lackOfPower, powerOf, whyNotSigning } from '../judge/voting-power.ts'
+import { lackOfPower, powerOf } from '../judge/voting-power.ts'
 import type { ObservedChain } from './ask-chains.ts'
 import { listed, type NodeFinding } from './node-finding.ts'
+import { type NodeProblem, nodeProblem, viewOf } from './node-problem.ts'
 
 /** A chain that produces no blocks although its nodes answer. Only valid for one that should have been running all along. */
 export function stallFindings(chain: ObservedChain): readonly NodeFinding[] {
@@ -52,36 +48,6 @@ function isCutOff(chain: ObservedChain): boolean {
   return custom !== undefined && answeringNodes(chain.facts).every(({ status }) => status.peers.length < minPeers)
 }
 
-function viewOf({ ordinal }: NodeFacts, { facts, spec, standing, isAdvancing }: ObservedChain): NodeView {
-  return { facts, spec, motion: standing?.includes(ordinal) ? 'still' : isAdvancing ? 'advances' : undefined }
-}
-
-function describeStandstill(node: AnsweringNode, { facts, spec }: ObservedChain): string {
-  const { name, status } = node
-  const peers = spec.custom?.requests.peers ? ` with ${status.peers.length} peers` : ''
-  return `${name} stands still at height ${status.height}${peers}, while its network has reached ${status.height + missingOf(node, facts)}`
-}
-
-type NodeProblem = Pick<NodeFinding, 'cause' | 'facts' | 'likely'>
-
-/** Says what is known about the progress of a first sync; undefined if the node was not watched for long enough. */
-function syncProblem(node: AnsweringNode, { facts, advancing }: ObservedChain): NodeProblem | undefined {
-  const { name, ordinal, status } = node
-  const missing = `${missingOf(node, facts).toLocaleString('en')} blocks are missing`
-  if (status.custom && status.height === 0)
-    return {
-      cause: 'behind',
-      facts: `${name} has no block yet, as during a state sync; ${missing}`,
-      likely: 'It fetches headers or a snapshot. Only its log shows whether that advances.',
-    }
-  if (!advancing?.includes(ordinal)) return undefined
-  return {
-    cause: 'behind',
-    facts: `${name} syncs and advances: it is at height ${status.height}, and ${missing}`,
-    likely: 'It is new or was away for long, and needs time to fetch the chain.',
-  }
-}
-
 /** A chain is down for its operator if none of its nodes gets blocks, and a validator that gets none is punished. */
 function isOutage(cause: NodeFinding['cause'], node: NodeFacts, { facts }: ObservedChain): boolean {
   const isStuck = cause === 'stands-still' || (cause === 'cannot-peer' && powerOf(node))
@@ -107,49 +73,13 @@ const ethereumStall =
  */
 export function nodeFindings(chain: ObservedChain, suspects: readonly number[] = []): readonly NodeFinding[] {
   const { component, facts } = chain
-  const spec = rulesOf(chain)
-  const nodes = answeringNodes(facts)
-  const best = bestHeightOf(nodes)
   const conflict = findRuleConflict(facts, suspects)
-  const isStalled = stallFindings(chain).length > 0
+  const network = { chain, spec: rulesOf(chain), isStalled: stallFindings(chain).length > 0 }
   const problem = (node: NodeFacts): NodeProblem | undefined => {
-    const { name } = node
-    if (node.state === 'silent') return { cause: 'not-answering', facts: `${name} does not answer: ${node.reason}` }
-    if (conflict?.minority.includes(node)) return undefined
-    const { height, peers } = node.status
-    const lag = best - height
-    if (peers.length < spec.minPeers) {
-      const explained = node.notReady.length > 0 ? `. It says: ${node.notReady.join('; ')}` : ''
-      const cutOff = isLeftBehind(facts) ? `. It is cut off: its network has reached ${networkHeightOf(facts)}` : ''
-      const counted = `with ${peers.length} of at least ${spec.minPeers} peers`
-      return {
-        cause: 'cannot-peer',
-        facts: `${name} cannot peer: it runs, at height ${height}, ${counted}${cutOff}${explained}`,
-      }
-    }
-    const comparison = compareChains(node, nodes)
-    const rejecting = whyRejecting(node, facts)
-    if (rejecting !== undefined) return { cause: 'forked', facts: rejecting }
-    const view = viewOf(node, chain)
-    const phase = phaseOf(node, view)
-    if (phase === 'standing-still' && comparison !== 'diverges')
-      return { cause: 'stands-still', facts: describeStandstill(node, chain) }
-    const sync = phase === 'first-sync' && comparison !== 'diverges' ? syncProblem(node, chain) : undefined
-    if (sync !== undefined) return sync
-    // Only Windlass's own node reports why it has forked. Any other node with diverging blocks must not be reported as
-    // merely behind.
-    if (lag > spec.maxLagBlocks && (sourceOf(spec).knowsReadiness || comparison !== 'diverges')) {
-      const where = `it is at height ${height} with ${peers.length} peers, ${lag} blocks behind the best head`
-      return { cause: 'behind', facts: `${name} does not keep up: ${where}` }
-    }
-    if (comparison !== 'agrees')
-      return {
-        cause: 'diverged',
-        facts: `${name} has other blocks than ${node.reference ? 'the reference node' : 'the other nodes'}`,
-      }
-    const old = phase !== 'following' && hasOldHead(node, view) ? describeOldHead(node, facts) : undefined
-    const behind = isStalled ? undefined : (behindNetwork(node, facts, spec) ?? old ?? whyNotSigning(node, facts))
-    return behind === undefined ? undefined : { cause: 'behind', facts: behind }
+    if (node.state === 'silent')
+      return { cause: 'not-answering', facts: `${node.name} does not answer: ${node.reason}` }
+    // The finding of the conflict names these nodes.
+    return conflict?.minority.includes(node) ? undefined : nodeProblem(node, network)
   }
   const isSuspect = ({ ordinal }: NodeFacts) => Number(suspects.includes(ordinal))
   const unseen = facts.nodes.filter((node) => node.state === 'silent' && node.isUnseen)

@@ -34,7 +34,7 @@ export async function askRegistered(beacon: Beacon, ids: readonly string[]): Pro
 /** Attestations for an epoch may be included until the end of the next one. */
 export const settledEpochs = 2
 
-interface Attestations {
+export interface Attestations {
   readonly epoch: number
   /** These public keys had to attest in it. */
   readonly due: ReadonlySet<string>

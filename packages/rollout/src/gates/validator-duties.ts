@@ -1,9 +1,9 @@
-import { findBeacon } from '@windlass/facts/beacon'
-import { askAttestations, askRegistered, settledEpochs } from '@windlass/facts/beacon-keys'
+import { type Beacon, findBeacon } from '@windlass/facts/beacon'
+import { type Attestations, askAttestations, askRegistered, settledEpochs } from '@windlass/facts/beacon-keys'
 import type { GateReport } from '@windlass/facts/gate-state'
 import type { DutiesGateSpec } from '@windlass/interfaces/gate-spec'
 import { hasDoppelganger } from '@windlass/target/condition'
-import type { Gate } from './gate.ts'
+import type { Gate, GateContext } from './gate.ts'
 
 /** A validator that has started looks for a doppelganger for up to three epochs, and attests in the one after. */
 const silentEpochs = 4
@@ -23,53 +23,85 @@ function reportOf(state: GateReport['state'], reason: string): GateReport {
  */
 export const validatorDuties: Gate<DutiesGateSpec> = async function* (context) {
   const { clock, signal, operation } = context
-  const { gate: spec, component, stalledNetwork } = operation
-  const unwaited = (why: string): GateReport => ({
-    ...reportOf('pass', `could not wait for an attestation: ${why}`),
-    unverified: [
-      { what: `no attestation of ${component} was awaited: ${why}`, command: 'windlass verify', kind: 'attestation' },
-    ],
-  })
-  if (stalledNetwork === 'accept') return yield unwaited('this release accepts a network without blocks')
-  const startedMs = clock.nowMs()
-  let first: { readonly epoch: number; readonly endMs: number } | undefined
+  const wait = new AttestationWait(context)
+  if (operation.stalledNetwork === 'accept') return yield wait.giveUp('this release accepts a network without blocks')
   for (; !signal.aborted; await clock.sleep({ ms: lookMs, signal })) {
-    const seen = await context.target.observe({ isQuick: true, signal }).catch(() => undefined)
+    const report = await wait.poll()
+    if (report === undefined) continue
+    yield report
+    if (report.state !== 'waiting') return
+  }
+}
+
+/** The wait for a validator's first attestation. Its time counts from the first response of a consensus client that is in sync. */
+class AttestationWait {
+  readonly #context: GateContext<DutiesGateSpec>
+  readonly #startedMs: number
+  #period: { readonly firstEpoch: number; readonly endMs: number } | undefined
+
+  constructor(context: GateContext<DutiesGateSpec>) {
+    this.#context = context
+    this.#startedMs = context.clock.nowMs()
+  }
+
+  /** Returns the state of the gate, or undefined if the target's report may be outdated. */
+  async poll(): Promise<GateReport | undefined> {
+    const { target, clock, signal, operation } = this.#context
+    const seen = await target.observe({ isQuick: true, signal }).catch(() => undefined)
     const halted = seen?.resources.find(({ id }) => id === operation.resource)?.stopped?.find(hasDoppelganger)
-    // Right after `start`, a target may still report the earlier stop.
-    if (halted && clock.nowMs() - startedMs >= lookMs)
-      return yield reportOf('fail', `${halted.name} ${halted.readiness.detail}`)
-    if (halted) continue
-    const beacon = await findBeacon({ ...context, spec })
-    if (typeof beacon === 'string') {
-      const why = `no consensus client of ${spec.chain} ${beacon === 'silent' ? 'answered' : 'said where its chain is'}`
-      const endMs = first?.endMs ?? (beacon === 'silent' ? startedMs + nodeStartMs : 0)
-      yield clock.nowMs() < endMs ? reportOf('waiting', why) : unwaited(`${why} during the wait`)
-      continue
+    if (halted) {
+      // Right after `start`, a target may still report the earlier stop.
+      const isCurrent = clock.nowMs() - this.#startedMs >= lookMs
+      return isCurrent ? reportOf('fail', `${halted.name} ${halted.readiness.detail}`) : undefined
     }
+    const beacon = await findBeacon({ ...this.#context, spec: operation.gate })
+    return typeof beacon === 'string' ? this.#withoutBeacon(beacon === 'silent') : this.#withBeacon(beacon)
+  }
+
+  /** Passes the gate, and leaves the attestation as an open check. */
+  giveUp(why: string): GateReport {
+    const what = `no attestation of ${this.#context.operation.component} was awaited: ${why}`
+    return {
+      ...reportOf('pass', `could not wait for an attestation: ${why}`),
+      unverified: [{ what, command: 'windlass verify', kind: 'attestation' }],
+    }
+  }
+
+  #withoutBeacon(isSilent: boolean): GateReport {
+    const { clock, operation } = this.#context
+    const why = `no consensus client of ${operation.gate.chain} ${isSilent ? 'answered' : 'said where its chain is'}`
+    const endMs = this.#period?.endMs ?? (isSilent ? this.#startedMs + nodeStartMs : 0)
+    return clock.nowMs() < endMs ? reportOf('waiting', why) : this.giveUp(`${why} during the wait`)
+  }
+
+  async #withBeacon(beacon: Beacon): Promise<GateReport> {
+    const { clock, operation } = this.#context
+    const { gate: spec, component } = operation
     const neededMs = waitedEpochs * beacon.epochMs
     if (neededMs > spec.waitMs)
-      return yield unwaited(
+      return this.giveUp(
         `that takes up to ${Math.ceil(neededMs / 60_000)} minutes; \`windlass health\` reports missed ones`,
       )
-    if (first === undefined && beacon.presentEpoch - beacon.headEpoch > 1)
-      return yield unwaited(`${spec.chain} is not in sync`)
-    first ??= { epoch: beacon.presentEpoch, endMs: clock.nowMs() + neededMs }
+    if (this.#period === undefined && beacon.presentEpoch - beacon.headEpoch > 1)
+      return this.giveUp(`${spec.chain} is not in sync`)
+    this.#period ??= { firstEpoch: beacon.presentEpoch, endMs: clock.nowMs() + neededMs }
+
     const registered = await askRegistered(beacon, spec.publicKeys)
-    const found = registered && (await askAttestations(beacon, registered))
-    const isLate = clock.nowMs() >= first.endMs
-    if (found?.due.size === 0) return yield unwaited('none of its keys is active')
-    if (found !== undefined && found.epoch > first.epoch) {
-      const included = found.due.size - found.missed.size
-      const counted = `${included} of ${found.due.size} attestations of epoch ${found.epoch} were included`
-      if (included > 0) return yield reportOf('pass', counted)
-      if (found.epoch >= first.epoch + silentEpochs)
-        return yield reportOf('fail', `it runs, but signs nothing: ${counted}`)
-    }
-    if (isLate)
-      return yield unwaited(
-        found ? `${spec.chain} adds too few blocks` : `${spec.chain} does not say what was included`,
-      )
-    yield reportOf('waiting', `${component} has no attestation in a block yet, at epoch ${beacon.presentEpoch}`)
+    const attestations = registered && (await askAttestations(beacon, registered))
+    if (attestations?.due.size === 0) return this.giveUp('none of its keys is active')
+    const decision = attestations && judgeAttestations(attestations, this.#period.firstEpoch)
+    if (decision) return decision
+    if (clock.nowMs() >= this.#period.endMs)
+      return this.giveUp(`${spec.chain} ${attestations ? 'adds too few blocks' : 'does not say what was included'}`)
+    return reportOf('waiting', `${component} has no attestation in a block yet, at epoch ${beacon.presentEpoch}`)
   }
+}
+
+/** Decides the gate by the attestations of a settled epoch. Returns undefined if that epoch is too early to tell. */
+function judgeAttestations({ epoch, due, missed }: Attestations, firstEpoch: number): GateReport | undefined {
+  if (epoch <= firstEpoch) return undefined
+  const included = due.size - missed.size
+  const counted = `${included} of ${due.size} attestations of epoch ${epoch} were included`
+  if (included > 0) return reportOf('pass', counted)
+  return epoch >= firstEpoch + silentEpochs ? reportOf('fail', `it runs, but signs nothing: ${counted}`) : undefined
 }

@@ -100,67 +100,105 @@ async function askRestart(
   return mayHaveVoted ? compare(observation) : { ...start, isUnstopped: true }
 }
 
+/** Asks the witnesses whether the keys with which a replica starts vote elsewhere. Returns undefined if there is nothing to check. */
 async function askStart(facts: VoterFacts, replica: StartingReplica): Promise<KeyStart | undefined> {
-  const { changeContext, plan, situation, holder, spec, recorded, late } = facts
-  const { name, stopped } = replica
-  const { observation, signers } = situation
+  const { changeContext, plan, situation, holder, spec, late } = facts
+  const { name } = replica
   const files = voterFilesOf(changeContext, holder, name)
-  if (files.some(({ genesisAtMs = 0 }) => genesisAtMs > observation.atMs)) return undefined
+  if (files.some(({ genesisAtMs = 0 }) => genesisAtMs > situation.observation.atMs)) return undefined
   const isRevived = replica.isDown && !files.some(({ hasRemoteSigner }) => hasRemoteSigner)
   const query =
     replica.isRunning && !isRevived ? changedKeyQuery(facts, name, files) : returningKeyQuery(facts, replica, files)
   const witnesses = witnessesOf(changeContext, {
     rendered: plan.rendered,
-    observation: late?.observation ?? observation,
+    observation: late?.observation ?? situation.observation,
     spec,
     replica: name,
   }).filter(({ reference }) => reference === undefined || !late?.hasCaughtUp)
-  const isValidator =
-    holder.signs === 'yes' || plan.rendered.resources.some((one) => one.id === holder.resource && guardsVote(one))
-  const unchecked = (reason: string): KeyStart => ({
-    name,
-    answer: { state: 'unknown', reason, isPartial: true },
-    needsAnswer: false,
-    remedy,
-  })
-  if (query === undefined) {
-    if (isRevived) return undefined
-    // On one machine, a home without a key usually belongs to a new full node.
-    const mayVote = isValidator || (holder.mayHavePower && !changeContext.target.findVoters)
-    return mayVote && witnesses.length > 0 ? unchecked('its key cannot be read before it starts') : undefined
-  }
+  if (query === undefined) return isRevived || witnesses.length === 0 ? undefined : withoutKey(facts, name)
   if (query.keys.length === 0) return undefined
 
-  const known = [...signers.flatMap(({ keys }) => keys), ...Object.values(recorded).flatMap(({ id }) => id ?? [])]
-  // A node that has crashed before it ever reported its key has run with that key already.
-  const hasRunWithKey = isRevived && recorded[name]?.id === undefined
-  const isNew = query.keys.some((key) => !known.includes(key))
-  // Every full node has a key too.
-  const isFullNode = !isNew && !isValidator && !holder.mayHavePower
-  if (witnesses.length === 0) {
-    const mayBeNewChain = isNew && !query.lastVoteHeight
-    if (isFullNode || mayBeNewChain) return undefined
-    if (startingSentries(facts, holder).length > 0) return unchecked('no sentry runs yet, and it has no `reference`')
-    const sentries = stopped ? stoppedSentries(facts) : []
-    if (sentries.length === 0) return undefined
-    const reason = `its only witnesses are stopped, so start ${sentries.join(', ')} too`
-    return { name, answer: { state: 'unknown', reason, isPartial: false }, needsAnswer: true, remedy }
-  }
-  // Use the time only if the vote height is unknown: after a boot, the stop's timestamp is later than the node's real
-  // exit.
-  const idleSinceMs = isRevived ? observation.atMs : (stopped?.readiness.sinceMs ?? latestEndMs(situation, holder))
-  const endedAtMs = query.lastVoteHeight ? undefined : idleSinceMs
-  const needsAnswer =
-    (isNew && !hasRunWithKey) || stopped !== undefined || removedStops(situation, plan.rendered, holder).length > 0
-  const awaitsSentries = awaitedSentries(facts, holder).length > 0
+  const start = { replica, isRevived, query, key: keyKindOf(facts, query, isRevived ? name : undefined) }
+  return witnesses.length === 0 ? withoutWitnesses(facts, start) : askWitnesses(facts, start, witnesses)
+}
+
+/** What the stack knows about the key with which a replica starts. */
+type KeyKind =
+  /** It has never run here. */
+  | 'new'
+  /** Its node has crashed before it ever reported its key, and so has run with it already. */
+  | 'unreported'
+  | 'validator'
+  /** Every full node has a key too, which does not vote. */
+  | 'full-node'
+
+interface Start {
+  readonly replica: StartingReplica
+  /** Whether the replica has crashed with its key in its own home, and starts again. */
+  readonly isRevived: boolean
+  readonly query: VoteQuery
+  readonly key: KeyKind
+}
+
+/** `revived` is the name of the replica if that starts again after a crash. */
+function keyKindOf(facts: VoterFacts, { keys }: VoteQuery, revived: string | undefined): KeyKind {
+  const known = knownKeys(facts)
+  if (keys.every((key) => known.includes(key)))
+    return isValidator(facts) || facts.holder.mayHavePower ? 'validator' : 'full-node'
+  return revived !== undefined && facts.recorded[revived]?.id === undefined ? 'unreported' : 'new'
+}
+
+function knownKeys({ situation, recorded }: VoterFacts): readonly string[] {
+  return [...situation.signers.flatMap(({ keys }) => keys), ...Object.values(recorded).flatMap(({ id }) => id ?? [])]
+}
+
+function isValidator({ holder, plan }: VoterFacts): boolean {
+  return holder.signs === 'yes' || plan.rendered.resources.some((one) => one.id === holder.resource && guardsVote(one))
+}
+
+/** Lets a replica start, and says why its key was not checked. */
+function unchecked(name: string, reason: string): KeyStart {
+  return { name, answer: { state: 'unknown', reason, isPartial: true }, needsAnswer: false, remedy }
+}
+
+function withoutKey(facts: VoterFacts, name: string): KeyStart | undefined {
+  // On one machine, a home without a key usually belongs to a new full node.
+  const mayVote = isValidator(facts) || (facts.holder.mayHavePower && !facts.changeContext.target.findVoters)
+  return mayVote ? unchecked(name, 'its key cannot be read before it starts') : undefined
+}
+
+function withoutWitnesses(facts: VoterFacts, { replica, query, key }: Start): KeyStart | undefined {
+  const { name, stopped } = replica
+  const mayBeNewChain = (key === 'new' || key === 'unreported') && !query.lastVoteHeight
+  if (key === 'full-node' || mayBeNewChain) return undefined
+  if (startingSentries(facts, facts.holder).length > 0)
+    return unchecked(name, 'no sentry runs yet, and it has no `reference`')
+  const sentries = stopped ? stoppedSentries(facts) : []
+  if (sentries.length === 0) return undefined
+  const reason = `its only witnesses are stopped, so start ${sentries.join(', ')} too`
+  return { name, answer: { state: 'unknown', reason, isPartial: false }, needsAnswer: true, remedy }
+}
+
+async function askWitnesses(
+  facts: VoterFacts,
+  { replica, isRevived, query, key }: Start,
+  witnesses: ReturnType<typeof witnessesOf>,
+): Promise<KeyStart | undefined> {
+  const { plan, situation, holder, late } = facts
+  const { name, stopped } = replica
+  const wasStopped = stopped !== undefined || removedStops(situation, plan.rendered, holder).length > 0
+  const needsAnswer = key === 'new' || wasStopped
+  const idleSinceMs = isRevived
+    ? situation.observation.atMs
+    : (stopped?.readiness.sinceMs ?? latestEndMs(situation, holder))
   const answer = await askForeignVotes(witnesses, {
     ...query,
-    endedAtMs: isNew && !hasRunWithKey ? undefined : endedAtMs,
-    needsBlock: awaitsSentries && !(late && needsAnswer),
-    stackKeys: [...known, ...query.keys, ...keysInFiles(facts)],
+    // Use the time only if the vote height is unknown: after a boot, the stop's timestamp is later than the node's real exit.
+    endedAtMs: key === 'new' || query.lastVoteHeight ? undefined : idleSinceMs,
+    needsBlock: awaitedSentries(facts, holder).length > 0 && !(late && needsAnswer),
+    stackKeys: [...knownKeys(facts), ...query.keys, ...keysInFiles(facts)],
   })
-  if (answer.state === 'unknown' && isFullNode) return undefined
-  return { name, answer, needsAnswer, remedy }
+  return answer.state === 'unknown' && key === 'full-node' ? undefined : { name, answer, needsAnswer, remedy }
 }
 
 function stoppedSentries({ plan, situation }: VoterFacts): readonly string[] {

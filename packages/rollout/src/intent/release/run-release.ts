@@ -26,7 +26,7 @@ import { mayBeNeeded } from '../../verdict/needed-resources.ts'
 import { undoRisks } from '../../verdict/undo-risks.ts'
 import { backUpInRelease } from './backup-steps.ts'
 import { completeAdoption } from './complete-adoption.ts'
-import { backupsOfMigrations, lastingEffects, withAttempts } from './lasting-effects.ts'
+import { backupsOfMigrations, effectsOfFailure, effectsOfLaterReleases, withAttempts } from './lasting-effects.ts'
 import { outlastMigrations } from './outlast-migrations.ts'
 import { finishRelease } from './record-release.ts'
 import type { ReleaseEnd, ReleaseRun } from './release-context.ts'
@@ -144,7 +144,7 @@ async function completed(
   const remarks = [remark ?? [], ofMigration, incomplete ?? []].flat()
   const decided = seen.decided ?? repeated?.decided
   const hasFailed = failuresAmong([...results, ...later]).length > 0
-  const ofRollback = plan.intent.kind === 'rollback' ? await lastingEffects(run, plan.intent.to) : undefined
+  const ofRollback = plan.intent.kind === 'rollback' ? await effectsOfLaterReleases(run, plan.intent.to) : undefined
   return {
     result: { state: status, release: entry, remarks, decided },
     entry,
@@ -229,7 +229,7 @@ async function recover(
   const stays =
     end.aftermath.kind === 'nothing-changed' || end.aftermath.kind === 'migrating' || !run.fallback
       ? []
-      : (await lastingEffects(run, run.fallback.release.number, attempt)).map((one) => withAttempts(one, evidence))
+      : (await effectsOfFailure(run, run.fallback.release.number, attempt)).map((one) => withAttempts(one, evidence))
   const aftermath = { ...end.aftermath, keepsData: stays.length > 0 }
   const unverified = (aftermath.kind === 'rolled-back' && aftermath.unverified) || []
   const summary = failureParagraph({

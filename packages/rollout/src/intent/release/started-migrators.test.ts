@@ -1,6 +1,6 @@
 import { withCondition } from '@windlass/target/observation'
 import { expect, test } from 'vitest'
-import { neverStarted } from './lasting-effects.ts'
+import { neverStarted } from './started-migrators.ts'
 
 test.each([
   ['ImageNotFound', 0, [], true],
