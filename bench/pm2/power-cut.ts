@@ -7,7 +7,9 @@ const pollMs = 50
 /** Kills every process of an application, and waits until they are gone. PostgreSQL does not start beside its old processes. */
 export async function cutPower(directory: string): Promise<void> {
   // The children of PostgreSQL overwrite their arguments and environment with a title, so only their directory identifies them.
-  const working = readdirSync('/proc').map(Number).filter((pid) => workingDirectoryOf(pid).startsWith(directory))
+  const working = readdirSync('/proc')
+    .map(Number)
+    .filter((pid) => workingDirectoryOf(pid).startsWith(directory))
   const pids = [...new Set([...processesIn(directory), ...working])]
   for (const pid of pids) kill(pid)
   while (pids.some(isAlive)) await delay(pollMs)

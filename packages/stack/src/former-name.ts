@@ -38,7 +38,7 @@ export function forgottenName(
 
 /** Reads the names in the description of a release. One that was recovered from the running state has none. */
 export function namesIn(description: unknown): Named {
-  return { components: Object(description).components ?? {} }
+  return { components: (description as Partial<Named> | null | undefined)?.components ?? {} }
 }
 
 /** The name of the component that was created as `original`, in the description of a release. */

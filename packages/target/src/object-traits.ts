@@ -14,14 +14,6 @@ interface Controller {
   }
 }
 
-interface Autoscaler {
-  readonly spec?: {
-    readonly scaleTargetRef?: { readonly kind?: string; readonly name?: string }
-    readonly minReplicas?: number
-    readonly minReplicaCount?: number
-  }
-}
-
 interface Job {
   readonly metadata?: { readonly annotations?: Record<string, string> }
   readonly spec?: { template: { spec: { containers: { env?: { name: string; value?: string }[] }[] } } }
@@ -37,7 +29,7 @@ export function scalingOf(body: unknown): { readonly replicas: number | undefine
 /** Returns the fewest replicas that a HorizontalPodAutoscaler, or a ScaledObject of KEDA, allows the workload with this id. */
 export function autoscalerMinimumOf(id: string, resources: readonly Resource[]): number | undefined {
   for (const { id: autoscaler, body } of resources) {
-    const { scaleTargetRef, minReplicas = 1, minReplicaCount = 0 } = (Object(body) as Autoscaler).spec ?? {}
+    const { scaleTargetRef, minReplicas = 1, minReplicaCount = 0 } = objectBody(body).spec ?? {}
     if (scaleTargetRef && id.endsWith(`/${scaleTargetRef.kind ?? 'Deployment'}/${scaleTargetRef.name}`))
       return autoscaler.includes('/HorizontalPodAutoscaler/') ? minReplicas : minReplicaCount
   }
@@ -58,7 +50,7 @@ export const voteGuardName = 'guard-last-vote'
 
 /** Whether the replicas of a resource have `lastVote`, on either target. */
 export function guardsVote({ id, body }: Resource): boolean {
-  if (Object(body).lastVote !== undefined) return true
+  if (processBody(body).lastVote !== undefined) return true
   const claims = id.startsWith('apps/v1/StatefulSet/') ? (body as Controller).spec?.volumeClaimTemplates : []
   return claims?.some(({ metadata }) => metadata?.name === lastVoteVolume) ?? false
 }
@@ -86,7 +78,7 @@ export function jobVariableOf({ body }: Resource, variable: string): string | un
 
 /** Whether a resource divides requests among single pods of the new version. Traefik drops it while none of them is ready. */
 export function needsEndpoints({ body }: Resource): boolean {
-  const services: readonly { readonly nativeLB?: boolean }[] = Object(body).spec?.weighted?.services ?? []
+  const services = objectBody(body).spec?.weighted?.services ?? []
   return services.some(({ nativeLB }) => nativeLB === false)
 }
 
@@ -111,7 +103,7 @@ export function serviceSelects(service: unknown, workload: unknown): boolean {
 
 /** The labels that a workload gives its pods; empty for any other object. */
 export function podLabelsOf(body: unknown): Labels {
-  const { spec } = Object(body)
+  const { spec } = objectBody(body)
   return (spec?.jobTemplate?.spec ?? spec)?.template?.metadata?.labels ?? {}
 }
 
@@ -134,12 +126,12 @@ export function composeProjectOf(body: unknown): string | undefined {
 
 /** Whether Windlass has rendered an object itself, instead of taking it from manifests or a chart. */
 export function isMadeByWindlass(body: unknown): boolean {
-  return Object(body).metadata?.labels?.['app.kubernetes.io/managed-by'] === 'windlass'
+  return objectBody(body).metadata?.labels?.['app.kubernetes.io/managed-by'] === 'windlass'
 }
 
 /** Whether an object comes from a chart or manifests. Those that Windlass has installed get its labels, unless they set their own. */
 export function isOfUserFiles({ body, isGuest }: Pick<Resource, 'body' | 'isGuest'>): boolean {
-  const kind = Object(body).metadata?.labels?.['app.kubernetes.io/component']
+  const kind = objectBody(body).metadata?.labels?.['app.kubernetes.io/component']
   return isGuest === true || !isMadeByWindlass(body) || kind === 'chart' || kind === 'manifests'
 }
 
@@ -149,7 +141,7 @@ export function isRouteObject(id: string): boolean {
 }
 
 export function isSecretObject(body: unknown): boolean {
-  return Object(body).kind === 'Secret'
+  return objectBody(body).kind === 'Secret'
 }
 
 /** Returns the keys of a Secret that get their values at a deploy, or `undefined` if it does not name them. */
@@ -164,7 +156,7 @@ export function secretFilesOf(body: unknown): readonly string[] {
 }
 
 function secretSourcesOf(body: unknown): Readonly<Record<string, string>> | undefined {
-  const sources: unknown = Object(body).metadata?.annotations?.[secretSourcesAnnotation]
+  const sources = objectBody(body).metadata?.annotations?.[secretSourcesAnnotation]
   return typeof sources === 'string' ? JSON.parse(sources) : undefined
 }
 

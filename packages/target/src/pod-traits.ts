@@ -1,4 +1,5 @@
 import type { Resource } from './resource.ts'
+import { objectBody, type Probe } from './resource-body.ts'
 
 /** Whether the pods of a workload take variables or files from the resource `id`, a ConfigMap or Secret, or from these `keys` of it. */
 export function readsSettings({ body }: Resource, id: string, keys?: readonly string[]): boolean {
@@ -44,8 +45,8 @@ function referencesIn(part: unknown, kind: string): readonly Reference[] {
 export function configMapEntriesOf(workload: string, resources: readonly Resource[]): [string, unknown][] {
   const workloadText = JSON.stringify(resources.find(({ id }) => id === workload)?.body ?? null)
   return resources.flatMap(({ body }) => {
-    const { kind, metadata, data, binaryData } = Object(body)
-    return kind === 'ConfigMap' && workloadText.includes(`"${metadata.name}"`)
+    const { kind, metadata, data, binaryData } = objectBody(body)
+    return kind === 'ConfigMap' && workloadText.includes(`"${metadata?.name}"`)
       ? Object.entries({ ...data, ...binaryData })
       : []
   })
@@ -53,25 +54,13 @@ export function configMapEntriesOf(workload: string, resources: readonly Resourc
 
 /** Counts the containers of a workload's pod, including init containers. */
 export function containerCountOf({ body }: Resource): number {
-  const { containers, initContainers } = Object(body).spec?.template?.spec ?? {}
+  const { containers, initContainers } = objectBody(body).spec?.template?.spec ?? {}
   return (containers?.length ?? 0) + (initContainers?.length ?? 0)
-}
-
-interface Probe {
-  readonly initialDelaySeconds?: number
-  readonly periodSeconds?: number
-  readonly failureThreshold?: number
-}
-
-interface Container {
-  readonly name: string
-  readonly startupProbe?: Probe
-  readonly livenessProbe?: Probe
 }
 
 /** Returns for each container of a workload how long its probes may fail before Kubernetes kills it. */
 export function probeLimitsOf({ body }: Resource) {
-  const containers: readonly Container[] = Object(body).spec?.template?.spec?.containers ?? []
+  const containers = objectBody(body).spec?.template?.spec?.containers ?? []
   return containers.map(({ name, startupProbe, livenessProbe }) => ({
     name,
     startupSeconds: startupProbe ? secondsOf(startupProbe) : undefined,
@@ -88,7 +77,7 @@ const volumesWithoutData = ['configMap', 'secret', 'projected', 'downwardAPI', '
 
 /** Whether the resource is a Deployment whose pods mount nothing that outlives them. */
 export function keepsNoData({ id, body }: Resource): boolean {
-  const volumes: readonly object[] = Object(body).spec?.template?.spec?.volumes ?? []
+  const volumes = objectBody(body).spec?.template?.spec?.volumes ?? []
   return id.startsWith('apps/v1/Deployment/') && volumes.every((one) => volumesWithoutData.some((kind) => kind in one))
 }
 
@@ -109,6 +98,6 @@ export function electsMaster(resource: Resource): boolean | undefined {
 }
 
 function podFlag({ body }: Resource, annotation: string): boolean | undefined {
-  const value: string | undefined = Object(body).spec?.template?.metadata?.annotations?.[annotation]
+  const value = objectBody(body).spec?.template?.metadata?.annotations?.[annotation]
   return value === undefined ? undefined : value === 'true'
 }

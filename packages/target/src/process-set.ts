@@ -125,9 +125,14 @@ export type ProcessSecret = z.infer<typeof processSecretSchema>
 /** Caddy takes a new configuration at this socket in its data directory, which only its user can open. */
 export const entryAdminSocket = 'admin.sock'
 
+interface CaddyBody {
+  readonly program?: ProcessSet['program']
+  readonly config?: { readonly admin?: { readonly listen?: string } }
+}
+
 /** Whether the body of a resource is a Caddy that takes another configuration without a restart. */
 export function reloadsConfig(body: unknown): boolean {
-  const { program, config } = Object(body)
+  const { program, config } = (body ?? {}) as CaddyBody
   return program === 'caddy' && config?.admin?.listen === `unix/${entryAdminSocket}`
 }
 

@@ -9,18 +9,48 @@ export interface ServicePort {
   readonly targetPort: string | number
 }
 
+export interface Probe {
+  readonly initialDelaySeconds?: number
+  readonly periodSeconds?: number
+  readonly failureThreshold?: number
+}
+
 interface Container {
+  readonly name: string
   readonly image?: string
   readonly command?: readonly string[]
   readonly args?: readonly string[]
   readonly ports?: readonly { readonly name?: string; readonly containerPort: number }[]
   readonly readinessProbe?: object
+  readonly startupProbe?: Probe
+  readonly livenessProbe?: Probe
+}
+
+type Texts = Readonly<Record<string, string>>
+
+interface Metadata {
+  readonly name?: string
+  readonly namespace?: string
+  readonly labels?: Texts
+  readonly annotations?: Texts
+}
+
+interface PodTemplate {
+  readonly metadata?: Metadata
+  readonly spec?: {
+    readonly containers?: readonly Container[]
+    readonly initContainers?: readonly Container[]
+    readonly volumes?: readonly object[]
+  }
 }
 
 /** The fields of Kubernetes objects that plans and verdicts read. */
 interface ObjectBody {
   readonly kind?: string
-  readonly metadata?: { readonly name?: string; readonly namespace?: string; readonly annotations?: object }
+  readonly metadata?: Metadata
+  readonly data?: Texts
+  readonly stringData?: Texts
+  readonly binaryData?: Texts
   readonly spec?: {
     readonly paused?: boolean
     readonly minReadySeconds?: number
@@ -30,9 +60,12 @@ interface ObjectBody {
       readonly type?: string
       readonly rollingUpdate?: Readonly<Record<'maxSurge' | 'maxUnavailable', number | string>>
     }
-    readonly template?: {
-      readonly spec?: { readonly containers?: readonly Container[]; readonly volumes?: readonly object[] }
-    }
+    readonly template?: PodTemplate
+    readonly jobTemplate?: { readonly spec?: { readonly template?: PodTemplate } }
+    readonly scaleTargetRef?: { readonly kind?: string; readonly name?: string }
+    readonly minReplicas?: number
+    readonly minReplicaCount?: number
+    readonly weighted?: { readonly services?: readonly { readonly nativeLB?: boolean }[] }
     readonly type?: string
     readonly clusterIP?: string
     readonly ports?: readonly ServicePort[]
@@ -48,6 +81,9 @@ interface ObjectBody {
 export function objectBody(body: unknown): ObjectBody {
   return body ?? {}
 }
+
+/** The `progressDeadlineSeconds` of a Deployment that sets none. */
+export const defaultProgressDeadlineSeconds = 600
 
 interface NetworkPolicySpec {
   readonly podSelector?: LabelSelector

@@ -37,7 +37,7 @@ export async function secretWrittenAtMs(
  */
 function lastWriteMs({ metadata: { managedFields = [] } }: LiveObject, key: string | undefined): number {
   const writes = managedFields.filter(({ manager, fieldsV1 }) => {
-    const data = Object(fieldsV1)['f:data']
+    const data = fieldsV1?.['f:data']
     return !manager?.startsWith(fieldManager) && data && (key === undefined || `f:${key}` in data)
   })
   return Math.max(...writes.map(({ time }) => timeMs(time)))

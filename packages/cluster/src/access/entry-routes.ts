@@ -9,6 +9,7 @@ import {
 } from '@windlass/target/entry-route'
 import { isMadeByWindlass } from '@windlass/target/object-traits'
 import type { Observation } from '@windlass/target/observation'
+import { objectBody } from '@windlass/target/resource-body'
 import type { IIngress } from 'kubernetes-models/networking.k8s.io/v1'
 import { listObjects, readIfAllowed } from '../api/live/collection.ts'
 import type { Live, LiveObject } from '../api/live/live-object.ts'
@@ -88,7 +89,7 @@ export async function lacksClassOf(
   object: unknown,
   signal: AbortSignal,
 ): Promise<SafetyAnswer<{ readonly name: string }>> {
-  const { ingressClassName, gatewayClassName }: Record<string, string | undefined> = Object(Object(object).spec)
+  const { ingressClassName, gatewayClassName } = objectBody(object).spec ?? {}
   const name = ingressClassName ?? gatewayClassName
   if (name === undefined) return { state: 'no' }
   if (scope.isWatcher) return { state: 'unknown', reason: 'a watcher has no rights outside its namespace' }

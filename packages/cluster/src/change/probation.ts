@@ -1,6 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Observation } from '@windlass/target/observation'
 import type { Resource } from '@windlass/target/resource'
+import { objectBody } from '@windlass/target/resource-body'
 import type { Probation } from '@windlass/target/target'
 import { patchObject, readObject } from '../api/live/collection.ts'
 import { type LiveObject, parseResourceId } from '../api/live/live-object.ts'
@@ -55,7 +56,7 @@ export class ClusterProbation implements Probation, Disposable {
     const live = await readObject({ connection, path, signal })
     if (live === undefined) return
     const metadata = { annotations: { [holdAnnotation]: null, [pauseAnnotation]: null } }
-    await patchObject(connection, path, { metadata, spec: restoredSpec(live, Object(resource.body)) }, { signal })
+    await patchObject(connection, path, { metadata, spec: restoredSpec(live, objectBody(resource.body)) }, { signal })
   }
 
   [Symbol.dispose](): void {
@@ -85,7 +86,7 @@ export class ClusterProbation implements Probation, Disposable {
     const path = this.#pathOf(resource)
     const live = await readObject({ connection, path, signal })
     if (live?.metadata.annotations?.[holdAnnotation] !== resource.digest) return
-    const spec = extendedHold(live, Object(resource.body), (atMs - Math.min(...readySince)) / 1_000)
+    const spec = extendedHold(live, objectBody(resource.body), (atMs - Math.min(...readySince)) / 1_000)
     // The version keeps this patch from bringing back a hold that has ended meanwhile.
     const metadata = { resourceVersion: live.metadata.resourceVersion }
     if (spec) await patchObject(connection, path, { metadata, spec }, { answers: [409], signal })

@@ -1,3 +1,4 @@
+import { defaultProgressDeadlineSeconds, objectBody } from '@windlass/target/resource-body'
 import type { IDeploymentSpec } from 'kubernetes-models/apps/v1'
 import type { LiveObject } from '../api/live/live-object.ts'
 import { digestAnnotation, fieldManager, holdAnnotation, pauseAnnotation } from '../api/ownership.ts'
@@ -18,16 +19,15 @@ const leadSeconds = 30
 const leastLeadSeconds = 10
 /** A hold is extended once its lead has shrunk to this. */
 const renewalLeadSeconds = 20
-const defaultDeadlineSeconds = 600
 
 function specOf(deployment: object): Spec {
-  return Object(deployment).spec ?? {}
+  return (deployment as { readonly spec?: Spec }).spec ?? {}
 }
 
 /** Returns the fields that hold the rollout of a Deployment whose first new pod has been ready for `readySeconds`. */
 function heldSpec(wanted: object, readySeconds: number): Spec {
   const own = specOf(wanted)
-  const deadlineSeconds = own.progressDeadlineSeconds ?? defaultDeadlineSeconds
+  const deadlineSeconds = own.progressDeadlineSeconds ?? defaultProgressDeadlineSeconds
   const aheadSeconds = Math.ceil(readySeconds) + leadSeconds
   // The deadline must be the larger value. Helm would reset a raised one, and then be refused, so it is raised as late as possible.
   const fitsDeadline = readySeconds + leastLeadSeconds < deadlineSeconds
@@ -75,7 +75,7 @@ export function isHeld(live: LiveObject): boolean {
  * pause of 0.5.0, and the strategy with which a rollback removes failed pods. Empty for other kinds.
  */
 export function restoredSpec(live: LiveObject, wanted: object): Spec {
-  if (Object(wanted).kind !== 'Deployment') return {}
+  if (objectBody(wanted).kind !== 'Deployment') return {}
   const [present, own] = [specOf(live), specOf(wanted)]
   const isOurs = (field: keyof Spec) =>
     (live.metadata.managedFields ?? []).some(
@@ -86,7 +86,7 @@ export function restoredSpec(live: LiveObject, wanted: object): Spec {
   if (isOurs('minReadySeconds') && (present.minReadySeconds ?? 0) > minReadySeconds) {
     restored.minReadySeconds = minReadySeconds
     if (isOurs('progressDeadlineSeconds'))
-      restored.progressDeadlineSeconds = own.progressDeadlineSeconds ?? defaultDeadlineSeconds
+      restored.progressDeadlineSeconds = own.progressDeadlineSeconds ?? defaultProgressDeadlineSeconds
   }
   if (isOurs('paused') && present.paused && !own.paused) restored.paused = false
   const { maxUnavailable = '25%', ...rolling } = own.strategy?.rollingUpdate ?? {}

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { selectorText } from '@windlass/target/label-selector'
-import type { IStatefulSet, IStatefulSetSpec } from 'kubernetes-models/apps/v1'
+import type { IDeployment, IStatefulSet, IStatefulSetSpec } from 'kubernetes-models/apps/v1'
 import type { IPod } from 'kubernetes-models/v1'
 import type { Connection } from '../api/connection.ts'
 import { listObjects } from '../api/live/collection.ts'
@@ -33,7 +33,10 @@ export interface NamespaceRequest {
 export type NamedRequest = NamespaceRequest & { readonly name: string }
 
 /** Selects the pods of a workload in its namespace. */
-export function podsCollectionOf({ namespace }: NamespaceRequest, workload: Pick<LiveStatefulSet, 'spec'>) {
+export function podsCollectionOf(
+  { namespace }: NamespaceRequest,
+  workload: Pick<LiveStatefulSet | Live<IDeployment>, 'spec'>,
+) {
   const labelSelector = selectorText(workload.spec?.selector.matchLabels)
   return { path: `/api/v1/namespaces/${namespace}/pods`, labelSelector, detail: 'whole' } as const
 }

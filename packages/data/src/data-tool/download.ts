@@ -23,57 +23,86 @@ interface Download {
  * Yields the bytes at a URL. It continues after a cut connection or a partial response, unless the file was replaced meanwhile.
  * Mirrors give the same file different ETags, so these are ignored if a digest will verify the result.
  */
-export async function* download({ url, hasDigest, onSize, report }: Download): AsyncGenerator<Buffer> {
-  let version: string | undefined
-  let received = 0
-  let total = 0
+export async function* download(options: Download): AsyncGenerator<Buffer> {
+  const { report } = options
+  const transfer = new Transfer(options)
   for (let failures = 0; ; failures++) {
     try {
-      const offset = received
-      const range: Record<string, string> = { range: `bytes=${received}-` }
-      if (version) range['if-range'] = version
-      const response = await request(new URL(url), { range, needsTls: !hasDigest && url.startsWith('https:') })
-      const { firstByte, fileBytes } = extentOf(response)
-      if (received === 0) {
-        total = fileBytes
-        version = hasDigest ? undefined : versionOf(response)
-        onSize(total)
-      }
-      const hasOtherSize = total > 0 && fileBytes > 0 && fileBytes !== total
-      const hasOtherVersion = version !== undefined && (versionOf(response) ?? version) !== version
-      if (hasOtherSize || hasOtherVersion) {
-        response.destroy()
-        throw new DataProblem(
-          `The publisher has replaced the archive during the download, after ${sizeText(received)}.`,
-          'Run the command again, if possible with an address that names one snapshot instead of the latest. If mirrors share the address, pass --sha256.',
-        )
-      }
-      if (firstByte > received) {
-        response.destroy()
-        throw new Error('the server has sent the wrong range')
-      }
-      total ||= fileBytes
-      let position = firstByte
-      for await (const chunk of response as AsyncIterable<Buffer>) {
-        const fresh = chunk.subarray(Math.max(0, received - position))
-        position += chunk.length
-        if (fresh.length === 0) continue
+      for await (const chunk of transfer.nextPart()) {
         failures = 0
-        received += fresh.length
-
-        report(`received ${sizeText(received)}${total > 0 ? ` of ${sizeText(total)}` : ''}`)
-        yield fresh
+        yield chunk
       }
-      if (received >= total) break
-      if (received === offset) throw new Error('the server has sent only a part')
+      if (transfer.isComplete) return
     } catch (error) {
       if (error instanceof DataProblem) throw error
       const { message, code } = error as NodeJS.ErrnoException
-      const reason = `${message || code}, after ${sizeText(received)}`
-      if (failures >= (received === 0 ? mostAttempts.first : mostAttempts.later)) throw failed(reason)
+      const reason = `${message || code}, after ${sizeText(transfer.receivedBytes)}`
+      if (failures >= (transfer.receivedBytes === 0 ? mostAttempts.first : mostAttempts.later)) throw failed(reason)
       report(`continuing the download: ${reason}`)
       await delay(Math.min(longestPauseMs, 250 * 2 ** failures))
     }
+  }
+}
+
+/** The progress of one file over several requests. */
+class Transfer {
+  readonly #download: Download
+  receivedBytes = 0
+  /** Zero while the size is unknown. */
+  #totalBytes = 0
+  #version: string | undefined
+
+  constructor(download: Download) {
+    this.#download = download
+  }
+
+  get isComplete(): boolean {
+    return this.receivedBytes >= this.#totalBytes
+  }
+
+  /** Requests the rest of the file, and yields the bytes of the response that are new. */
+  async *nextPart(): AsyncGenerator<Buffer> {
+    const { url, hasDigest, report } = this.#download
+    const offset = this.receivedBytes
+    const range: Record<string, string> = { range: `bytes=${offset}-` }
+    if (this.#version) range['if-range'] = this.#version
+    const response = await request(new URL(url), { range, needsTls: !hasDigest && url.startsWith('https:') })
+    let position = this.#accept(response)
+    const total = this.#totalBytes > 0 ? ` of ${sizeText(this.#totalBytes)}` : ''
+    for await (const chunk of response as AsyncIterable<Buffer>) {
+      const fresh = chunk.subarray(Math.max(0, this.receivedBytes - position))
+      position += chunk.length
+      if (fresh.length === 0) continue
+      this.receivedBytes += fresh.length
+      report(`received ${sizeText(this.receivedBytes)}${total}`)
+      yield fresh
+    }
+    if (!this.isComplete && this.receivedBytes === offset) throw new Error('the server has sent only a part')
+  }
+
+  /** Checks that a response continues the same file without a gap, and returns the position of its first byte. */
+  #accept(response: IncomingMessage): number {
+    const { firstByte, fileBytes } = extentOf(response)
+    if (this.receivedBytes === 0) {
+      this.#totalBytes = fileBytes
+      this.#version = this.#download.hasDigest ? undefined : versionOf(response)
+      this.#download.onSize(fileBytes)
+    }
+    const hasOtherSize = this.#totalBytes > 0 && fileBytes > 0 && fileBytes !== this.#totalBytes
+    const hasOtherVersion = this.#version !== undefined && (versionOf(response) ?? this.#version) !== this.#version
+    if (hasOtherSize || hasOtherVersion) {
+      response.destroy()
+      throw new DataProblem(
+        `The publisher has replaced the archive during the download, after ${sizeText(this.receivedBytes)}.`,
+        'Run the command again, if possible with an address that names one snapshot instead of the latest. If mirrors share the address, pass --sha256.',
+      )
+    }
+    if (firstByte > this.receivedBytes) {
+      response.destroy()
+      throw new Error('the server has sent the wrong range')
+    }
+    this.#totalBytes ||= fileBytes
+    return firstByte
   }
 }
 

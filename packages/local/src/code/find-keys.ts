@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import { readdirSync, readFileSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { voteIn } from '@windlass/data/vote'
-import { jsonIn } from '@windlass/interfaces/json-text'
+import { jsonFieldsIn } from '@windlass/interfaces/json-text'
 import type { Claim } from '@windlass/target/claim'
 import type { VoterFile } from '@windlass/target/voter-file'
 import { fileAt, ifReadable, realDirectory } from '../files/file-facts.ts'
@@ -51,7 +51,7 @@ function* candidatesIn(root: string): Iterable<string> {
 function keyIn(path: string): string | undefined {
   if ((fileAt(path)?.size ?? Number.POSITIVE_INFINITY) > limits.bytes) return undefined
   const text = ifReadable(() => readFileSync(path, 'utf8').trim()) ?? ''
-  const { crypto, pubkey, address, priv_key: privateKey } = Object(jsonIn(text))
+  const { crypto, pubkey, address, priv_key: privateKey } = jsonFieldsIn(text)
   const key = crypto || privateKey ? (pubkey ?? address) : /^(?:0x)?([0-9a-f]{64})$/i.exec(text)?.[1]
   return typeof key === 'string' && key !== '' ? key.toLowerCase() : undefined
 }

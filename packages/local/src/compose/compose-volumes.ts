@@ -1,6 +1,6 @@
 import { join, posix } from 'node:path'
 import type { ComposeContainer } from '@windlass/interfaces/container-settings'
-import { jsonIn } from '@windlass/interfaces/json-text'
+import { jsonFieldsIn } from '@windlass/interfaces/json-text'
 import { digestOf } from '@windlass/target/canonical-json'
 import { z } from 'zod'
 import { defineFile } from '../files/record-file.ts'
@@ -77,7 +77,7 @@ export async function anonymousVolumes(options: {
   const answer = await askRuntimeLater(runtime, ['image', 'inspect', '--format', '{{json .Config.Volumes}}', image])
   const inMemory = container.options.flatMap((option) => /^--tmpfs=([^:]+)/.exec(option)?.[1] ?? [])
   const isShared = container.options.some((option) => option.startsWith('--volumes-from='))
-  const ofImage = Object.keys(isShared ? {} : Object(jsonIn(answer ?? ''))).map((path) => posix.resolve('/', path))
+  const ofImage = Object.keys(isShared ? {} : jsonFieldsIn(answer ?? '')).map((path) => posix.resolve('/', path))
   const paths = [
     ...mounts.flatMap((mount) => (mount.kind === 'volume' && mount.name === undefined ? mount.target : [])),
     ...ofImage.filter((path) => !inMemory.includes(path) && !mounts.some(({ target }) => target === path)),

@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { jsonIn } from '@windlass/interfaces/json-text'
+import { isRecord, jsonFieldsIn } from '@windlass/interfaces/json-text'
 import { type ProcessSet, processSetSchema } from '@windlass/target/process-set'
 import { listDocuments, readFileIfPresent } from '../files/atomic-file.ts'
 import { ifReadable } from '../files/file-facts.ts'
@@ -15,7 +15,7 @@ export function pruneImageTags(home: Home, release: string): void {
   removeTags(home, containerSetsOf(home, release), () => {
     const kept = listDocuments(home.records, 'release-').filter((name) => name !== release)
     // The plan of a release also names the images that it has replaced.
-    const rendered = kept.map((name) => textOf(home, name)).map((text) => Object(jsonIn(text)).rendered ?? text)
+    const rendered = kept.map((name) => textOf(home, name)).map((text) => jsonFieldsIn(text)['rendered'] ?? text)
     const pending = ['prepared-upgrade', 'pulled-images'].map((name) => textOf(home, name))
     return JSON.stringify([rendered, pending, readDesiredSets(home)])
   })
@@ -28,7 +28,8 @@ export function removeImageTags(home: Home): void {
 }
 
 function containerSetsOf(home: Home, release: string): readonly ProcessSet[] {
-  const resources: unknown = Object(jsonIn(textOf(home, release))).rendered?.resources
+  const { rendered } = jsonFieldsIn(textOf(home, release))
+  const resources = isRecord(rendered) ? rendered['resources'] : undefined
   return (Array.isArray(resources) ? resources : [])
     .flatMap((resource) => processSetSchema.safeParse(resource?.body).data ?? [])
     .filter(({ container }) => container !== undefined)

@@ -77,6 +77,11 @@ export function appliedVersion({ component, applied: [first] }: DesiredSet): Cod
   return first && { component, content: first.launch.content, digest: first.digest }
 }
 
+/** Returns the version of the code that a component last had. After `down`, only the store remembers it. */
+export function lastVersionOf(home: Home, component: string, set: DesiredSet | undefined): CodeVersion | undefined {
+  return (set && appliedVersion(set)) ?? latestVersions(home).find((one) => one.component === component)
+}
+
 /** Returns the applied process set, unless it runs from a release directory. */
 export function runningInPlace(home: Home, id: string): DesiredSet | undefined {
   const set = readDesiredSet(home, id)
@@ -93,7 +98,7 @@ export async function prepareCode(
   const set = processSetOf(resource)
   const rule = ruleOf(set, component, options)
   const desired = runningInPlace(home, id)
-  const before = (desired && appliedVersion(desired)) ?? latestVersions(home).find((one) => one.component === component)
+  const before = lastVersionOf(home, component, desired)
   const known = before && readManifestAt(manifestPath(home, before))
   let written = new WrittenFiles(home)
   let present = await readCode({ home, rule, known, written })

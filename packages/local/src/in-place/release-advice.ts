@@ -3,7 +3,6 @@ import { dirname, join, relative, resolve } from 'node:path'
 import { parseEnv } from 'node:util'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { Resource } from '@windlass/target/resource'
-import { latestVersions } from '../code/code-store.ts'
 import { isDataByName, isDatabase, isDotenv, isSkippedName } from '../code/file-kinds.ts'
 import { chosenBy } from '../code/list-code.ts'
 import { type Manifest, manifestPath, readManifestAt } from '../code/manifest.ts'
@@ -19,7 +18,7 @@ import { appliedRelease, readDesiredSet } from '../state/desired-set.ts'
 import { type BuiltRelease, readBuiltRelease, releasePath, type Sources } from '../state/release-directories.ts'
 import { processSetOf } from '../state/render-desired.ts'
 import { type CodeAdvice, fileChanges, listed } from './code-advice.ts'
-import { appliedVersion } from './prepare-code.ts'
+import { lastVersionOf } from './prepare-code.ts'
 import { presentWrites } from './present-writes.ts'
 
 /* What a plan says about the files of components with `prepare`. */
@@ -108,8 +107,7 @@ function dotenvWarnings(
 
 /** Returns the code of a component if it last ran in the user's directory. */
 function inPlaceManifest(home: Home, { id, component }: PlannedBuild): Manifest | undefined {
-  const running = readDesiredSet(home, id)
-  const last = (running && appliedVersion(running)) ?? latestVersions(home).find((one) => one.component === component)
+  const last = lastVersionOf(home, component, readDesiredSet(home, id))
   return last && readManifestAt(manifestPath(home, last))
 }
 

@@ -4,10 +4,10 @@ import { runsForVariable } from '@windlass/interfaces/process-environment'
 import { digestOf } from '@windlass/target/canonical-json'
 import type { ProcessSet } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'
-import { latestVersions } from '../code/code-store.ts'
 import { dotenvFiles } from '../code/file-kinds.ts'
 import { fileAt, ifReadable, isInside, realDirectory } from '../files/file-facts.ts'
 import type { Home } from '../files/home.ts'
+import { lastVersionOf } from '../in-place/prepare-code.ts'
 import { appliedRelease, type DesiredSet, readDesiredSet } from '../state/desired-set.ts'
 import {
   type BuiltRelease,
@@ -64,8 +64,7 @@ export async function planBuild(resource: Resource, options: PlanBuildOptions): 
   const set = processSetOf(resource)
   const running = readDesiredSet(home, id)
   const previous = appliedRelease(home, running)
-  const lastContent = (running?.applied[0]?.launch ?? latestVersions(home).find((one) => one.component === component))
-    ?.content
+  const lastContent = lastVersionOf(home, component, running)?.content
   const last = readBuiltRelease(releasePath(home, id, lastContent))
   const ownRule = ruleOf(set, options)
   const workspace = await findWorkspace(ownRule.directory, set)

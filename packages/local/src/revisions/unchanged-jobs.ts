@@ -1,10 +1,9 @@
 import type { Resource } from '@windlass/target/resource'
-import { latestVersions } from '../code/code-store.ts'
 import { chosenBy } from '../code/list-code.ts'
 import { rerunsJob } from '../code/listed-files.ts'
 import { type CodeVersion, codeChanges, type Manifest, manifestPath, readManifestAt } from '../code/manifest.ts'
-import { type Home, setNameOf } from '../files/home.ts'
-import { appliedVersion, type CodeOptions } from '../in-place/prepare-code.ts'
+import { setNameOf } from '../files/home.ts'
+import { type CodeOptions, lastVersionOf } from '../in-place/prepare-code.ts'
 import { sourcesRefused } from '../releases/list-sources.ts'
 import { readDesiredSet } from '../state/desired-set.ts'
 import { hasCompletedRun } from '../state/finished-jobs.ts'
@@ -26,7 +25,7 @@ export function completedVersionOf(
   const { home, code } = options
   const listed = code.rerunOn?.[job.component]
   if (listed === undefined || hasOutputs(processSetOf(job))) return undefined
-  const last = lastVersionOf(home, job)
+  const last = lastVersionOf(home, job.component, readDesiredSet(home, job.id))
   if (last === undefined || !hasCompletedRun(home, `${setNameOf(job.id)}-0`)) return undefined
   // The revision covers the command, the variables and the values of secrets.
   const [withLastCode] = withRevisions([withBody(job, { content: last.content })], options)
@@ -36,11 +35,6 @@ export function completedVersionOf(
     : readManifestAt(manifestPath(home, last))
   const changes = before && codeChanges(before, present, () => false)
   return changes?.every(({ path }) => !rerunsJob(path, listed, present.rule.directory)) ? last : undefined
-}
-
-function lastVersionOf(home: Home, { id, component }: Resource): CodeVersion | undefined {
-  const applied = readDesiredSet(home, id)
-  return (applied && appliedVersion(applied)) ?? latestVersions(home).find((one) => one.component === component)
 }
 
 /**

@@ -1,5 +1,6 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
+import { systemCode } from '@windlass/errors/describe-error'
 import type { Claim, DataState } from '@windlass/target/claim'
 import type { Home } from '../files/home.ts'
 import { askRuntime, type ContainerRuntime } from '../processes/container-runtime.ts'
@@ -23,7 +24,7 @@ function directoryState(path: string): DataState {
   try {
     return readdirSync(path).some((name) => name !== 'lost+found') && !hasOnlyRollbackNote(path) ? 'filled' : 'empty'
   } catch (error) {
-    return Object(error).code === 'ENOENT' ? 'missing' : 'present'
+    return systemCode(error) === 'ENOENT' ? 'missing' : 'present'
   }
 }
 

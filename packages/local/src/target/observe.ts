@@ -154,18 +154,26 @@ function digestOf(running: ReplicaStatus | DesiredReplica | undefined, desired: 
 }
 
 async function readinessOf(view: ReplicaView): Promise<Readiness> {
-  const { wanted, seen, desired, status, supervisor, nowMs } = view
+  const { seen, desired, status, supervisor, nowMs } = view
   if (desired === undefined && seen && !(seen.process && isRunning(seen.process)))
     return undescribedReadiness(view.home, seen)
-  const hasEnded = !seen?.process || !isOfThisBoot(seen.process)
-  if (wanted && hasEnded && isHeldByVoteGuard(view.home, wanted.name))
-    return stoppedReadiness(seen?.readiness.sinceMs ?? nowMs, 'vote-guard')
-  if (wanted && hasEnded && hasFoundDoppelganger(wanted))
-    return stoppedReadiness(seen?.readiness.sinceMs ?? nowMs, 'doppelganger')
-  if (wanted && hasEnded && isStopped(view.home, wanted.name)) return stoppedReadiness(seen?.readiness.sinceMs ?? nowMs)
+  const stop = stopOf(view)
+  if (stop !== undefined) return stoppedReadiness(seen?.readiness.sinceMs ?? nowMs, stop)
   // The status that an earlier supervisor wrote may be outdated.
-  if (supervisor === undefined || (status && status.supervisor !== supervisor.number))
-    return unsupervisedReadiness(view)
+  const isSupervised = supervisor !== undefined && (!status || status.supervisor === supervisor.number)
+  return isSupervised ? supervisedReadiness(view) : unsupervisedReadiness(view)
+}
+
+/** Says what keeps a desired replica from running, once its process has ended. */
+function stopOf({ home, wanted, seen }: ReplicaView): 'vote-guard' | 'doppelganger' | 'user' | undefined {
+  if (!wanted || (seen?.process && isOfThisBoot(seen.process))) return undefined
+  if (isHeldByVoteGuard(home, wanted.name)) return 'vote-guard'
+  if (hasFoundDoppelganger(wanted)) return 'doppelganger'
+  return isStopped(home, wanted.name) ? 'user' : undefined
+}
+
+/** The readiness that the supervisor reports, unless the desired state or the process has changed since. */
+function supervisedReadiness({ wanted, seen, desired, status, nowMs }: ReplicaView): Readiness {
   const pending = progressing('Pending', 'waiting for the supervisor', nowMs)
   // Only the record says that a replica is stopped. The supervisor may not have noticed yet that it is gone.
   if (seen === undefined || (wanted && seen.readiness.reason === stoppedReason)) return pending

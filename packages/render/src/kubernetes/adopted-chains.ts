@@ -32,6 +32,14 @@ interface NodeSet {
 
 type Refuse = (reason: string, hint: string) => CodedError
 
+interface AdoptedChain {
+  /** The component whose files have the StatefulSet. */
+  readonly owner: string
+  readonly name: string
+  readonly chain: StatefulSetChain
+  readonly refuse: Refuse
+}
+
 /**
  * Gives the StatefulSets under `chains` their gates. Each becomes a component of its own name, because rollouts, findings
  * and logs know a replica by its component and its ordinal. Throws `RENDER_CHAIN_UNUSABLE`.
@@ -39,6 +47,32 @@ type Refuse = (reason: string, hint: string) => CodedError
 export function withAdoptedChains(stack: Stack, rendered: Rendered): Rendered {
   const workloads = new Map<string, Workload>()
   const guarded = new Map<string, Resource>()
+  for (const { owner, name, chain, refuse } of adoptedChainsOf(stack)) {
+    const own = rendered.resources.filter((resource) => resource.component === owner)
+    const nodes = nodeSetOf(own, name, refuse)
+    guarded.set(nodes.resource.id, withGuard(nodes, chain))
+    const beacon = chain.beacon && nodeSetOf(rendered.resources, chain.beacon.statefulSet, refuse)
+    const gated = beacon ? pairWorkload(chain, { nodes, beacon }, refuse) : singleWorkload(chain, nodes, refuse)
+    for (const one of beacon ? [nodes, beacon] : [nodes]) {
+      const { id, component } = one.resource
+      const { name: setName } = one.set.metadata
+      if (workloads.has(id)) throw refuse(`the StatefulSet ${setName} is named twice under \`chains\``, 'Name it once.')
+      if (setName !== component && Object.hasOwn(stack.components, setName))
+        throw refuse(`another component is named ${setName}, like the StatefulSet`, 'Rename that component.')
+      if (one.replicas > 0) workloads.set(id, workloadOf(one, gated))
+    }
+  }
+  if (guarded.size === 0) return rendered
+  return {
+    resources: rendered.resources.map((resource) =>
+      asNodes(guarded.get(resource.id) ?? resource, workloads.get(resource.id)),
+    ),
+    workloads: [...rendered.workloads, ...workloads.values()],
+  }
+}
+
+/** Yields the entries under `chains` of all charts and manifests, and refuses those that the stack as a whole rules out. */
+function* adoptedChainsOf(stack: Stack): Generator<AdoptedChain> {
   for (const [owner, component] of Object.entries(stack.components)) {
     if (component.kind !== 'manifests' && component.kind !== 'chart') continue
     const { chains, objects } = component
@@ -52,30 +86,14 @@ export function withAdoptedChains(stack: Stack, rendered: Rendered): Rendered {
           `a failover cannot move adopted nodes, which would start in ${stack.cluster} without their data`,
           `List \`${owner}\` under \`failover.everywhere\` and give each cluster its own keys, or disable it in the \`overrides\` of ${stack.cluster}.`,
         )
-      const own = rendered.resources.filter((resource) => resource.component === owner)
-      const nodes = nodeSetOf(own, name, refuse)
-      guarded.set(nodes.resource.id, withGuard(nodes, chain))
-      const beacon = chain.beacon && nodeSetOf(rendered.resources, chain.beacon.statefulSet, refuse)
-      const gated = beacon ? pairWorkload(chain, { nodes, beacon }, refuse) : singleWorkload(chain, nodes, refuse)
-      for (const one of beacon ? [nodes, beacon] : [nodes]) {
-        const { resource, set, maxReplicas } = one
-        const { name: setName } = set.metadata
-        if (workloads.has(resource.id))
-          throw refuse(`the StatefulSet ${setName} is named twice under \`chains\``, 'Name it once.')
-        if (setName !== resource.component && Object.hasOwn(stack.components, setName))
-          throw refuse(`another component is named ${setName}, like the StatefulSet`, 'Rename that component.')
-        const workload = { ...gated, component: setName, resource: resource.id, turnoverMs: turnoverMsOf(set) }
-        if (one.replicas > 0) workloads.set(resource.id, maxReplicas ? { ...workload, maxReplicas } : workload)
-      }
+      yield { owner, name, chain, refuse }
     }
   }
-  if (guarded.size === 0) return rendered
-  return {
-    resources: rendered.resources.map((resource) =>
-      asNodes(guarded.get(resource.id) ?? resource, workloads.get(resource.id)),
-    ),
-    workloads: [...rendered.workloads, ...workloads.values()],
-  }
+}
+
+function workloadOf({ resource, set, maxReplicas }: NodeSet, gated: ReturnType<typeof singleWorkload>): Workload {
+  const workload = { ...gated, component: set.metadata.name, resource: resource.id, turnoverMs: turnoverMsOf(set) }
+  return maxReplicas ? { ...workload, maxReplicas } : workload
 }
 
 function withGuard({ resource, set }: NodeSet, { lastVote: path }: StatefulSetChain): Resource {

@@ -38,7 +38,7 @@ export function withRunningDefaults(
     const [holder, before] = [valueAt(components, holderPath), valueAt(running?.components, holderPath)]
     if (!isRecord(holder)) continue
     const isSame = isRecord(before) && before['client'] === holder['client'] && before['kind'] === holder['kind']
-    if (key === 'graceful' && Object(before)[key] === undefined && mayHaveEarlierWatcher(running)) continue
+    if (key === 'graceful' && valueAt(before, [key]) === undefined && mayHaveEarlierWatcher(running)) continue
     // A partial deploy takes the ingress from the running release, where the setting already has its value.
     if (entrySwitches.includes(key))
       holder[key] ??= isSame && isSameIngress(holder, before) && before[key] === undefined ? undefined : true

@@ -1,5 +1,5 @@
 import { dirname, resolve } from 'node:path'
-import { jsonIn } from '@windlass/interfaces/json-text'
+import { jsonFieldsIn } from '@windlass/interfaces/json-text'
 import type { StackFinding } from '../finding.ts'
 import { recordAt } from '../path.ts'
 
@@ -73,7 +73,7 @@ function keystoresIn(texts: Readonly<Record<string, string>>) {
   const broken: string[] = []
   const below = new Map<string, string>()
   for (const file of Object.keys(texts).toSorted()) {
-    const { pubkey, crypto } = Object(jsonIn(texts[file] ?? ''))
+    const { pubkey, crypto } = jsonFieldsIn(texts[file] ?? '')
     const key = `0x${String(pubkey).toLowerCase().replace(/^0x/, '')}`
     const isKeystore = crypto !== undefined && /^0x[0-9a-f]{96}$/.test(key)
     if (file.includes('/')) {

@@ -1,31 +1,23 @@
 import { resolve } from 'node:path'
 import { defaultDeadlineSeconds } from '@windlass/interfaces/job-deadline'
-import { backupsIn, copiesIn } from '../backups.ts'
 import { checkSystem } from '../checks/check-system.ts'
 import type { System } from '../checks/system.ts'
-import {
-  type Component,
-  type ComponentKind,
-  type ComponentOf,
-  componentSchemas,
-  isComponentKind,
-} from '../component.ts'
+import { type Component, type ComponentKind, componentSchemas, isComponentKind } from '../component.ts'
 import { customChainDefaults } from '../components/custom-chain.ts'
 import { postgresDefaults } from '../components/database.ts'
-import { isBundledSample } from '../components/detector.ts'
 import { ethereumDefaults } from '../components/ethereum.ts'
 import { defaultBackupImage } from '../components/settings/backup.ts'
-import { checkSecretsOf } from '../derived/checked-workloads.ts'
 import { jobsUsedBy } from '../derived/job-outputs.ts'
 import { type Draft, draftOf } from '../draft.ts'
 import type { StackTarget } from '../environment.ts'
 import { alternatives, type StackFinding } from '../finding.ts'
 import { isRecord, valueAt } from '../path.ts'
-import { builtinPrograms, isBuiltinProgram, isProgramFile } from '../program.ts'
-import { imagesOf, referencesOf, secretsOf } from '../references.ts'
+import { builtinPrograms, isBuiltinProgram } from '../program.ts'
+import { imagesOf } from '../references.ts'
 import { imageOfBackups, imageOfBuild, isBuilt, takesBuild } from '../registry.ts'
 import { schemaFindings } from '../schema-findings.ts'
 import type { Elsewhere } from '../stack.ts'
+import { settle } from './settle.ts'
 
 /**
  * JSON-RPC calls per second from one client on a local target.
@@ -113,74 +105,6 @@ function kindFinding(path: readonly string[], written: unknown, kind: unknown): 
     hint: 'Set the kind of the component.',
     ...alternatives(String(kind), kinds),
   }
-}
-
-/** Finalises a valid component: adds the needs implied by other keys, and makes file paths absolute. */
-function settle(name: string, draft: Draft, { disabled, exists, target }: System, directory: string): Component {
-  const needs = referencesOf(name, draft).flatMap((reference) => (reference.waits === 'it' ? [reference.name] : []))
-  const settled = structuredClone(draft)
-  for (const { source } of secretsOf(settled))
-    if (source.from === 'file') Object.assign(source, { path: resolve(directory, source.path) })
-  const isEnabled = (other: string) => !disabled.has(other)
-  const callees = 'talksTo' in draft ? { talksTo: (draft.talksTo ?? []).filter(isEnabled) } : {}
-  const component: Component = componentSchemas[draft.kind].parse({
-    ...settled,
-    needs: [...new Set(needs)].filter(isEnabled),
-    ...callees,
-  })
-  for (const source of checkSecretsOf(component))
-    if (source.from === 'file') source.path = resolve(directory, source.path)
-  for (const copies of backupsIn(component).flatMap(({ backup }) => copiesIn(backup) ?? []))
-    for (const source of [copies.password, ...Object.values(copies.secrets)])
-      if (source.from === 'file') source.path = resolve(directory, source.path)
-  if (component.kind === 'manifests' && component.path !== undefined)
-    return { ...component, path: [component.path].flat().map((path) => resolve(directory, path)) }
-  if (component.kind === 'chart') {
-    component.valuesFiles &&= component.valuesFiles.map((path) => resolve(directory, path))
-    const { chart, repository } = component
-    // Helm, too, prefers a directory to a repository of that name, but looks for it where the command was called.
-    const isFile = /^\.{0,2}\//.test(chart) || (repository === undefined && exists(`${chart}/Chart.yaml`))
-    return isFile ? { ...component, chart: resolve(directory, chart) } : component
-  }
-  if (component.kind === 'compose') {
-    const absolute = (paths: readonly string[]) => paths.map((path) => resolve(directory, path))
-    const paths = { files: absolute(component.files), envFiles: absolute(component.envFiles) }
-    return { ...component, ...paths, directory: resolve(directory, component.directory) }
-  }
-  if (component.kind === 'ingress' && component.tls !== undefined && 'acme' in component.tls)
-    component.tls.acme.roots &&= resolve(directory, component.tls.acme.roots)
-  if (!('image' in component)) return component
-  for (const mount of Object.values(('mounts' in component && component.mounts) || {}))
-    mount.directory &&= resolve(directory, mount.directory)
-  const image = isProgramFile(component.image) ? resolve(directory, component.image) : component.image
-  const program = 'run' in component ? { image, ...localForm(component, target, directory) } : { image }
-  if (target === 'local' && 'directory' in component && isProgramFile(image) && !('run' in component))
-    component.directory &&= resolve(directory, component.directory)
-  if (target !== 'local' && 'files' in component) component.files = undefined
-  if (target !== 'local' && 'prepare' in component) component.prepare = undefined
-  if (target !== 'local' && 'rerunOn' in component) component.rerunOn = undefined
-  if (target !== 'local' && 'shared' in component) component.shared = undefined
-  if (target !== 'local' && 'replace' in component) component.replace = undefined
-  if (target !== 'local' && 'stopSignal' in component) component.stopSignal = undefined
-  if (component.kind !== 'detector') return { ...component, ...program }
-  const sources = component.sources.map((source) =>
-    source.kind === 'blocks' && !isBundledSample(source.path, exists)
-      ? { ...source, path: resolve(directory, source.path) }
-      : source,
-  )
-  return { ...component, ...program, sources }
-}
-
-/** Where a program of this machine runs; nothing on a cluster, whose objects must not depend on it. */
-function localForm(
-  { run, build, directory = '.' }: Pick<ComponentOf<'service'>, 'run' | 'build' | 'directory'>,
-  target: StackTarget | undefined,
-  base: string,
-) {
-  if (target !== 'local') return { run: undefined, directory: undefined, build: undefined }
-  const built =
-    typeof build === 'object' ? { ...build, context: resolve(base, build.context) } : build && resolve(base, build)
-  return { directory: run && resolve(base, directory), build: built }
 }
 
 /**

@@ -5,6 +5,7 @@ import { digestOf } from '../canonical-json.ts'
 import { guardsVote } from '../object-traits.ts'
 import { processSetSchema } from '../process-set.ts'
 import { type Rendered, type Resource, storedValuesAnnotation } from '../resource.ts'
+import { objectBody } from '../resource-body.ts'
 import { type BodyClaims, type Claim, type Holder, pathClaims, secretIdsOf } from './claim.ts'
 import { objectClaims } from './object-claims.ts'
 import { processClaims } from './process-claims.ts'
@@ -118,7 +119,7 @@ function storedSecrets({ resources }: Rendered, claims: BodyClaims): string[] {
 
 /** Returns a text that changes with the values of a Secret. An own one is named after them, and an adopted one has an annotation. */
 export function secretVersionOf({ id, body }: Resource): string {
-  const { metadata, data = null, stringData = null } = Object(body)
+  const { metadata, data = null, stringData = null } = objectBody(body)
   return metadata?.annotations?.[storedValuesAnnotation] ?? digestOf([id, data, stringData])
 }
 

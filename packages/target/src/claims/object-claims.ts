@@ -73,7 +73,7 @@ export function objectClaims(
 
 /** Lists what the pods of a workload or a job read from Secrets, as `SECRET/KEY`, or as `SECRET` if they get all keys. */
 export function secretEntriesOf({ body }: Pick<Resource, 'body'>): readonly string[] {
-  const { spec } = Object(body) as PodOwner
+  const { spec } = (body ?? {}) as PodOwner
   const pod = (spec?.jobTemplate?.spec ?? spec)?.template?.spec
   // The failover guard is no part of the workload: it reads the credentials of the copies.
   const { inputs } = podClaims({

@@ -3,7 +3,7 @@ import { readKnownContracts, writeKnownContracts } from '@windlass/rollout/known
 import { readStopRecord } from '@windlass/rollout/stop-record'
 import { defaultEnvironment } from '@windlass/stack/description'
 import { stackSchema } from '@windlass/stack/stack'
-import { operatorVolumes, unmarkedSecrets } from '@windlass/target/object-warnings'
+import { operatorVolumes, unmarkedSecrets } from '@windlass/target/data-warnings'
 import type { ObservedResource } from '@windlass/target/observation'
 import { replacedDataNotes } from '../backups/replaced-data-notes.ts'
 import { type CommandContext, type CommandResult, exitCode } from '../command.ts'

@@ -6,6 +6,7 @@ import { digestOf } from '@windlass/target/canonical-json'
 import type { DescribedRelease } from '@windlass/target/holders-of'
 import { isOfCompose, isSecretObject, secretNamesOf } from '@windlass/target/object-traits'
 import { type Rendered, type Resource, setValuesSuffix, storedValuesAnnotation } from '@windlass/target/resource'
+import { objectBody } from '@windlass/target/resource-body'
 import { usageError } from '../command.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
 
@@ -78,9 +79,9 @@ function ownNames(old: Resource, now: Resource) {
 
 /** Keys that were removed from an adopted Secret return, because the earlier pods may need them. */
 async function adoptedNames(old: Resource, now: Resource, { storedValues, signal }: PresentSecrets) {
-  const earlier = await storedValues.filled(Object(old.body), signal)
-  const current = await storedValues.filled(Object(now.body), signal)
-  const from: string | undefined = earlier.metadata.annotations?.[storedValuesAnnotation]
+  const earlier = await storedValues.filled(objectBody(old.body), signal)
+  const current = await storedValues.filled(objectBody(now.body), signal)
+  const from = earlier.metadata?.annotations?.[storedValuesAnnotation]
   const hasSameText = isDeepStrictEqual(earlier.stringData, current.stringData)
   if (hasSameText && isDeepStrictEqual(earlier.data, current.data)) return undefined
   if (!hasSameText || from === undefined || current.data === undefined)
@@ -93,7 +94,7 @@ function identityOf({ id, body }: Resource): string {
 }
 
 function nameOf({ body }: Resource): string {
-  return Object(body).metadata.name
+  return objectBody(body).metadata?.name ?? ''
 }
 
 function cannotKeep(secret: Resource, reason: string) {

@@ -4,13 +4,8 @@ import type { Preparation } from '@windlass/rollout/release-context'
 import { checkedWorkloads } from '@windlass/stack/checked-workloads'
 import { backupWarnings, forgottenAlerts } from '@windlass/stack/loss-warnings'
 import { type Stack, stackSchema } from '@windlass/stack/stack'
-import {
-  operatorVolumes,
-  outdatedGuards,
-  replacedSecrets,
-  uncheckedVotes,
-  unguardedVotes,
-} from '@windlass/target/object-warnings'
+import { operatorVolumes, replacedSecrets } from '@windlass/target/data-warnings'
+import { outdatedGuards, uncheckedVotes, unguardedVotes } from '@windlass/target/guard-warnings'
 import { changedRoutes, danglingIngresses, droppedRoutes } from '@windlass/target/route-warnings'
 import type { CommandContext } from '../command.ts'
 import { sayLines } from '../compose/compose-takeover.ts'

@@ -1,7 +1,8 @@
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import type { DeployResult } from '@windlass/rollout/release-context'
 import { withUnverifiedChecks } from '@windlass/rollout/verdict-schema'
-import { type DeployOptions, deployStack } from './deploy-stack.ts'
+import type { DeployOptions } from './deploy-options.ts'
+import { deployStack } from './deploy-stack.ts'
 
 type Deployed = Exclude<DeployResult, { state: 'planned' }>
 

@@ -4,7 +4,7 @@ import { currentRelease, readIntactReleases, unfinishedReleases } from '@windlas
 import { crashOf, hasCondition } from '@windlass/target/condition'
 import { holdersOf } from '@windlass/target/holders-of'
 import type { ObservedReplica } from '@windlass/target/observation'
-import type { DeployOptions } from './deploy-stack.ts'
+import type { DeployOptions } from './deploy-options.ts'
 import { undeployedEdits } from './undeployed-edits.ts'
 
 /** A replica that takes longer is left to the plan. */

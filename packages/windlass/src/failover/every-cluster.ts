@@ -27,56 +27,93 @@ interface Across<Options, Data> {
 /** Lets a command work on an environment that spans several clusters: on one after the other. `--env production/eu` names one. */
 export function onEveryCluster<Options extends RunningFlags, Data extends CommandData = CommandData>(
   execute: Execute<Options, Data>,
-  { isChanging, apart, choose, join }: Across<Options, Data> = {},
+  across: Across<Options, Data> = {},
 ): Execute<Options> {
   return async (options, context) => {
     const { env: environment } = options
-    const { interruption, format, terminal } = context
-    const signal = interruption.drain
     const clusters = await clustersOf(options, context)
     if (environment === undefined || clusters.length === 0) return await execute(options, context)
-    const { failsStrict, withVerdictShown } = await import('../reporters/verdict-report.ts')
-    const found = new Map<string, Data>()
-    const results = new Map<string, CommandResult>()
-    let isUnverified = false
-    for (const cluster of (await choose?.(options, context)) ?? clusters) {
-      const flags = { ...options, env: `${environment}/${cluster}` }
-      const ended = await resultOf(async () => {
-        const answer = await execute(flags, context)
-        if (answer.exitCode === exitCode.done) found.set(cluster, answer.data)
-        return answer
-      })
-      isUnverified ||= ended.verdict !== undefined && failsStrict(ended.verdict)
-      const result = withVerdictShown(ended, commandWords(flags, undefined, context).windlass)
-      results.set(cluster, result)
-      if (format === 'text' && (join === undefined || result.exitCode !== 0))
-        terminal.stdout.write(`${cluster}: ${result.lines.join('\n')}\n\n`)
-      if (signal.aborted || (isChanging && result.exitCode !== 0)) break
+    const chosen = (await across.choose?.(options, context)) ?? clusters
+    const runs: ClusterRun<Data>[] = []
+    for (const cluster of chosen) {
+      const run = await runOn(cluster, execute, { ...options, env: `${environment}/${cluster}` }, context)
+      runs.push(run)
+      const hasFailed = run.result.exitCode !== exitCode.done
+      if (context.format === 'text' && (across.join === undefined || hasFailed))
+        context.terminal.stdout.write(`${cluster}: ${run.result.lines.join('\n')}\n\n`)
+      if (context.interruption.drain.aborted || (across.isChanging && hasFailed)) break
     }
-    const failed = [...results].flatMap(([cluster, { exitCode }]) => (exitCode === 0 ? [] : [cluster]))
-    const left = clusters.filter((cluster) => !results.has(cluster))
-    const isCompared = apart !== undefined && left.length === 0 && !signal.aborted
-    const checks = isCompared ? await compared({ file: options.file, environment }, context) : []
-    const isApart = checks.some(({ state }) => state === 'fail')
-    const succeeded = isApart
-      ? 'the clusters disagree'
-      : `${left.length === 0 ? 'all clusters' : [...results.keys()].join(', ')} succeeded`
-    const verdict = failed.length === 0 ? succeeded : `${failed.join(', ')} did not succeed`
-    const untouched = left.length === 0 ? '' : `; nothing was done in ${left.join(', ')}`
-    const codes = [...results.values()].map((result) => result.exitCode)
-    if (isUnverified && context.verification?.isStrict) codes.push(exitCode.failed)
-    return {
-      exitCode: Math.max(...codes, (isApart && apart) || 0) as ExitCode,
-      data: {
-        clusters: Object.fromEntries([...results].map(([cluster, { data }]) => [cluster, data])),
-        checks: isCompared ? checks : undefined,
-      },
-      lines: [
-        ...(join?.(found) ?? []),
-        ...resultLines(checks),
-        ...(join && failed.length === 0 ? [] : [`${environment}: ${verdict}${untouched}`]),
-      ],
-    }
+    const left = clusters.filter((cluster) => !runs.some((run) => run.cluster === cluster))
+    const isCompared = across.apart !== undefined && left.length === 0 && !context.interruption.drain.aborted
+    const checks = isCompared ? await compared({ file: options.file, environment }, context) : undefined
+    return summaryOf({ environment, runs, left, checks }, across)
+  }
+}
+
+interface ClusterRun<Data> {
+  readonly cluster: string
+  readonly result: CommandResult
+  /** The data of a command that has succeeded. */
+  readonly data: Data | undefined
+  readonly failsStrict: boolean
+}
+
+/** Runs a command on one cluster. An error is its result: the state of the other clusters is still worth knowing. */
+async function runOn<Options extends RunningFlags, Data extends CommandData>(
+  cluster: string,
+  execute: Execute<Options, Data>,
+  flags: Options,
+  context: CommandContext,
+): Promise<ClusterRun<Data>> {
+  const { failsStrict, withVerdictShown } = await import('../reporters/verdict-report.ts')
+  let ended: CommandResult
+  let data: Data | undefined
+  try {
+    const result = await execute(flags, context)
+    ended = result
+    if (result.exitCode === exitCode.done) data = result.data
+  } catch (error) {
+    ended = { exitCode: exitCodeOf(error), data: { error: describeError(error) }, lines: errorLines(error) }
+  }
+  return {
+    cluster,
+    result: withVerdictShown(ended, commandWords(flags, undefined, context).windlass),
+    data,
+    failsStrict: context.verification?.isStrict === true && ended.verdict !== undefined && failsStrict(ended.verdict),
+  }
+}
+
+interface EnvironmentRun<Data> {
+  readonly environment: string
+  readonly runs: readonly ClusterRun<Data>[]
+  /** The clusters in which nothing was done. */
+  readonly left: readonly string[]
+  /** The comparison of the clusters, if one was made. */
+  readonly checks: Awaited<ReturnType<typeof compared>> | undefined
+}
+
+function summaryOf<Data>(
+  { environment, runs, left, checks }: EnvironmentRun<Data>,
+  { apart, join }: Pick<Across<never, Data>, 'apart' | 'join'>,
+): CommandResult {
+  const namesOf = (chosen: typeof runs) => chosen.map(({ cluster }) => cluster).join(', ')
+  const failed = runs.filter(({ result }) => result.exitCode !== exitCode.done)
+  const isApart = checks?.some(({ state }) => state === 'fail') ?? false
+  const succeeded = isApart
+    ? 'the clusters disagree'
+    : `${left.length === 0 ? 'all clusters' : namesOf(runs)} succeeded`
+  const verdict = failed.length === 0 ? succeeded : `${namesOf(failed)} did not succeed`
+  const untouched = left.length === 0 ? '' : `; nothing was done in ${left.join(', ')}`
+  const codes = runs.flatMap(({ result, failsStrict }) => [result.exitCode, failsStrict ? exitCode.failed : 0])
+  const found = new Map(runs.flatMap(({ cluster, data }) => (data === undefined ? [] : [[cluster, data] as const])))
+  return {
+    exitCode: Math.max(...codes, (isApart && apart) || 0) as ExitCode,
+    data: { clusters: Object.fromEntries(runs.map(({ cluster, result }) => [cluster, result.data])), checks },
+    lines: [
+      ...(join?.(found) ?? []),
+      ...resultLines(checks ?? []),
+      ...(join && failed.length === 0 ? [] : [`${environment}: ${verdict}${untouched}`]),
+    ],
   }
 }
 
@@ -90,13 +127,4 @@ async function compared(
   ])
   await using clusters = await openClusters(place, context)
   return await compareClusters(clusters, context.interruption.drain)
-}
-
-/** An error of one cluster is its result: the state of the others is still worth knowing. */
-async function resultOf(execute: () => Promise<CommandResult>): Promise<CommandResult> {
-  try {
-    return await execute()
-  } catch (error) {
-    return { exitCode: exitCodeOf(error), data: { error: describeError(error) }, lines: errorLines(error) }
-  }
 }

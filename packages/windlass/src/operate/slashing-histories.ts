@@ -48,15 +48,8 @@ interface Import {
 
 function withHistory(validator: Validator, options: Import): Validator {
   const { before, warn } = options
-  const { keys, slashingHistory: source, publicKeys, importedHistory: kept } = validator
-  const inNamedFolder = source?.from === 'file' ? interchangeFilesIn(source.path) : undefined
-  const besideKeys = keys?.from === 'file' ? interchangeFilesIn(keys.path) : undefined
-  const slashingHistory = inNamedFolder ? undefined : source
-  const namedPath = slashingHistory?.from === 'file' ? slashingHistory.path : undefined
-  const read = namedPath === undefined ? undefined : readInterchange(namedPath)
-  // The client rejects the history of another network, whose marks must not stay on record.
-  const named = read?.genesisRoot === (options.genesisRoot ?? read?.genesisRoot) ? read : undefined
-  const files = [...new Set([...(besideKeys ?? []), ...(inNamedFolder ?? [])])].filter((path) => path !== namedPath)
+  const { publicKeys, importedHistory: kept } = validator
+  const { slashingHistory, named, files } = sourcesOf(validator, options.genesisRoot)
   // A second import could lower the bounds that an unknown history sets.
   if (slashingHistory && !named) {
     if (files.length > 0)
@@ -65,25 +58,62 @@ function withHistory(validator: Validator, options: Import): Validator {
     return kept && !isSame ? { ...validator, importedHistory: undefined } : validator
   }
 
-  const found = readHistories(files, { ...options, genesisRoot: options.genesisRoot ?? (kept ?? named)?.genesisRoot })
+  const imported = [kept, named].filter((history) => history !== undefined)
+  const found = readHistories(files, { ...options, genesisRoot: options.genesisRoot ?? imported[0]?.genesisRoot })
   const signing = new Set(before?.publicKeys)
-  const lastSigned: History['lastSigned'] = {}
-  const postponed: string[] = []
-  for (const key of publicKeys) {
-    const imported = [kept, named].flatMap((history) => history?.lastSigned[key] ?? [])
-    const all = [...imported, ...found.flatMap((history) => history.lastSigned[key] ?? [])]
-    const chosen = signing.has(key) ? imported : all
-    if (chosen.length > 0) lastSigned[key] = highestOf(chosen)
-    if (!isDeepStrictEqual(highestOf(chosen), highestOf(all))) postponed.push(key)
-  }
+  const { lastSigned, postponed } = mergedHistories(publicKeys, { imported, found, signing })
   if (postponed.length > 0)
     warn(
       `signs with ${keysInWords(postponed)} already, so the history beside its keystores is not imported. To import it, stop the validator, deploy, and start it. Otherwise remove the file.`,
     )
-  const { genesisRoot } = kept ?? named ?? found[0] ?? {}
+  const genesisRoot = (imported[0] ?? found[0])?.genesisRoot
   const isRecorded = genesisRoot !== undefined && (kept !== undefined || publicKeys.some((key) => !signing.has(key)))
-  if (!isRecorded) return inNamedFolder ? { ...validator, slashingHistory } : validator
-  return { ...validator, slashingHistory, importedHistory: { genesisRoot, lastSigned } }
+  if (isRecorded) return { ...validator, slashingHistory, importedHistory: { genesisRoot, lastSigned } }
+  return slashingHistory === validator.slashingHistory ? validator : { ...validator, slashingHistory }
+}
+
+interface Sources {
+  /** The setting, unless it names a folder. The files in that count as found. */
+  readonly slashingHistory: Validator['slashingHistory']
+  /** Its content, if that can be read and is of this network. */
+  readonly named: History | undefined
+  /** The paths of the other files that were found. */
+  readonly files: readonly string[]
+}
+
+function sourcesOf({ keys, slashingHistory: source }: Validator, genesisRoot: string | undefined): Sources {
+  const inNamedFolder = source?.from === 'file' ? interchangeFilesIn(source.path) : undefined
+  const besideKeys = keys?.from === 'file' ? interchangeFilesIn(keys.path) : undefined
+  const slashingHistory = inNamedFolder ? undefined : source
+  const namedPath = slashingHistory?.from === 'file' ? slashingHistory.path : undefined
+  const read = namedPath === undefined ? undefined : readInterchange(namedPath)
+  return {
+    slashingHistory,
+    // The client rejects the history of another network, whose marks must not stay on record.
+    named: genesisRoot === undefined || read?.genesisRoot === genesisRoot ? read : undefined,
+    files: [...new Set([...(besideKeys ?? []), ...(inNamedFolder ?? [])])].filter((path) => path !== namedPath),
+  }
+}
+
+interface Histories {
+  readonly imported: readonly History[]
+  readonly found: readonly History[]
+  /** The keys that sign already. What was merely found must not restart their validator. */
+  readonly signing: ReadonlySet<string>
+}
+
+/** Returns the highest marks of each key, and the signing keys for which a found file has higher ones. */
+function mergedHistories(publicKeys: readonly string[], { imported, found, signing }: Histories) {
+  const lastSigned: History['lastSigned'] = {}
+  const postponed: string[] = []
+  for (const key of publicKeys) {
+    const marksIn = (histories: readonly History[]) => histories.flatMap((history) => history.lastSigned[key] ?? [])
+    const all = marksIn([...imported, ...found])
+    const chosen = signing.has(key) ? marksIn(imported) : all
+    if (chosen.length > 0) lastSigned[key] = highestOf(chosen)
+    if (!isDeepStrictEqual(highestOf(chosen), highestOf(all))) postponed.push(key)
+  }
+  return { lastSigned, postponed }
 }
 
 /** Leaves out the files that a client would reject, because a failed import keeps it from starting. */

@@ -18,76 +18,103 @@ const pauseMs = 500
 /** Delay before the next attempt if the collection does not exist, or may not be listed or watched. */
 const unseenMs = 30_000
 
+interface InformerRequest extends CollectionRequest {
+  /** Throw if the API server does not answer the first list. By default it is retried. */
+  readonly failsEarly?: boolean
+  /** Is called when a watch opens and when it ends. */
+  readonly onWatching?: (isWatching: boolean) => void
+}
+
 /**
  * Lists a collection and watches it, like an informer of client-go: yields its objects once listed, then after each
  * change, across ended watches and API outages, until an abort.
  */
 export async function* informer<Kind extends LiveObject = LiveObject>(
-  request: CollectionRequest & {
-    /** Throw if the API server does not answer the first list. By default it is retried. */
-    readonly failsEarly?: boolean
-    /** Is called when a watch opens and when it ends. */
-    readonly onWatching?: (isWatching: boolean) => void
-  },
+  request: InformerRequest,
 ): AsyncGenerator<Informed<Kind>> {
-  const { connection, collection, failsEarly = false, signal } = request
-  // The API server returns the kind that the path names.
-  const objects = new Map<string, Kind>()
-  let isListed = false
-  let resourceVersion: string | undefined
-  let awaySinceMs: number | undefined
+  const { signal } = request
+  const cache = new CollectionCache<Kind>(request)
   for (;;) {
+    const waitMs = yield* cache.follow()
+    await delay(waitMs, undefined, { signal }).catch(() => signal.throwIfAborted())
+  }
+}
+
+/** The objects of a collection, and the version from which the next watch continues. */
+class CollectionCache<Kind extends LiveObject> {
+  readonly #request: InformerRequest
+  // The API server returns the kind that the path names.
+  readonly #objects = new Map<string, Kind>()
+  #isListed = false
+  #resourceVersion: string | undefined
+  #awaySinceMs: number | undefined
+
+  constructor(request: InformerRequest) {
+    this.#request = request
+  }
+
+  /** Lists if necessary, and yields the changes until one watch ends. Returns the milliseconds to wait before the next. */
+  async *follow(): AsyncGenerator<Informed<Kind>, number> {
+    const { collection, onWatching, signal } = this.#request
     let waitMs = pauseMs
     try {
-      if (resourceVersion === undefined) {
-        const listing = await listCollection(request)
-        objects.clear()
-        for (const object of listing.objects) objects.set(object.metadata.name, object as Kind)
-        isListed = true
-        resourceVersion = listing.resourceVersion
-        if (resourceVersion === undefined) awaySinceMs = undefined
-        yield { objects, awaySinceMs, isHidden: listing.isHidden ? true : undefined }
-        if (resourceVersion === undefined) {
-          // A single object that may only be read, such as the namespace, is as current as it can be.
-          request.onWatching?.(collection.name !== undefined)
-          await delay(unseenMs, undefined, { signal })
-          continue
-        }
+      if (this.#resourceVersion === undefined) yield await this.#list()
+      if (this.#resourceVersion === undefined) {
+        // A single object that may only be read, such as the namespace, is as current as it can be.
+        onWatching?.(collection.name !== undefined)
+        return unseenMs
       }
-      const events = await watchCollection({ ...request, resourceVersion })
-      request.onWatching?.(true)
-      if (awaySinceMs !== undefined) {
-        awaySinceMs = undefined
-        yield { objects }
-      }
-      for await (const { type, object } of events) {
-        resourceVersion = object.metadata.resourceVersion
-        if (type === 'BOOKMARK') continue
-        if (type === 'DELETED') objects.delete(object.metadata.name)
-        else objects.set(object.metadata.name, object as Kind)
-        yield { objects }
-      }
+      yield* this.#watch(this.#resourceVersion)
     } catch (error) {
       signal.throwIfAborted()
       // A broken stream can resume at the last version; after any other error, list again.
-      if (isCodedError(error)) resourceVersion = undefined
+      if (isCodedError(error)) this.#resourceVersion = undefined
       if (collection.ifAllowed && isCodedError(error, 'CLUSTER_FORBIDDEN')) {
         // The user may list but not watch, and the list has just been read.
         waitMs = unseenMs
-        if (awaySinceMs !== undefined) {
-          awaySinceMs = undefined
-          yield { objects }
-        }
-      } else if (!isCodedError(error, 'CLUSTER_WATCH_EXPIRED')) {
-        if (failsEarly && !isListed) throw error
-        const isNews = awaySinceMs === undefined
-        awaySinceMs ??= connection.now()
-        // Report it once: time limits that callers check against old objects must not run out during an outage.
-        if (isListed && isNews) yield { objects, awaySinceMs }
-      }
+        yield* this.#endOutage()
+      } else if (!isCodedError(error, 'CLUSTER_WATCH_EXPIRED')) yield* this.#beginOutage(error)
     }
-    request.onWatching?.(false)
-    await delay(waitMs, undefined, { signal }).catch(() => signal.throwIfAborted())
+    onWatching?.(false)
+    return waitMs
+  }
+
+  async #list(): Promise<Informed<Kind>> {
+    const { objects, resourceVersion, isHidden } = await listCollection(this.#request)
+    this.#objects.clear()
+    for (const object of objects) this.#objects.set(object.metadata.name, object as Kind)
+    this.#isListed = true
+    this.#resourceVersion = resourceVersion
+    // Otherwise the outage ends when the watch opens.
+    if (resourceVersion === undefined) this.#awaySinceMs = undefined
+    return { objects: this.#objects, awaySinceMs: this.#awaySinceMs, isHidden: isHidden ? true : undefined }
+  }
+
+  async *#watch(resourceVersion: string): AsyncGenerator<Informed<Kind>> {
+    const events = await watchCollection({ ...this.#request, resourceVersion })
+    this.#request.onWatching?.(true)
+    yield* this.#endOutage()
+    for await (const { type, object } of events) {
+      this.#resourceVersion = object.metadata.resourceVersion
+      if (type === 'BOOKMARK') continue
+      if (type === 'DELETED') this.#objects.delete(object.metadata.name)
+      else this.#objects.set(object.metadata.name, object as Kind)
+      yield { objects: this.#objects }
+    }
+  }
+
+  /** Reports an outage once: time limits that callers check against old objects must not run out during it. */
+  *#beginOutage(error: unknown): Generator<Informed<Kind>> {
+    if (this.#request.failsEarly && !this.#isListed) throw error
+    if (this.#awaySinceMs !== undefined) return
+    this.#awaySinceMs = this.#request.connection.now()
+    if (this.#isListed) yield { objects: this.#objects, awaySinceMs: this.#awaySinceMs }
+  }
+
+  *#endOutage(): Generator<Informed<Kind>> {
+    if (this.#awaySinceMs === undefined) return
+    this.#awaySinceMs = undefined
+    yield { objects: this.#objects }
   }
 }
 

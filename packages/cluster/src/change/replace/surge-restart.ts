@@ -39,7 +39,7 @@ export async function restartWithSurge(
   }
   const oldIds = oldPods.filter((pod) => !isTerminating(pod)).map(({ metadata }) => metadata.uid)
   const readPods = async () => {
-    const pods = await listObjects<LivePod>({ ...podsCollectionOf(request, Object(deployment)), connection, signal })
+    const pods = await listObjects<LivePod>({ ...podsCollectionOf(request, deployment), connection, signal })
     const present = pods.filter((pod) => !isTerminating(pod))
     return Object.groupBy(present, ({ metadata }) => (oldIds.includes(metadata.uid) ? 'old' : 'added'))
   }

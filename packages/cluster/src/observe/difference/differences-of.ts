@@ -63,41 +63,62 @@ export async function differencesOf(
     const { apiVersion, kind, name } = parseResourceId(id)
     const served = await kinds.find({ apiVersion, kind, signal })
     if (served === undefined) return undefined
-    const existing = applied.get(id)?.object
-    const object = keepingStopped(existing, protectedLike(existing, wantedObject(scope, resource, served.namespaced)))
-    const path = objectPath(served, scope.namespace, name)
-    const asked = { id, path, object, isGuest, isOfUserFiles: isOfUserFiles(resource), signal }
     const present = applied.get(id)
-    if (present === undefined) {
-      const isOutside = !served.namespaced && !(kind === 'Namespace' && name === scope.namespace)
-      if (!isOutside && !namespaceTakes) return undefined
-      // Objects of a user manifest usually exist, so that asking first saves a dry run.
-      const live = isGuest ? await readIfAllowed({ connection: scope.connection, path, signal }) : 'missing'
-      if (typeof live === 'object' && !isTerminating(live))
-        return objectDifference(scope, { ...asked, holder: holderOf(scope, kind, live), live })
-      const former = kind === 'ConfigMap' ? own.find((one) => precedes(one, name, wanted)) : undefined
-      return newDifference(scope, asked, former?.object.metadata.name)
-    }
-    const isSame = present.object.metadata.annotations?.[digestAnnotation] === resource.digest
-    const { removed } = sortAddedFields(present.object, object, asked.isOfUserFiles)
-    const needsRestoring = !scope.isWatcher && hasLeftovers(present.object, object)
-    if (isSame && ownsAll(present.object, object) && removed.length === 0 && !needsRestoring)
-      return smallerVolumes(scope, { id, object, signal })
-    const holder = { kind: 'this-release' } as const
-    const isConverted = present.kind.storedAs !== undefined
-    const compareWith = async (live: LiveObject) => {
-      const difference = await objectDifference(scope, { ...asked, holder, live })
-      return isSame && isUndoneEdit(difference) ? smallerVolumes(scope, { id, object, signal }) : difference
-    }
-    if (isJudgedByContent(present.kind) && !isConverted) return compareWith(present.object)
-    // The plan may be what repairs a conversion webhook, and must not wait for it.
-    const answers = isConverted ? [404, 500] : [404]
-    const { status, body } = await scope.connection.request({ method: 'GET', path, answers, signal })
-    if (status === 404) return undefined
-    if (status === 500) return { ...noDifference, id, holder, replicas: 'unknown', refused: apiStatus(body).message }
-    return compareWith(body as LiveObject)
+    const desired = wantedObject(scope, resource, served.namespaced)
+    const object = keepingStopped(present?.object, protectedLike(present?.object, desired))
+    const path = objectPath(served, scope.namespace, name)
+    const query = { id, path, object, isGuest, isOfUserFiles: isOfUserFiles(resource), signal }
+    if (present !== undefined) return appliedDifference(scope, query, present, resource.digest)
+
+    const isOutside = !served.namespaced && !(kind === 'Namespace' && name === scope.namespace)
+    if (!isOutside && !namespaceTakes) return undefined
+    const former = kind === 'ConfigMap' ? own.find((one) => precedes(one, name, wanted)) : undefined
+    return (await guestDifference(scope, query)) ?? newDifference(scope, query, former?.object.metadata.name)
   })
   return (await Promise.all(found)).filter((difference) => difference !== undefined)
+}
+
+type DifferenceQuery = Omit<DifferenceOptions, 'holder' | 'live'>
+
+/** Compares an object that this release has applied before with its desired version, which has this digest. */
+async function appliedDifference(
+  scope: NamespaceScope,
+  query: DifferenceQuery,
+  present: AppliedObject,
+  digest: string,
+): Promise<ResourceDifference | undefined> {
+  const { id, path, object, signal } = query
+  const isSame = present.object.metadata.annotations?.[digestAnnotation] === digest
+  if (isSame && isAsApplied(scope, present.object, query)) return smallerVolumes(scope, { id, object, signal })
+  const holder = { kind: 'this-release' } as const
+  const compareWith = async (live: LiveObject) => {
+    const difference = await objectDifference(scope, { ...query, holder, live })
+    return isSame && isUndoneEdit(difference) ? smallerVolumes(scope, { id, object, signal }) : difference
+  }
+  const isConverted = present.kind.storedAs !== undefined
+  if (isJudgedByContent(present.kind) && !isConverted) return compareWith(present.object)
+  // The plan may be what repairs a conversion webhook, and must not wait for it.
+  const answers = isConverted ? [404, 500] : [404]
+  const { status, body } = await scope.connection.request({ method: 'GET', path, answers, signal })
+  if (status === 404) return undefined
+  if (status === 500) return { ...noDifference, id, holder, replicas: 'unknown', refused: apiStatus(body).message }
+  return compareWith(body as LiveObject)
+}
+
+/** Whether the metadata of an object show that applying it again would change no field. */
+function isAsApplied(scope: NamespaceScope, live: LiveObject, { object, isOfUserFiles }: DifferenceQuery): boolean {
+  const { removed } = sortAddedFields(live, object, isOfUserFiles)
+  const needsRestoring = !scope.isWatcher && hasLeftovers(live, object)
+  return ownsAll(live, object) && removed.length === 0 && !needsRestoring
+}
+
+/** Compares an object of a user manifest with the one that exists. It usually does, so asking first saves a dry run. */
+async function guestDifference(scope: NamespaceScope, query: DifferenceQuery): Promise<ResourceDifference | undefined> {
+  const { id, path, isGuest, signal } = query
+  if (!isGuest) return undefined
+  const live = await readIfAllowed({ connection: scope.connection, path, signal })
+  if (typeof live !== 'object' || isTerminating(live)) return undefined
+  return objectDifference(scope, { ...query, holder: holderOf(scope, parseResourceId(id).kind, live), live })
 }
 
 /** Whether another manager owns a field but has set it back to the desired value. Without a dry run, `owners` lists every writer. */
@@ -126,7 +147,7 @@ function precedes({ kind, object }: AppliedObject, name: string, wanted: readonl
  */
 async function newDifference(
   scope: NamespaceScope,
-  { id, path, object, isOfUserFiles, signal }: Omit<DifferenceOptions, 'holder' | 'live'>,
+  { id, path, object, isOfUserFiles, signal }: DifferenceQuery,
   /** Name of the ConfigMap that this one replaces. */
   former: string | undefined,
 ): Promise<ResourceDifference | undefined> {

@@ -6,7 +6,7 @@ import type { Writable } from 'node:stream'
 import { deleteOwn } from '@windlass/data/own-files'
 import { CodedError } from '@windlass/errors/coded-error'
 import { systemCode } from '@windlass/errors/describe-error'
-import { jsonIn } from '@windlass/interfaces/json-text'
+import { isRecord, jsonFieldsIn } from '@windlass/interfaces/json-text'
 import { maskValues } from '@windlass/interfaces/secret-names'
 import type { PlacedCommand } from '../placed-command.ts'
 import { runOnKill } from '../run-on-kill.ts'
@@ -128,8 +128,8 @@ function sourceSetup({ env, cwd }: PlacedCommand, ofRestic: readonly string[]): 
 
 /** Returns the text of a line of restic's error output, which `--json` wraps in an object. */
 function messageIn(line: string): string {
-  const { message, error } = Object(jsonIn(line))
-  return String(message ?? error?.message ?? line).replace(/^subprocess \S+: /, '')
+  const { message, error } = jsonFieldsIn(line)
+  return String(message ?? (isRecord(error) ? error['message'] : undefined) ?? line).replace(/^subprocess \S+: /, '')
 }
 
 async function textOf(stream: AsyncIterable<Buffer>): Promise<string> {

@@ -1,11 +1,9 @@
 import { objectName, serviceSelects } from '@windlass/target/object-traits'
 import type { Observation } from '@windlass/target/observation'
 import type { Resource } from '@windlass/target/resource'
-import { objectBody } from '@windlass/target/resource-body'
+import { defaultProgressDeadlineSeconds, objectBody } from '@windlass/target/resource-body'
 import type { Plan } from '../plan.ts'
 import { serves } from '../replica-state.ts'
-
-const defaultDeadlineSeconds = 600
 
 /** Whether applying a Deployment makes its controller replace pods that serve. */
 export function replacesServingPods({ id }: Resource, { resources, differences }: Observation): boolean {
@@ -29,8 +27,8 @@ export function whyNotHeld({ id, body }: Resource, { resources, differences }: O
   if (unavailable >= replicas) return 'its strategy lets all pods go at once'
   // The end of a hold restores the values of the files, and would wipe these.
   if (spec.minReadySeconds && !own.minReadySeconds) return 'others have set its `minReadySeconds`'
-  const deadlineSeconds = spec.progressDeadlineSeconds ?? defaultDeadlineSeconds
-  if (deadlineSeconds !== (own.progressDeadlineSeconds ?? defaultDeadlineSeconds))
+  const deadlineSeconds = spec.progressDeadlineSeconds ?? defaultProgressDeadlineSeconds
+  if (deadlineSeconds !== (own.progressDeadlineSeconds ?? defaultProgressDeadlineSeconds))
     return 'others have set its `progressDeadlineSeconds`'
   return undefined
 }

@@ -5,7 +5,7 @@ import type { Release } from '@windlass/rollout/release'
 import { nameIn } from '@windlass/stack/former-name'
 import { outputNamesOf } from '@windlass/stack/job-outputs'
 import { parseStack, type Stack } from '@windlass/stack/stack'
-import type { DeployOptions } from '../deploy-stack.ts'
+import type { DeployOptions } from '../deploy-options.ts'
 import { type Outputs, outputsOfRelease } from './present-outputs.ts'
 
 /**

@@ -41,14 +41,17 @@ function servingRelease(job: string, id: string, { stack, releases, pending }: R
   const present = outputsOfRelease(stack, latest)[job]
   if (latest === undefined || present === undefined) return undefined
   const versionIn = ({ rendered }: Release) => rendered.resources.find((one) => one.id === id)?.digest
-  const { same = [], other = [] } = Object.groupBy(releases, (release) =>
-    isDeepStrictEqual(outputsOfRelease(stack, release)[job], present) ? 'same' : 'other',
+  const hasPresentOutputs = (release: Release) => isDeepStrictEqual(outputsOfRelease(stack, release)[job], present)
+  const candidates = releases.filter(hasPresentOutputs)
+
+  // A deploy has two releases. The first has the new version of the job, but still the former outputs; the second has the new ones.
+  const firstHalves = releases.flatMap((release) =>
+    release.intent.kind === 'deploy' && !hasPresentOutputs(release) ? (release.intent.completes ?? []) : [],
   )
-  // The first release of a deploy has the new version of the job, but still the former outputs.
-  const isAhead = ({ number }: Release) =>
-    other.some(({ intent }) => intent.kind === 'deploy' && intent.completes === number)
-  const newer = new Set(same.filter(isAhead).map(versionIn))
-  if (pending.some(({ component }) => component === job)) newer.add(versionIn(latest))
-  if (!newer.has(versionIn(latest))) return undefined
-  return same.findLast((release) => release.status === 'deployed' && !newer.has(versionIn(release)))
+  const versionsOfOtherOutputs = new Set(candidates.filter(({ number }) => firstHalves.includes(number)).map(versionIn))
+  if (pending.some(({ component }) => component === job)) versionsOfOtherOutputs.add(versionIn(latest))
+  const wroteOtherOutputs = (release: Release) => versionsOfOtherOutputs.has(versionIn(release))
+
+  if (!wroteOtherOutputs(latest)) return undefined
+  return candidates.findLast((release) => release.status === 'deployed' && !wroteOtherOutputs(release))
 }

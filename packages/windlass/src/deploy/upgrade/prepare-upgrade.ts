@@ -17,7 +17,8 @@ import { withLock } from '@windlass/rollout/with-lock'
 import { parseStack } from '@windlass/stack/stack'
 import { digestOf } from '@windlass/target/canonical-json'
 import { delayReporter, procedureOf } from '../../operate/procedure.ts'
-import { type DeployOptions, deployStack } from '../deploy-stack.ts'
+import type { DeployOptions } from '../deploy-options.ts'
+import { deployStack } from '../deploy-stack.ts'
 
 /** Checks the new programs, and stores the upgrades of the release `base` for the watcher. Returns what its plan warns of. */
 export async function prepareUpgrade(

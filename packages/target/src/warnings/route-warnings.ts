@@ -1,7 +1,8 @@
 import { isDeepStrictEqual } from 'node:util'
-import { replacesRoute } from './entry-route.ts'
-import { isMadeByWindlass, isRouteObject, objectName } from './object-traits.ts'
-import type { Resource } from './resource.ts'
+import { replacesRoute } from '../entry-route.ts'
+import { isMadeByWindlass, isRouteObject, objectName } from '../object-traits.ts'
+import type { Resource } from '../resource.ts'
+import { objectBody } from '../resource-body.ts'
 
 /* Warnings of what clients may lose when the routes of a chart or of manifests change. */
 
@@ -33,7 +34,7 @@ interface Route {
 
 const isIngress = ({ id }: Resource) => id.includes('/Ingress/')
 const isAdopted = ({ body }: Resource) => !isMadeByWindlass(body)
-const specOf = ({ body }: Resource): IngressSpec => Object(body).spec ?? {}
+const specOf = ({ body }: Resource): IngressSpec => (body as { readonly spec?: IngressSpec }).spec ?? {}
 
 /** Warns of each Ingress or HTTPRoute that a chart or manifests no longer have, as when a value that enabled it is lost. */
 export function droppedRoutes(running: readonly Resource[], wanted: readonly Resource[]): readonly string[] {
@@ -106,7 +107,7 @@ function replaces(route: Route, old: Route): boolean {
 /** Returns the name of the Service's port that a route uses. It is empty for an unnamed port, and `undefined` for a missing one. */
 function portNameOf(resources: readonly Resource[], { service }: Route): string | undefined {
   const { body } = resources.find(({ id }) => id === `v1/Service/${service?.name}`) ?? {}
-  const ports: readonly { readonly name?: string; readonly port: number }[] = Object(body).spec?.ports ?? []
+  const ports: readonly { readonly name?: string; readonly port: number }[] = objectBody(body).spec?.ports ?? []
   const used = ports.find(({ name, port }) => [name, port].includes(service?.port?.number ?? service?.port?.name))
   return used && (used.name ?? '')
 }

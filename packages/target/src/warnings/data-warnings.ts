@@ -1,0 +1,82 @@
+import { isDeepStrictEqual } from 'node:util'
+import { objectName } from '../object-traits.ts'
+import { generatedAnnotation, type Resource, setValuesSuffix, storedValuesAnnotation } from '../resource.ts'
+import { objectBody } from '../resource-body.ts'
+
+/* Warnings that a change of Kubernetes objects may lose secrets or volumes, which the steps of a plan do not show. */
+
+/** The part of a stack that says where the objects of each component come from. */
+interface ComponentKinds {
+  readonly components: Readonly<Record<string, { readonly kind: string }>>
+}
+
+const isSecret = ({ id }: Resource) => id.startsWith('v1/Secret/')
+const annotationsOf = ({ body }: Resource) => objectBody(body).metadata?.annotations ?? {}
+const isKept = (resource: Resource) => annotationsOf(resource)['helm.sh/resource-policy'] === 'keep'
+
+/**
+ * Warns when a release overwrites the Secrets of a chart or manifests. The plan would not show this, as it hides their
+ * values.
+ */
+export function replacedSecrets(
+  { components }: ComponentKinds,
+  applied: readonly Resource[],
+  running: readonly Resource[],
+): readonly string[] {
+  return applied.flatMap((secret) => {
+    const before = running.find(({ id }) => id === secret.id)
+    if (before === undefined || !isSecret(secret) || secret.id.endsWith(setValuesSuffix)) return []
+    const kind = components[secret.component]?.kind
+    if (kind === 'chart') return overwrittenKeys(secret) ?? regeneratedValues(before, secret) ?? []
+    return kind === 'manifests' ? (overwrittenKeys(secret) ?? []) : []
+  })
+}
+
+/** Warns about the keys of `stringData`, for which the API server reports no conflict. */
+function overwrittenKeys({ id, body }: Resource): string | undefined {
+  const written = Object.keys(objectBody(body).stringData ?? {})
+  if (written.length === 0) return undefined
+  return `${objectName(id)} gets ${written.join(', ')} from its \`stringData\`, which overwrites a value that was set by hand.`
+}
+
+function regeneratedValues(before: Resource, secret: Resource): string | undefined {
+  const valuesOf = (one: Resource) => [objectBody(one.body).data, annotationsOf(one)[storedValuesAnnotation]]
+  if (isDeepStrictEqual(valuesOf(before), valuesOf(secret))) return undefined
+  return `The values of ${objectName(secret.id)} change. If you have not changed them, the chart makes one from the time: set it in the values.`
+}
+
+/** Warns when a removed custom resource has storage. Its operator owns the volumes, so Windlass cannot retain them. */
+export function operatorVolumes(removed: readonly Resource[]): readonly string[] {
+  return removed
+    .filter((resource) => isCustomResource(resource) && mayOwnVolumes(resource) && !isKept(resource))
+    .map(
+      ({ id }) =>
+        `Removing ${objectName(id)} may make its operator delete its volumes. The annotation helm.sh/resource-policy: keep leaves such an object in place.`,
+    )
+}
+
+function isCustomResource({ id }: Resource): boolean {
+  const [group = ''] = id.split('/')
+  return group.includes('.') && !group.endsWith('.k8s.io')
+}
+
+/** Guesses from the names of its fields whether an object has volumes that end with it. */
+function mayOwnVolumes({ body }: Resource): boolean {
+  const spec = JSON.stringify(objectBody(body).spec ?? {})
+  return /"(\w*storage\w*|\w*volumeClaim\w*|persistence|volume)":/i.test(spec) && !spec.includes('"deleteClaim":false')
+}
+
+/**
+ * Warns that `down` may delete a password that a chart generated. Windlass up to format 4 did not annotate such
+ * Secrets, so `down` cannot recognise them and retain them with the data.
+ */
+export function unmarkedSecrets({ components }: ComponentKinds, removed: readonly Resource[]): readonly string[] {
+  if (!removed.some(({ id }) => /\/(StatefulSet|PersistentVolumeClaim)\//.test(id))) return []
+  const secrets = removed.filter((one) => isSecret(one) && !isKept(one) && components[one.component]?.kind === 'chart')
+  return [...Map.groupBy(secrets, ({ component }) => component).values()]
+    .filter((ofChart) => ofChart.every((one) => annotationsOf(one)[generatedAnnotation] === undefined))
+    .map(
+      (ofChart) =>
+        `A password that a chart has generated in ${ofChart.map(({ id }) => objectName(id)).join(', ')} may be left only in the history, from which the next deploy restores it.`,
+    )
+}

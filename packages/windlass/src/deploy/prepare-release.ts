@@ -1,0 +1,88 @@
+import { resolve } from 'node:path'
+import { dependsOnRunning, renderStack } from '@windlass/render/render-stack'
+import { expectedRelease, latestRelease, readUsableReleases } from '@windlass/rollout/history'
+import type { Stack } from '@windlass/stack/stack'
+import type { Rendered } from '@windlass/target/resource'
+import { sayLines } from '../compose/compose-takeover.ts'
+import { codeOptionsOf } from '../load/code-options.ts'
+import { readComposeProjects } from '../load/compose-projects.ts'
+import { readSources } from '../load/read-sources.ts'
+import { stackFileHere } from '../load/stack-file.ts'
+import { sayWarnings } from '../load/wanted-stack.ts'
+import { secretVariables } from '../target/env-files.ts'
+import { checkControllerPods } from './check-controller-pods.ts'
+import { keepClientDefaults } from './client-defaults.ts'
+import type { DeployOptions } from './deploy-options.ts'
+import { sayWarningLines } from './loss-warnings.ts'
+import { outdatedCaches } from './outdated-pods.ts'
+import { withRunningSecrets } from './running-secrets.ts'
+import { startRulesOf } from './start-rules.ts'
+import { unreadSecretsWarning } from './unread-secrets.ts'
+
+interface PreparedRelease {
+  /** The stack with all that it refers to: compose projects, charts and manifests. */
+  readonly stack: Stack
+  /** Its resources, with the code and the secrets that they run with. */
+  readonly prepared: Rendered
+  readonly composeFiles: readonly string[]
+  /** Whether the release deploys all of a stack file, and not some components or a setting. */
+  readonly isWholeFile: boolean
+  readonly warnings: readonly string[]
+}
+
+/** Reads what a stack refers to, renders it, and lets the target add the code and the secrets. */
+export async function prepareRelease(options: DeployOptions): Promise<PreparedRelease> {
+  const { target, intent, flags, context } = options
+  const signal = context.interruption.drain
+  const isLocal = options.stack.target === 'local'
+  const { stack, compose, rendered, running } = await readAndRender(options)
+
+  const isWholeFile = intent.kind === 'deploy' && flags.component === undefined
+  const unread =
+    isWholeFile && flags.dryRun
+      ? unreadSecretsWarning(stack, secretVariables(context, isLocal ? 'local' : 'cluster'))
+      : undefined
+  const missing = isWholeFile && unread === undefined ? 'refuse' : 'keep'
+  const stackFile = flags.file ?? stackFileHere(context)
+  const changing = intent.kind === 'deploy' ? flags.component : []
+  const code = {
+    ...codeOptionsOf(stack, stackFile && resolve(context.directory, stackFile), changing),
+    projects: compose.projects,
+    projectFiles: compose.paths,
+    startRules: isLocal ? startRulesOf({ rendered, description: stack }, compose.startedNeeds, target) : undefined,
+    isPlanned: flags.dryRun,
+    dropsWrites: flags.forceConflicts,
+  }
+  const prepared = await target.prepare(rendered, { missing, code, only: options.only, signal })
+  return {
+    stack,
+    prepared: withRunningSecrets(prepared, running?.rendered),
+    composeFiles: compose.paths,
+    isWholeFile,
+    warnings: unread ? [unread] : [],
+  }
+}
+
+async function readAndRender({ stack: described, target, flags, context }: DeployOptions) {
+  const signal = context.interruption.drain
+  const { releases } = dependsOnRunning(described)
+    ? await readUsableReleases({ records: target.records, signal })
+    : { releases: [] }
+  const compose = await readComposeProjects(described, context, target.hide)
+  sayLines(compose.warnings, context)
+  const stack = await readSources(await keepClientDefaults(compose.stack, target, context), {
+    former: latestRelease(releases)?.description,
+    capabilities: target.capabilities,
+    cluster: target,
+    valueFlags: flags,
+    say: (notes) => sayLines(notes, context),
+    warn: (warnings) => sayWarningLines(warnings, context),
+    signal,
+  })
+  const running = expectedRelease(releases)
+  const outdated = running && flags.updateImages ? outdatedCaches(running).map(({ name }) => name) : []
+  const updated = outdated.filter((name) => flags.component?.includes(name) ?? true)
+  const rendered = await renderStack(stack, running && { ...running, updated }, latestRelease(releases))
+  sayWarnings(await checkControllerPods({ stack, rendered, running }, target.place, signal), context)
+  return { stack, compose, rendered, running }
+}
