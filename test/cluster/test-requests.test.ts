@@ -88,3 +88,11 @@ test('a version that answers 500 gets one pod, and a killed command leaves nothi
   expect(await deploy(place)).toMatchObject({ outcome: 'verified' })
   expect(await read('deployment', 'tested-api', '--output=jsonpath={.spec.minReadySeconds}')).toBe('5')
 })
+
+test('a service without a route that answers 500 behind a green probe is rolled back', async () => {
+  await using place = await CommandPlace.make({ stack: { components: { api } } })
+  expect(await deploy(place)).not.toHaveProperty('untestedServices')
+  place.write({ api: { env: { STATUS: '500' } } })
+  const cause = { component: 'api', what: expect.stringContaining('/ of api answers 500 instead of 200') }
+  expect(await deploy(place, impatient)).toMatchObject({ left: 'rolled-back', cause })
+})

@@ -246,3 +246,15 @@ test('the same API survives the typo if its deploy is interrupted during the mig
     result: { verdict: { left: 'rolled-back' } },
   })
 })
+
+test('a service without a route that answers 500 behind a green probe is rolled back, and one that answers 404 is named', async () => {
+  await using place = await Place.make()
+  const { json, write } = shopAt(place, { entry: undefined })
+  write()
+  await place.done(['up', '--detach'])
+  write({ env: { STATUS: '500' } })
+  const cause = { component: 'web', what: expect.stringContaining('/ of web answers 500 instead of 200') }
+  expect((await json('deploy')).verdict).toMatchObject({ left: 'rolled-back', cause })
+  write({ env: { STATUS: '404' } })
+  expect((await place.done(['deploy', '--strict'])).stdout).toContain('no passing request to web')
+})

@@ -181,8 +181,7 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
   )
   const askEntry = async (asked: Required<AskedRelease>) => {
     const releases = (await history) ?? []
-    const { description } = expectedRelease(releases) ?? {}
-    return askRoutes(asked, asked.observation, { description, canaries: runningCanaries(releases, asked.observation) })
+    return askRoutes(asked, asked.observation, expectedRelease(releases), runningCanaries(releases, asked.observation))
   }
   const routes = options.sparesRoutes ? undefined : ask('the ingress', askEntry)
   const named = isWhole || options.asksDetectors ? ask('versions', askVersions) : undefined

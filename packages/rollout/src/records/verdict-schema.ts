@@ -71,6 +71,8 @@ export const verdictSchema = z.object({
   versions: z.array(nodeVersionsSchema).readonly().optional(),
   /** What Windlass got as a client during the change. */
   testRequests: measurementSchema.optional(),
+  /** The changed services that have passed no test request. They do not affect the outcome. */
+  untestedServices: z.array(z.string()).readonly().optional(),
   stays: z.array(lastingEffectSchema).readonly(),
   /** The next step. Windlass 0.5.0 and earlier stored alternatives, of which the first is the usual one. */
   next: z.array(nextStepSchema).readonly(),

@@ -1,12 +1,14 @@
 import type { Observation } from '@windlass/target/observation'
 import { readBaseline } from '../gates/baseline-record.ts'
 import { serves } from '../plan/replica-state.ts'
+import { failedChecksOf } from '../records/failed-checks.ts'
+import type { Release } from '../records/release.ts'
 import { withLostTls } from './lost-tls.ts'
 import { rejectMisrouted } from './misrouted.ts'
 import type { RouteContext } from './route-context.ts'
 import { isFailure, type RouteHistory, withHistory, works } from './route-history.ts'
 import { type AskedRoute, sendRequest } from './send-request.ts'
-import { listTestRequests, type TestRequest } from './test-request.ts'
+import { listTestRequests, serviceRequests, type TestRequest } from './test-request.ts'
 
 /** The context in which a test request's result is evaluated. */
 export interface RouteFacts {
@@ -20,15 +22,18 @@ const retryMs = 200
 const retryWithinMs = 2_000
 
 /**
- * Tests every route and runs every check of a description at the same time. `health` and the watcher judge by this. The
- * workloads in `canaries` get no request, because it would count as their traffic.
+ * Tests every route, every check and every request that a release has failed, at the same time. `health` and the watcher judge by
+ * this. The workloads in `canaries` get no request, because it would count as their traffic.
  */
 export async function askRoutes(
   context: RouteContext,
   observation: Observation,
-  { description, canaries = [] }: { readonly description?: unknown; readonly canaries?: readonly string[] },
+  release: Release | undefined,
+  canaries: readonly string[] = [],
 ): Promise<readonly AskedRoute[]> {
-  const tests = await listTestRequests(context, observation, description)
+  const marks = failedChecksOf(release)
+  const failed = serviceRequests(release?.description).filter(({ name }) => marks.some((one) => one.name === name))
+  const tests = await listTestRequests(context, observation, release?.description, failed)
   if (tests.length === 0) return []
   const history = await readBaseline(context.target.records, context.signal)
   const spared = (test: TestRequest): TestRequest =>

@@ -8,7 +8,9 @@ export interface RouteHistory
   readonly restrictedRoutes?: readonly string[]
 }
 
-const serverErrors = [500, 502, 503, 504]
+/** The statuses that indicate a broken application. Excludes 503, which may be a maintenance page. */
+export const faultStatuses = [500, 502, 504]
+const serverErrors = [...faultStatuses, 503]
 
 /** Whether a status is a redirect or a client error. It may be intended, but does not show that the application works. */
 function isRefusal(status: number): boolean {
@@ -99,8 +101,14 @@ function comparedWith(asked: AskedRoute, history: RouteHistory): AskedRoute {
   if (state === 'silent' && answeredRoutes.includes(key)) return { ...asked, state: 'hangs' }
   if (state !== 'answers' || check !== undefined || earlier === undefined) return asked
   if (asked.defect) return { ...asked, state: 'regressed' }
-  const isWorse = serverErrors.includes(status) || (isRefusal(status) && earlier < 300)
-  return isWorse ? { ...asked, state: 'regressed', facts: `${name} answers ${status} instead of ${earlier}` } : asked
+  if (!isWorse(asked, earlier)) return asked
+  return { ...asked, state: 'regressed', facts: `${name} answers ${status} instead of ${earlier}` }
+}
+
+/** Whether the status of a default request is a regression. No client may need the path `/` of a service without a route. */
+function isWorse({ status = 0, probePort }: AskedRoute, earlier: number): boolean {
+  if (probePort !== undefined) return faultStatuses.includes(status)
+  return serverErrors.includes(status) || (isRefusal(status) && earlier < 300)
 }
 
 /** Returns a route's history ids. For an adopted route, these include its HTTP id, in case it has just gained TLS. */

@@ -1,6 +1,7 @@
 import type { Measurement, UntestedRoute } from './measurement.ts'
 import { afterSuccess, isFailure, provesWork, works } from './route-history.ts'
 import type { AskedRoute } from './send-request.ts'
+import { serviceOf } from './test-request.ts'
 
 export interface Sample {
   readonly sentAtMs: number
@@ -59,17 +60,13 @@ export class Samples {
 
   /**
    * Summarises the samples, with `changes` as the first notes. Returns `undefined` if there was no route or user check
-   * to test.
+   * to test, and no service has failed its default request.
    */
   measurement(changes: readonly string[]): Measurement | undefined {
     const latest = [...this.#byId.values()].flatMap((samples) => samples.at(-1)?.asked ?? [])
-    if (
-      changes.length === 0 &&
-      !latest.some(({ route, check, state }) => state !== 'unserved' && (route || !check?.isBuiltIn))
-    )
-      return undefined
+    if (changes.length === 0 && !latest.some((one) => this.#isWorthReporting(one))) return undefined
     const counted = latest.flatMap(({ id }) => this.conclusive(id)).filter((one) => isFailure(one) || provesWork(one))
-    const untested = latest.filter((one) => one.route && one.state === 'answers' && !provesWork(one)).map(untestedRoute)
+    const untested = untestedAmong(latest).map(untestedRoute)
     const notes = [...this.#byId].flatMap(([id, samples]) => {
       // The successes before a 429 may be those of the old version.
       const isUnproven = this.conclusive(id).length === 0 || samples.at(-1)?.asked.isRateLimited === true
@@ -89,6 +86,21 @@ export class Samples {
       notes: [...new Set([...changes, ...notes])],
     }
   }
+
+  #isWorthReporting({ id, route, check, state, probePort }: AskedRoute): boolean {
+    if (probePort !== undefined) return this.since(id, 0).some(isFailure)
+    return state !== 'unserved' && (route !== undefined || !check?.isBuiltIn)
+  }
+}
+
+/** Selects the routes whose responses show nothing, unless their service has passed a check. */
+function untestedAmong(results: readonly AskedRoute[]): readonly AskedRoute[] {
+  const backendOf = (asked: AskedRoute) =>
+    asked.route?.isAdopted || asked.check?.services ? serviceOf(asked) : asked.backends.join()
+  const checked = results.filter((one) => one.checkId !== undefined && provesWork(one)).map(backendOf)
+  return results.filter(
+    (one) => one.route && one.state === 'answers' && !provesWork(one) && !checked.includes(backendOf(one)),
+  )
 }
 
 function notesOn({ state, facts, detour }: AskedRoute, isUnproven: boolean): readonly string[] {

@@ -41,26 +41,28 @@ async function judgeReplicas(
   test: DirectRequest,
   { resources }: Observation,
 ): Promise<Judgement> {
-  const { component, name, check, request } = test
+  const { component, name, check, probePort, request } = test
   if (check?.services) return judgeService(context, test)
   const { callMs = defaultCallMs } = context
   const replicas = resources.flatMap((one) => (one.component === component ? one.replicas.filter(serves) : []))
-  const queried = replicas.slice(0, mostQueriedReplicas).map(async ({ ordinal, addresses }): Promise<Judgement> => {
-    const port = check?.port ?? Object.keys(addresses)[0]
-    // Do not publish a compose service's port just for a check, because that would restart the service.
-    if (port === undefined || (typeof check?.request.port === 'number' && !(port in addresses)))
-      return {
-        state: 'unseen',
-        facts: `${name} cannot be reached: no route leads there, and its port is not published`,
-      }
-    const limitMs = check?.isBuiltIn ? callMs : 2 * callMs
-    const answer = await callReplica({ ...context, component, ordinal, port, request, callMs: limitMs })
-    if (answer.state === 'answered') return judgeResponse(test, answer.reply)
-    // A built-in check does not fail here, because the detector's probes already report that it is unresponsive.
-    return answer.isUnseen || check?.isBuiltIn
-      ? { state: 'unseen', facts: `${name} cannot be reached from here: ${answer.reason}` }
-      : { state: 'check-fails', facts: `${name} fails its check: ${answer.reason}` }
-  })
+  const queried = replicas
+    .slice(0, check ? mostQueriedReplicas : 1)
+    .map(async ({ ordinal, addresses }): Promise<Judgement> => {
+      const port = probePort ?? check?.port ?? Object.keys(addresses)[0]
+      // Do not publish a compose service's port just for a check, because that would restart the service.
+      if (port === undefined || (typeof check?.request.port === 'number' && !(port in addresses)))
+        return {
+          state: 'unseen',
+          facts: `${name} cannot be reached: no route leads there, and its port is not published`,
+        }
+      const limitMs = check?.isBuiltIn ? callMs : 2 * callMs
+      const answer = await callReplica({ ...context, component, ordinal, port, request, callMs: limitMs })
+      if (answer.state === 'answered') return judgeResponse(test, answer.reply)
+      // Only a user's check fails here, because the probes already report that a replica is unresponsive.
+      return answer.isUnseen || check?.isBuiltIn !== false
+        ? { state: 'unseen', facts: `${name} cannot be reached from here: ${answer.reason}` }
+        : { state: 'check-fails', facts: `${name} fails its check: ${answer.reason}` }
+    })
   const all = await Promise.all(queried)
   return (
     all.find(({ state }) => state === 'check-fails') ?? all[0] ?? { state: 'unserved', facts: `nothing serves ${name}` }

@@ -35,13 +35,15 @@ export interface TestSubject {
   readonly checkSetting?: CheckSetting | undefined
   /** Whether it is the default request of a route that also has checks. Its errors then count only if it used to work. */
   readonly isBesideCheck?: boolean
+  /** The port of the probe, if it is the default request of a service without a route. Only a new fault status fails that. */
+  readonly probePort?: string
   /** Whether it is the default request of a route to a node. */
   readonly isJsonRpc?: boolean
   /** Finds the route of the stack to which a redirect leads. */
   readonly routeTo?: ((url: URL) => EntryRoute | undefined) | undefined
 }
 
-/** A request that Windlass sends as a client: a check, or the default request of a route. */
+/** A request that Windlass sends as a client: a check, or the default request of a route or a service. */
 export interface TestRequest extends TestSubject {
   readonly request: RouteRequest | { readonly whySkipped: string }
 }
@@ -64,11 +66,27 @@ export function hasIngress({ resources }: Rendered): boolean {
   return resources.some(({ id, body }) => isRouteObject(id) || processBody(body).program === 'caddy')
 }
 
-/** Lists the test requests for the routes that run now, and for the checks of a description. */
+/** Lists the default requests that the services with a `healthPath` get as long as no route leads to them. */
+export function serviceRequests(description: unknown): readonly DirectRequest[] {
+  return Object.entries(storedStack(description).components).flatMap(([component, settings]): DirectRequest | [] => {
+    if (settings.kind !== 'service' || settings.healthPath === undefined || settings.checks === false) return []
+    const probePort = settings.probes?.ready?.port ?? Object.keys(settings.ports ?? {})[0]
+    if (probePort === undefined) return []
+    const name = `/ of ${component}`
+    const request = { method: 'GET', path: '/', headers: { 'user-agent': 'windlass' } } as const
+    return { id: name, name, component, backends: [component], probePort, request }
+  })
+}
+
+/**
+ * Lists the test requests for the routes that run now, and for the checks of a description. Those requests `ofServices` that no
+ * route or check replaces come first, because a fault of an inner service explains the failures of its callers.
+ */
 export async function listTestRequests(
   context: TargetContext,
   observation: Observation,
   description: unknown,
+  ofServices: readonly DirectRequest[] = [],
 ): Promise<readonly TestRequest[]> {
   const workloads = checksIn(description)
   const routes = (await context.target.entryRoutes?.(observation, context.signal)) ?? []
@@ -117,7 +135,11 @@ export async function listTestRequests(
     const isReplaced = checks.some(({ name, check }) => name === test.name || check?.isBuiltIn || check?.request.rpc)
     return isReplaced ? [] : test
   })
-  return [...checked, ...defaults]
+  const unrouted = ofServices.filter(
+    ({ name, component }) =>
+      !routed.some(({ backends }) => backends.includes(component)) && !checked.some((one) => one.name === name),
+  )
+  return [...unrouted, ...checked, ...defaults]
 }
 
 function defaultRequestOf(

@@ -5,7 +5,7 @@ import { failsOften, furtherSamplingMs } from '../routes/frequent-failures.ts'
 import { checkedBalancers } from '../routes/load-balancers.ts'
 import type { Measurement } from '../routes/measurement.ts'
 import { changedStatusNotes, removedRouteNotes, unservedRouteNotes } from '../routes/route-changes.ts'
-import { historyOf, isFailure, remember, works } from '../routes/route-history.ts'
+import { isFailure, remember, works } from '../routes/route-history.ts'
 import { Samples } from '../routes/samples.ts'
 import type { AskedRoute } from '../routes/send-request.ts'
 import {
@@ -33,6 +33,7 @@ import { RoutePatience } from './route-patience.ts'
 import {
   factsWithPast,
   faultOf,
+  hasFailedCaller,
   hasLostCertificate,
   isUndecided,
   leastLastingFailures,
@@ -40,9 +41,15 @@ import {
   type RouteCourse,
   resultsOfCourse,
 } from './route-rules.ts'
-import { askRoutesBefore, comparisonFor, type RoutesBefore, recordRoutes } from './routes-before.ts'
+import {
+  askRoutesBefore,
+  comparisonFor,
+  type RoutesBefore,
+  recordRoutesAfter,
+  serviceRequestsOf,
+} from './routes-before.ts'
 import { leastRoundMs, roundMs, TestClient } from './test-client.ts'
-import { descriptionOf, isDeploy, mayWait, reachOf, type VerifiedRun } from './verified-run.ts'
+import { descriptionOf, hasGates, isDeploy, mayWait, reachOf, type VerifiedRun } from './verified-run.ts'
 import { isWrongResponse } from './wrong-responses.ts'
 
 /** A route has settled after this many consecutive results without a failure. */
@@ -53,9 +60,7 @@ const quickRounds = { count: 8, ms: 100 }
 /** Tests the routes and checks of a stack as a client: before a plan, while it runs, and afterwards. */
 export const routesWork: FinalCheck = {
   subject: 'the routes and checks',
-  appliesTo: (run) =>
-    (hasTestRequests(run.plan.rendered, descriptionOf(run)) && (hasGates(run) || reachOf(run).changesService)) ||
-    mayDropEntry(run),
+  appliesTo: (run) => (hasRequests(run) && (hasGates(run) || reachOf(run).changesService)) || mayDropEntry(run),
   async start(run, running) {
     const planEnded = new AbortController()
     const startedMs = run.clock.nowMs()
@@ -64,15 +69,14 @@ export const routesWork: FinalCheck = {
   },
 }
 
+function hasRequests(run: VerifiedRun): boolean {
+  return hasTestRequests(run.plan.rendered, descriptionOf(run)) || serviceRequestsOf(run).length > 0
+}
+
 function mayDropEntry({ target, stage, plan, before }: VerifiedRun): boolean {
   if (stage !== 'release' || target.entryRoutes === undefined) return false
   const stays = (component: string) => plan.rendered.resources.some((one) => one.component === component)
   return before.resources.some(({ id, component }) => isRouteObject(id) || !stays(component))
-}
-
-/** An action without gates, such as a restore, is judged by the verification that follows it. */
-function hasGates({ stage, plan }: VerifiedRun): boolean {
-  return stage !== 'action' || plan.operations.some(({ kind }) => kind === 'gate')
 }
 
 class EntryGate implements StartedCheck {
@@ -158,8 +162,10 @@ class EntryGate implements StartedCheck {
   /** The results of a change that is undone are not stored, because its rollback must compare with what worked before it. */
   async commit(): Promise<void> {
     if (this.#results === undefined) return
-    await this.#recordEnd(failuresAmong(this.#results).map(({ name }) => name))
-    this.#noteChanges(this.#courses.map(({ last }) => last))
+    const results = this.#courses.map(({ last }) => last)
+    const kept = failuresAmong(this.#results).map(({ name }) => name)
+    await recordRoutesAfter(this.#run, this.#before, { results, kept })
+    this.#noteChanges(results)
   }
 
   async afterDeletions(): Promise<readonly CheckResult[]> {
@@ -204,10 +210,10 @@ class EntryGate implements StartedCheck {
 
   /** Whether a route works after the change, but got no requests in a time in which it may have been down. */
   #mayHideOutage({ last, isAffected }: RouteCourse): boolean {
-    const isBuiltIn = last.route === undefined && last.checkId === undefined
+    const isBuiltIn = last.route === undefined && last.check?.isBuiltIn
     if (this.#run.stage === 'verification' || !isAffected || !works(last) || last.isBesideCheck || isBuiltIn)
       return false
-    const wasDown = this.#before.results.get(last.id)?.state === 'unserved'
+    const wasDown = last.probePort === undefined && this.#before.results.get(last.id)?.state === 'unserved'
     return this.#sampled.length === 0 || (wasDown && !this.#sampled.includes(last.id))
   }
 
@@ -235,6 +241,10 @@ class EntryGate implements StartedCheck {
     for (let waits = 0; ; ) {
       const results = await this.#askRound(awaited)
       const elapsedMs = clock.nowMs() - startedMs
+      const nextRoundMs = leastRoundMs(
+        results.filter(({ probePort }) => probePort === undefined),
+        description,
+      )
       const failing: AskedRoute[] = []
       const doubtful: AskedRoute[] = []
       for (const result of results) {
@@ -244,9 +254,12 @@ class EntryGate implements StartedCheck {
         const { before, wasBroken } = comparisonFor(last, this.#before)
         const isAffected = this.#isAffected(last)
         const isOpen = this.#isOpen({ last, afterwards })
+        const hasPatience =
+          this.#patience.leftMs({ last, before, reach: this.#reach }, startedMs) > 0 &&
+          !hasFailedCaller({ last, afterwards }, [...courses.values()], this.#reach)
         // The patience may have ended during the plan, but a verdict needs several results from afterwards.
         const hasTime =
-          this.#patience.leftMs({ last, before, reach: this.#reach }, startedMs) > 0 ||
+          hasPatience ||
           (isWrongResponse(last) && this.#samples.since(last.id, startedMs).length < leastLastingFailures)
         const downSeconds = this.#samples.downSeconds(last.id)
         const isUnsettled = isOpen && !hasTime
@@ -264,7 +277,7 @@ class EntryGate implements StartedCheck {
           furtherSamplingMs(sampled),
           staleRouteMs(last, { plan, reach: this.#reach, before: this.#before }),
         )
-        const needsSamples = elapsedMs + leastRoundMs(results, description) < samplingMs
+        const needsSamples = elapsedMs + nextRoundMs < samplingMs
         if (needsSamples && !last.isRateLimited && isAffected && mayWait(this.#run)) doubtful.push(last)
         else if (isOpen && hasTime && (last.state === 'fails' || mayWait(this.#run))) failing.push(last)
       }
@@ -293,7 +306,9 @@ class EntryGate implements StartedCheck {
     this.#stopped = observation.resources.flatMap((one) =>
       one.stopped && one.replicas.length === 0 ? one.component : [],
     )
-    const tests = (await listTestRequests(this.#run, observation, descriptionOf(this.#run)))
+    const tests = (
+      await listTestRequests(this.#run, observation, descriptionOf(this.#run), serviceRequestsOf(this.#run))
+    )
       // Skip routes that the release removes. They still exist, because removals run after this gate.
       .filter(({ route }) => !route || plan.rendered.resources.some(({ id }) => id === route.resource))
       .filter((test) => awaited?.some(({ id }) => id === test.id) ?? (stage !== 'action' || this.#isAffected(test)))
@@ -359,26 +374,5 @@ class EntryGate implements StartedCheck {
       ...changedStatusNotes(before, after),
       ...this.#notes,
     ]
-  }
-
-  /** Records the baseline for `health` and the watcher, and the `kept` failures, for which CI workflows must not roll back. */
-  async #recordEnd(kept: readonly string[]): Promise<void> {
-    const run = this.#run
-    const results = this.#courses.map(({ last }) => last)
-    if (run.stage === 'verification') return
-    if (run.stage !== 'release') return recordRoutes(run, (known) => remember(known, results))
-    const idsOf = (isListed: (last: AskedRoute, before: AskedRoute | undefined) => boolean) =>
-      results.filter((last) => isListed(last, this.#before.results.get(last.id))).map(({ id }) => id)
-    const ingressOnlyRoutes = idsOf((last) => last.isBlocked === true && isFailure(last))
-    await recordRoutes(run, () => ({
-      ...remember({ ...historyOf(this.#before.history, results), ingressOnlyRoutes }, results),
-      excusedRoutes: idsOf(
-        (last, before) => last.state === 'fails' && (before?.state === 'fails' || kept.includes(last.name)),
-      ),
-      silencedRoutes: idsOf(
-        (last, before) =>
-          isDeploy(run) && last.state === 'hangs' && before?.state === 'answers' && this.#reach.touches(last),
-      ),
-    }))
   }
 }

@@ -96,6 +96,12 @@ test.each([401, 403, 404])('a route that only answers %i is untested, and gets a
   ])
 })
 
+test('a service with a passing check gets no remark about its other routes', async () => {
+  const options = { ...inCluster, paths: ['/api', '/auth'], settings: { web: { checks: [{ get: '/api/items' }] } } }
+  const { deploy } = await simulatedSite(({ request }) => (request.path === '/api/items' ? 200 : 404), options)
+  expect(await deploy(2)).toMatchObject({ verdict: { outcome: 'verified', testRequests: { untested: undefined } } })
+})
+
 test.each(['https://other.test/next', '//other.test/next', 'http://shop.test:9000/next', 'ftp://shop.test/next'])(
   'no request follows a redirect to %s',
   async (location) => {

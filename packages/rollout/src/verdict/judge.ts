@@ -30,6 +30,7 @@ export interface Trace {
       }
     | undefined
   readonly testRequests?: Measurement | undefined
+  readonly untestedServices?: Verdict['untestedServices']
   readonly events: readonly RolloutEvent[]
   /** The state after a plan has completed, if that could be read. */
   readonly after?: Observation | undefined
@@ -71,7 +72,8 @@ export function judge(trace: Trace, effects: Aftereffects, after: Observation | 
   if (ran.state === 'interrupted') return { ...seen, outcome: 'not-verified', left }
   if (fault !== undefined) return { ...seen, outcome: 'failed', left, cause: { kind: 'gate-failed', what: fault } }
   const kept = failuresAmong(results)
-  if (kept[0] === undefined) return seen
+  if (kept[0] === undefined)
+    return trace.untestedServices?.length ? { ...seen, untestedServices: trace.untestedServices } : seen
   const what = sentence(kept.map(({ failure }) => failure.detail).join('; '))
   const kind = kept.every((one) => one.fault.kind === 'client-errors') ? 'client-errors' : 'gate-failed'
   const cause = { kind, component: kept[0].failure.component, what }

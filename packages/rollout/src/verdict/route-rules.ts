@@ -1,5 +1,5 @@
 import type { Unverified } from '@windlass/facts/gate-state'
-import { afterSuccess, isFailure, isWithdrawn, works } from '../routes/route-history.ts'
+import { afterSuccess, faultStatuses, isFailure, isWithdrawn, provesWork, works } from '../routes/route-history.ts'
 import type { AskedRoute } from '../routes/send-request.ts'
 import { serviceOf } from '../routes/test-request.ts'
 import type { ChangeReach } from './change-reach.ts'
@@ -23,8 +23,6 @@ export interface RouteCourse {
   readonly failsOften: boolean
 }
 
-/** The statuses that indicate a broken application. Excludes 503, which may be a maintenance page. */
-const faultStatuses = [500, 502, 504]
 export const leastLastingFailures = 3
 const comparedResults = 7
 
@@ -80,6 +78,21 @@ export function faultOf(course: RouteCourse, reach: ChangeReach): Fault | undefi
   }
 }
 
+/**
+ * Whether a service without a route keeps failing, and a route that depends on it has failed the change already. The patience of the
+ * service has begun later, because it gets no requests during the plan, and must not prolong the outage.
+ */
+export function hasFailedCaller(
+  { last, afterwards }: Pick<RouteCourse, 'last' | 'afterwards'>,
+  courses: readonly RouteCourse[],
+  reach: ChangeReach,
+): boolean {
+  if (last.probePort === undefined || afterwards.length < leastLastingFailures) return false
+  return courses.some(
+    (one) => one.isUnsettled && reach.dependenciesOf(one.last).includes(last.component) && faultOf(one, reach),
+  )
+}
+
 function faultKindOf({ route, status, state }: AskedRoute, isOfEntry: boolean): FaultKind {
   // The route of a chart is one of its objects, which may include nodes or databases.
   if (isOfEntry) return route?.isAdopted ? 'check' : 'ingress'
@@ -108,7 +121,9 @@ export function resultOfRoute(asked: AskedRoute): CheckResult {
   const { name } = asked
   const [unverified] = unverifiedRoutes([asked])
   if (unverified) return { state: 'inconclusive', name, unverified }
-  return { state: works(asked) ? 'passed' : 'not-applicable', name }
+  if (!works(asked)) return { state: 'not-applicable', name }
+  const backends = asked.backends.map((component) => ({ component, service: serviceOf(asked) }))
+  return { state: 'passed', name, proves: provesWork(asked) ? backends : undefined }
 }
 
 /** Whether a release has made the ingress itself fail a route. */

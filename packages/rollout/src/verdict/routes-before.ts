@@ -2,9 +2,16 @@ import { withDeadline } from '@windlass/facts/clock'
 import { type Baseline, readBaseline, updateBaseline } from '../gates/baseline-record.ts'
 import { failedChecksOf } from '../records/failed-checks.ts'
 import { askWithRetries } from '../routes/ask-routes.ts'
-import { directKeyOf, historyOf, type RouteHistory, remember, works } from '../routes/route-history.ts'
+import { directKeyOf, historyOf, isFailure, type RouteHistory, remember, works } from '../routes/route-history.ts'
 import type { AskedRoute } from '../routes/send-request.ts'
-import { listTestRequests, type TestRequest, withoutPort } from '../routes/test-request.ts'
+import {
+  type DirectRequest,
+  listTestRequests,
+  serviceRequests,
+  type TestRequest,
+  withoutPort,
+} from '../routes/test-request.ts'
+import { changedServices } from './changed-services.ts'
 import type { RouteCourse } from './route-rules.ts'
 import { descriptionOf, isDeploy, reachOf, type VerifiedRun } from './verified-run.ts'
 
@@ -24,18 +31,33 @@ export interface RoutesBefore {
 /** The time limit for the first responses in a change that may be an urgent repair, such as a rollback. */
 const hurriedMs = 1_000
 
+/**
+ * Lists the default requests of the services that a run changes, and of those that the running release is known to have broken.
+ * A service comes before those that call it.
+ */
+export function serviceRequestsOf(run: VerifiedRun): readonly DirectRequest[] {
+  const changed = changedServices(run).map(({ component }) => component)
+  const broken = failedChecksOf(run.previous).map(({ name }) => name)
+  const reach = reachOf(run)
+  return serviceRequests(descriptionOf(run))
+    .filter(({ name, component }) => changed.includes(component) || broken.includes(name))
+    .toSorted((one, other) => reach.dependenciesOf(one).length - reach.dependenciesOf(other).length)
+}
+
 /** Sends every test request once, and records which ones work. Late responses join the results until `ended` aborts. */
 export async function askRoutesBefore(run: VerifiedRun, ended: AbortSignal): Promise<RoutesBefore> {
   const { target, clock, signal, stage, before: observation } = run
   const [tests, recorded] = await Promise.all([
-    listTestRequests(run, observation, descriptionOf(run)),
+    listTestRequests(run, observation, descriptionOf(run), serviceRequestsOf(run)),
     readBaseline(target.records, signal),
   ])
   const broken = failedChecksOf(run.previous).map(({ name }) => withoutPort(name))
-  // Forget the results of routes that do not exist now, as after `down`, unless they are known to be broken.
-  const known = historyOf(recorded, [...tests, ...broken.map((id) => ({ id }))])
   const { routesBeforeChange = [] } = recorded
   const workedEarlier = continuesChange(run) ? routesBeforeChange : []
+  // A service without a route is compared only with what it answered just before the change.
+  const remembered = tests.filter(({ id, probePort }) => probePort === undefined || workedEarlier.includes(id))
+  // Forget the results of routes that do not exist now, as after `down`, unless they are known to be broken.
+  const known = historyOf(recorded, [...remembered, ...broken.map((id) => ({ id }))])
   const results = new Map<string, AskedRoute>()
   if (stage === 'verification') return { tests, results, history: known, broken, workedEarlier }
 
@@ -87,8 +109,37 @@ export function comparisonFor(
   return { before: { id, name, component, backends, route, check, state: 'answers', status, facts }, wasBroken }
 }
 
+interface RoutesAfter {
+  readonly results: readonly AskedRoute[]
+  /** The names of the failures that were not undone. CI workflows must not roll back for them. */
+  readonly kept: readonly string[]
+}
+
+/** Records the results at the end of a change as the baseline for `health` and the watcher. */
+export async function recordRoutesAfter(
+  run: VerifiedRun,
+  known: RoutesBefore,
+  { results, kept }: RoutesAfter,
+): Promise<void> {
+  if (run.stage === 'verification') return
+  if (run.stage !== 'release') return recordRoutes(run, (latest) => remember(latest, results))
+  const reach = reachOf(run)
+  const idsOf = (isListed: (last: AskedRoute, before: AskedRoute | undefined) => boolean) =>
+    results.filter((last) => isListed(last, known.results.get(last.id))).map(({ id }) => id)
+  const ingressOnlyRoutes = idsOf((last) => last.isBlocked === true && isFailure(last))
+  await recordRoutes(run, () => ({
+    ...remember({ ...historyOf(known.history, results), ingressOnlyRoutes }, results),
+    excusedRoutes: idsOf(
+      (last, before) => last.state === 'fails' && (before?.state === 'fails' || kept.includes(last.name)),
+    ),
+    silencedRoutes: idsOf(
+      (last, before) => isDeploy(run) && last.state === 'hangs' && before?.state === 'answers' && reach.touches(last),
+    ),
+  }))
+}
+
 /** Stores the routes' results for later commands. Errors are ignored, because this change's verdict does not need the record. */
-export async function recordRoutes(
+async function recordRoutes(
   { target, signal }: VerifiedRun,
   changesOf: (known: Baseline) => Partial<Baseline>,
 ): Promise<void> {

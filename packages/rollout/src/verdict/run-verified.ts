@@ -6,6 +6,7 @@ import { migrationJobsOf } from '../plan/data/migration-jobs.ts'
 import type { Failure } from '../run/rollout-event.ts'
 import { type RunPlanOptions, runPlan } from '../run/run-plan.ts'
 import { ChangeTimeline } from './change-timeline.ts'
+import { untestedServices } from './changed-services.ts'
 import { type DecidedFault, decideOn } from './circumstances.ts'
 import { withLastCrash } from './crash-lines.ts'
 import { EarlyChecks } from './early-checks/early-checks.ts'
@@ -16,9 +17,17 @@ import { RunningChecks } from './final-checks/running-checks.ts'
 import type { Trace } from './judge.ts'
 import { ObservedRun } from './observed-run.ts'
 import { unknownState } from './open-checks/open-checks.ts'
-import { descriptionOf, isDeploy, isObserved, mayWait, observeMsOf, type VerifiedRun } from './verified-run.ts'
+import {
+  descriptionOf,
+  hasGates,
+  isDeploy,
+  isObserved,
+  mayWait,
+  observeMsOf,
+  type VerifiedRun,
+} from './verified-run.ts'
 
-type Seen = Pick<Trace, 'ran' | 'unverified' | 'after' | 'results' | 'decided'>
+type Seen = Pick<Trace, 'ran' | 'unverified' | 'after' | 'results' | 'decided' | 'untestedServices'>
 
 const notAwaited: CheckResult = {
   state: 'inconclusive',
@@ -133,6 +142,7 @@ async function finishChecks(run: VerifiedRun, checks: RunningChecks, planned: Se
     ran: planned.ran,
     results,
     decided: kept,
+    untestedServices: hasGates(run) && plan.ends !== 'applied' ? untestedServices(run, results) : undefined,
     unverified: [...planned.unverified, ...unverifiedAmong(results), ...more],
   })
   try {

@@ -107,6 +107,11 @@ export function isDeploy({ stage, plan }: Pick<VerifiedRun, 'stage' | 'plan'>): 
   return stage === 'release' && plan.intent?.kind !== 'rollback'
 }
 
+/** Whether the run judges its own result. An action without gates, such as a restore, is judged by the verification that follows it. */
+export function hasGates({ stage, plan }: VerifiedRun): boolean {
+  return stage !== 'action' || plan.operations.some(({ kind }) => kind === 'gate')
+}
+
 export function descriptionOf({ description, release }: DescribedRun): unknown {
   return description ?? release?.description
 }

@@ -1,6 +1,7 @@
 import { statSync } from 'node:fs'
 import { basename, join, relative } from 'node:path'
 import { composeFileNames, isComposeText } from '@windlass/stack/compose-description'
+import { isStoreImage } from '@windlass/stack/database-images'
 import { recogniseNode } from '@windlass/stack/known-nodes'
 import { nameFrom } from '@windlass/stack/name'
 import { imageRepository } from '@windlass/stack/references'
@@ -44,20 +45,24 @@ export async function describeCompose(
     }
     return [[services.length === 1 ? nameFrom(services.join()) : `${nameFrom(basename(image))}-nodes`, entry] as const]
   })
+  const applications = serving.filter(({ image }) => recogniseNode(imageRepository(image)) === undefined)
+  const reached = applications.flatMap(({ service, image, published }) =>
+    published.length > 0 && !isStoreImage(image) ? service : [],
+  )
   const component = {
     kind: 'compose',
     files: files.map((file) => relative(directory, file)),
     chains: chains.length > 0 ? Object.fromEntries(chains) : undefined,
   }
   return {
-    text: `# yaml-language-server: $schema=windlass.schema.json\n${yamlOf({ name: named?.name, components: { compose: component } })}`,
+    text: `# yaml-language-server: $schema=windlass.schema.json\n${yamlOf({ name: named?.name, components: { compose: component } }, reached)}`,
     remarks: [
       `Found ${containers.length} ${containers.length === 1 ? 'container' : 'containers'}. Add \`profiles\` if you use any.`,
       ...chains.map(
         ([name, { services }]) =>
           `The gates of the chain ${name} check ${services.join(', ')}. Check its \`port\`, and set its \`blockSeconds\`.`,
       ),
-      ...uncheckedContainerAdvice(serving.filter(({ image }) => recogniseNode(imageRepository(image)) === undefined)),
+      ...uncheckedContainerAdvice(applications),
       ...composeBackupHints(containers),
       ...(stack ? composeMigrationHints(stack) : []),
     ],

@@ -10,10 +10,11 @@ import { recogniseNode } from '@windlass/stack/known-nodes'
 import { parseKubernetesYaml } from '@windlass/stack/kubernetes-yaml'
 import { valueAt } from '@windlass/stack/path'
 import { invalidStack } from '@windlass/stack/problem'
-import { Document, visit } from 'yaml'
+import { Document, isMap, visit } from 'yaml'
 import { migrationHints } from '../compose/migration-hints.ts'
 import { readManifestFiles } from '../load/manifest-files.ts'
 import { usualCapabilities } from '../load/render-charts.ts'
+import { routedServicesIn } from './routed-services.ts'
 
 /** A description for files that exist already. */
 export interface DescribedSource {
@@ -70,7 +71,7 @@ export async function describeSource(choice: SourceChoice): Promise<DescribedSou
   }
   const others = named.filter((other) => other !== namespace)
   return {
-    text: `# yaml-language-server: $schema=windlass.schema.json\n${yamlOf(stack)}`,
+    text: `# yaml-language-server: $schema=windlass.schema.json\n${yamlOf(stack, routedServicesIn(objects))}`,
     remarks: [
       `Found ${objects.length} objects. Check the context (${place.context}) and the namespace (${namespace}).`,
       ...(isChart
@@ -204,15 +205,25 @@ function nameOf(text: string): string {
   )
 }
 
-/** YAML in which the settings of a chain and of the environment take one line each. */
-export function yamlOf(stack: object): string {
+/**
+ * Writes a stack of one component as YAML, in which the settings of a chain and of the environment take one line each. The component
+ * ends with a commented check for each of the services that clients reach.
+ */
+export function yamlOf(stack: object, reachedServices: readonly string[]): string {
   const document = new Document(stack)
   visit(document, {
     Pair(_, { key, value }, path) {
-      const parent = path.at(-2)
-      const isOfChains = String(valueAt(parent, ['key'])) === 'chains'
-      if (isOfChains || ['target', 'rules'].includes(String(key))) Object.assign(value as object, { flow: true })
+      const parent = String(valueAt(path.at(-2), ['key']))
+      if (parent === 'chains' || ['target', 'rules'].includes(String(key)))
+        Object.assign(value as object, { flow: true })
+      if (parent === 'components' && isMap(value) && reachedServices.length > 0)
+        value.comment = commentedChecks(reachedServices)
     },
   })
   return document.toString({ lineWidth: 0 })
+}
+
+function commentedChecks(services: readonly string[]): string {
+  const lines = [...new Set(services)].map((service) => `   ${service}: [{ get: /PATH }]`)
+  return [' checks: # requests that every release must answer', ...lines].join('\n')
 }

@@ -10,13 +10,17 @@ const longestLogLine = 300
 /** Tells that a change has completed. The last line has the verdict, the time and the addresses. `subject` is `Release 2`. */
 export function successLines(
   subject: string,
-  { outcome, unverified }: Verdict,
+  { outcome, unverified, untestedServices }: Verdict,
   { tookMs, addresses = [] }: { readonly tookMs: number; readonly addresses?: readonly string[] | undefined },
 ): readonly string[] {
   if (outcome === 'failed') return [`${subject} has failed, and stays in effect (${roughDurationText(tookMs)}).`]
   const remarks = new Set(unverified.flatMap((one) => harmlessRemark(one) ?? []))
   const state = successInWords(unverified)
-  return [...remarks, `${subject} ${state} (${roughDurationText(tookMs)}). ${addresses.join('; ')}`.trimEnd()]
+  const untested = untestedServices ? `, with no passing request to ${untestedServices.join(', ')}` : ''
+  return [
+    ...remarks,
+    `${subject} ${state} (${roughDurationText(tookMs)})${untested}. ${addresses.join('; ')}`.trimEnd(),
+  ]
 }
 
 function successInWords(unverified: Verdict['unverified']): string {

@@ -14,7 +14,7 @@ export function withVerdictShown(
   isStrict = false,
 ): CommandResult {
   if (verdict === undefined) return result
-  const { outcome, unverified } = verdict
+  const { outcome, unverified, untestedServices } = verdict
   const isFailure = outcome === 'failed' || (isStrict && failsStrict(verdict))
   const shown = brief ? { ...verdict, unverified: unverified.filter(isStrict ? countsForStrict : isRisk) } : verdict
   const more = brief?.more.map((command) => (command.startsWith('windlass ') ? command : windlass(command))) ?? []
@@ -23,6 +23,8 @@ export function withVerdictShown(
     data: { ...result.data, outcome, unverified, verdict },
     lines: [
       ...result.lines,
+      // The short text names them in its line with the verdict.
+      ...(!brief && untestedServices ? [`no passing request to ${untestedServices.join(', ')}`] : []),
       ...measurementLines(verdict.testRequests),
       ...(outcome === 'failed' ? [] : untestedLines(verdict.testRequests)),
       ...verdictLines({ ...shown, next: [] }, windlass),

@@ -1,5 +1,6 @@
 import type { Unverified } from '@windlass/facts/gate-state'
 import type { Observation } from '@windlass/target/observation'
+import type { Backend } from '../../records/known-facts.ts'
 import type { Measurement } from '../../routes/measurement.ts'
 import type { Failure, RolloutEvent } from '../../run/rollout-event.ts'
 import type { ChangeTimeline } from '../change-timeline.ts'
@@ -8,7 +9,8 @@ import type { VerifiedRun } from '../verified-run.ts'
 
 /** The result for one subject of a final check. Its `name` identifies the subject across releases, as the URL of a route does. */
 export type CheckResult =
-  | { readonly state: 'passed'; readonly name?: string }
+  /** A test request `proves` that its backends work, unless it has only got a redirect or a refusal. */
+  | { readonly state: 'passed'; readonly name?: string; readonly proves?: readonly Backend[] | undefined }
   | FailedResult
   /** The check could not be made, or its evidence shows neither a pass nor a failure. */
   | { readonly state: 'inconclusive'; readonly name?: string; readonly unverified: Unverified }
