@@ -258,3 +258,22 @@ test('a service without a route that answers 500 behind a green probe is rolled 
   write({ env: { STATUS: '404' } })
   expect((await place.done(['deploy', '--strict'])).stdout).toContain('no passing request to web')
 })
+
+test('a start is not verified while the proxy that has the check is dead, unless that was stopped on purpose', async () => {
+  await using place = await Place.make()
+  const marker = join(place.directory, '.no-upstream')
+  const exits = `const end = () => fs.existsSync('${marker}') && process.exit(1); end(); setInterval(end, 100);`
+  const run = [process.execPath, '-e', `{ const fs = require('node:fs'); ${exits} }${shopProgram}`]
+  const proxy = { kind: 'service', run, ports: { http: place.ports.api }, talksTo: ['web'], checks: [{ get: '/' }] }
+  const { json, write } = shopAt(place, { entry: undefined, proxy })
+  write()
+  await place.done(['up', '--detach'])
+  await place.done(['stop', 'web'])
+  place.write('.no-upstream', '')
+  await expect.poll(async () => (await place.run(['status'])).stdout).toMatch(/proxy.*(exit|crash)/)
+
+  const unverified = [{ kind: 'unserved', subject: 'proxy', what: 'proxy is down, so nothing serves / of proxy' }]
+  expect(await json('start', 'web')).toMatchObject({ outcome: 'not-verified', unverified })
+  await place.done(['stop', 'proxy'])
+  expect(await json('restart', 'web')).toMatchObject({ outcome: 'verified' })
+})

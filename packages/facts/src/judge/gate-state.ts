@@ -121,6 +121,7 @@ export const unverifiedKinds = [
   'unread-settings',
   'unread-signers',
   'unread-stack',
+  'unserved',
   'unused-change',
   'upgrade-program',
 ] as const

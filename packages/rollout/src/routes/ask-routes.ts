@@ -1,6 +1,8 @@
+import { hasCondition } from '@windlass/target/condition'
 import type { Observation } from '@windlass/target/observation'
 import { readBaseline } from '../gates/baseline-record.ts'
 import { serves } from '../plan/replica-state.ts'
+import { outsideStops } from '../plan/resource/outside-stops.ts'
 import { failedChecksOf } from '../records/failed-checks.ts'
 import type { Release } from '../records/release.ts'
 import { withLostTls } from './lost-tls.ts'
@@ -79,9 +81,20 @@ export async function askOnce(
   if (isEntryDown || !backends.every(isServing)) {
     const hasReplicas = (name: string) => resources.some((one) => one.component === name && one.replicas.length > 0)
     const mayRecover = !entry?.stopped && backends.every(hasReplicas)
-    return { ...subject, state: 'unserved', mayRecover, facts: `nothing serves ${test.name}` }
+    const deadService = [test.component, ...backends].find((name) => isDead(name, observation))
+    return { ...subject, state: 'unserved', mayRecover, deadService, facts: `nothing serves ${test.name}` }
   }
   const sent = await sendRequest(context, test, observation)
   const asked = withHistory(await rejectMisrouted(context, sent), history)
   return 'whySkipped' in request ? asked : withLostTls(context, asked, { request, history })
+}
+
+/** Whether no replica of a component serves, although a user has neither stopped it nor scaled it to zero. */
+export function isDead(component: string, { resources }: Observation): boolean {
+  const own = resources.filter((one) => one.component === component)
+  const replicas = own
+    .flatMap((one) => one.replicas)
+    .filter((replica) => !hasCondition(replica, 'completed', 'terminating'))
+  const shouldRun = replicas.length > 0 || outsideStops(own).length > 0 || own.some((one) => one.desiredReplicas)
+  return shouldRun && !replicas.some(serves)
 }

@@ -45,6 +45,8 @@ export interface Judgement {
   readonly isRedirected?: boolean
   /** Whether the state is `unserved` only because something is not ready, as opposed to stopped or scaled to zero. */
   readonly mayRecover?: boolean
+  /** The ingress or the backend that leaves the request `unserved`, although it should run. */
+  readonly deadService?: string | undefined
   /** Whether the state is `unseen` because a read of the target has failed. */
   readonly isUnread?: true
   readonly defect?: RouteAnswer['defect']

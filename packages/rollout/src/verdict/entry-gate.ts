@@ -31,6 +31,7 @@ import {
 } from './final-checks/final-check.ts'
 import { RoutePatience } from './route-patience.ts'
 import {
+  deadServiceOf,
   factsWithPast,
   faultOf,
   hasFailedCaller,
@@ -328,10 +329,11 @@ class EntryGate implements StartedCheck {
     const before = this.#before.results.get(asked.id)
     if (this.#run.stage === 'verification' && asked.state === 'fails') return true
     if (isUndecided({ before, last: asked, afterwards })) return !asked.isRateLimited || this.#isAffected(asked)
-    if (!this.#isAffected(asked) || asked.state === 'unserved') return false
+    if (!this.#isAffected(asked)) return false
     const usual = comparisonFor(asked, this.#before).before
     // A proxy cannot recover while its backend is stopped on purpose.
     const needsStopped = this.#reach.dependenciesOf(asked).some((name) => this.#stopped.includes(name))
+    if (asked.state === 'unserved') return deadServiceOf(asked) !== undefined && !needsStopped
     if (needsStopped && usual && isFailure(usual) && isFailure(asked) && !this.#reach.touches(asked)) return false
     if (asked.state === 'hangs' && usual?.state === 'hangs') return false
     const latest = this.#samples.conclusive(asked.id).slice(-settlingResults)

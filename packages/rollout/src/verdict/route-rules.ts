@@ -103,7 +103,7 @@ function faultKindOf({ route, status, state }: AskedRoute, isOfEntry: boolean): 
 /** Returns the results of a route that a change has not broken. */
 export function resultsOfCourse(course: RouteCourse, reach: ChangeReach): readonly CheckResult[] {
   const { name } = course.last
-  const doubts = [...unverifiedOutage(course, reach), ...unverifiedUndecided(course)]
+  const doubts = [...unverifiedOutage(course, reach), ...(unverifiedUnserved(course) ?? unverifiedUndecided(course))]
   return [
     resultOfRoute(course.last),
     // Report a past outage without the route's name, so that the route still counts as passed.
@@ -185,6 +185,20 @@ export function isUndecided({
   if (last.isUnread) return true
   const isOutOfReach = last.state === 'unseen' || last.mayRecover === true
   return isOutOfReach && (last.route ?? last.checkId) !== undefined && before !== undefined && works(before)
+}
+
+/** Names the dead service that keeps a user's check, or the default request of the stack's own route, from being sent. */
+export function deadServiceOf({ deadService, checkId, route, isBesideCheck }: AskedRoute): string | undefined {
+  const isRequired = checkId !== undefined || (route !== undefined && !route.isAdopted && !isBesideCheck)
+  return isRequired ? deadService : undefined
+}
+
+/** Returns an open check for a request that the change affects, and that nothing serves. */
+function unverifiedUnserved({ last, isAffected }: RouteCourse): readonly Unverified[] | undefined {
+  const subject = isAffected ? deadServiceOf(last) : undefined
+  if (subject === undefined) return undefined
+  const what = `${subject} is down, so nothing serves ${last.name}`
+  return [{ what, command: 'windlass diagnose', kind: 'unserved', subject, topic: `unserved ${subject}` }]
 }
 
 /** Returns an open check for a required request that was inconclusive. A check `skipped` for a missing secret is only a note. */

@@ -4,7 +4,7 @@ import { unverifiedOutsideChanges } from '../../findings/second-instances.ts'
 import { updateBaseline } from '../../gates/baseline-record.ts'
 import { unverifiedSetups } from '../../records/lost-setups.ts'
 import { readAbandonedChange } from '../../records/standing-change.ts'
-import { askRoutes } from '../../routes/ask-routes.ts'
+import { askRoutes, isDead } from '../../routes/ask-routes.ts'
 import { accept, isWithdrawn } from '../../routes/route-history.ts'
 import { haveClientsRecovered } from '../client-responses.ts'
 import { unverifiedBuilds } from '../in-place-builds.ts'
@@ -342,6 +342,13 @@ export const checkTable: Readonly<Record<UnverifiedKind, CheckRow>> = {
     meaning: 'The stored stack file of a release could not be read',
     next: '`windlass deploy`',
     isSettled: (_check, { run }) => run?.stage === 'release',
+  },
+  unserved: {
+    lifetime: 'event',
+    subject: 'component',
+    meaning: 'Nothing serves a check or a route after a change that affects it, because this component is down',
+    next: 'repair the cause that `windlass diagnose` shows, or stop the component',
+    isSettled: ({ subject = '' }, { observation }) => !isDead(subject, observation),
   },
   'unused-change': {
     lifetime: 'event',
