@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process'
-import { rmSync } from 'node:fs'
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeEach, expect, test } from 'vitest'
 import { ordersCheck, shopClient, shopProgram } from '../support/fixtures/shop-site.ts'
@@ -277,3 +277,43 @@ test('a start is not verified while the proxy that has the check is dead, unless
   await place.done(['stop', 'proxy'])
   expect(await json('restart', 'web')).toMatchObject({ outcome: 'verified' })
 })
+
+test.each([
+  ['side-by-side', 'answers 404', ''],
+  ['together', 'comes as HTML', 'try_files {path} /index.html'],
+])(
+  'a frontend with a wrong base path is rolled back if it is replaced %s, and its script %s',
+  async (replace, why, fallback) => {
+    await using place = await Place.make()
+    const { json, write } = shopAt(place)
+    const build = (version: number, base: string) => {
+      const site = join(place.directory, `.site-${version}`)
+      mkdirSync(join(site, 'assets'), { recursive: true })
+      writeFileSync(
+        join(site, 'index.html'),
+        `<!doctype html><script type="module" src="${base}assets/${version}.js"></script>`,
+      )
+      writeFileSync(join(site, 'assets', `${version}.js`), 'start()')
+      const lines = [
+        '{',
+        'admin off',
+        'persist_config off',
+        '}',
+        ':{$WINDLASS_HTTP_PORT}',
+        'bind 127.0.0.1',
+        `root * ${site}`,
+        fallback,
+        'file_server',
+      ]
+      writeFileSync(join(site, 'Caddyfile'), lines.join('\n'))
+      write({ run: ['caddy', 'run', '--config', join(site, 'Caddyfile')], healthPath: '/', replace })
+    }
+    build(1, '/')
+    await place.done(['up', '--detach'])
+    build(2, '/')
+    expect(await json('deploy')).toMatchObject({ outcome: 'verified' })
+    build(3, '/app/')
+    const what = expect.stringContaining(`needs the script /app/assets/3.js, which ${why}`)
+    expect((await json('deploy')).verdict).toMatchObject({ left: 'rolled-back', cause: { what } })
+  },
+)

@@ -60,7 +60,7 @@ export interface RouteRequest extends CallRequest {
 }
 
 export interface RouteAnswer extends CallReply {
-  /** The beginning of the body, if the status is that of an error or the request needs it. */
+  /** The beginning of the body, if the status is that of an error, the response is HTML, or the request needs it. */
   readonly body: string
   /** The header `Via`, in which proxies name themselves when they pass an answer on. */
   readonly via?: string | undefined

@@ -7,6 +7,7 @@ import { failedChecksOf } from '../records/failed-checks.ts'
 import type { Release } from '../records/release.ts'
 import { withLostTls } from './lost-tls.ts'
 import { rejectMisrouted } from './misrouted.ts'
+import { withScripts } from './page-scripts.ts'
 import type { RouteContext } from './route-context.ts'
 import { isFailure, type RouteHistory, withHistory, works } from './route-history.ts'
 import { type AskedRoute, sendRequest } from './send-request.ts'
@@ -84,9 +85,19 @@ export async function askOnce(
     const deadService = [test.component, ...backends].find((name) => isDead(name, observation))
     return { ...subject, state: 'unserved', mayRecover, deadService, facts: `nothing serves ${test.name}` }
   }
-  const sent = await sendRequest(context, test, observation)
-  const asked = withHistory(await rejectMisrouted(context, sent), history)
-  return 'whySkipped' in request ? asked : withLostTls(context, asked, { request, history })
+  const sent = await rejectMisrouted(context, await sendRequest(context, test, observation))
+  if ('whySkipped' in request) return withHistory(sent, history)
+  const sendScript = (script: TestRequest) =>
+    servesSeveralVersions(backends, observation) ? undefined : sendRequest(context, script, observation)
+  const asked = withHistory(await withScripts({ ...test, request }, sent, sendScript), history)
+  return withLostTls(context, asked, { request, history })
+}
+
+/** Whether two requests to these components may reach different versions. */
+function servesSeveralVersions(components: readonly string[], { resources }: Observation): boolean {
+  return resources
+    .filter(({ component }) => components.includes(component))
+    .some(({ replicas }) => new Set(replicas.filter(serves).map(({ digest }) => digest)).size > 1)
 }
 
 /** Whether no replica of a component serves, although a user has neither stopped it nor scaled it to zero. */

@@ -13,7 +13,8 @@ import type { DirectRequest, RoutedRequest } from './test-request.ts'
 type Backend = Pick<EntryRoute, 'askReplicas' | 'backendState'>
 
 type ReplicaResponse =
-  | { readonly kind: 'response'; readonly response: CallReply }
+  /** After redirects, `sent` is the last request. */
+  | { readonly kind: 'response'; readonly response: CallReply; readonly sent?: RoutedRequest }
   /** A `silent` replica has got the request. `absent` means that the route has no replica to send it to. */
   | { readonly kind: 'silent' | 'absent'; readonly detail: string }
   /** `isRefused` means that the pod was reached, but refused or dropped the connection. */
@@ -26,8 +27,9 @@ export async function queryBehindIngress(context: RouteContext, test: RoutedRequ
     const { route, request } = sent
     const headers = { 'x-forwarded-proto': route.isSecure ? 'https' : 'http', ...request.headers }
     const result = await queryOnce(context, route, { ...request, headers })
-    const next = result.kind === 'response' && redirects < mostRedirects && redirected(sent, result.response)
-    if (!next || !hasSameBackend(next.route, test.route)) return result
+    if (result.kind !== 'response') return result
+    const next = redirects < mostRedirects && redirected(sent, result.response)
+    if (!next || !hasSameBackend(next.route, test.route)) return { ...result, sent }
     sent = next
   }
 }
@@ -96,7 +98,7 @@ async function judgeReplica(
   result: ReplicaResponse,
 ): Promise<Judgement> {
   const { name, backend } = test
-  if (result.kind === 'response') return judgeResponse(test, result.response)
+  if (result.kind === 'response') return judgeResponse(result.sent ?? test, result.response)
   if (result.kind === 'silent') return { state: 'silent', facts: `${name} gives ${result.detail}` }
   const unseen = { state: 'unseen', facts: `no replica could be queried for ${name}: ${result.detail}` } as const
   if (result.kind === 'unreachable') return unseen

@@ -1,7 +1,7 @@
 import type { CallReply } from '@windlass/interfaces/caller'
-import { type EntryRoute, type RouteReply, servedName } from '@windlass/target/entry-route'
+import type { EntryRoute, RouteReply } from '@windlass/target/entry-route'
 import { defaultCallMs, type RouteContext } from './route-context.ts'
-import type { RoutedRequest } from './test-request.ts'
+import { type RoutedRequest, requestedUrl } from './test-request.ts'
 
 export const mostRedirects = 5
 
@@ -43,7 +43,7 @@ export async function followThroughIngress(
 export function redirected(test: RoutedRequest, response: CallReply): RoutedRequest | undefined {
   const { route, request, check } = test
   if (!isRedirect(response) || response.location === undefined) return undefined
-  const from = URL.parse(`${route.isSecure ? 'https' : 'http'}://${servedName(route.host)}${request.path}`)
+  const from = requestedUrl(test)
   const to = from && URL.parse(response.location, from.href)
   if (!to) return undefined
   const isUpgrade = !route.isSecure && to.href === from.href.replace(/^http:/, 'https:')

@@ -3,7 +3,8 @@ import { jsonBody } from '@windlass/facts/replica-call'
 import type { CallReply } from '@windlass/interfaces/caller'
 import type { RequestCheck } from '@windlass/stack/request-check'
 import type { RouteAnswer } from '@windlass/target/entry-route'
-import type { TestSubject } from './test-request.ts'
+import { isHtml, scriptUrlsIn } from './html-page.ts'
+import { type DirectRequest, requestedUrl } from './test-request.ts'
 
 /** The result of one test request. It never holds a header or a body. */
 export interface Judgement {
@@ -57,10 +58,16 @@ export interface Judgement {
   readonly hasLostRoute?: true
   /** The status of the same request over HTTPS, if that works although its route has no TLS. */
   readonly secureStatus?: number
+  /** If a good response is HTML, this lists the scripts of its own origin, until `withScripts` has requested them. */
+  readonly scriptUrls?: readonly string[] | undefined
+  readonly hasLoadedScripts?: true | undefined
+  /** Says which script the page lacks. That alone is no failure, because the old version may have lacked it too. */
+  readonly missingScript?: string | undefined
 }
 
 /** Judges a response of the application, without regard to its earlier ones. */
-export function judgeResponse({ name, check, isJsonRpc }: TestSubject, response: RouteAnswer): Judgement {
+export function judgeResponse(test: DirectRequest, response: RouteAnswer): Judgement {
+  const { name, check, isJsonRpc } = test
   const { status, body } = response
   const isOtherProtocol = isJsonRpc && status < 300 && !body.includes('"jsonrpc"')
   const defect = isOtherProtocol ? 'a body that is not JSON-RPC' : response.defect
@@ -71,8 +78,15 @@ export function judgeResponse({ name, check, isJsonRpc }: TestSubject, response:
     return { state: check ? 'regressed' : 'answers', status, defect, facts: `${name} answers ${status} with ${defect}` }
   // A detector may get its keys or its allowed hosts in ways that the description does not show.
   const isRefused = check?.isBuiltIn && status >= 300 && status < 500
-  if (mismatch === undefined || isRefused) return { state: 'answers', status, facts: `${name} answers ${status}` }
-  return { state: 'check-fails', status, facts: `${name} fails its check: ${mismatch}` }
+  if (mismatch !== undefined && !isRefused)
+    return { state: 'check-fails', status, facts: `${name} fails its check: ${mismatch}` }
+  const page = status === 200 && isHtml(body) ? requestedUrl(test) : undefined
+  return {
+    state: 'answers',
+    status,
+    facts: `${name} answers ${status}`,
+    ...(page && { scriptUrls: scriptUrlsIn(body, page) }),
+  }
 }
 
 function mismatchOf({ rpc, expect = {} }: RequestCheck, response: CallReply): string | undefined {

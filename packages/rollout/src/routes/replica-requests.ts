@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { callReplica, type ReplicaReply } from '@windlass/facts/replica-call'
 import type { CallReply } from '@windlass/interfaces/caller'
 import { type Stack, stackSchema } from '@windlass/stack/stack'
-import { type EntryRoute, servedName, withoutPrefix } from '@windlass/target/entry-route'
+import { coversPath, type EntryRoute, servedName, withoutPrefix } from '@windlass/target/entry-route'
 import type { DescribedRelease } from '@windlass/target/holders-of'
 import { serviceSelects } from '@windlass/target/object-traits'
 import type { Observation, ObservedReplica } from '@windlass/target/observation'
@@ -11,6 +11,7 @@ import { objectBody } from '@windlass/target/resource-body'
 import { queryOnce } from './behind-ingress.ts'
 import { hasSameBackend, mostRedirects, redirected } from './follow-redirects.ts'
 import { type Judgement, judgeResponse } from './judge-response.ts'
+import { withScripts } from './page-scripts.ts'
 import { defaultCallMs, type RouteContext } from './route-context.ts'
 import { type DirectRequest, isSameRoute, listTestRequests, type TestSubject } from './test-request.ts'
 
@@ -93,8 +94,20 @@ function describedRoute({ components }: Stack, route: EntryRoute) {
     .find((described) => isSameRoute(described, route))
 }
 
-/** Sends a request to one replica with the headers of the ingress, and follows the redirects that stay with its backend. */
+/** Sends a request to one replica, and then those for the scripts of its page that the ingress would send there. */
 export async function askReplica(
+  context: RouteContext,
+  test: ReplicaRequest,
+  replica: ObservedReplica,
+): Promise<Judgement> {
+  return withScripts(test, await followAtReplica(context, test, replica), (script) => {
+    const [path = '/'] = script.request.path.split('?')
+    return coversPath(test.route?.path ?? '/', path) ? followAtReplica(context, script, replica) : undefined
+  })
+}
+
+/** Sends a request to one replica with the headers of the ingress, and follows the redirects that stay with its backend. */
+async function followAtReplica(
   context: RouteContext,
   test: ReplicaRequest,
   replica: ObservedReplica,
@@ -108,7 +121,7 @@ export async function askReplica(
     if (answer.state === 'silent')
       return { state: answer.isUnseen ? 'unseen' : 'hangs', facts: `${name} gets no response: ${answer.reason}` }
     const next: DirectRequest | undefined = redirects < mostRedirects ? nextRequest(sent, answer.reply) : undefined
-    if (next === undefined) return judgeResponse(test, answer.reply)
+    if (next === undefined) return judgeResponse(sent, answer.reply)
     sent = next
   }
 }

@@ -1,4 +1,5 @@
 import type { Baseline } from '../gates/baseline-record.ts'
+import { afterLoadedScripts } from './page-scripts.ts'
 import type { AskedRoute } from './send-request.ts'
 
 /** The stored results of earlier test requests. */
@@ -35,6 +36,11 @@ export function historyKeyOf({ id, atIngress }: Pick<AskedRoute, 'id' | 'atIngre
 
 export function directKeyOf({ id }: Pick<AskedRoute, 'id'>): string {
   return `${id} at a replica`
+}
+
+/** Returns the key under which the history says that the scripts of a page have loaded. */
+function scriptsKeyOf(pageKey: string): string {
+  return `the scripts of ${pageKey}`
 }
 
 /** Whether a client would see a failure. A result that neither fails nor {@link works} is inconclusive. */
@@ -99,6 +105,7 @@ function comparedWith(asked: AskedRoute, history: RouteHistory): AskedRoute {
   if (state === 'certificate-ordered' && asked.route?.isAdopted && earlier !== undefined)
     return { ...asked, state: 'certificate-missing', facts: `${asked.route.host} has lost its certificate` }
   if (state === 'silent' && answeredRoutes.includes(key)) return { ...asked, state: 'hangs' }
+  if (state === 'answers' && asked.missingScript && scriptsKeyOf(key) in workingRoutes) return afterLoadedScripts(asked)
   if (state !== 'answers' || check !== undefined || earlier === undefined) return asked
   if (asked.defect) return { ...asked, state: 'regressed' }
   if (!isWorse(asked, earlier)) return asked
@@ -129,12 +136,13 @@ export function remember(history: RouteHistory, results: readonly AskedRoute[]):
     .map((one) => [historyKeyOf(one), one.status])
   const direct = results.flatMap((one) => (one.replicaStatus ? [[directKeyOf(one), one.replicaStatus]] : []))
   const secure = results.flatMap((one) => (one.secureStatus ? [[secureIdOf(one), one.secureStatus]] : []))
+  const scripts = results.flatMap((one) => (one.hasLoadedScripts ? [[scriptsKeyOf(historyKeyOf(one)), 200]] : []))
   const routed = results.filter((one) => one.checkId && one.route && works(one)).map((one) => [one.checkId, one.name])
   return {
     ingressOnlyRoutes: history.ingressOnlyRoutes,
     checkUrls: { ...history.checkUrls, ...Object.fromEntries(routed) },
     answeredRoutes: [...new Set([...(history.answeredRoutes ?? []), ...answered])],
-    workingRoutes: { ...history.workingRoutes, ...Object.fromEntries([...secure, ...direct, ...working]) },
+    workingRoutes: { ...history.workingRoutes, ...Object.fromEntries([...secure, ...direct, ...working, ...scripts]) },
   }
 }
 
@@ -143,7 +151,8 @@ export function historyOf(
   { answeredRoutes = [], workingRoutes = {}, checkUrls = {}, ingressOnlyRoutes }: RouteHistory,
   tests: readonly Pick<AskedRoute, 'id' | 'checkId' | 'route'>[],
 ): RouteHistory {
-  const ids = new Set([...tests.flatMap(idsOf), ...tests.map(secureIdOf), ...tests.map(directKeyOf)])
+  const keys = [...tests.flatMap(idsOf), ...tests.map(secureIdOf), ...tests.map(directKeyOf)]
+  const ids = new Set([...keys, ...keys.map(scriptsKeyOf)])
   return {
     ingressOnlyRoutes: ingressOnlyRoutes?.filter((id) => ids.has(id)),
     checkUrls: Object.fromEntries(Object.entries(checkUrls).filter(([id]) => tests.some((one) => one.checkId === id))),

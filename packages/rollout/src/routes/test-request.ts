@@ -12,7 +12,7 @@ import type { RequestCheck } from '@windlass/stack/request-check'
 import { storedStack } from '@windlass/stack/stored-stack'
 import { digestOf } from '@windlass/target/canonical-json'
 import type { EntryRoute, RouteRequest } from '@windlass/target/entry-route'
-import { coversPath, routeOfUrl } from '@windlass/target/entry-route'
+import { coversPath, routeOfUrl, servedName } from '@windlass/target/entry-route'
 import { isRouteObject } from '@windlass/target/object-traits'
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
@@ -41,6 +41,8 @@ export interface TestSubject {
   readonly isJsonRpc?: boolean
   /** Finds the route of the stack to which a redirect leads. */
   readonly routeTo?: ((url: URL) => EntryRoute | undefined) | undefined
+  /** Whether a URL belongs to another route than that of the request, be it tested or not. */
+  readonly isOfOtherRoute?: (url: URL) => boolean
 }
 
 /** A request that Windlass sends as a client: a check, or the default request of a route or a service. */
@@ -106,7 +108,8 @@ export async function listTestRequests(
     const component = ownerOf(route)
     if (component === undefined || isOff(route)) return []
     const checkSetting = checkSettingOf(storedStack(description).components, backends[0] ?? component, service)
-    return { component, backends, route, routeTo, checkSetting }
+    const isOfOtherRoute = (url: URL) => !isSameRoute(routeOfUrl(routes, url) ?? route, route)
+    return { component, backends, route, routeTo, isOfOtherRoute, checkSetting }
   })
 
   const checked: TestRequest[] = []
@@ -167,6 +170,11 @@ function leadsTo({ request, routes, services }: ResolvedCheck, route: EntryRoute
 export function urlOf({ isSecure, host, address }: EntryRoute, path: string): string {
   const showsPort = /(^|\.)localhost$/.test(host) && address !== undefined && address.port !== (isSecure ? 443 : 80)
   return `${isSecure ? 'https' : 'http'}://${host}${showsPort ? `:${address.port}` : ''}${path}`
+}
+
+/** Returns the URL of a request as a browser would see it. */
+export function requestedUrl({ route, request }: DirectRequest): URL | null {
+  return URL.parse(`${route?.isSecure ? 'https' : 'http'}://${servedName(route?.host ?? 'localhost')}${request.path}`)
 }
 
 /** Removes the port from the name of a request. The result identifies the request across releases, also if the ingress moves. */

@@ -155,7 +155,7 @@ function isFault(asked: AskedRoute, before: AskedRoute | undefined): boolean {
   if (before === undefined || !isFailure(asked)) return false
   // The old version need not pass a check that was written for the new one.
   if (faultStatuses.includes(status)) return hasReachedApplication(before) && (before.status ?? 0) < 500
-  if (state === 'fails') return works(before)
+  if (state === 'fails' || asked.missingScript) return works(before)
   if (state === 'hangs' && asked.isHeldByEntry) return false
   return state !== 'regressed' && check?.isBuiltIn === false && works(before)
 }

@@ -3,8 +3,9 @@ import type { TestSubject } from '../routes/test-request.ts'
 import type { ChangeReach } from './change-reach.ts'
 
 /** Whether the application itself has answered with 500 or a wrong body. That shows that it has started, and is reachable. */
-export function isWrongResponse({ state, status }: Judgement): boolean {
+export function isWrongResponse({ state, status, missingScript }: Judgement): boolean {
   if (state === 'fails' || status === undefined) return false
+  if (state === 'regressed' && missingScript) return true
   return status === 500 || (state === 'check-fails' && status < 300)
 }
 

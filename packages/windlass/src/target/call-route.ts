@@ -101,8 +101,10 @@ async function send(socket: Socket, sent: RouteRequest, signal: AbortSignal): Pr
   let body = ''
   if (redirectsToItself(reply, sent)) return { kind: 'answer', status, body, defect: 'a redirect to itself' }
   if (status < 400 && !needsBody) {
-    const isCut = (await isTruncated(reply)) && !signal.aborted
-    return { kind: 'answer', status, body, location, defect: isCut ? 'a truncated body' : undefined }
+    const page: Buffer[] = []
+    if (/^text\/html/i.test(reply.headers['content-type'] ?? '')) reply.on('data', (chunk: Buffer) => page.push(chunk))
+    const defect = (await isTruncated(reply)) && !signal.aborted ? 'a truncated body' : undefined
+    return { kind: 'answer', status, body: Buffer.concat(page).toString(), location, defect }
   }
   for await (const chunk of reply.setEncoding('utf8')) {
     body += chunk

@@ -2,6 +2,7 @@ import type { ObservedReplica } from '@windlass/target/observation'
 import type { Resource } from '@windlass/target/resource'
 import { serves } from '../../plan/replica-state.ts'
 import type { Judgement } from '../../routes/judge-response.ts'
+import { afterLoadedScripts } from '../../routes/page-scripts.ts'
 import { askReplica, type ReplicaRequest } from '../../routes/replica-requests.ts'
 import { works } from '../../routes/route-history.ts'
 import { serviceOf } from '../../routes/test-request.ts'
@@ -139,10 +140,13 @@ async function regressionOf(
   test: ReplicaRequest,
   { old, next }: ReplicaPair,
 ): Promise<readonly Regression[]> {
-  const result = await askReplica(run, test, next)
+  const result = afterLoadedScripts(await askReplica(run, test, next))
   if (result.isRateLimited || works({ ...test, ...result })) return []
   const detail = `on the new replica ${next.name}, ${result.facts}, while the old ${old.name} passes`
+  const oldPasses = async () => {
+    const ofOld = await askReplica(run, test, old)
+    return works({ ...test, ...ofOld }) && (result.missingScript === undefined || ofOld.hasLoadedScripts)
+  }
   // A stray error of the old replica must not let a broken version through.
-  const oldPasses = async () => works({ ...test, ...(await askReplica(run, test, old)) })
   return (await oldPasses()) || (await oldPasses()) ? [{ test, result, detail }] : []
 }
