@@ -64,3 +64,8 @@ export function withFailedCheckLines(
 export function migrationRemarks(migrations: readonly Migration[]): readonly string[] {
   return migrations.some(({ oldVersion }) => oldVersion === 'fails') ? [breakingMigrationRemark] : []
 }
+
+/** Whether an open check only says that a certificate was on its way, which is no fault of its release. */
+export function isOrderedCertificate(what: string): boolean {
+  return /^the certificate of \S+ has not arrived yet$/.test(what)
+}

@@ -7,6 +7,7 @@ import { isRepeatedMigration } from '../plan/data/repeated-migration.ts'
 import { failedChecksOf, isBroken } from './failed-checks.ts'
 import { appliedRelease, currentRelease, type DamagedRecord, isHalfway, lastDeployed, lastWorking } from './history.ts'
 import type { Release } from './release.ts'
+import { isOrderedCertificate } from './released-sentences.ts'
 import type { Verdicts } from './verdicts.ts'
 
 interface RollbackChoice {
@@ -53,8 +54,9 @@ export function doubtfulReleaseWarnings(
   verdictOf: Verdicts,
 ): readonly string[] {
   const doubtOf = (release: Release) =>
-    verdictOf(release)?.unverified.find(({ kind }) =>
-      ['route', 'load-balancer', 'client-errors', 'frequent-errors'].includes(kind),
+    verdictOf(release)?.unverified.find(
+      ({ kind, what }) =>
+        ['route', 'load-balancer', 'client-errors', 'frequent-errors'].includes(kind) && !isOrderedCertificate(what),
     )
   const doubt = doubtOf(destination)
   if (doubt === undefined || isBroken(destination)) return []

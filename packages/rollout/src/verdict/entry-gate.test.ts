@@ -7,6 +7,9 @@ import { simulate } from '../../testing/simulation.ts'
 import { healthOf, stateWithoutExternal } from '../findings/health.ts'
 import { verifyRelease } from '../intent/release/verify-release.ts'
 import { verdictLines } from '../records/verdict-schema.ts'
+import { readHistory } from '../records/history.ts'
+import { doubtfulReleaseWarnings, rollbackDestination } from '../records/rollback-destination.ts'
+import { readVerdicts } from '../records/verdicts.ts'
 
 const ingress = 'networking.k8s.io/v1/Ingress/entry'
 const answer = (status: number): RouteReply => ({ kind: 'answer', status, body: '' })
@@ -157,6 +160,21 @@ test.each([
   const replyOf = (version: number) => (version === 1 ? answer(200) : noCertificate)
   const { upgrade } = await behindEntry(replyOf, { isLocal: true, issuerError: refused })
   expect(await upgrade(entryDigest)).toMatchObject({ state })
+})
+
+test('a first deploy waits for a certificate that arrives soon', async () => {
+  let requests = 0
+  const { first } = await behindEntry(() => (requests++ < 20 ? noCertificate : answer(200)))
+  expect(first).toMatchObject({ verdict: { outcome: 'verified' } })
+})
+
+test('a rollback does not hold a late certificate against its destination', async () => {
+  const { target, first } = await behindEntry(() => noCertificate)
+  expect(first).toMatchObject({ verdict: { unverified: [{ kind: 'route' }] } })
+  const stored = { records: target.records, signal: new AbortController().signal }
+  const { releases } = await readHistory(stored)
+  const destination = rollbackDestination({ releases, number: 1 })
+  expect(doubtfulReleaseWarnings(releases, destination, await readVerdicts(stored))).toEqual([])
 })
 
 test('a deploy with nothing to do no longer doubts a certificate that has arrived', async () => {

@@ -31,6 +31,7 @@ import {
 } from './final-checks/final-check.ts'
 import { RoutePatience } from './route-patience.ts'
 import {
+  awaitsCertificate,
   deadServiceOf,
   factsWithPast,
   faultOf,
@@ -336,6 +337,7 @@ class EntryGate implements StartedCheck {
     if (asked.state === 'unserved') return deadServiceOf(asked) !== undefined && !needsStopped
     if (needsStopped && usual && isFailure(usual) && isFailure(asked) && !this.#reach.touches(asked)) return false
     if (asked.state === 'hangs' && usual?.state === 'hangs') return false
+    if (awaitsCertificate(asked, before, this.#reach)) return true
     const latest = this.#samples.conclusive(asked.id).slice(-settlingResults)
     return latest.some(isFailure) || hasLostCertificate(asked, before, this.#reach)
   }

@@ -45,6 +45,7 @@ export function blamesNewVersion(asked: AskedRoute, before: AskedRoute | undefin
 
 /** Returns how long a route that may still be starting can take to work after a plan has completed. */
 export function startingMs(asked: AskedRoute, before: AskedRoute | undefined, reach: ChangeReach): number {
+  if (awaitsCertificate(asked, before, reach)) return 30_000
   // A backend that migrates and answers 500 is reachable, so it needs no time for its ingress or its own start.
   if (asked.status === 500 && isWrongResponse(asked) && isFault(asked, before) && !hasUnprobedCallee(asked, reach))
     return 30_000
@@ -61,6 +62,12 @@ export function hasLostCertificate(asked: AskedRoute, before: AskedRoute | undef
   const isInSecret = before?.route?.isSecure === true && route?.certificateSecret !== undefined
   const isKept = route?.isLocal === true || isInSecret
   return state.startsWith('certificate-') && hasReachedApplication(before) && isKept && reach.changes(component)
+}
+
+/** Whether the change has ordered a new certificate, which usually arrives within seconds. */
+export function awaitsCertificate(asked: AskedRoute, before: AskedRoute | undefined, reach: ChangeReach): boolean {
+  const isOrdered = asked.state === 'certificate-ordered' && reach.changes(asked.component)
+  return isOrdered && !hasLostCertificate(asked, before, reach)
 }
 
 /** Returns the fault of a route that a change has broken. */
