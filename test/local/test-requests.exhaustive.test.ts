@@ -188,6 +188,17 @@ test('a route to a node is tested with JSON-RPC, and works once it strips its pr
   expect(verdict.testRequests.total).toBeGreaterThan(0)
 })
 
+test('a route to the WebSocket port of a node is tested with a handshake', async () => {
+  await using place = await Place.make()
+  const { rpc, api, p2p, metrics, trafficMetrics } = place.ports
+  const node = { kind: 'chain', replicas: 1, ports: { rpc, ws: rpc + 1, p2p, metrics } }
+  const routes = [{ path: '/ws', component: 'node', port: 'ws' }]
+  const entry = { kind: 'ingress', host, listen: { address: '127.0.0.1', http: api, https: trafficMetrics }, routes }
+  place.write('windlass.yaml', JSON.stringify({ name: 'shop', components: { node, entry } }))
+  const { verdict } = JSON.parse((await place.done(['up', '--detach', '--json'])).stdout)
+  expect(verdict.testRequests).toEqual({ total: 1, failed: 0, isPartial: true, outages: [], notes: [] })
+})
+
 test('the check of a published port runs throughout a change', async () => {
   await using place = await Place.make()
   const { json, write } = shopAt(place, { entry: undefined })

@@ -49,6 +49,10 @@ export async function loopbackRequest(options: LoopbackRequest): Promise<Loopbac
               }),
             )
           })
+          outgoing.on('upgrade', (_, socket) => {
+            socket.destroy()
+            resolve({ status: 101, body: '' })
+          })
           outgoing.on('error', reject)
           outgoing.end(body)
         }),

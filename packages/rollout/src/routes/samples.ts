@@ -99,11 +99,15 @@ function untestedAmong(results: readonly AskedRoute[]): readonly AskedRoute[] {
     asked.route?.isAdopted || asked.check?.services ? serviceOf(asked) : asked.backends.join()
   const checked = results.filter((one) => one.checkId !== undefined && provesWork(one)).map(backendOf)
   return results.filter(
-    (one) => one.route && one.state === 'answers' && !provesWork(one) && !checked.includes(backendOf(one)),
+    (one) =>
+      one.route && !one.isHandshake && one.state === 'answers' && !provesWork(one) && !checked.includes(backendOf(one)),
   )
 }
 
-function notesOn({ state, facts, detour }: AskedRoute, isUnproven: boolean): readonly string[] {
+function notesOn(asked: AskedRoute, isUnproven: boolean): readonly string[] {
+  const { state, facts, detour } = asked
+  // No check could test such a route instead.
+  if (asked.isHandshake && works(asked) && !provesWork(asked)) return [`${facts} to a WebSocket handshake`]
   if (state === 'skipped' || (isUnproven && (state === 'unseen' || state === 'silent'))) return [facts]
   return detour === undefined ? [] : [detour]
 }

@@ -39,6 +39,8 @@ export interface TestSubject {
   readonly probePort?: string
   /** Whether it is the default request of a route to a node. */
   readonly isJsonRpc?: boolean
+  /** Whether it is the default request of a route to the WebSocket port of a node. */
+  readonly isHandshake?: boolean
   /** Finds the route of the stack to which a redirect leads. */
   readonly routeTo?: ((url: URL) => EntryRoute | undefined) | undefined
   /** Whether a URL belongs to another route than that of the request, be it tested or not. */
@@ -52,6 +54,14 @@ export interface TestRequest extends TestSubject {
 
 export type DirectRequest = TestSubject & { readonly request: RouteRequest }
 export type RoutedRequest = DirectRequest & { readonly route: EntryRoute }
+
+/** The key of a handshake only keeps caches from answering, and the connection ends with the response. */
+const handshakeHeaders = {
+  connection: 'Upgrade',
+  upgrade: 'websocket',
+  'sec-websocket-version': '13',
+  'sec-websocket-key': Buffer.from('windlass-request').toString('base64'),
+}
 
 /** Returns the checks in the description of a release. A watcher's summary has them instead of the components. */
 export function checksIn(description: unknown): readonly CheckedWorkload[] {
@@ -148,9 +158,13 @@ export async function listTestRequests(
 function defaultRequestOf(
   route: EntryRoute,
   workloads: readonly CheckedWorkload[],
-): Pick<TestRequest, 'id' | 'name' | 'request' | 'isJsonRpc'> {
+): Pick<TestRequest, 'id' | 'name' | 'request' | 'isJsonRpc' | 'isHandshake'> {
   const { path } = route
   const url = urlOf(route, path)
+  if (workloads.some(({ socketRoutes }) => socketRoutes?.some((one) => isSameRoute(one, route)))) {
+    const request = { method: 'GET', path, headers: handshakeHeaders } as const
+    return { id: `${withoutPort(url)} WebSocket`, name: url, request, isHandshake: true }
+  }
   const ofNode = workloads.flatMap(({ nodeRoutes = [] }) => nodeRoutes).find((one) => isSameRoute(one, route))
   if (ofNode === undefined) return { id: withoutPort(url), name: url, request: { method: 'GET', path } }
   const request = { ...callOf({ rpc: ofNode.method }), path, isRepeatable: false, needsBody: true }

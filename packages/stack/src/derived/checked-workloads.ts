@@ -3,7 +3,7 @@ import type { Component, ComponentOf } from '../component.ts'
 import { nameFrom } from '../components/name.ts'
 import type { RequestCheck } from '../components/settings/request-check.ts'
 import { type Adopted, type AdoptedService, servicesNamed, withPort } from './checked-services.ts'
-import { type NodeRoute, nodeRoutesOf } from './node-routes.ts'
+import { type NodeRoute, nodeRoutesOf, socketRoutesOf } from './node-routes.ts'
 
 type Components = Readonly<Record<string, Component>>
 type Route = ComponentOf<'ingress'>['routes'][number]
@@ -28,6 +28,8 @@ export interface CheckedWorkload {
   readonly uncheckedServices?: readonly string[] | undefined
   /** These routes get a JSON-RPC request by default. */
   readonly nodeRoutes?: readonly NodeRoute[] | undefined
+  /** These routes get a WebSocket handshake by default. */
+  readonly socketRoutes?: ResolvedCheck['routes'] | undefined
 }
 
 /** Lists the workloads that have the setting `checks` or a built-in request. It accepts the components of any stored release. */
@@ -49,16 +51,21 @@ export function checkedWorkloads(components: Components): readonly CheckedWorklo
       return [{ name, checks: [resolve(name, detectorCheck(component), true)] }]
     if ((component.kind === 'chart' || component.kind === 'manifests') && component.checks)
       return [adoptedChecks(name, component)]
-    const found = nodeRoutesOf(components, name)
-    const nodeRoutes = found.length > 0 ? found : undefined
+    const nodeRoutes = unlessEmpty(nodeRoutesOf(components, name))
+    const socketRoutes = unlessEmpty(socketRoutesOf(components, name))
     const declared = declaredChecks(name, component)
-    if (declared.length === 0 && nodeRoutes) return [{ name, checks: [], nodeRoutes }]
+    if (declared.length === 0 && (nodeRoutes || socketRoutes)) return [{ name, checks: [], nodeRoutes, socketRoutes }]
     return declared.map(([workload, checks]) => ({
       name: workload,
       nodeRoutes,
+      socketRoutes,
       checks: checks !== false && checks.map((request) => resolve(workload, request)),
     }))
   })
+}
+
+function unlessEmpty<Item>(items: readonly Item[]): readonly Item[] | undefined {
+  return items.length > 0 ? items : undefined
 }
 
 function adoptedChecks(name: string, component: Adopted): CheckedWorkload {

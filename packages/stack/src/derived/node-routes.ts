@@ -32,6 +32,15 @@ export function nodeRoutesOf(components: Components, name: string): readonly Nod
   )
 }
 
+/** Lists the routes to the WebSocket port of a chain. */
+export function socketRoutesOf(components: Components, name: string): readonly Pick<NodeRoute, 'host' | 'path'>[] {
+  if (components[name]?.kind !== 'chain') return []
+  return Object.values(components)
+    .flatMap((one) => (one.kind === 'ingress' ? one.routes.map((route) => ({ ...route, host: one.host })) : []))
+    .filter(({ component, port }) => component === name && port === 'ws')
+    .map(({ host, path }) => ({ host, path }))
+}
+
 function harmlessMethodOf({ facts }: ComponentOf<'chain'>): string | undefined {
   if (speaksEthereum(facts)) return 'eth_chainId'
   return (typeof facts === 'string' ? facts : facts?.preset) === 'cometbft' ? 'status' : undefined

@@ -93,10 +93,12 @@ async function send(socket: Socket, sent: RouteRequest, signal: AbortSignal): Pr
   const { method, path, headers, needsBody } = sent
   const reply = await new Promise<IncomingMessage>((resolve, reject) => {
     request({ createConnection: () => socket, method, path, headers, maxHeaderSize: maxHeaderBytes, signal }, resolve)
+      .on('upgrade', resolve)
       .on('error', reject)
       .end(sent.body)
   })
   const status = reply.statusCode ?? 0
+  if (status === 101) return { kind: 'answer', status, body: '' }
   const { location, via } = reply.headers
   let body = ''
   if (redirectsToItself(reply, sent)) return { kind: 'answer', status, body, defect: 'a redirect to itself' }

@@ -135,6 +135,10 @@ export class PodCaller implements Disposable {
         if (isRepeatable && this.#agent instanceof ForwardAgent) this.#agent.polled.add(stream)
         onConnected?.()
       })
+      outgoing.on('upgrade', (_, stream) => {
+        stream.destroy()
+        resolve({ status: 101, body: '' })
+      })
       outgoing.on('error', (error) => {
         // The server may close a kept-alive connection just as it is reused.
         const again = outgoing.reusedSocket && (isRepeatable || method === 'GET') && systemCode(error) === 'ECONNRESET'
