@@ -15,11 +15,17 @@ const clientErrorsSchema = z.object({
 
 export type ClientErrors = z.infer<typeof clientErrorsSchema>
 
+const failureSchema = z.object({ reason: z.string(), count: z.int() })
+
+type Failure = z.infer<typeof failureSchema>
+
 /** What the test requests of a change have found. */
 export const measurementSchema = z.object({
   /** Requests that prove nothing are not counted. */
   total: z.int(),
   failed: z.int(),
+  /** The most frequent reason of the failures, and how many of them it explains. */
+  mostFrequent: failureSchema.optional(),
   /** Whether a route got no requests in a time in which it may have been down, so that the counts may hide an outage. */
   isPartial: z.boolean().optional(),
   outages: z.array(z.object({ route: z.string(), seconds: z.int(), isOngoing: z.boolean().optional() })).readonly(),
@@ -32,6 +38,15 @@ export const measurementSchema = z.object({
 export type Measurement = z.infer<typeof measurementSchema>
 
 const mostNamed = 3
+
+/** Adds up the counts of equal reasons, and returns the most frequent one. */
+export function mostFrequentOf(failures: readonly Failure[]): Failure | undefined {
+  const sums = [...Map.groupBy(failures, ({ reason }) => reason)].map(([reason, all]) => ({
+    reason,
+    count: all.reduce((sum, { count }) => sum + count, 0),
+  }))
+  return sums.toSorted((one, other) => other.count - one.count)[0]
+}
 
 /** Adds up the parts of a change, such as a release and its rollback. */
 export function sumOfMeasurements(...parts: readonly (Measurement | undefined)[]): Measurement | undefined {
@@ -46,6 +61,7 @@ export function sumOfMeasurements(...parts: readonly (Measurement | undefined)[]
   return {
     total: measured.reduce((sum, { total }) => sum + total, 0),
     failed: measured.reduce((sum, { failed }) => sum + failed, 0),
+    mostFrequent: mostFrequentOf(measured.flatMap(({ mostFrequent }) => mostFrequent ?? [])),
     isPartial: measured.some(({ isPartial }) => isPartial) || undefined,
     outages: [...outages].map(([route, all]) => ({
       route,
@@ -81,9 +97,10 @@ export function measurementLines(measurement: Measurement | undefined): readonly
   return [[...parts, ...worstFirst.slice(0, mostNamed).map(clientErrorsText)].join('; ')]
 }
 
-function countText({ total, failed, isPartial }: Measurement): string {
+function countText({ total, failed, mostFrequent, isPartial }: Measurement): string {
   if (total === 0) return 'no test request was conclusive'
-  const count = `${failed} of ${total} test requests failed`
+  const reason = mostFrequent ? ` (${mostFrequent.count} because ${mostFrequent.reason})` : ''
+  const count = `${failed} of ${total} test requests failed${reason}`
   if (!isPartial) return count
   return failed === 0
     ? 'the test requests passed at the end of the change'

@@ -1,4 +1,4 @@
-import type { Measurement, UntestedRoute } from './measurement.ts'
+import { type Measurement, mostFrequentOf, type UntestedRoute } from './measurement.ts'
 import { afterSuccess, isFailure, provesWork, works } from './route-history.ts'
 import type { AskedRoute } from './send-request.ts'
 import { serviceOf } from './test-request.ts'
@@ -66,6 +66,7 @@ export class Samples {
     const latest = [...this.#byId.values()].flatMap((samples) => samples.at(-1)?.asked ?? [])
     if (changes.length === 0 && !latest.some((one) => this.#isWorthReporting(one))) return undefined
     const counted = latest.flatMap(({ id }) => this.conclusive(id)).filter((one) => isFailure(one) || provesWork(one))
+    const failures = counted.filter((asked) => isFailure(asked) || (asked.route && asked.hasLostRoute))
     const untested = untestedAmong(latest).map(untestedRoute)
     const notes = [...this.#byId].flatMap(([id, samples]) => {
       // The successes before a 429 may be those of the old version.
@@ -74,7 +75,8 @@ export class Samples {
     })
     return {
       total: counted.length,
-      failed: counted.filter((asked) => isFailure(asked) || (asked.route && asked.hasLostRoute)).length,
+      failed: failures.length,
+      mostFrequent: mostFrequentOf(failures.map(({ facts }) => ({ reason: facts, count: 1 }))),
       outages: latest
         .map(({ id, name }) => ({
           route: name,

@@ -128,6 +128,14 @@ test.each([
   expect(lineOf(await deploy(2))).toContain(note)
 })
 
+test('failed requests come with their most frequent reason, also if the release is verified', async () => {
+  const statuses = [200, 504, 200, 200, 200, 502, 200, 200, 200, 200, 502]
+  const { deploy } = await simulatedSite(({ version }) => (version === 2 && statuses.shift()) || 200)
+  const result = await deploy(2)
+  expect(result).toMatchObject(verified)
+  expect(lineOf(result)).toMatch(/^3 of \d+ test requests failed \(2 because \S+ answers 502 instead of 200\)$/)
+})
+
 test('a check that gets only 429 is not verified until it passes', async () => {
   let status = 429
   const { deploy, context } = await simulatedSite((state) => becomes(status)(state), withChecks([{ get: '/' }]))

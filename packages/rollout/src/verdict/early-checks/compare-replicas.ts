@@ -76,7 +76,7 @@ export async function compareReplicas(
     // On one machine, the replica gets no clients yet.
     const reachesClients = !id.startsWith('processes/') && serves(next)
     if (reachesClients && result.status !== undefined && isConclusive(worst))
-      errors.add({ component, pod: next.name, name: test.name, atMs: clock.nowMs() })
+      errors.add({ component, pod: next.name, name: test.name, reason: result.facts, atMs: clock.nowMs() })
     if (awaitsOthers()) {
       endMs = clock.nowMs() + limitMs
       wrongSinceMs = undefined

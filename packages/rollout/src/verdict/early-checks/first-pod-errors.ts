@@ -1,5 +1,5 @@
 import type { Unverified } from '@windlass/facts/gate-state'
-import type { Measurement } from '../../routes/measurement.ts'
+import { type Measurement, mostFrequentOf } from '../../routes/measurement.ts'
 import { leastOutage } from '../../routes/samples.ts'
 
 interface PodError {
@@ -7,6 +7,7 @@ interface PodError {
   readonly pod: string
   /** The name of the test request. */
   readonly name: string
+  readonly reason: string
   readonly atMs: number
 }
 
@@ -20,7 +21,8 @@ export class FirstPodErrors {
 
   measurement(): Measurement | undefined {
     const failed = this.#errors.length
-    return failed > 0 ? { total: failed, failed, outages: [], notes: [] } : undefined
+    const mostFrequent = mostFrequentOf(this.#errors.map(({ reason }) => ({ reason, count: 1 })))
+    return failed > 0 ? { total: failed, failed, mostFrequent, outages: [], notes: [] } : undefined
   }
 
   /** Reports the pods that kept failing before they passed. The pods that followed them have probably done the same. */
