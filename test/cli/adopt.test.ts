@@ -66,6 +66,26 @@ test('init describes a folder of manifests, whose objects arrive unchanged and w
   expect(stderr).toContain('Secrets with values are left out: jwt')
 })
 
+test('init writes a commented check for each routed Service, which is valid without its comment marks', async () => {
+  const service = (name: string) => ({
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: { name },
+    spec: { ports: [{ port: 80 }] },
+  })
+  const paths = [{ path: '/', pathType: 'Prefix', backend: { service: { name: 'api', port: { number: 80 } } } }]
+  const spec = { rules: [{ http: { paths } }] }
+  const ingress = { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', metadata: { name: 'shop' }, spec }
+  await write({ 'k8s/api.yaml': service('api'), 'k8s/inner.yaml': service('inner'), 'k8s/ingress.yaml': ingress })
+  await run('init', '--from', 'k8s')
+  const written = await readFile(join(directory, 'windlass.yaml'), 'utf8')
+  expect(parse(written).components.manifests.checks).toBeUndefined()
+  const edited = written.replaceAll(/^( +)# /gm, '$1')
+  expect(parse(edited).components.manifests.checks).toEqual({ api: [{ get: '/PATH' }] })
+  await write({ 'windlass.yaml': edited })
+  expect(await run('check')).toMatchObject({ exitCode: 0 })
+})
+
 test('check names the file and the object of every problem, and quotes no secret', async () => {
   await write({
     'windlass.yaml': stackOf({ kind: 'manifests', path: 'k8s' }),

@@ -23,7 +23,7 @@ const ingressId = 'networking.k8s.io/v1/Ingress/entry'
 export async function simulatedPlatform(components: object, respond: Respond) {
   const simulation = simulate()
   const { target, world, clock } = simulation
-  const description = stackOf(components)
+  const description: unknown = JSON.parse(JSON.stringify(stackOf(components)))
   const described = storedStack(description).components
   const services = Object.keys(described).filter((name) => described[name]?.kind === 'service')
   const { host = '', routes = [] } = described['entry'] ?? {}
@@ -70,7 +70,7 @@ export async function simulatedPlatform(components: object, respond: Respond) {
       simulatedResource({
         id: `sim/${name}`,
         body: { ...goodBody, replicas: 1, version: changed.includes(name) ? version : versionOf(name) },
-        needs: described[name]?.needs?.filter((need) => services.includes(need)).map((need) => `sim/${need}`),
+        needs: (described[name]?.needs ?? []).filter((need) => services.includes(need)).map((need) => `sim/${need}`),
       }),
     )
     const entry = { ...simulatedResource({ id: ingressId, body: goodBody, phase: 'edge' }), component: 'entry' }

@@ -10,10 +10,10 @@ const mostScripts = 3
  */
 export async function withScripts<Test extends DirectRequest, Page extends Judgement>(
   test: Test,
-  { scriptUrls = [], ...page }: Page,
+  page: Page,
   send: (script: Test) => Promise<Judgement> | undefined,
-): Promise<Omit<Page, 'scriptUrls'> & Judgement> {
-  const urls = test.request.method === 'GET' ? scriptUrls.map((href) => new URL(href)) : []
+): Promise<Page> {
+  const urls = test.request.method === 'GET' ? (page.scriptUrls ?? []).map((href) => new URL(href)) : []
   const sending = urls
     .filter((url) => isOwnScript(test, url))
     .slice(0, mostScripts)
@@ -25,7 +25,7 @@ export async function withScripts<Test extends DirectRequest, Page extends Judge
   })
   const hasLoaded =
     scripts.length > 0 && scripts.every(({ result }) => result?.state === 'answers' && result.status === 200)
-  return { ...page, missingScript, hasLoadedScripts: (hasLoaded && !missingScript) || undefined }
+  return { ...page, scriptUrls: undefined, missingScript, hasLoadedScripts: (hasLoaded && !missingScript) || undefined }
 }
 
 /** Turns the result of a page that lacks a script into a failure. Use this if the scripts of the old version have loaded. */

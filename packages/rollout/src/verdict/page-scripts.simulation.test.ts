@@ -14,7 +14,7 @@ const lacksScript = (why: string) => ({
 /** Each version has only the script that its own page names. The `broken` one gives another response for that. */
 function site(broken: readonly number[] = [], instead = notFound) {
   return ({ version, path }: Pick<ApiCall, 'version' | 'path'>) => {
-    if (!path.startsWith('/assets/')) return pageWith(`/assets/${version}.js`)
+    if (!path.startsWith('/assets')) return pageWith(`/assets/${version}.js`)
     if (path !== `/assets/${version}.js`) return notFound
     return broken.includes(version) ? instead : script
   }

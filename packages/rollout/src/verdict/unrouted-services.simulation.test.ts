@@ -20,13 +20,15 @@ describe('Lucid', async () => {
   if (!loaded.ok) throw new Error(JSON.stringify(loaded.problems))
   // No program calls another one here, and no check helps.
   const programs = Object.entries(loaded.stack.components).filter(([, { kind }]) => kind !== 'watcher')
-  const components = Object.fromEntries(programs.map(([name, one]) => [name, { ...one, checks: undefined }]))
+  const components = Object.fromEntries(
+    programs.map(([name, one]) => [name, { ...one, checks: undefined, backup: undefined }]),
+  )
   const services = programs.flatMap(([name, one]) => (one.kind === 'service' && one.healthPath ? name : []))
 
   test('has 24 HTTP services, and a good release leaves only the other one untested', async () => {
     expect(services).toHaveLength(24)
     const { deploy } = await simulatedPlatform(components, () => 200)
-    expect(await deploy(2)).toMatchObject({ verdict: { outcome: 'verified', untestedServices: ['rdp-xrdp'] } })
+    expect(await deploy(2)).toMatchObject({ verdict: { unverified: [], untestedServices: ['rdp-xrdp'] } })
   })
 
   test.each(services)('a release in which %s answers 500 behind a green probe is rolled back', async (broken) => {
@@ -99,8 +101,8 @@ test('a failure that a gateway passes on is blamed on its origin, and lasts no l
 
 test('a failure that is kept stands until the service works again', async () => {
   let status = 500
-  const signer = { auth: { ...service, signs: true } }
-  const { deploy, health, verify } = await simulatedPlatform(signer, (call) => becomes(status)(call))
+  const migrating = { auth: { ...service, migrates: true } }
+  const { deploy, health, verify } = await simulatedPlatform(migrating, (call) => becomes(status)(call))
   expect(await deploy(2)).toMatchObject({ state: 'deployed', verdict: { outcome: 'failed' } })
   expect(await health()).toMatchObject({ state: 'unhealthy' })
   expect(await deploy(2)).toMatchObject({ state: 'unchanged', verdict: { outcome: 'failed' } })
