@@ -308,7 +308,6 @@ test.each([
       const lines = [
         '{',
         'admin off',
-        'persist_config off',
         '}',
         ':{$WINDLASS_HTTP_PORT}',
         'bind 127.0.0.1',
@@ -317,7 +316,12 @@ test.each([
         'file_server',
       ]
       writeFileSync(join(site, 'Caddyfile'), lines.join('\n'))
-      write({ run: ['caddy', 'run', '--config', join(site, 'Caddyfile')], healthPath: '/', replace })
+      write({
+        run: ['caddy', 'run', '--config', join(site, 'Caddyfile')],
+        healthPath: '/',
+        replace,
+        env: { XDG_CONFIG_HOME: site, XDG_DATA_HOME: site },
+      })
     }
     build(1, '/')
     await place.done(['up', '--detach'])

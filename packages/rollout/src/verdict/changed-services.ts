@@ -29,6 +29,7 @@ export function untestedServices(run: DescribedRun, results: readonly CheckResul
   return changedServices(run)
     .filter((workload) => !proven.some((backend) => leadsTo(backend, workload)))
     .map(({ name }) => name)
+    .toSorted()
 }
 
 /** Whether a workload is a `service`, or a program of a chart, manifests or compose that is no job, node or known database. */
