@@ -116,7 +116,7 @@ function unscheduled({ pod, events, nowMs, limits }: PodView): Readiness {
   }
   const claims = (pod.spec?.volumes ?? []).flatMap((volume) => volume.persistentVolumeClaim?.claimName ?? [])
   if ((reason === undefined || unbound.test(message)) && claims.length > 0) {
-    const detail = `${claims.join(', ')}: no volume has been created yet; check the provisioner of its class`
+    const detail = `${claims.join(', ')}: no volume has been created yet`
     return failsAfter(schedulingMs, nowMs)('NoVolume', detail, sinceMs)
   }
   if (reason !== 'Unschedulable') return progressing('Pending', message || 'waiting for a machine', sinceMs)

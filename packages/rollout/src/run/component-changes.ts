@@ -37,7 +37,7 @@ export function componentChanges({ operations, rendered, keptStops = [] }: Runna
     return {
       component,
       replicas: chosenReplicas(changes, rendered),
-      effect,
+      effect: effect === 'updated' ? effectOfRestore(changes) : effect,
       operations: all.length,
       hasOutage,
       isHandedBack,
@@ -73,6 +73,12 @@ function effectOf(changes: readonly AnyOperation[], rendered: Rendered): Compone
   if (changes.every((one) => hasEffect(one, 'create')))
     return rendered.workloads.some(({ component }) => component === changes[0]?.component) ? 'started' : 'created'
   return areAll('restart-replica') || areAll('replace-replica') ? 'restarted' : 'updated'
+}
+
+/** Tells the data that a restore replaces, and the clients that it stops and starts, from an update. */
+function effectOfRestore(changes: readonly AnyOperation[]): ComponentChange['effect'] {
+  if (changes.some(({ kind }) => kind === 'fill-volumes' || kind === 'exchange-volumes')) return 'restored'
+  return changes.every(({ kind }) => kind === 'stop-replicas' || kind === 'start-replicas') ? 'restarted' : 'updated'
 }
 
 function replacesAllProcesses(operation: AnyOperation, { workloads, resources }: Rendered): boolean {

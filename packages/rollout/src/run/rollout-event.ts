@@ -133,7 +133,16 @@ export interface ComponentChange {
   readonly component: string
   /** The names of the replicas, if an action concerns only some of them. */
   readonly replicas?: readonly string[] | undefined
-  readonly effect: 'created' | 'started' | 'restarted' | 'updated' | 'adopted' | 'done' | 'stopped' | 'removed'
+  readonly effect:
+    | 'created'
+    | 'started'
+    | 'restarted'
+    | 'restored'
+    | 'updated'
+    | 'adopted'
+    | 'done'
+    | 'stopped'
+    | 'removed'
   /** The change is complete after this many operations, including its gates. */
   readonly operations: number
   /** Whether all its replicas end before the next ones start. */

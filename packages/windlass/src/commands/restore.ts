@@ -27,7 +27,7 @@ import { throwFailure, undoneResult } from '../operate/action-result.ts'
 import { agrees } from '../operate/agrees.ts'
 import { procedureOf } from '../operate/procedure.ts'
 import { durationText } from '../reporters/duration-text.ts'
-import { stepReporter } from '../reporters/rollout/step-reporter.ts'
+import { restoreReporter } from '../reporters/rollout/restore-reporter.ts'
 import { verifyRunning } from './verify.ts'
 
 interface RestoreFlags extends BackupFlags, ConsentFlags {
@@ -80,7 +80,7 @@ export async function restore(options: RestoreFlags, context: CommandContext): P
   const { releases } = await readHistory({ records: target.records, signal })
   const wholes = chosen.filter(({ component }) => (name ?? component) === component)
   if (!options.undo) sayWarningLines(restoreWarnings(opened, wholes, releases), context)
-  using reporter = stepReporter(context)
+  using reporter = restoreReporter(context)
   const mode = options.undo ? 'undo' : options.beside ? 'beside' : 'restore'
   const { result, restores, hasStoppedStore } = await restoreVolumes(
     procedureOf('restore', target, context, reporter),

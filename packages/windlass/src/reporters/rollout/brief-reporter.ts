@@ -13,12 +13,24 @@ interface Wait {
   readonly reason: string
 }
 
+interface BriefReporter extends RolloutReporter {
+  /** Prints a line of progress that no event has. */
+  readonly note: (line: string) => void
+  /** Leaves out warnings that the command has printed already. */
+  readonly omit: (warnings: readonly string[]) => void
+}
+
 /** Prints one line for each changed component, and every warning. Only the result of the command tells a failure. */
-export function briefReporter(terminal: Terminal): RolloutReporter {
+export function briefReporter(terminal: Terminal): BriefReporter {
   const components = new ComponentLines()
   const waits = new Map<string, Wait>()
   const warned = new Set<string>()
   const waitLine = new WaitLine(terminal.stderr, () => waitText([...waits.values()]))
+
+  function note(line: string): void {
+    waitLine.interrupt()
+    terminal.stderr.write(`${line}\n`)
+  }
 
   function warningLines(warnings: readonly string[] = []): readonly string[] {
     const fresh = warnings.filter((text) => !warned.has(text))
@@ -50,10 +62,11 @@ export function briefReporter(terminal: Terminal): RolloutReporter {
     emit(event) {
       followWaits(waits, event)
       if (waits.size === 0) waitLine.erase()
-      for (const line of linesOf(event)) {
-        waitLine.interrupt()
-        terminal.stderr.write(`${line}\n`)
-      }
+      for (const line of linesOf(event)) note(line)
+    },
+    note,
+    omit(warnings) {
+      for (const text of warnings) warned.add(text)
     },
     say(line) {
       waitLine.interrupt()
