@@ -38,14 +38,14 @@ class Namespace {
     this.#podDigests = new Map(running.resources.map(({ id, digest }) => [id, digest]))
   }
 
-  plan(rendered: Rendered, leftovers: readonly Resource[] = [], only?: string[]) {
+  plan(rendered: Rendered, leftovers: readonly Resource[] = [], only?: string[], recreate = false) {
     const earlier = { previous: this.#running, leftovers }
     return planRelease({
       rendered,
       observation: this.#observe(),
       intent: { kind: 'deploy' },
       earlier,
-      policy: { only },
+      policy: { only, recreate },
     })
   }
 
@@ -157,5 +157,14 @@ test.each([
   const plan = new Namespace(await render({ prices: newer, [name]: newer })).plan(await render({}))
   const description = stackOf(Object(editedSystem(site, {})))
   expect(revertedCalleeWarnings(plan, description)).toEqual([])
+  expect(revertedCalleeWarnings({ ...plan, intent: { kind: 'rollback', to: 1 } }, description)).toEqual(warnings)
+})
+
+test.each([
+  [{}, []],
+  [{ env: { VERSION: 'newer' } }, [expect.stringContaining('reverts prices before the callers (api)')]],
+])('an emergency rollback from %j warns of the order only where revisions differ', async (edit, warnings) => {
+  const plan = new Namespace(await render({ prices: edit, api: edit })).plan(await render({}), [], undefined, true)
+  const description = stackOf(Object(editedSystem(site, {})))
   expect(revertedCalleeWarnings({ ...plan, intent: { kind: 'rollback', to: 1 } }, description)).toEqual(warnings)
 })

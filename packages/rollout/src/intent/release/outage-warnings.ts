@@ -21,9 +21,12 @@ export function outageWarnings(plan: Plan, description: unknown, observation: Ob
 export function revertedCalleeWarnings(plan: Plan, description: unknown): readonly string[] {
   if (plan.intent.kind !== 'rollback') return []
   const components = storedStack(description).components
+  // An emergency rollback also recreates the services that keep their revision.
+  const differs = (name: string) => plan.operations.some((one) => one.component === name && one.difference.length > 0)
   const reverted = componentChanges(plan)
     .filter(({ component, effect }) => effect === 'updated' && components[component]?.kind === 'service')
     .map(({ component }) => component)
+    .filter(differs)
   const calleesOf = (caller: string) => components[caller]?.needs?.filter((name) => reverted.includes(name)) ?? []
   const callers = reverted.filter((name) => calleesOf(name).length > 0)
   if (callers.length === 0) return []
