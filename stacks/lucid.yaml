@@ -71,7 +71,7 @@ components:
     image: registry.example.com/lucid/lucid-api-gateway:1.0.0
     ports: { http: 8080 }
     healthPath: /health
-    checks: [{ get: /health }] # add requests that clients send; a release that breaks one fails
+    checks: [{ get: /sessions }] # passes auth, session-api and their stores; list requests that your clients send
     needs: [auth, redis]
     talksTo:
       [service-mesh-controller, blockchain-engine, session-api, rdp-server-manager, node-management, tron-gateway]
@@ -228,7 +228,7 @@ components:
     image: registry.example.com/lucid/lucid-admin-interface:1.0.0
     ports: { http: 8083 }
     healthPath: /health
-    checks: [{ get: /health }]
+    checks: [{ get: /admin/sessions }]
     needs: [api-gateway, auth, elasticsearch]
     talksTo: [tron-gateway]
 
@@ -416,18 +416,38 @@ environments:
         service: &small
           replicas: 1
           resources: { requests: { cpu: 10m, memory: 32Mi }, limits: { cpu: 500m, memory: 128Mi } }
-          args: &placeholder # answers every request on the component's ports with its pod's name and version
+          args: &placeholder # answers with its name and version; passes /sessions on to the components that it may call
             - node
             - --eval
             - |
-              const { HOSTNAME, VERSION = '1' } = process.env
-              const respond = (request, response) => {
-                response.setHeader('content-type', 'text/plain')
-                response.end(request.url === '/metrics' ? '' : `${HOSTNAME} is a placeholder, version ${VERSION}\n`)
+              const { env } = process
+              const text = `${env.WINDLASS_NAME ?? env.HOSTNAME} is a placeholder, version ${env.VERSION ?? 1}\n`
+              const callees = ['AUTH', 'SESSION_API', 'SESSION_STORAGE', 'MONGODB'].filter((name) => env[`${name}_HOST`])
+              async function call(name) {
+                const url = `http://${env[`${name}_HOST`]}:${env[`${name}_PORT`]}/sessions`
+                const response = await fetch(url, { headers: { connection: 'close' } })
+                if (response.status >= 500) throw new Error(`${url} answers ${response.status}`)
+                return (await response.text()).replace(/^(?=.)/gm, '  ')
               }
-              for (const [name, port] of Object.entries(process.env))
-                if (/^WINDLASS_.+_PORT$/.test(name)) http.createServer(respond).listen(port)
+              async function answer(path) {
+                if (path === '/metrics') return ''
+                if (env.BROKEN && !path.endsWith('/health')) throw new Error('this version is broken')
+                return path.endsWith('/sessions') ? text + (await Promise.all(callees.map(call))).join('') : text
+              }
+              async function respond(request, response) {
+                response.setHeader('content-type', 'text/plain')
+                try {
+                  response.end(await answer(request.url))
+                } catch (error) {
+                  console.error(`${request.url}: ${error.message}`)
+                  response.writeHead(500).end(`${error.message}\n`)
+                }
+              }
+              const host = env.KUBERNETES_SERVICE_HOST ? undefined : '127.0.0.1'
+              for (const [name, port] of Object.entries(env))
+                if (/^WINDLASS_.+_PORT$/.test(name)) http.createServer(respond).listen(port, host)
               process.on('SIGTERM', () => process.exit())
+              console.log(text.trim())
         database:
           <<: *small
           storage: { size: 1Gi, class: null }
@@ -457,16 +477,7 @@ environments:
           secrets: null
           args: null
           files: [] # no file in this directory is its code
-          run: # answers every request on the component's ports with its replica's name and version
-            - node
-            - --eval
-            - |
-              const { WINDLASS_DATA_DIR, VERSION = '1' } = process.env
-              const text = `${path.basename(WINDLASS_DATA_DIR)} is a placeholder, version ${VERSION}\n`
-              const respond = (request, response) => response.end(request.url === '/metrics' ? '' : text)
-              for (const [name, port] of Object.entries(process.env))
-                if (/^WINDLASS_.+_PORT$/.test(name)) http.createServer(respond).listen(port, '127.0.0.1')
-              console.log(text.trim())
+          run: *placeholder
         database: *process
       components:
         # Each of these three has the port of another service, which only pods can share.

@@ -55,7 +55,7 @@ export async function followProductionGuide(page: string): Promise<void> {
   onTestFinished(async () => void (await reader.run('windlass down --env production --volumes --yes')))
 
   await reader.follow(steps.slice(preflight, goLive + 1))
-  expect(receiver.messages.join()).toMatch(/WindlassTest \([\w-]+\)/)
+  expect(receiver.messages.join(), reader.lastOutput).toMatch(/WindlassTest \([\w-]+\)/)
   const { checks } = JSON.parse(await reader.run('windlass go-live --env production --json 2>/dev/null', 1))
   expect(checks.filter(({ state }: { state: string }) => state === 'fail')).toEqual([])
   await followLoadTestAdvice(reader, namespace, JSON.stringify(checks))

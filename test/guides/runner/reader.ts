@@ -38,6 +38,11 @@ export class Reader {
     })
   }
 
+  /** What the latest command has printed. */
+  get lastOutput(): string {
+    return this.#terminals.at(-1)?.output ?? ''
+  }
+
   async follow(steps: readonly Step[]): Promise<void> {
     expect(steps, 'the steps to follow').not.toEqual([])
     for (const step of steps) {
