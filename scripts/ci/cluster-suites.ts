@@ -145,7 +145,7 @@ export const clusterSuites: readonly Suite[] = [
     minutes: 10,
     sources: ['packages/render/src/{kubernetes,object,promql}', 'stacks', 'images', 'Containerfile'],
     project: 'cluster',
-    tests: ['test/cluster/{accepted-objects,images,operators,rendered-stacks}'],
+    tests: ['test/cluster/{accepted-objects,images,operators,placeholders,rendered-stacks}'],
     needs: ['cluster', 'addons', 'kafka'],
     place: 'cluster',
   },

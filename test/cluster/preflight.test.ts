@@ -32,7 +32,6 @@ describe.runIf(process.env['KUBECONFIG'])('with KUBECONFIG, preflight', () => {
       secrets: {
         environment: {},
         readFile: () => Promise.reject(new Error('there is no such file')),
-        isPlaceholder: (value) => value === 'changeme',
       },
       mirrors: [{ host: '*', url: `http://${registry}` }],
       signal: soon(),
@@ -168,14 +167,12 @@ describe.runIf(process.env['KUBECONFIG'])('with KUBECONFIG, preflight', () => {
     expect(ids.map((id) => found(tested, id)?.state)).toEqual(['pass', 'pass', 'pass'])
   })
 
-  test('finds an insufficient quota, a placeholder in an existing Secret, and too few machines', async () => {
+  test('finds an insufficient quota, an empty value in an existing Secret, and too few machines', async () => {
     await using strict = await makeReleasePlace()
     const apply = (resource: Resource) => strict.target.apply({ resource, replicas: 'all', signal: soon() })
     const spec = { hard: { 'requests.memory': '64Mi' } }
     await apply(asResource({ apiVersion: 'v1', kind: 'ResourceQuota', metadata: { name: 'small' }, spec }))
-    await apply(
-      asResource({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'given' }, stringData: { key: 'changeme' } }),
-    )
+    await apply(asResource({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'given' }, stringData: { key: ' ' } }))
     const env = [{ name: 'KEY', valueFrom: { secretKeyRef: { name: 'given', key: 'key' } } }]
     const checks = await look([await standIn({ name: 'bounded', replicas: 2, container: { env } })], {
       scope: { connection: strict.connection, namespace: strict.namespace, stack: testedStack },
@@ -187,7 +184,7 @@ describe.runIf(process.env['KUBECONFIG'])('with KUBECONFIG, preflight', () => {
     })
     expect(found(checks, 'secrets')).toMatchObject({
       state: 'fail',
-      detail: 'The Secret given contains a placeholder under key.',
+      detail: 'The Secret given has an empty value under key.',
     })
     expect(found(checks, 'nodes')).toMatchObject({ state: 'fail', detail: expect.stringContaining('needs 99') })
     expect(found(checks, 'pod-security')).toMatchObject({ state: 'warn' })

@@ -60,6 +60,8 @@ import { mayWrite, missingPermissions } from './rights/rights.ts'
 import { KubernetesLock, permittedWrites } from './state/lock/lease-lock.ts'
 import { SecretRecords } from './state/records/secret-records.ts'
 import { SharedRecords } from './state/records/shared-records.ts'
+import { findExistingKeys } from './state/secrets/find-secret-keys.ts'
+import { previewStoreKeys } from './state/secrets/preview-store.ts'
 import type { SecretOptions } from './state/secrets/secret-keeper.ts'
 import { SecretKeeper } from './state/secrets/secret-keeper.ts'
 import { SecretValues } from './state/secrets/secret-values.ts'
@@ -170,7 +172,11 @@ export function createClusterTarget(options: ClusterTargetOptions): ClusterTarge
     probation,
     existing: existingObjects(scope, context.kinds),
     storedValues,
-    findSecretKeys: (resources, matches, signal) => storedValues.findKeys(resources, matches, signal),
+    findSecretKeys: async (query) =>
+      (
+        await Promise.all([storedValues.findKeys(query), keeper.findKeys(query), findExistingKeys(scope, query)])
+      ).flat(),
+    previewSecretKeys: (query) => previewStoreKeys(scope, query),
     async observe(request) {
       const fill = async (one: Resource) => ({ ...one, body: await storedValues.filled(one.body, request.signal) })
       return observeNamespace(

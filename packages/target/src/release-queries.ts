@@ -19,12 +19,10 @@ export interface ReleaseQueries {
   ): Promise<SafetyAnswer>
   /** Returns the image of a CronJob if its registry says that it does not have it, and `undefined` in every other case. */
   missingImageOf?(cronJob: Resource, signal: AbortSignal): Promise<string | undefined>
-  /** Finds the keys whose values match in the Secrets that come from manifests and charts. */
-  findSecretKeys?(
-    resources: readonly Resource[],
-    matches: (value: string) => boolean,
-    signal: AbortSignal,
-  ): Promise<readonly FoundSecretKey[]>
+  /** Finds the secrets of a release whose values match, in every source that can be read without a change. */
+  findSecretKeys?(query: SecretQuery): Promise<readonly FoundSecretKey[]>
+  /** Finds those in secret stores that `findSecretKeys` cannot read yet. It creates temporary objects, so it needs the lock. */
+  previewSecretKeys?(query: SecretQuery): Promise<SecretPreview>
   /** The names of the pods that others run in the namespace. */
   podsOfOthers?(signal: AbortSignal): Promise<readonly string[]>
   /** Whether a password fails to open the keystore at `path`, on the machine of the command. */
@@ -56,14 +54,31 @@ export interface ReleaseQueries {
   inPlaceChanges?(service: Resource, sinceMs: number): Promise<InPlaceChanges>
 }
 
+export interface SecretQuery {
+  readonly resources: readonly Resource[]
+  /** The last deployed release, with the time at which it ended. */
+  readonly deployed?: { readonly resources: readonly Resource[]; readonly atMs: number } | undefined
+  readonly matches: (value: string) => boolean
+  readonly signal: AbortSignal
+}
+
 export interface FoundSecretKey {
-  readonly secret: string
+  /** What gets the value, in words: a component, or `The Secret keys`. */
+  readonly holder: string
   readonly key: string
-  /** Whether the Secret in the cluster has the same value already. */
+  /** Where the value comes from, in words: `the variable API_KEY`. */
+  readonly source?: string
+  /** Whether the holder has this value already. */
   readonly isLive: boolean
-  readonly isEmpty: boolean
+  readonly isEmpty?: boolean
   /** Whether the Secret in the cluster has another value that is no match itself. */
-  readonly replacesValue: boolean
+  readonly replacesValue?: boolean
+}
+
+export interface SecretPreview {
+  readonly keys: readonly FoundSecretKey[]
+  /** The names of the ExternalSecrets whose values did not arrive. */
+  readonly unread: readonly string[]
 }
 
 export interface MissingProgram {

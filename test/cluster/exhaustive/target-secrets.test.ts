@@ -31,7 +31,6 @@ describe.runIf(process.env['KUBECONFIG'])('with KUBECONFIG, in a namespace', () 
     const places = {
       environment: { API_NAME: value },
       readFile: () => Promise.reject(new Error('no file is read')),
-      isPlaceholder: () => false,
     }
     const rendered = { resources: [secret, workload], workloads: [] }
     return place.target.prepare(rendered, { places, missing: 'refuse', signal: soon() })

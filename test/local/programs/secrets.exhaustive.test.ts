@@ -64,3 +64,38 @@ test('a damaged file of a secret is reported, and restored from .env before a re
   expect(await get()).toBe('right')
   expect(await windlass('status')).not.toContain('no longer holds')
 })
+
+test('production refuses a new placeholder, and only warns of one that it has', async () => {
+  await using place = await Place.make()
+  place.write('main.js', 'setInterval(() => {}, 1000)')
+  const secrets = { jwt: { from: 'env', variable: 'JWT' }, wallet: { from: 'file', path: 'wallet.key' } }
+  const describe = (VERSION: string) => {
+    const auth = { kind: 'service', run: ['node', 'main.js'], files: ['main.js'], env: { VERSION }, secrets }
+    const environments = { production: { target: 'local' } }
+    place.write('windlass.yaml', JSON.stringify({ name: 'small', components: { auth }, environments }))
+  }
+  const windlass = async (words: string, JWT = 'change-me') => {
+    const { exitCode, stdout, stderr } = await place.run(words.split(' '), { environment: { JWT } })
+    return `${exitCode} ${stdout}${stderr}`
+  }
+  describe('1')
+  place.write('wallet.key', '<your key>\n')
+  const refused = await windlass('deploy')
+  expect(refused).toMatch(
+    /^1 .*auth would get a placeholder under jwt, from the variable JWT\..*under wallet, from the file/s,
+  )
+  expect(refused).not.toContain('change-me')
+
+  const warned = /^0 .*auth already has a placeholder under jwt/s
+  expect(await windlass('deploy --accept-placeholders')).toMatch(/^0 .*warning: auth would get a placeholder/s)
+  describe('2')
+  expect(await windlass('deploy')).toMatch(warned)
+  expect(await windlass('restart auth')).toMatch(warned)
+  await windlass('down --yes')
+  describe('3')
+  expect(await windlass('up --detach')).toMatch(warned)
+
+  expect(await windlass('deploy', 'a real value')).toMatch(/^0 /)
+  expect(await windlass('deploy')).toMatch(/^1 .*would get a placeholder under jwt/s)
+  expect(await windlass('rollback', 'a real value')).toMatch(/^0 .*warning: auth would get a placeholder under jwt/s)
+})

@@ -35,7 +35,7 @@ export async function secretWrittenAtMs(
  * Returns when a key, or else any key, was last written other than by a deploy. Kubernetes records one time for each writer, so
  * a change of one key also counts for the other keys of the same writer.
  */
-function lastWriteMs({ metadata: { managedFields = [] } }: LiveObject, key: string | undefined): number {
+export function lastWriteMs({ metadata: { managedFields = [] } }: LiveObject, key: string | undefined): number {
   const writes = managedFields.filter(({ manager, fieldsV1 }) => {
     const data = fieldsV1?.['f:data']
     return !manager?.startsWith(fieldManager) && data && (key === undefined || `f:${key}` in data)
@@ -69,7 +69,7 @@ function keepsRunning(pod: Live<IPod>): boolean {
 }
 
 /** Returns when the oldest running container started; infinity if none runs. */
-function startedAtMs({ status }: Live<IPod>): number {
+export function startedAtMs({ status }: Live<IPod>): number {
   const starts = (status?.containerStatuses ?? []).flatMap(({ state }) => state?.running?.startedAt ?? [])
   return Math.min(...starts.map((time) => timeMs(time)))
 }

@@ -7,7 +7,7 @@ import type { SecretData } from '../state/secrets/resolve-secrets.ts'
 import { cleanUpMs, type PodRun, runPod } from './run-pod.ts'
 
 /** Label on a pod that runs without the objects of its release, and on what it needs: the name of the run. */
-const temporaryLabel = 'windlass.dev/temporary'
+export const temporaryLabel = 'windlass.dev/temporary'
 
 /** The kinds that a pod reads, with their plurals. */
 const plurals: Readonly<Record<string, string>> = {

@@ -123,9 +123,9 @@ export const localErrors = {
     'schedule is unchanged. Read `windlass logs JOB`, correct the cause, and run it again.',
   ],
   LOCAL_SECRET_MISSING: [
-    'The environment variable or file that a secret comes from is not set or cannot be read. Nothing was started. Set',
-    'the variables in your shell or in [`.env`](reference/programs.md#secrets-from-files), or provide the file, and',
-    'run the command again.',
+    'The environment variable or file that a secret comes from is not set, cannot be read, or holds a',
+    '[placeholder](reference/stack.md#placeholders). Nothing was started. Set the variables in your shell or in',
+    '[`.env`](reference/programs.md#secrets-from-files), or provide the file, and run the command again.',
   ],
   LOCAL_SOURCES_REFUSED: [
     'The [sources](reference/programs.md#sources) of a component with `prepare` cannot form a release: they are too',

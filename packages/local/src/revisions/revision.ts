@@ -202,6 +202,18 @@ export function valuesOfRevision(
   )
 }
 
+/** Whether the revision of a resource has this value of a secret. */
+export function hasSecretValue(
+  resource: Resource,
+  { secret, value }: { readonly secret: ProcessSecret; readonly value: string },
+  revisions: RevisionRecord,
+): boolean {
+  const { secrets, environment } = processSetOf(resource)
+  const parts = { ...revisions.baselineOf(resource.id).parts, ...partsIn(environment) }
+  const isDeclared = secrets.some((one) => partOf(one) === partOf(secret))
+  return isDeclared && (parts[partOf(secret)]?.startsWith(revisions.fingerprint(value)) ?? false)
+}
+
 /** Returns an earlier revision of a resource with the values of secrets that it runs with now. */
 export function withRunningValues(resource: Resource, { home, revisions }: RevisionContext): Resource {
   const set = resource.body as ProcessSet

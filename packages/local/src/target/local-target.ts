@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { CodedError } from '@windlass/errors/coded-error'
-import type { Rendered } from '@windlass/target/resource'
+import type { Rendered, Resource } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
 import type { NodeSnapshots } from '../backups/backup-context.ts'
 import { localVolumes } from '../backups/local-volumes.ts'
@@ -17,6 +17,7 @@ import { keptLogs, readLogs } from '../logs/read-logs.ts'
 import { removeStackNetwork } from '../processes/container-network.ts'
 import { findContainerRuntime } from '../processes/container-runtime.ts'
 import { findSigners } from '../processes/stray-processes.ts'
+import { findSecretKeys } from '../revisions/find-secret-keys.ts'
 import { inheritedFrom } from '../revisions/inherited-variables.ts'
 import { withInterpreter } from '../revisions/interpreter.ts'
 import { localBuilds } from '../revisions/local-builds.ts'
@@ -203,6 +204,10 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
     damagedCode: (resource) => findDamagedCode(home, resource),
     databaseIdentity: (replica) => readDatabaseIdentity(home, replica),
     findKeys,
+    async findSecretKeys(query) {
+      const secretsOf = (resource: Resource) => ifReadable(() => secretsToApply(resource, revisionContext, prepared))
+      return findSecretKeys({ ...revisionContext, values, secretsOf }, query)
+    },
     findVoters: (claim) => findVoters(home, claim),
     unseenVotes: async (voters) => unseenVotes(home).filter(({ replica }) => voters.includes(replica)),
     secondInstances: () => ifReadable(() => secondInstances(home)),

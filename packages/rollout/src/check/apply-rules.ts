@@ -33,6 +33,8 @@ export interface Rule<Subject> {
   readonly consent?: Consent
   /** Whether a dry run only warns, because the cause may be gone by the time of the change. */
   readonly warnsInDryRun?: boolean
+  /** Whether a risk that the user has accepted is still shown, as a warning. */
+  readonly warnsIfAccepted?: boolean
   /** Evaluates the rule. A risk is returned as the error that the user will see. */
   riskOf(subject: Subject): RuleAnswer | Promise<RuleAnswer>
 }
@@ -58,13 +60,18 @@ export async function applyRules<Subject>(
   const unverified: Unverified[] = []
   const warnings: string[] = []
   const checkedReplicas: string[] = []
-  for (const [index, { consent, warnsInDryRun, riskOf }] of rules.entries()) {
-    const risk = consent && consents.has(consent) ? undefined : await riskOf(subject)
+  for (const [index, { consent, warnsInDryRun, warnsIfAccepted, riskOf }] of rules.entries()) {
+    const isAccepted = consent !== undefined && consents.has(consent)
+    const risk = isAccepted && !warnsIfAccepted ? undefined : await riskOf(subject)
     if (risk === undefined) continue
     if ('unverified' in risk) {
       unverified.push(...risk.unverified)
       warnings.push(...(risk.warnings ?? risk.unverified.map(({ what }) => `${what}.`)))
       checkedReplicas.push(...(risk.checkedReplicas ?? []))
+      continue
+    }
+    if (isAccepted) {
+      warnings.push(risk.message)
       continue
     }
     if (isDryRun && warnsInDryRun) {

@@ -16,6 +16,7 @@ import type { Stack } from '@windlass/stack/stack'
 import { uncheckedRouteAdvice } from '@windlass/stack/unchecked-services'
 import { isGoodDrill } from '@windlass/target/drill'
 import { type DatedDrill, drillText, readDrills } from '../backups/drills.ts'
+import { containsPlaceholder } from '@windlass/stack/placeholder'
 import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
 import { withImages } from '../images/with-images.ts'
 import { commandWords } from '../load/command-words.ts'
@@ -25,7 +26,7 @@ import { currentUser } from '../operate/procedure.ts'
 import { checkLines } from '../reporters/check-lines.ts'
 import { withCompleteCommands } from '../reporters/complete-commands.ts'
 import { goLiveReport } from '../reporters/go-live-report.ts'
-import { openClusterOf, secretPlaces } from '../target/open-kubernetes.ts'
+import { openClusterOf } from '../target/open-kubernetes.ts'
 import { sayTarget } from '../target/open-target.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
 
@@ -71,7 +72,7 @@ async function onCluster(described: Stack, options: GoLiveFlags, context: Comman
   sayTarget(target, context, 'go-live', file)
   const seen = await place.goLive({
     checks,
-    secrets: secretPlaces(context),
+    isPlaceholder: containsPlaceholder,
     probeImage: probe !== undefined ? (probe === true ? usualProbeImage : probe) : undefined,
     signal,
   })

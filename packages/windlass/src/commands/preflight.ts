@@ -87,7 +87,10 @@ const onCluster: RunChecks = async (described, { mirrors, thresholds, isReadOnly
   const rendered = await renderStack(await readSourcesAt(stack, target, signal))
   // The checks report an API server that does not answer.
   sayWarnings(await checkControllerPods({ stack, rendered }, target.place, signal).catch(() => []), context)
-  const placeholders = await findPlaceholders({ tier: stack.tier, rendered, target, signal })
+  // The check of the secrets reports the values that are missing.
+  const planned = { missing: 'keep', code: { services: [], excluded: [], isPlanned: true }, signal } as const
+  const prepared = await target.prepare(rendered, planned).catch(() => rendered)
+  const placeholders = await findPlaceholders(stack.tier, { rendered: prepared, releases, target, signal })
   const checks = await target.place.preflight({
     running: expectedRelease(releases)?.rendered,
     rendered,

@@ -36,12 +36,17 @@ type SetCommand<Arguments> = Execute<Omit<SetOptions, 'changes'> & { readonly co
 export const setImage: SetCommand<{ readonly image: string }> = ({ component, image, ...flags }, context) =>
   set({ changes: [{ kind: 'image', component, image }], ...flags }, context)
 
+/** A placeholder must not hold back more replicas. */
+const ofScaling = { acceptPlaceholders: true }
+
 export const setReplicas: SetCommand<{ readonly count: number }> = ({ component, count, ...flags }, context) =>
-  set({ changes: [{ kind: 'replicas', component, replicas: count }], ...flags }, context).catch((error: unknown) => {
-    if (count > 0 || !(error instanceof CodedError) || !error.code.startsWith('STACK_')) throw error
-    const hint = `To run no replica for a while, use \`windlass stop ${component}\`.`
-    throw new CodedError(error.code, error.message, { hint, details: error.details })
-  })
+  set({ changes: [{ kind: 'replicas', component, replicas: count }], ...flags, ...ofScaling }, context).catch(
+    (error: unknown) => {
+      if (count > 0 || !(error instanceof CodedError) || !error.code.startsWith('STACK_')) throw error
+      const hint = `To run no replica for a while, use \`windlass stop ${component}\`.`
+      throw new CodedError(error.code, error.message, { hint, details: error.details })
+    },
+  )
 
 /** Sets each `key=value`. */
 export const setConfig: SetCommand<{ readonly 'key=value': readonly string[] }> = (options, context) => {

@@ -4,7 +4,6 @@ import { delimiter, join } from 'node:path'
 import { openCluster } from '@windlass/cluster/open-cluster'
 import { terminalOptions } from '@windlass/local/run-program'
 import { summarizedRecords } from '@windlass/rollout/release-summary'
-import { isPlaceholder } from '@windlass/stack/placeholder'
 import type { Stack } from '@windlass/stack/stack'
 import type { Deadlines } from '@windlass/target/deadlines'
 import { type CommandContext, usageError } from '../command.ts'
@@ -101,7 +100,7 @@ function kubeconfigPaths({ KUBECONFIG = '' }: NodeJS.ProcessEnv): readonly strin
 /** Sources of the secret values that a description names by variable or file. */
 export function secretPlaces(context: CommandContext) {
   const environment = secretVariables(context, 'cluster')
-  return { environment, readFile: (path: string) => readFile(path), isPlaceholder }
+  return { environment, readFile: (path: string) => readFile(path) }
 }
 
 /** The cluster context and namespace of an environment. Throws `WINDLASS_USAGE` for a local environment. */

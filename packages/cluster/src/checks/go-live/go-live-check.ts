@@ -2,7 +2,6 @@ import type { GoLiveCheck } from '@windlass/target/go-live-check'
 import type { Observation } from '@windlass/target/observation'
 import type { PodCaller } from '../../pods/call/pod-caller.ts'
 import type { ReplicaPod } from '../../pods/component-pods.ts'
-import type { SecretPlaces } from '../../state/secrets/resolve-secrets.ts'
 import { type CheckResult, confirms, type Outcome } from '../check-result.ts'
 import type { ClusterFacts } from '../preflight/preflight-check.ts'
 
@@ -10,7 +9,7 @@ import type { ClusterFacts } from '../preflight/preflight-check.ts'
 export interface GoLiveLook {
   readonly facts: ClusterFacts
   readonly caller: PodCaller
-  readonly secrets: SecretPlaces
+  readonly isPlaceholder: (value: string) => boolean
   readonly observation: Observation
   readonly pods: readonly ReplicaPod[]
   /** Image of the pods that try connections; if omitted, no pods are created. */

@@ -4,7 +4,6 @@ import type { Observation } from '@windlass/target/observation'
 import type { NamespaceScope } from '../../api/ownership.ts'
 import { PodCaller } from '../../pods/call/pod-caller.ts'
 import { listReplicaPods } from '../../pods/component-pods.ts'
-import type { SecretPlaces } from '../../state/secrets/resolve-secrets.ts'
 import { type CheckResult, confirms, type Outcome } from '../check-result.ts'
 import { ClusterFacts } from '../preflight/preflight-check.ts'
 import { checkAlert } from './checks/alert-delivered.ts'
@@ -20,7 +19,7 @@ export interface GoLiveOptions {
   readonly scope: NamespaceScope
   readonly checks: readonly GoLiveCheck[]
   readonly observe: (options: { readonly signal: AbortSignal }) => Promise<Observation>
-  readonly secrets: SecretPlaces
+  readonly isPlaceholder: (value: string) => boolean
   /** Image of the pods that try connections; if omitted, no pods are created. */
   readonly probeImage?: string | undefined
   readonly signal: AbortSignal
@@ -35,7 +34,7 @@ const atOnce = 8
  * confirmed by a person. Throws only the reason of `signal`, and errors of `observe`.
  */
 export async function runGoLive(options: GoLiveOptions): Promise<readonly CheckResult[]> {
-  const { scope, checks, observe, secrets, probeImage, signal } = options
+  const { scope, checks, observe, isPlaceholder, probeImage, signal } = options
   const facts = new ClusterFacts(scope, signal)
   using caller = new PodCaller(scope)
   const [observation, pods] = await Promise.all([
@@ -43,7 +42,7 @@ export async function runGoLive(options: GoLiveOptions): Promise<readonly CheckR
     listReplicaPods(scope, { foreign: true, signal }),
   ])
   const nowMs = scope.connection.now()
-  const look: GoLiveLook = { facts, caller, secrets, observation, pods, nowMs, probeImage }
+  const look: GoLiveLook = { facts, caller, isPlaceholder, observation, pods, nowMs, probeImage }
   const results = new Map<string, CheckResult>()
   const single = checks.filter((check): check is SingleCheck => !isConnection(check))
   for (let index = 0; index < single.length; index += atOnce)

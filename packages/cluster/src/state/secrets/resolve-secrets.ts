@@ -84,14 +84,12 @@ export function originInWords(origin: SecretOrigin): string {
 export interface SecretPlaces {
   readonly environment: Readonly<Record<string, string | undefined>>
   readonly readFile: (path: string) => Promise<Uint8Array>
-  /** Whether a value is a placeholder that was never filled in. */
-  readonly isPlaceholder: (value: string) => boolean
 }
 
 /** Values of a Secret by key. They exist only in memory and in the cluster. */
 export type SecretData = Readonly<Record<string, Uint8Array>>
 
-interface ResolvedSecret {
+export interface ResolvedSecret {
   readonly secret: SourcedSecret
   readonly data: SecretData
 }
@@ -102,7 +100,7 @@ interface SecretProblem {
   readonly component: string
   readonly key: string
   readonly origin: SecretOrigin
-  readonly kind: 'missing' | 'placeholder'
+  readonly kind: 'missing'
   readonly cause?: unknown
 }
 
@@ -130,7 +128,7 @@ export async function resolveSecrets(
 
 type FoundValue =
   | { readonly kind: 'found'; readonly bytes: Uint8Array }
-  | { readonly kind: 'missing' | 'placeholder'; readonly cause?: unknown }
+  | { readonly kind: 'missing'; readonly cause?: unknown }
 
 async function findValue(origin: SecretOrigin, places: SecretPlaces): Promise<FoundValue> {
   let bytes: Uint8Array
@@ -142,15 +140,13 @@ async function findValue(origin: SecretOrigin, places: SecretPlaces): Promise<Fo
   } catch (cause) {
     return { kind: 'missing', cause }
   }
-  if (bytes.length === 0) return { kind: 'missing' }
-  return places.isPlaceholder(new TextDecoder().decode(bytes)) ? { kind: 'placeholder' } : { kind: 'found', bytes }
+  return new TextDecoder().decode(bytes).trim() === '' ? { kind: 'missing' } : { kind: 'found', bytes }
 }
 
 /** `secret lucid-auth-secrets, key jwt: the variable JWT_SECRET is not set` */
-export function problemInWords({ secret, key, origin, kind }: SecretProblem): string {
+export function problemInWords({ secret, key, origin }: SecretProblem): string {
   const lack = origin.from === 'env' ? 'is not set' : 'cannot be read, or is empty'
-  const what = kind === 'missing' ? lack : 'contains a placeholder'
-  return `secret ${secret}, key ${key}: ${originInWords(origin)} ${what}`
+  return `secret ${secret}, key ${key}: ${originInWords(origin)} ${lack}`
 }
 
 /** Throws `CLUSTER_SECRET_UNRESOLVED` with every key that has no value, if there are any. */

@@ -27,7 +27,6 @@ function places(values: { readonly key?: string | undefined; readonly cert?: str
   return {
     environment: { ...('key' in values && values.key === undefined ? {} : { API_KEY: key }) },
     readFile: async () => new TextEncoder().encode(cert),
-    isPlaceholder: (value) => value === 'changeme',
   }
 }
 
@@ -61,29 +60,40 @@ test('values are found, and written under the name that the release uses', async
 
 test('all missing values are reported at once, with secret, key and source, and nothing is written', async () => {
   const api = new MemoryApi()
-  const given = places({ key: undefined, cert: 'changeme' })
+  const given = places({ key: undefined, cert: ' \n' })
   await expect(keeperOf(api).prepare(rendered, { places: given, missing: 'refuse', signal })).rejects.toMatchObject({
     code: 'CLUSTER_SECRET_UNRESOLVED',
     message: [
       'Some secrets have no value.',
       'secret api-secrets, key key: the variable API_KEY is not set',
-      'secret api-secrets, key cert: the file /cert contains a placeholder',
+      'secret api-secrets, key cert: the file /cert cannot be read, or is empty',
     ].join('\n'),
   })
   expect(api.objects.size).toBe(0)
 })
 
-test('a change from elsewhere may keep the current values, but accepts no placeholder', async () => {
+test('a change from elsewhere may keep the current values', async () => {
   const api = new MemoryApi()
   const keeper = keeperOf(api)
   const { id } = await deploy(keeper)
   const keep = (given: SecretPlaces) => keeperOf(api).prepare(rendered, { places: given, missing: 'keep', signal })
   expect((await keep(places({ key: undefined }))).resources[0]?.id).toBe(id)
-  await expect(keep(places({ key: 'changeme' }))).rejects.toMatchObject({ code: 'CLUSTER_SECRET_UNRESOLVED' })
   const another = keeperOf(new MemoryApi())
   await expect(
     another.prepare(rendered, { places: places({ key: undefined }), missing: 'keep', signal }),
   ).rejects.toThrow('API_KEY')
+})
+
+test('a matching value is live only if the Secret in use has it under the same key', async () => {
+  const api = new MemoryApi()
+  await deploy(keeperOf(api), { key: 'changeme' })
+  const keeper = keeperOf(api)
+  const given = places({ key: 'changeme', cert: 'changeme' })
+  const { resources } = await keeper.prepare(rendered, { places: given, missing: 'refuse', signal })
+  expect(await keeper.findKeys({ resources, matches: (value) => value === 'changeme', signal })).toEqual([
+    { holder: 'api', key: 'key', source: 'the variable API_KEY', isLive: true },
+    { holder: 'api', key: 'cert', source: 'the file /cert', isLive: false },
+  ])
 })
 
 test('a Secret is kept for rollbacks while a record refers to it', async () => {

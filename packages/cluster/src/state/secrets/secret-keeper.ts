@@ -3,14 +3,18 @@ import { promisify } from 'node:util'
 import { CodedError } from '@windlass/errors/coded-error'
 import { ignoreDamage } from '@windlass/target/record-definition'
 import type { RecordStore } from '@windlass/target/record-store'
+import type { FoundSecretKey, SecretQuery } from '@windlass/target/release-queries'
 import type { Rendered, Resource } from '@windlass/target/resource'
 import { z } from 'zod'
 import { metadataOnly, patchObject } from '../../api/live/collection.ts'
 import { parseResourceId, resourceIdOf } from '../../api/live/live-object.ts'
 import { type NamespaceScope, stackLabel, stackSelector } from '../../api/ownership.ts'
 import { type SecretsApi, secretsApi } from '../secrets-api.ts'
+import { readSecret, valuesOf } from './find-secret-keys.ts'
 import {
+  originInWords,
   parseNamedSecret,
+  type ResolvedSecret,
   refuseProblems,
   resolveSecrets,
   type SecretData,
@@ -39,7 +43,7 @@ export class SecretKeeper {
   readonly #scope: NamespaceScope
   readonly #secrets: SecretsApi
   /** By the name of the Secret that holds them, or will hold them. */
-  readonly #data = new Map<string, SecretData>()
+  readonly #resolved = new Map<string, ResolvedSecret>()
 
   constructor(scope: NamespaceScope) {
     this.#scope = scope
@@ -62,12 +66,12 @@ export class SecretKeeper {
     )
     const { resolved, problems } = await resolveSecrets(read, places)
     const isExcused = (secret: string) => running.has(secret) || (missing === 'keep' && isPlanned)
-    refuseProblems(problems.filter(({ secret, kind }) => kind === 'placeholder' || !isExcused(secret)))
+    refuseProblems(problems.filter(({ secret }) => !isExcused(secret)))
     const names = new Map(running)
     await Promise.all(
       resolved.map(async ({ secret, data }) => {
         const name = `${secret.name}-${await secretDigest(`${this.#scope.namespace}/${secret.name}`, data)}`
-        this.#data.set(name, data)
+        this.#resolved.set(name, { secret, data })
         names.set(secret.name, name)
       }),
     )
@@ -76,7 +80,24 @@ export class SecretKeeper {
 
   /** The current or future data of a Secret, if its values were resolved here. */
   dataOf(name: string): SecretData | undefined {
-    return this.#data.get(name)
+    return this.#resolved.get(name)?.data
+  }
+
+  /** Finds the matching values among those that were resolved here, and compares them with the Secrets in use. */
+  async findKeys({ resources, matches, signal }: SecretQuery): Promise<readonly FoundSecretKey[]> {
+    const found: FoundSecretKey[] = []
+    for (const { body, component } of resources) {
+      const { secret, data } = this.#resolved.get(parseNamedSecret(body)?.name ?? '') ?? {}
+      if (secret === undefined) continue
+      for (const [key, origin] of Object.entries(secret.origins)) {
+        const value = Buffer.from(data?.[key] ?? []).toString()
+        if (!matches(value)) continue
+        const running = (await this.#running(signal)).get(secret.name)
+        const isLive = running !== undefined && valuesOf(await readSecret(this.#scope, running, signal))[key] === value
+        found.push({ holder: component, key, source: originInWords(origin), isLive })
+      }
+    }
+    return found
   }
 
   /** Writes the data of a Secret before its other fields are applied. Throws `CLUSTER_SECRET_GONE`. */
@@ -88,7 +109,7 @@ export class SecretKeeper {
     if (found?.metadata.labels?.[keptLabel] !== undefined)
       await this.#label(name, { [keptLabel]: null, [stackLabel]: this.#scope.stack }, signal)
     if (found !== undefined) return
-    const data = this.#data.get(name)
+    const data = this.dataOf(name)
     if (data === undefined) throw gone(name)
     const encoded = Object.entries(data).map(([key, value]) => [key, Buffer.from(value).toString('base64')])
     const content = {

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import { CodedError } from '@windlass/errors/coded-error'
-import type { FoundSecretKey } from '@windlass/target/release-queries'
+import type { FoundSecretKey, SecretQuery } from '@windlass/target/release-queries'
 import { type AppliedResource, storedValuesAnnotation } from '@windlass/target/resource'
 import type { ISecret } from 'kubernetes-models/v1'
 import { listObjects } from '../../api/live/collection.ts'
@@ -49,11 +49,7 @@ export class StoredValues {
   }
 
   /** Finds the keys whose values match, and compares those with the Secrets in the cluster. */
-  async findKeys(
-    resources: readonly Pick<AppliedResource, 'body'>[],
-    matches: (value: string) => boolean,
-    signal: AbortSignal,
-  ): Promise<readonly FoundSecretKey[]> {
+  async findKeys({ resources, matches, signal }: SecretQuery): Promise<readonly FoundSecretKey[]> {
     const found: FoundSecretKey[] = []
     const decode = (value: string | undefined) => Buffer.from(value ?? '', 'base64').toString()
     for (const { body } of resources.filter((one) => storeOf(one.body))) {
@@ -64,7 +60,7 @@ export class StoredValues {
       for (const key of keys) {
         const liveValue = live?.data?.[key]
         found.push({
-          secret: metadata.name,
+          holder: `The Secret ${metadata.name}`,
           key,
           isLive: liveValue === data[key],
           isEmpty: decode(data[key]).trim() === '',

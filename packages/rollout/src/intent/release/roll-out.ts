@@ -15,6 +15,7 @@ import { changedKeyWarnings } from '../../check/keys/new-keys.ts'
 import { readSituation } from '../../check/read-situation.ts'
 import { haltAfter } from '../../check/release/halt-rules.ts'
 import { pullFirst } from '../../check/release/image-rule.ts'
+import { checkStoresFirst } from '../../check/release/placeholder-rule.ts'
 import type { DueUpgrade } from '../../check/release/release-facts.ts'
 import { releaseRules } from '../../check/release/release-rules.ts'
 import type { Situation } from '../../check/situation.ts'
@@ -151,7 +152,14 @@ export async function draftRelease(
       if (plan.obstacles.length > 0) return notes
       for (const preparation of dueUpgrade
         ? preparations
-        : [...(options.confirmations ?? []), buildFirst, pullFirst, awaitHaltHeights, ...preparations])
+        : [
+            ...(options.confirmations ?? []),
+            checkStoresFirst,
+            buildFirst,
+            pullFirst,
+            awaitHaltHeights,
+            ...preparations,
+          ])
         await preparation({ ...facts, changeContext: at, plan, backupPlan, consents, isDryRun, say })
       return notes
     },
@@ -318,7 +326,7 @@ async function planFromState(
       ...returned,
       ...kept.warnings,
       ...warningsFor(kept),
-      ...(options.isDryRun ? outageWarnings(kept, description, observation) : []),
+      ...(options.isDryRun || options.recreate ? outageWarnings(kept, description, observation) : []),
       ...(options.isDryRun ? unheldWarnings(kept, observation) : []),
       ...unstrippedRouteWarnings(storedStack(description).components),
       ...revertedCalleeWarnings(kept, description),

@@ -14,14 +14,17 @@ export function checkReplicas({ observation }: GoLiveLook, check: CheckOf<'repli
   return fails(`${detail}: ${found.readiness.detail}`, '`windlass diagnose` shows the reason.')
 }
 
-export async function checkSecret({ facts, secrets }: GoLiveLook, check: CheckOf<'secret-filled'>): Promise<Outcome> {
+export async function checkSecret(
+  { facts, isPlaceholder }: GoLiveLook,
+  check: CheckOf<'secret-filled'>,
+): Promise<Outcome> {
   const { secret: name, key } = check
   const path = `/api/v1/namespaces/${facts.scope.namespace}/secrets/${name}`
   const secret = await facts.get<Live<ISecret>>(path)
   if (secret === undefined) return fails(`there is no Secret ${name}`)
   const value = secret.data?.[key]
   if (value === undefined || value === '') return fails(`it has no key ${key}`)
-  if (secrets.isPlaceholder(Buffer.from(value, 'base64').toString('utf8'))) return fails('it contains a placeholder')
+  if (isPlaceholder(Buffer.from(value, 'base64').toString('utf8'))) return fails('it contains a placeholder')
   return passes('it contains a real value')
 }
 

@@ -17,7 +17,7 @@ test('a Secret that the user may not read hides no other that is missing', async
   const { state, detail } = await checkSecrets(
     new ClusterFacts(scope, new AbortController().signal),
     { resources: [{ id: 'apps/v1/Deployment/api', component: 'api', body }] } as unknown as Rendered,
-    { environment: {}, readFile: async () => Buffer.of(), isPlaceholder: () => false },
+    { environment: {}, readFile: async () => Buffer.of() },
   )
   expect(state).toBe('fail')
   expect(detail).toBe(

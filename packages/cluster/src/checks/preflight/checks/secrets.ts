@@ -14,7 +14,7 @@ import { type ClusterFacts, checkOf } from '../preflight-check.ts'
 import { podGroups } from '../rendered-pods.ts'
 import { createdSecrets, secretKeysOfObjects } from '../secrets-of-objects.ts'
 
-/** Checks that every secret has a value that is no placeholder, whether a deploy writes it or it must exist already. */
+/** Checks that every secret has a value, whether a deploy writes it or it must exist already. `known` has the placeholders. */
 export async function checkSecrets(
   facts: ClusterFacts,
   rendered: Rendered,
@@ -34,7 +34,7 @@ export async function checkSecrets(
     wanted.filter(({ secret, optional }) => !optional && !made.has(secret)),
     ({ secret }) => secret,
   )
-  for (const secret of needed) findings.push(...(await judgeExisting(facts, secret, places)))
+  for (const secret of needed) findings.push(...(await judgeExisting(facts, secret)))
   const count = sourcedSecrets(rendered.resources).length + needed.size
   const hasStore = rendered.resources.some(({ id }) => id.includes('/ExternalSecret/'))
   const unread = hasStore ? ' The entries of the secret store were not checked: only a deploy reads them.' : ''
@@ -45,11 +45,7 @@ export async function checkSecrets(
   )
 }
 
-async function judgeExisting(
-  facts: ClusterFacts,
-  [name, keys]: [string, readonly WantedSecretKey[]],
-  places: SecretPlaces,
-) {
+async function judgeExisting(facts: ClusterFacts, [name, keys]: [string, readonly WantedSecretKey[]]) {
   const { namespace } = facts.scope
   const secret = await facts.named<Live<ISecret>>('secrets', name)
   if (secret === 'forbidden') {
@@ -67,7 +63,7 @@ async function judgeExisting(
     const value = secret.data?.[key]
     const remedy = `Add the value to the Secret ${name}.`
     if (value === undefined) return [fails(`The Secret ${name} has no key ${key}.`, remedy)]
-    if (!places.isPlaceholder(Buffer.from(value, 'base64').toString('utf8'))) return []
-    return [fails(`The Secret ${name} contains a placeholder under ${key}.`, remedy)]
+    if (Buffer.from(value, 'base64').toString().trim() !== '') return []
+    return [fails(`The Secret ${name} has an empty value under ${key}.`, remedy)]
   })
 }

@@ -1,0 +1,101 @@
+import type { FoundSecretKey, SecretQuery } from '@windlass/target/release-queries'
+import type { Resource } from '@windlass/target/resource'
+import type { IPod, ISecret } from 'kubernetes-models/v1'
+import { lastWriteMs, startedAtMs } from '../../access/changed-secrets.ts'
+import { listObjects, readIfAllowed } from '../../api/live/collection.ts'
+import type { Live } from '../../api/live/live-object.ts'
+import type { NamespaceScope } from '../../api/ownership.ts'
+import { podGroups } from '../../checks/preflight/rendered-pods.ts'
+import { createdSecrets, secretKeysOfObjects } from '../../checks/preflight/secrets-of-objects.ts'
+import { podsPath } from '../../pods/component-pods.ts'
+import { secretKeysOfPods, type WantedSecretKey } from '../../pods/referenced.ts'
+import { secretsApi } from '../secrets-api.ts'
+
+type SecretRead = WantedSecretKey & { readonly component: string }
+
+/** Kubernetes records times in whole seconds. */
+const timeResolutionMs = 1_000
+
+/** Finds the matching keys in the Secrets that a release reads but does not write. Skips those that the user may not read. */
+export async function findExistingKeys(scope: NamespaceScope, query: SecretQuery): Promise<readonly FoundSecretKey[]> {
+  const written = new Set(
+    query.resources
+      .filter((resource) => resource.id.startsWith('v1/Secret/') || isChangedStoreReader(resource, query))
+      .flatMap(({ body }) => createdSecrets(body)),
+  )
+  const reads = secretReads(query.resources).filter(({ secret }) => !written.has(secret))
+  const found = [...Map.groupBy(reads, ({ secret }) => secret)].map(async ([name, readers]) => {
+    const secret = await readSecret(scope, name, query.signal)
+    if (secret === undefined) return []
+    const keys = Object.entries(valuesOf(secret)).flatMap(([key, value]) => {
+      const components = new Set(readers.filter((read) => covers(read, name, key)).map(({ component }) => component))
+      return components.size > 0 && value.trim() !== '' && query.matches(value) ? { key, components } : []
+    })
+    return Promise.all(
+      keys.map(async ({ key, components }) => ({
+        holder: [...components].join(', '),
+        key,
+        source: `the Secret ${name}`,
+        isLive: await isInUse(scope, { secret, key }, query),
+      })),
+    )
+  })
+  return (await Promise.all(found)).flat()
+}
+
+/** Whether a resource is an ExternalSecret that is new or edited, so that its present Secret says nothing about it. */
+export function isChangedStoreReader(resource: Resource, { deployed }: SecretQuery): boolean {
+  const { id, digest } = resource
+  return isStoreReader(resource) && !deployed?.resources.some((one) => one.id === id && one.digest === digest)
+}
+
+export function isStoreReader({ id }: Resource): boolean {
+  return /^external-secrets\.io\/\w+\/ExternalSecret\//.test(id)
+}
+
+/** Reads a Secret with its values. Returns `undefined` if it is missing, or if the user may not read it. */
+export async function readSecret(
+  scope: NamespaceScope,
+  name: string,
+  signal: AbortSignal,
+): Promise<Live<ISecret> | undefined> {
+  const path = secretsApi(scope).pathOf(name)
+  const secret = await readIfAllowed<Live<ISecret>>({ connection: scope.connection, path, signal })
+  return typeof secret === 'string' ? undefined : secret
+}
+
+/** Returns the values of a Secret as text, by key. */
+export function valuesOf(secret: Live<ISecret> | undefined): Readonly<Record<string, string>> {
+  const entries = Object.entries(secret?.data ?? {})
+  return Object.fromEntries(entries.map(([key, value]) => [key, Buffer.from(value, 'base64').toString()]))
+}
+
+/** Whether the last release, or else any running pod, has begun to read a key after it was last written. */
+async function isInUse(
+  scope: NamespaceScope,
+  { secret, key }: { readonly secret: Live<ISecret>; readonly key: string },
+  { deployed, signal }: SecretQuery,
+): Promise<boolean> {
+  const writtenAtMs = lastWriteMs(secret, key)
+  const isMeant = (read: WantedSecretKey) => covers(read, secret.metadata.name, key)
+  if (deployed && writtenAtMs + timeResolutionMs <= deployed.atMs && secretReads(deployed.resources).some(isMeant))
+    return true
+  const { connection } = scope
+  const pods = await listObjects<Live<IPod>>({ connection, path: podsPath(scope), ifAllowed: true, signal })
+  return pods
+    .filter((pod) => secretKeysOfPods([pod]).some(isMeant))
+    .map(startedAtMs)
+    .some((atMs) => Number.isFinite(atMs) && atMs >= writtenAtMs)
+}
+
+function secretReads(resources: readonly Resource[]): readonly SecretRead[] {
+  return resources.flatMap((resource) => {
+    const one = { resources: [resource] }
+    const reads = [...secretKeysOfPods(podGroups(one).map(({ template }) => template)), ...secretKeysOfObjects(one)]
+    return reads.map((read) => ({ ...read, component: resource.component }))
+  })
+}
+
+function covers(read: WantedSecretKey, secret: string, key: string): boolean {
+  return read.secret === secret && (read.key ?? key) === key
+}

@@ -1,0 +1,80 @@
+import { expect, onTestFinished, test } from 'vitest'
+import { apiServer } from './harness/api-server.ts'
+import { CommandPlace } from './harness/command-place.ts'
+import { kubectl } from './harness/kubectl.ts'
+import { pinnedImage } from './harness/registry-image.ts'
+import { applySecretStore } from './harness/stacks/secret-store.ts'
+
+async function productionPlace(): Promise<CommandPlace> {
+  const args = ['node', '--eval', "setInterval(() => {}, 1000); process.on('SIGTERM', () => process.exit())"]
+  const auth = { kind: 'service', image: await pinnedImage('node:24-bookworm-slim'), args }
+  return CommandPlace.make({ stack: { components: { auth } }, tier: 'production' })
+}
+
+test('production refuses a placeholder in an existing Secret, unless it already runs', async () => {
+  await using place = await productionPlace()
+  const { namespace } = place
+  const secrets = { jwt: { from: 'existing', name: 'jwt', key: 'key' } }
+  const change = (key: string) =>
+    kubectl(namespace, 'patch', 'secret', 'jwt', '-p', JSON.stringify({ stringData: { key } }))
+  place.write({ auth: { secrets } })
+  await kubectl(namespace, 'create', 'namespace', namespace)
+  await kubectl(
+    namespace,
+    'create',
+    'secret',
+    'generic',
+    'jwt',
+    '--from-literal=key=TODO',
+    '--from-literal=unused=TODO',
+  )
+  const refusal = 'auth would get a placeholder under key, from the Secret jwt.'
+  expect((await place.ends(1, 'preflight')).stdout).toContain(refusal)
+  const { stderr } = await place.ends(1, 'deploy')
+  expect(stderr).toContain(refusal)
+  expect(stderr).not.toMatch(/unused|TODO/)
+
+  await change('a real value')
+  await place.ends(0, 'deploy')
+  await change('change-me')
+  place.write({ auth: { secrets, env: { VERSION: '2' } } })
+  expect((await place.ends(1, 'deploy')).stderr).toContain(refusal)
+  expect((await place.ends(0, 'scale', 'auth', '2')).stderr).toContain(`warning: ${refusal}`)
+  expect((await place.ends(0, 'deploy')).stderr).toContain('auth already has a placeholder under key')
+})
+
+test('production refuses a placeholder in a store before a pod gets it', async () => {
+  await using place = await productionPlace()
+  const store = await applySecretStore(place.namespace, {
+    wallet: { real: 'a real value', unfilled: 'your-wallet-key' },
+  })
+  onTestFinished(async () => void (await apiServer().remove(store)))
+  const use = (property: string) =>
+    place.write({
+      auth: { secrets: { wallet: { from: 'external', store: place.namespace, key: 'wallet', property } } },
+    })
+  const refusal = 'auth would get a placeholder under wallet, from the secret store.'
+  const externalSecrets = () => place.names('/apis/external-secrets.io/v1', 'externalsecrets')
+  use('unfilled')
+  expect((await place.ends(1, 'deploy')).stderr).toContain(refusal)
+  expect(await place.names('/api/v1', 'pods')).toEqual([])
+  await expect.poll(externalSecrets).toEqual([])
+
+  use('real')
+  await place.ends(0, 'deploy')
+  use('unfilled')
+  expect((await place.ends(1, 'deploy')).stderr).toContain(refusal)
+  const value = await kubectl(
+    place.namespace,
+    'get',
+    'secret/tested-auth-external-secrets',
+    '-o',
+    'jsonpath={.data.wallet}',
+  )
+  expect(atob(value)).toBe('a real value')
+
+  await place.ends(0, 'deploy', '--accept-placeholders')
+  expect((await place.ends(0, 'deploy', '--dry-run')).stdout).toContain('auth already has a placeholder under wallet')
+  use('real')
+  await place.ends(0, 'deploy')
+})
