@@ -15,7 +15,8 @@ import {
   workOf,
 } from '../read/sources/source.ts'
 import { publicChains } from '../read/transactions/public-chains.ts'
-import { type OnFailure, retryDelayMs, retryUntilDone, withPauses } from '../read/waiting/wait.ts'
+import { type OnFailure, retryUntilDone, withPauses } from '../read/waiting/wait.ts'
+import { BatchCommits } from './batch-commits.ts'
 import type { BatchScorer, DetectorMetrics } from './batch-scorer.ts'
 import type { ChainAnalysis } from './chain-analysis.ts'
 import { interimModel, SharedBlocks } from './first-training.ts'
@@ -233,72 +234,29 @@ export class Detector {
     batches: AsyncIterable<SourcedBatch>,
     signal: AbortSignal,
   ): Promise<void> {
-    const { beforeCommit, trainer, metrics, logger, now } = this.#options
+    const { scorer, beforeCommit, metrics, logger, now } = this.#options
     const onFailure = this.#reported('cannot store results at present')
-    let uncommitted: SourcedBatch | undefined
-    const commit = async (batch: SourcedBatch) => {
-      await beforeCommit()
-      await analysis.save(batch.position)
-      await batch.commit()
-      uncommitted = undefined
-    }
+    const commits = new BatchCommits({ scorer, analysis, beforeCommit, onFailure, signal })
     let turnEndsMs = 0
-    let failures = 0
-    let retryAtMs = 0
     try {
       for await (const batch of this.#isWatching ? withPauses(batches, summaryCheckMs) : batches) {
         if (batch === undefined) {
-          await this.scorer.publishSummaries(analysis.summaries.takeDue(0, now()), signal)
-          await this.scorer.storeAnomalies().catch((error: unknown) => onFailure(error, { isRepeated: true }))
+          await scorer.publishSummaries(analysis.summaries.takeDue(0, now()), signal)
+          await scorer.storeAnomalies().catch((error: unknown) => onFailure(error, { isRepeated: true }))
           continue
         }
-        const { subjects, block, dropped } = batch
-        const chainId = subjects.find(({ transaction }) => transaction.chainId !== undefined)?.transaction.chainId
-        if (subjects.length > 0) this.#chainIds.set(source.name, chainId ?? this.#chainIds.get(source.name))
-        const described = await this.scorer.score({ source, analysis, batch, signal, models: await this.#models() })
+        this.#noteChain(source, batch)
+        const described = await scorer.score({ source, analysis, batch, signal, models: await this.#models() })
         // A file that is in memory must not keep live sources and the API waiting.
         if (source.kind === 'blocks' && performance.now() >= turnEndsMs) {
           await nextTurn()
           turnEndsMs = performance.now() + fileTurnMs
         }
-        if (workOf(source) !== 'scoring' || this.areRulesOff) trainer.observe(described)
-        const facts = { source: source.name, height: block?.height, transactions: subjects.length }
-        logger.debug(facts, 'batch scored')
-        if (dropped.length > 0) logger.info({ ...facts, dropped: dropped.length }, 'the chain was reorganised')
-        if (batch.isPartial === true) continue
-        uncommitted = batch
-        const isUrgent = batch.isCommitUrgent === true || this.scorer.isFull
-        const store = async () => {
-          await this.scorer.storeAnomalies()
-          if (isUrgent || analysis.isSaveDue(batch)) await commit(batch)
-        }
-        if (isUrgent) await retryUntilDone({ action: store, onFailure, signal })
-        else if (performance.now() >= retryAtMs)
-          try {
-            await store()
-            failures = 0
-          } catch (error) {
-            // Go on: alerts are still delivered, and what is not committed is read again after a crash.
-            onFailure(error, { isRepeated: failures > 0 })
-            retryAtMs = performance.now() + retryDelayMs(++failures)
-          }
+        if (workOf(source) !== 'scoring' || this.areRulesOff) this.#options.trainer.observe(described)
+        this.#logScored(source, batch)
+        await commits.add(batch)
       }
-      if (source.state.phase === 'done') {
-        await this.scorer.publishSummaries(analysis.summaries.takeDue(Number.POSITIVE_INFINITY, now()), signal)
-        await this.scorer.storeAnomalies()
-      }
-      const last = uncommitted
-      // The consumer has already left the group of a topic, so its last messages are delivered again.
-      if (last !== undefined && source.kind !== 'kafka') {
-        await this.scorer.storeAnomalies()
-        await commit(last)
-      }
-      this.#finished.add(source)
-      if (source.state.phase === 'done')
-        logger.info(
-          { source: source.name, transactions: this.scorer.transactionsScored(source.name) },
-          'source finished',
-        )
+      await this.#finish(source, analysis, commits, signal)
     } catch (error) {
       // Uncommitted transactions are delivered again after a restart.
       if (signal.aborted) return
@@ -307,6 +265,32 @@ export class Detector {
       metrics.metric.sourceErrors.inc({ source: source.name })
       logger.error({ err: error, source: source.name }, 'stopped reading the source')
     }
+  }
+
+  /** Stores what is left once a source has ended or was stopped. */
+  async #finish(source: Source, analysis: ChainAnalysis, commits: BatchCommits, signal: AbortSignal): Promise<void> {
+    const { scorer, logger, now } = this.#options
+    if (source.state.phase === 'done') {
+      await scorer.publishSummaries(analysis.summaries.takeDue(Number.POSITIVE_INFINITY, now()), signal)
+      await scorer.storeAnomalies()
+    }
+    // The consumer has already left the group of a topic, so its last messages are delivered again.
+    if (source.kind !== 'kafka') await commits.flush()
+    this.#finished.add(source)
+    if (source.state.phase === 'done')
+      logger.info({ source: source.name, transactions: scorer.transactionsScored(source.name) }, 'source finished')
+  }
+
+  #noteChain({ name }: Source, { subjects }: SourcedBatch): void {
+    const chainId = subjects.find(({ transaction }) => transaction.chainId !== undefined)?.transaction.chainId
+    if (subjects.length > 0) this.#chainIds.set(name, chainId ?? this.#chainIds.get(name))
+  }
+
+  #logScored(source: Source, { subjects, block, dropped }: SourcedBatch): void {
+    const { logger } = this.#options
+    const facts = { source: source.name, height: block?.height, transactions: subjects.length }
+    logger.debug(facts, 'batch scored')
+    if (dropped.length > 0) logger.info({ ...facts, dropped: dropped.length }, 'the chain was reorganised')
   }
 
   #reported(message: string): OnFailure {

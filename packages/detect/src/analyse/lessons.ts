@@ -70,39 +70,51 @@ export class Lessons {
   }
 
   private constructor(labels: readonly Label[]) {
-    const cleared: Label['transaction'][] = []
-    for (const { label, transaction } of labels) {
-      if (transaction.isBlock) continue
+    const ofTransactions = labels.filter(({ transaction }) => !transaction.isBlock)
+    for (const { label, transaction } of ofTransactions) {
       this.labelledDays.add(label, transaction)
-      const { detector, from, to, features = {}, addresses = [] } = transaction
-      const kind = this.#kinds.get(detector ?? '') ?? { confirmed: 0, dismissed: 0 }
-      if (detector !== undefined) this.#kinds.set(detector, kind)
-      if (label === 'benign') {
-        kind.dismissed++
-        cleared.push(transaction)
-        for (const payment of labelledPayments(transaction)) this.#allowances.add(payment)
-        if (isLimitedToLoss(transaction)) continue
-        // The address that acts may be neither the sender nor the recipient, as in a transfer of tokens.
-        for (const address of [from, to, ...addresses.filter(isInFull).map((one) => one.address)])
-          if (address !== null) this.#muted.add(keyOf(parseAddress(address), detector))
-        continue
-      }
-      kind.confirmed++
-      this.#attacks.add(transaction.hash)
-      const attackers = attackersOf(transaction).map((address) => parseAddress(address))
-      for (const attacker of attackers) this.#attackers.set(attacker.tail, attacker)
-      const { selector, calldata_bytes: length } = features
-      if (attackers.length === 0 || selector === undefined || length === undefined) continue
-      const contracts = this.#calls.get(selector)?.contracts ?? new Set()
-      this.#calls.set(selector, { length, contracts: contracts.add(to) })
+      this.#countKind(transaction.detector, label === 'benign' ? 'dismissed' : 'confirmed')
+      if (label === 'benign') this.#allow(transaction)
+      else this.#track(transaction)
     }
-    // One dismissal shows that a function is in ordinary use, or that an address has honest business.
-    for (const transaction of cleared) {
-      this.#calls.delete(transaction.features?.['selector'] ?? Number.NaN)
-      const attacker = clearedBy(transaction)
-      const address = attacker === undefined ? undefined : parseAddress(attacker)
-      if (address && this.#attackers.delete(address.tail)) this.#cleared.set(address.tail, address)
-    }
+    // A dismissal prevails over a confirmation, whichever came first.
+    for (const { label, transaction } of ofTransactions) if (label === 'benign') this.#endTracking(transaction)
+  }
+
+  #countKind(detector: string | undefined, answer: 'confirmed' | 'dismissed'): void {
+    if (detector === undefined) return
+    const kind = this.#kinds.get(detector) ?? { confirmed: 0, dismissed: 0 }
+    kind[answer]++
+    this.#kinds.set(detector, kind)
+  }
+
+  /** Allows the payments of a dismissed alert and, unless it was about a loss, mutes its kind for its addresses. */
+  #allow(transaction: Label['transaction']): void {
+    for (const payment of labelledPayments(transaction)) this.#allowances.add(payment)
+    if (isLimitedToLoss(transaction)) return
+    const { detector, from, to, addresses = [] } = transaction
+    // The address that acts may be neither the sender nor the recipient, as in a transfer of tokens.
+    for (const address of [from, to, ...addresses.filter(isInFull).map((one) => one.address)])
+      if (address !== null) this.#muted.add(keyOf(parseAddress(address), detector))
+  }
+
+  /** Tracks the attackers of a confirmed attack, and the function that they called. */
+  #track(transaction: Label['transaction']): void {
+    this.#attacks.add(transaction.hash)
+    const attackers = attackersOf(transaction).map((address) => parseAddress(address))
+    for (const attacker of attackers) this.#attackers.set(attacker.tail, attacker)
+    const { selector, calldata_bytes: length } = transaction.features ?? {}
+    if (attackers.length === 0 || selector === undefined || length === undefined) return
+    const contracts = this.#calls.get(selector)?.contracts ?? new Set()
+    this.#calls.set(selector, { length, contracts: contracts.add(transaction.to) })
+  }
+
+  /** Ends the tracking that a dismissal refutes: its function is in ordinary use, or its address has honest business. */
+  #endTracking(transaction: Label['transaction']): void {
+    this.#calls.delete(transaction.features?.['selector'] ?? Number.NaN)
+    const attacker = clearedBy(transaction)
+    const address = attacker === undefined ? undefined : parseAddress(attacker)
+    if (address && this.#attackers.delete(address.tail)) this.#cleared.set(address.tail, address)
   }
 
   /** Returns whether a label marks an address as an attacker, and no dismissal has cleared it. */

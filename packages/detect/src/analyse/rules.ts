@@ -44,6 +44,25 @@ interface RulesOptions {
 /** `tail` is the share of recent transactions that were at least as suspicious. */
 type Decided = Outcome & { readonly tail: number }
 
+/** A finding with the facts that decide whether it raises an alert. */
+interface Candidate {
+  readonly finding: Finding
+  readonly event: ChainEvent
+  /** What the guard of the user's money says about it. */
+  readonly verdict: LossVerdict | undefined
+  readonly report: Report
+  /** The report that a later finding must match to be a repeat. */
+  readonly incident: Report
+  readonly theft: Theft | undefined
+  /** Whether it continues a theft that has raised an alert. */
+  readonly isFurtherTheft: boolean
+  readonly isLargeLoss: boolean
+  /** Whether it concerns the user, or a label has confirmed its kind. It then takes the first rank. */
+  readonly isUrgent: boolean
+  /** Whether most alerts of its kind were dismissed. */
+  readonly isOrdinary: boolean
+}
+
 /** Applies the built-in rules and the labels to a transaction, and decides whether a finding raises an alert. */
 export class Rules {
   lessons = Lessons.from([])
@@ -186,57 +205,95 @@ export class Rules {
     return decided
   }
 
+  /** Puts a finding before the budget. If it raises no alert, its fallback gets its turn. */
   #decide(finding: Finding, event: ChainEvent, ofLosses?: LossVerdict): Decided {
-    const { actor, detector, suspicion, attackKind, losses } = finding
-    const { atSeconds } = event
-    const { thefts } = this.surroundings
-    const ofPattern =
-      losses || attackKind === undefined ? undefined : this.#guard.judgePattern(finding, this.#contextOf(event))
-    const { decision, isWorse } = (losses ? ofLosses : ofPattern) ?? {}
-    const { isConfirmed, isOrdinary } = this.lessons.verdictOn(detector, actor)
-    const isMuted = () => decision === 'label' || (decision === undefined && this.#isMuted(finding, event))
-    const isOwn = this.#own.involvedNames(finding, event).length > 0
-    // Every transaction has a finding of a model, and most of them mean nothing.
-    const isTheftThroughOwn = (finding.harm ?? 0) >= 2 && this.#own.exploitedNames(finding, event).length > 0
-    const isUrgent = attackKind !== undefined && (isConfirmed || isOwn || isTheftThroughOwn)
-    const harm = raisedHarm(finding, isOwn)
-    const report = { actor, kind: attackKind ?? modelKind, harm, atSeconds }
-    const theft = theftOf(finding, atSeconds)
-    const isFurther = theft !== undefined && thefts.isFurther(theft)
-    const isLargeLoss = isLarge(finding) || isFurther
-    const incident = isLargeLoss ? largeLossOf(report, finding) : report
-    const isRepeat = () => finding.isRepeat ?? (decision === 'repeat' || this.#reports.includes(incident))
+    const candidate = this.#candidateOf(finding, event, ofLosses)
+    const { report, isUrgent, isLargeLoss, isOrdinary, verdict } = candidate
+    const { suspicion, attackKind, fallback } = finding
     // Large losses do not compete, so they take no rank from others.
-    const ranked =
-      attackKind === undefined || isOrdinary || isLargeLoss ? undefined : this.#incidents.add({ ...report, suspicion })
-    const { isRoutine = false, addresses = 1, conclusiveRank } = ranked ?? {}
+    const competes = attackKind !== undefined && !isOrdinary && !isLargeLoss
+    const ranked = competes ? this.#incidents.add({ ...report, suspicion }) : undefined
     const { tail, isAlert, isWeak } = this.#budget.decide({
       suspicion,
       rank: isUrgent ? 1 : ranked?.rank,
-      conclusiveRank,
-      isRoutine,
-      harm: isUrgent ? Math.max(harm, 2) : harm,
-      isLargeLoss: isLargeLoss || decision === 'raise',
-      isReported: () => decision !== 'raise' && (isMuted() || finding.isHabit === true || (!isFurther && isRepeat())),
-      atSeconds,
+      conclusiveRank: ranked?.conclusiveRank,
+      isRoutine: ranked?.isRoutine ?? false,
+      harm: isUrgent ? Math.max(report.harm, 2) : report.harm,
+      isLargeLoss: isLargeLoss || verdict?.decision === 'raise',
+      isReported: () => this.#isKnownToUser(candidate),
+      atSeconds: event.atSeconds,
     })
-    if (!isAlert) {
-      if (attackKind === undefined) return { tail, alert: undefined }
-      const isDismissed = isMuted() || (isOrdinary && decision === undefined)
-      const reason: Withheld['reason'] = isDismissed ? 'label' : isRepeat() ? 'repeat' : 'budget'
-      if (isWeak) this.#reports.ignore(report)
-      if (finding.fallback !== undefined) return this.#decide(finding.fallback, event, ofLosses)
-      return { tail, alert: undefined, withheld: { detector, severity: severities[harm] ?? 'low', reason } }
+    if (isAlert) return { tail, ...this.#raise(candidate, ranked?.addresses) }
+    // Every transaction has a finding of a model, and most of them mean nothing.
+    if (attackKind === undefined) return { tail, alert: undefined }
+    const withheld = this.#withheld(candidate)
+    if (isWeak) this.#reports.ignore(report)
+    return fallback === undefined ? { tail, alert: undefined, withheld } : this.#decide(fallback, event, ofLosses)
+  }
+
+  #candidateOf(finding: Finding, event: ChainEvent, ofLosses: LossVerdict | undefined): Candidate {
+    const { actor, detector, attackKind, losses } = finding
+    const { atSeconds } = event
+    const isOfRule = attackKind !== undefined
+    const ofPattern = isOfRule && !losses ? this.#guard.judgePattern(finding, this.#contextOf(event)) : undefined
+    const { isConfirmed, isOrdinary } = this.lessons.verdictOn(detector, actor)
+    const isOwn = this.#own.involvedNames(finding, event).length > 0
+    const isTheftThroughOwn = (finding.harm ?? 0) >= 2 && this.#own.exploitedNames(finding, event).length > 0
+    const report = { actor, kind: attackKind ?? modelKind, harm: raisedHarm(finding, isOwn), atSeconds }
+    const theft = theftOf(finding, atSeconds)
+    const isFurtherTheft = theft !== undefined && this.surroundings.thefts.isFurther(theft)
+    const isLargeLoss = isLarge(finding) || isFurtherTheft
+    return {
+      finding,
+      event,
+      verdict: losses ? ofLosses : ofPattern,
+      report,
+      incident: isLargeLoss ? largeLossOf(report, finding) : report,
+      theft,
+      isFurtherTheft,
+      isLargeLoss,
+      isUrgent: isOfRule && (isConfirmed || isOwn || isTheftThroughOwn),
+      isOrdinary,
     }
-    ofPattern?.markReported?.()
+  }
+
+  /** Returns whether an alert would say nothing new: a label covers it, it is a habit, or it repeats an earlier one. */
+  #isKnownToUser(candidate: Candidate): boolean {
+    const { finding, event, verdict, isFurtherTheft } = candidate
+    if (verdict?.decision === 'raise') return false
+    if (this.#isLabelled(finding, event, verdict) || finding.isHabit) return true
+    return !isFurtherTheft && this.#isRepeat(candidate)
+  }
+
+  #isRepeat({ finding, verdict, incident }: Candidate): boolean {
+    return finding.isRepeat ?? (verdict?.decision === 'repeat' || this.#reports.includes(incident))
+  }
+
+  /** Returns whether a benign label covers a finding. The guard of the user's money has the first word. */
+  #isLabelled(finding: Finding, event: ChainEvent, verdict: LossVerdict | undefined): boolean {
+    return verdict?.decision === undefined ? this.#isMuted(finding, event) : verdict.decision === 'label'
+  }
+
+  #withheld(candidate: Candidate): Withheld {
+    const { finding, event, verdict, report, isOrdinary } = candidate
+    const isDismissed = this.#isLabelled(finding, event, verdict) || (isOrdinary && verdict?.decision === undefined)
+    const reason = isDismissed ? 'label' : this.#isRepeat(candidate) ? 'repeat' : 'budget'
+    return { detector: finding.detector, severity: severities[report.harm] ?? 'low', reason }
+  }
+
+  /** Returns the alert, and remembers it so that its repeats are recognised. */
+  #raise(candidate: Candidate, addresses: number | undefined): Outcome {
+    const { finding, event, verdict, report, incident, theft, isLargeLoss } = candidate
+    // `decide` marks losses, because a finding shares them with its fallbacks.
+    if (!finding.losses) verdict?.markReported?.()
     // Who pays a known attacker is a victim, whose other money may be stolen next.
-    if (detector !== 'known-attacker') this.#reports.add(report)
-    if (theft !== undefined) thefts.add(theft)
+    if (finding.detector !== 'known-attacker') this.#reports.add(report)
+    if (theft !== undefined) this.surroundings.thefts.add(theft)
     if (isLargeLoss) this.#reports.add(incident)
-    else if (attackKind !== undefined) this.#incidents.addAlert(attackKind, harm)
-    const alert = this.alertOf(isWorse ? { ...finding, isWorse } : finding, event, addresses)
-    const { address, harm: harmIfNew = 0 } = finding.assumedNew ?? {}
-    return { tail, alert, assumedNew: address && { address: fullAddress(address), harm: harmIfNew } }
+    else if (finding.attackKind !== undefined) this.#incidents.addAlert(finding.attackKind, report.harm)
+    const alert = this.alertOf(verdict?.isWorse ? { ...finding, isWorse: true } : finding, event, addresses)
+    const { address, harm = 0 } = finding.assumedNew ?? {}
+    return { alert, assumedNew: address && { address: fullAddress(address), harm } }
   }
 
   /** Returns whether a label mutes this kind of alert for the actor. For the user's money, only an allowance does. */
@@ -253,10 +310,9 @@ export class Rules {
     const context = this.#contextOf(event)
     const losses = allLossesOf(finding)
     const ofLosses = this.#guard.judgeLosses(losses, finding.harm ?? 0, context)
-    return withFallbacks(finding).every((one) => {
-      const { decision } = one.losses ? ofLosses : this.#guard.judgePattern(one, context)
-      return decision === 'label' || (decision === undefined && this.#isMuted(one, event))
-    })
+    return withFallbacks(finding).every((one) =>
+      this.#isLabelled(one, event, one.losses ? ofLosses : this.#guard.judgePattern(one, context)),
+    )
   }
 
   /** Describes a finding as an alert. `addresses` is the number of addresses that have raised the same suspicion. */

@@ -8,7 +8,7 @@ import { chainText, publicChains } from '../read/transactions/public-chains.ts'
 import type { Transaction } from '../read/transactions/transaction.ts'
 import type { Anomaly, ScoredTransaction } from '../store/scored-transaction.ts'
 import { severityOf } from '../store/severity.ts'
-import type { Withheld } from './alert.ts'
+import type { Outcome, Withheld } from './alert.ts'
 import type { ChainAnalysis } from './chain-analysis.ts'
 import { withPayment } from './habits/payments.ts'
 import { type AssetsOfChain, assetsByChain } from './history/assets.ts'
@@ -54,91 +54,136 @@ interface ScoredBatch {
   readonly recoveries: readonly Anomaly[]
 }
 
+type BatchSettings = ScoreSettings & { readonly raisesAlerts: boolean }
+
+/** What all results of a batch share. */
+interface Scoring extends Pick<BatchToScore, 'analysis' | 'source' | 'batch'> {
+  readonly model: Model
+  readonly settings: BatchSettings
+  readonly subjects: readonly FeatureSubject[]
+  readonly common: Pick<ScoredTransaction, 'source' | 'model' | 'scoredAtMs'>
+}
+
+/** The lists of a {@link ScoredBatch} while they are filled. */
+interface Results {
+  readonly scored: ScoredTransaction[]
+  readonly withheld: Map<string, Withheld>
+  readonly folded: Anomaly[]
+  readonly recoveries: Anomaly[]
+}
+
 /** Analyses a batch, for the running detector and for a scan alike. It sends and stores nothing. */
 export async function scoreBatch(
   { analysis, models, source, batch, signal }: BatchToScore,
-  settings: ScoreSettings & { readonly raisesAlerts: boolean },
+  settings: BatchSettings,
 ): Promise<ScoredBatch> {
   const [model] = models
   if (model === undefined) throw new TypeError('cannot score transactions without a model')
-  const { anomalyThreshold = Number.POSITIVE_INFINITY, addsFeatures, raisesAlerts, explorer, now } = settings
   const { block } = batch
   // A transaction without an analysis was delivered twice.
   const analyses = batch.isScoreOnly
     ? modelScores(model, batch, settings)
     : analysis.analyze(batch, models).filter((one) => one !== undefined)
   const subjects = analyses.map(({ subject }) => subject)
-  const isRulesOnly = source.work === 'rules'
-  const common = { source: source.name, model: model.id, scoredAtMs: now() }
-  const scored: ScoredTransaction[] = []
-  const folded: Anomaly[] = []
-  const withheld = new Map<string, Withheld>()
-  for (const [row, subject] of subjects.entries()) {
-    let analysed = analyses[row] as Analysis
-    if (analysed.assumedNew !== undefined && block !== undefined)
-      analysed = withSentCount(analysed, await source.sentBy?.(analysed.assumedNew.address, block.height, signal))
-    const { score: rank, modelScore, beneficiary } = analysed
-    const outcome = raisesAlerts ? analysed : undefined
-    const alert = outcome?.alert ?? outcome?.folded?.alert
-    if (outcome?.withheld !== undefined) withheld.set(subject.transaction.hash, outcome.withheld)
-    if (isRulesOnly && alert === undefined) continue
-    const score = anomalyThreshold <= 1 || isRulesOnly ? modelScore : rank
-    const isListed = alert !== undefined || score >= anomalyThreshold
-    const blockHash = subject.blockHash ?? block?.hash ?? null
-    const features = isListed || addsFeatures ? knownFeatures(subjects, row) : undefined
-    const result = { ...common, blockHash, transaction: subject.transaction, score, features, beneficiary }
-    if (!isListed) {
-      scored.push(result)
-      continue
-    }
-    const {
-      input: _input,
-      logs: _logs,
-      internalTransfers: _transfers,
-      innerCalls: _calls,
-      failure: _failure,
-      ...transaction
-    } = subject.transaction
-    const anomaly: Anomaly = {
-      ...result,
-      transaction,
-      severity: severityOf(score),
-      ...alert,
-      ...placeOf(transaction, explorer),
-      isLive: (alert?.monitors !== undefined && source.kind !== 'blocks') || undefined,
-      contributions: outcome?.folded ? [] : explain({ model, rows: encodeRows([subject], model.features), row: 0 }),
-    }
-    if (outcome?.folded === undefined) scored.push(anomaly)
-    else if (!isRulesOnly) scored.push(result)
-    if (outcome?.folded === undefined) continue
-    folded.push(anomaly)
-    analysis.summaries.add(anomaly, outcome.folded.untilSeconds, outcome.folded.weight)
+  const common = { source: source.name, model: model.id, scoredAtMs: settings.now() }
+  const scoring = { analysis, source, batch, model, settings, subjects, common }
+  const results: Results = { scored: [], withheld: new Map(), folded: [], recoveries: [] }
+  for (const [row, analysed] of analyses.entries()) {
+    const { assumedNew } = analysed
+    const sent = assumedNew && block && (await source.sentBy?.(assumedNew.address, block.height, signal))
+    addTransaction(results, withSentCount(analysed, sent), row, scoring)
   }
-  const ofBlock = analysis.analyzeBlock(batch)
-  const recoveries: Anomaly[] = []
-  if (ofBlock !== undefined && batch.blockSubject !== undefined) {
-    const { transaction } = batch.blockSubject
-    const about = {
-      ...common,
-      ...placeOf(transaction, explorer, `block/${transaction.blockNumber}`),
-      transaction,
-      blockHash: transaction.hash,
-      score: 1,
-      contributions: [],
-      isLive: true,
-      isBlock: true,
-    }
-    if (ofBlock.alert !== undefined) scored.push({ ...about, ...ofBlock.alert })
-    if (ofBlock.folded !== undefined) {
-      const anomaly = { ...about, ...ofBlock.folded.alert }
-      folded.push(anomaly)
-      analysis.summaries.add(anomaly, ofBlock.folded.untilSeconds, ofBlock.folded.weight)
-    }
-    recoveries.push(...ofBlock.recoveries.map((recovery) => noticeOf(recovery, about)))
-  }
+  addBlock(results, scoring)
   const atSeconds = block?.atSeconds ?? Number(batch.subjects.at(-1)?.transaction.timestampSeconds ?? 0)
-  const summaries = analysis.summaries.takeDue(batch.isLast ? Number.POSITIVE_INFINITY : atSeconds, now())
-  return { subjects, scored, withheld, folded, summaries, recoveries }
+  const summaries = analysis.summaries.takeDue(batch.isLast ? Number.POSITIVE_INFINITY : atSeconds, settings.now())
+  return { ...results, subjects, summaries }
+}
+
+/** Adds a transaction as a plain score, as an anomaly, or as a plain score whose match goes into a summary. */
+function addTransaction(results: Results, analysed: Analysis, row: number, scoring: Scoring): void {
+  const { source, batch, model, settings, subjects, common } = scoring
+  const { anomalyThreshold = Number.POSITIVE_INFINITY, addsFeatures, raisesAlerts } = settings
+  const { subject, beneficiary } = analysed
+  const { transaction } = subject
+  const { alert: raised, folded, withheld } = raisesAlerts ? analysed : noOutcome
+  if (withheld !== undefined) results.withheld.set(transaction.hash, withheld)
+  const alert = raised ?? folded?.alert
+  // Other consumers report the plain scores of this topic.
+  const isRulesOnly = source.work === 'rules'
+  if (isRulesOnly && alert === undefined) return
+  const score = anomalyThreshold <= 1 || isRulesOnly ? analysed.modelScore : analysed.score
+  const isListed = alert !== undefined || score >= anomalyThreshold
+  const blockHash = subject.blockHash ?? batch.block?.hash ?? null
+  const features = isListed || addsFeatures ? knownFeatures(subjects, row) : undefined
+  const plain = { ...common, blockHash, transaction, score, features, beneficiary }
+  if (!isListed) results.scored.push(plain)
+  else if (folded === undefined) {
+    const contributions = explain({ model, rows: encodeRows([subject], model.features), row: 0 })
+    const anomaly: Anomaly = { ...anomalyOf(plain, alert, scoring), contributions }
+    results.scored.push(anomaly)
+  } else {
+    if (!isRulesOnly) results.scored.push(plain)
+    addFolded(results, anomalyOf(plain, alert, scoring), folded, scoring)
+  }
+}
+
+const noOutcome: Outcome = { alert: undefined }
+
+/** Returns a score as an entry of the list of anomalies, which keeps no calldata, logs or traces. */
+function anomalyOf(
+  plain: ScoredTransaction & { readonly transaction: Transaction },
+  alert: Outcome['alert'],
+  { source, settings }: Scoring,
+): Anomaly {
+  const {
+    input: _input,
+    logs: _logs,
+    internalTransfers: _transfers,
+    innerCalls: _calls,
+    failure: _failure,
+    ...transaction
+  } = plain.transaction
+  return {
+    ...plain,
+    transaction,
+    severity: severityOf(plain.score),
+    ...alert,
+    ...placeOf(transaction, settings.explorer),
+    isLive: (alert?.monitors !== undefined && source.kind !== 'blocks') || undefined,
+    contributions: [],
+  }
+}
+
+/** Adds what monitors have seen in the block and cannot put on a transaction. */
+function addBlock(results: Results, scoring: Scoring): void {
+  const { analysis, batch, settings, common } = scoring
+  const ofBlock = analysis.analyzeBlock(batch)
+  if (ofBlock === undefined || batch.blockSubject === undefined) return
+  const { alert, folded, recoveries } = ofBlock
+  const { transaction } = batch.blockSubject
+  const about = {
+    ...common,
+    ...placeOf(transaction, settings.explorer, `block/${transaction.blockNumber}`),
+    transaction,
+    blockHash: transaction.hash,
+    score: 1,
+    contributions: [],
+    isLive: true,
+    isBlock: true,
+  }
+  if (alert !== undefined) results.scored.push({ ...about, ...alert })
+  if (folded !== undefined) addFolded(results, { ...about, ...folded.alert }, folded, scoring)
+  results.recoveries.push(...recoveries.map((recovery) => noticeOf(recovery, about)))
+}
+
+function addFolded(
+  results: Results,
+  anomaly: Anomaly,
+  { untilSeconds, weight }: NonNullable<Outcome['folded']>,
+  { analysis }: Scoring,
+): void {
+  results.folded.push(anomaly)
+  analysis.summaries.add(anomaly, untilSeconds, weight)
 }
 
 /** Turns a recovery into an entry of the list of alerts. It needs a hash of its own, because its block may have an alert too. */

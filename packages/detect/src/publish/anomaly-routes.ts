@@ -3,6 +3,7 @@ import { maxAskedBlocks, undoneBlocksPath, undoneBlocksSchema } from '@windlass/
 import { z } from 'zod'
 import type { BatchScorer } from '../analyse/batch-scorer.ts'
 import { addressSchema, hashSchema } from '../read/transactions/hex.ts'
+import { fieldsIn } from '../read/transactions/json-content.ts'
 import { oneByOne } from '../read/waiting/wait.ts'
 import type { AnomalyPage, AnomalyStore } from '../store/anomaly-store.ts'
 import type { DroppedBlocks } from '../store/dropped-blocks.ts'
@@ -174,7 +175,7 @@ export function addAnomalyRoutes(
       const { hash, transaction, ...label } = labels.get(anomaly.transaction.hash) ?? {}
       return hash === undefined ? jsonOf(anomaly) : { ...jsonOf(anomaly), label }
     }
-    const ignored = Object.keys(Object(query)).filter((name) => !Object.hasOwn(querySchema.shape, name))
+    const ignored = Object.keys(fieldsIn(query)).filter((name) => !Object.hasOwn(querySchema.shape, name))
     return {
       total,
       warning,

@@ -5,6 +5,7 @@ import type { OpenNode } from '../read/sources/node-access.ts'
 import { usualMeanings } from '../read/tables/column-mapping.ts'
 import { isKnownColumn } from '../read/tables/columns.ts'
 import type { ExportOptions } from '../read/tables/export-context.ts'
+import { fieldsIn } from '../read/transactions/json-content.ts'
 import { chainText, findChainId, publicChains } from '../read/transactions/public-chains.ts'
 
 /** The blocks or transactions that a scan reads from a node. */
@@ -76,7 +77,7 @@ export async function heightsOf(
 ): Promise<number[]> {
   const calls = hashes.map((hash) => ({ method: 'eth_getTransactionByHash', params: [hash] }))
   const heights = (await client.batch(calls, signal)).map((transaction, index) => {
-    const height = heightSchema.safeParse(Object(transaction).blockNumber).data
+    const height = heightSchema.safeParse(fieldsIn(transaction).blockNumber).data
     if (height !== undefined) return height
     if (transaction !== null)
       throw scanInputError(`${hashes[index]} is still pending`, 'Scan it once it is in a block.')

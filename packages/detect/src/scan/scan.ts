@@ -12,7 +12,7 @@ import { trainForest } from '../models/train-model.ts'
 import { sampleName, theftSampleName } from '../read/sources/block-files.ts'
 import { type NodeAccess, openNode, validateAddress } from '../read/sources/node-access.ts'
 import { readSampleRows } from '../read/sources/sample-rows.ts'
-import { batchesOf } from '../read/sources/source.ts'
+import { batchesOf, type SourcedBatch } from '../read/sources/source.ts'
 import { chainText } from '../read/transactions/public-chains.ts'
 import { inTurns } from '../read/waiting/in-turns.ts'
 import { withPauses } from '../read/waiting/wait.ts'
@@ -135,22 +135,11 @@ async function* scanNode(input: NodeInput, task: ScanTask): AsyncGenerator<Anoma
 }
 
 async function* analyse(source: ScanSource, sight: MonitorSight, task: ScanTask): AsyncGenerator<Anomaly> {
-  const { input, settings, watches, notes, onProgress, signal } = task
-  const { alertsPerDay, accounts, ownAddresses, assets: tokens, forest, explorer } = settings
-  const model = await inTurns(trainForest(await readSampleRows(), forest, Date.now()), signal)
+  const { input, settings, notes, onProgress, signal } = task
+  const model = await inTurns(trainForest(await readSampleRows(), settings.forest, Date.now()), signal)
   const models = [{ id: 'model-sample', ...model }]
-  const pipeline = {
-    alertsPerDay,
-    accounts,
-    ownAddresses,
-    tokens,
-    isStackChain: task.isStackChain,
-    watches,
-    hasOnlyMonitors: task.monitorsOnly === true,
-    ignoresOwnControl: task.monitorsOnly === true,
-  }
-  const analysis = new ChainAnalysis({ source: source.name, kind: source.kind, pipeline, namedMatches: Infinity })
-  const scoring = { explorer, raisesAlerts: true, addsFeatures: false, now: Date.now }
+  const analysis = analysisOf(source, task)
+  const scoring = { explorer: settings.explorer, raisesAlerts: true, addsFeatures: false, now: Date.now }
   const asked = input.kind === 'transactions' ? new Set(input.hashes) : undefined
   const isAsked = ({ transaction, isBlock }: Pick<Anomaly, 'transaction' | 'isBlock'>) =>
     isBlock || asked?.has(transaction.hash) !== false
@@ -167,14 +156,8 @@ async function* analyse(source: ScanSource, sight: MonitorSight, task: ScanTask)
       yield* analysis.summaries.takeDue(0, Date.now())
       continue
     }
-    const height = batch.block?.height
-    if (progress.blocks === 0 && height !== 0 && !task.monitorsOnly)
-      notes.remark(
-        historyNote(asked === undefined ? `before block ${height}` : 'outside the blocks of these transactions'),
-      )
-    if (batch.newChain) notes.event('the node serves a new chain: earlier alerts belong to the previous one')
-    if (batch.dropped.length > 0)
-      notes.event(`the chain was reorganised: earlier alerts from block ${height} on are void`)
+    if (progress.blocks === 0) noteMissingHistory(task, batch)
+    noteChainChanges(task, batch)
     const { scored, withheld, folded, summaries } = await scoreBatch(
       { analysis, models, source, batch, signal },
       scoring,
@@ -184,11 +167,10 @@ async function* analyse(source: ScanSource, sight: MonitorSight, task: ScanTask)
     const subjects = batch.subjects.filter(isAsked)
     sight.observe(source.name, batch.subjects, matches)
     notes.count(subjects, withheld, asked !== undefined)
-    noteOtherChains(task, subjects[0]?.transaction.chainId)
-    if (subjects.some(({ transaction }) => !transaction.innerCalls && transaction.input !== '0x')) noteUnseenCalls(task)
+    noteUnmatchable(task, subjects)
     yield* asked === undefined ? [...summaries, ...alerts] : matches.filter(isAsked)
     if (matches.some((match) => match.monitors !== undefined && !isAsked(match)))
-      notes.remark(`a monitor matched another transaction of block ${height}; scan that block to see it`)
+      notes.remark(`a monitor matched another transaction of block ${batch.block?.height}; scan that block to see it`)
     progress.blocks++
     progress.transactions += subjects.length
     onProgress?.({ ...progress, blocks: progress.blocks + (source.skippedBlocks?.() ?? 0) })
@@ -205,8 +187,41 @@ async function* analyse(source: ScanSource, sight: MonitorSight, task: ScanTask)
   noteBlindMonitors(sight, notes)
 }
 
-function historyNote(where: string): string {
-  return `the scan has no history ${where}, so the built-in rules may miss a theft, or take a withdrawal for one`
+function analysisOf(
+  source: ScanSource,
+  { settings, watches, isStackChain, monitorsOnly = false }: ScanTask,
+): ChainAnalysis {
+  const { alertsPerDay, accounts, ownAddresses, assets: tokens } = settings
+  const pipeline = {
+    alertsPerDay,
+    accounts,
+    ownAddresses,
+    tokens,
+    isStackChain,
+    watches,
+    hasOnlyMonitors: monitorsOnly,
+    ignoresOwnControl: monitorsOnly,
+  }
+  return new ChainAnalysis({ source: source.name, kind: source.kind, pipeline, namedMatches: Infinity })
+}
+
+function noteMissingHistory({ input, monitorsOnly, notes }: ScanTask, { block }: SourcedBatch): void {
+  if (monitorsOnly || block?.height === 0) return
+  const where =
+    input.kind === 'transactions' ? 'outside the blocks of these transactions' : `before block ${block?.height}`
+  notes.remark(`the scan has no history ${where}, so the built-in rules may miss a theft, or take a withdrawal for one`)
+}
+
+function noteChainChanges({ notes }: ScanTask, { newChain, dropped, block }: SourcedBatch): void {
+  if (newChain) notes.event('the node serves a new chain: earlier alerts belong to the previous one')
+  if (dropped.length > 0)
+    notes.event(`the chain was reorganised: earlier alerts from block ${block?.height} on are void`)
+}
+
+/** Notes the monitors that cannot match these transactions: those of other chains, and those of unseen inner calls. */
+function noteUnmatchable(task: ScanTask, subjects: SourcedBatch['subjects']): void {
+  noteOtherChains(task, subjects[0]?.transaction.chainId)
+  if (subjects.some(({ transaction }) => !transaction.innerCalls && transaction.input !== '0x')) noteUnseenCalls(task)
 }
 
 function noteUnseenCalls({ input, settings, watches, notes }: ScanTask): void {

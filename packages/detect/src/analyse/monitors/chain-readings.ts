@@ -8,12 +8,13 @@ import { maxShareOfBalance } from '../detectors/profit.ts'
 import { type Address, fullAddress, parseAddress } from '../history/address.ts'
 import type { AssetsOfChain } from '../history/assets.ts'
 import { chainEventOf } from '../history/chain-event.ts'
-import { netOf, type Party, partyIn } from '../history/ledger.ts'
+import { partyIn } from '../history/ledger.ts'
 import type { NamedAddress } from '../own-addresses.ts'
-import { causeOfLoss, involves } from './causes.ts'
+import { addBalances, netIn, type Step } from './balances/balance-steps.ts'
+import { coinRequest } from './balances/coin-readings.ts'
+import { involves } from './causes.ts'
 import { controlRequests } from './control-readings.ts'
 import { replayRequests } from './failure-replays.ts'
-import { balanceKey } from './monitors.ts'
 import { maxOwnReads, OwnBalances, touchesIn } from './own-readings.ts'
 import { implementationRequests, multiSendRequests } from './safe-wallet.ts'
 import { StateQueries } from './state-queries.ts'
@@ -21,17 +22,8 @@ import { type Block, type Memory, noReadings, type Request } from './state-reque
 import { revertsBeforeAlert, viewRequest } from './view-readings.ts'
 import { callOfBalance, controlWatches, isOnChain, type Watch, watchesCalls } from './watches.ts'
 
-const weiPerCoin = 1e18
 /** Anyone can log transfers of ever more tokens in the name of a contract. */
 const maxTokensInBlock = 64
-/** Amounts are doubles: a smaller share of a balance is an error of rounding. */
-const roundingShare = 1e-9
-
-/** A transaction that involves a contract, with what the contract gained and lost in it. */
-interface Step {
-  readonly subject: FeatureSubject
-  readonly party: Party | undefined
-}
 
 /** Reads from a node what monitors and own addresses need and transactions do not show: balances, views and controls. */
 export class ChainReadings implements StateReader {
@@ -161,63 +153,12 @@ export class ChainReadings implements StateReader {
       .filter(({ transaction }) => involves(transaction, address))
       .map((subject) => ({ subject, party: partyIn(chainEventOf(subject, block.assets).ledger, contract) }))
     return [
-      this.#coinRequest(watch, steps, block),
+      coinRequest(watch, this.#memory.coins.get(watch), steps, block),
       ...tokenRequests(watch, steps, block),
       ...multiSendRequests(watch, block),
       ...implementationRequests(watch, block),
       ...controlRequests(watch, block),
     ]
-  }
-
-  /** No log shows coins that a contract pays, so its balance is compared with what the transactions explain. */
-  #coinRequest(watch: Watch, steps: readonly Step[], block: Block): Request {
-    const { address } = watch
-    const { subjects, height, state, next, readingsOf } = block
-    const query = { method: 'eth_getBalance', params: [address] }
-    const known = this.#memory.coins.get(watch)
-    const heights = known?.height === height - 1 && known.isExact ? [height] : [height - 1, height]
-    const coinsAt = (at: number | 'latest') => {
-      const wei = state.numberOf(query, at)
-      return wei === undefined ? undefined : Number(wei) / weiPerCoin
-    }
-    const apply = () => {
-      const isUnread = heights.some((at) => state.problemOf(query, at) !== undefined)
-      const seen = netIn(steps, undefined)
-      const previous = coinsAt(height - 1)
-      // Coins that left in blocks without state, or with stale state, show once the state can be read again.
-      const isEarlier =
-        known !== undefined &&
-        (!known.isExact || previous !== undefined) &&
-        known.amount > (1 + roundingShare) * (previous ?? 0)
-      const before = isEarlier ? known.amount : (previous ?? known?.amount)
-      const exact = coinsAt(height)
-      // A loss up to the latest block is only put on the head, or on a transaction that involves the contract.
-      const after = exact ?? (steps.length > 0 || block.isHead ? coinsAt('latest') : undefined)
-      const balance = before ?? (after === undefined ? undefined : after - Math.min(0, seen))
-      addBalances({ address, token: undefined, balance, isUnread }, steps, block)
-      if (after !== undefined) next.coins.set(watch, { amount: after, height, isExact: exact !== undefined })
-      else if (before !== undefined)
-        next.coins.set(watch, { amount: before + seen, height: known?.height ?? height - 1, isExact: false })
-      if (after === undefined && !isUnread)
-        next.problems.set(
-          watch,
-          `the node does not return the balances of block ${height}; those that the detector observed are used`,
-        )
-      if (before === undefined || after === undefined) return
-      // An earlier reading of the latest balance may already contain the deposits of this block.
-      const coins = before + (exact === undefined ? Math.min(0, seen) : seen) - after
-      if (coins <= roundingShare * (after + Math.abs(seen))) return
-      const isExact = exact !== undefined && !isEarlier
-      const cause = isExact || steps.length > 0 ? causeOfLoss(subjects, address) : undefined
-      const when = isExact ? `in block ${height}` : `after block ${known?.height ?? height - 1}`
-      const key = balanceKey(address, undefined)
-      const { unseenLosses, balances, unread } = readingsOf(cause)
-      unseenLosses.set(address, { coins, when })
-      balances.set(key, after + coins - netOf(steps.find(({ subject }) => subject === cause)?.party, undefined))
-      if (!isExact) unread.add(key)
-    }
-    const isDecisive = () => steps.length > 0 || coinsAt(height) !== (coinsAt(height - 1) ?? known?.amount)
-    return { queries: heights.map((at) => [query, at]), isDecisive, apply }
   }
 }
 
@@ -252,27 +193,4 @@ function tokenRequests({ address, tokens }: Watch, steps: readonly Step[], block
     }
     return { queries: [height - 1, height].map((at) => [query, at]), isDecisive: () => true, apply }
   })
-}
-
-interface Holding {
-  readonly address: string
-  readonly token: Address | undefined
-  /** Before the block. */
-  readonly balance: number | undefined
-  readonly isUnread: boolean
-}
-
-/** Adds the balance of a contract before each transaction that involves it. */
-function addBalances({ address, token, balance, isUnread }: Holding, steps: readonly Step[], block: Block): void {
-  const key = balanceKey(address, token)
-  let change = 0
-  for (const { subject, party } of steps) {
-    if (balance !== undefined) block.readingsOf(subject).balances.set(key, balance + change)
-    if (isUnread) block.readingsOf(subject).unread.add(key)
-    change += netOf(party, token)
-  }
-}
-
-function netIn(steps: readonly Step[], token: Address | undefined): number {
-  return steps.reduce((sum, { party }) => sum + netOf(party, token), 0)
 }

@@ -5,38 +5,26 @@ import { isAddressMonitor } from '../../schemas/monitor-config.ts'
 import type { Severity } from '../../store/severity.ts'
 import type { State } from '../../store/state.ts'
 import { detailsOf } from '../alert-details.ts'
-import { type Evidence, lossLevels, type Surroundings } from '../detectors/detector.ts'
-import { maxShareOfBalance } from '../detectors/profit.ts'
-import { amountText, ownerAmountText, percentText, recipientsText } from '../detectors/words.ts'
-import { type Address, fullAddress, isSameAddress, parseAddress, shortAddress } from '../history/address.ts'
-import type { Amount, Assets } from '../history/assets.ts'
+import type { Evidence } from '../detectors/detector.ts'
+import { fullAddress, parseAddress, shortAddress } from '../history/address.ts'
+import type { Assets } from '../history/assets.ts'
 import type { ChainEvent } from '../history/chain-event.ts'
-import { isVoid, largestOf, netOf, partyIn } from '../history/ledger.ts'
-import { type Recipient, recipientsOf } from '../history/recipients.ts'
-import { isForgeable } from '../history/trust.ts'
+import { isVoid } from '../history/ledger.ts'
+import type { ContractWatch, Known } from './balances/flows.ts'
+import { matchOutflows } from './balances/outflows.ts'
 import { involves } from './causes.ts'
 import { controlEvents } from './control-events.ts'
 import { controlKinds } from './controls.ts'
 import { fieldsText } from './fields-text.ts'
-import { Folding, keyOf, type Ranking, type RuleKey } from './folding.ts'
+import { Folding, keyOf, type Ranking } from './folding.ts'
 import { callsOf, matchLog, matchLogsAndCalls } from './logs-and-calls.ts'
 import type { Seen } from './match-details.ts'
 import { sizesOf } from './match-sizes.ts'
-import { limitOfObserved, limitOfOverdraft } from './observed-balance.ts'
 import { OpenConditions } from './open-conditions.ts'
 import { delegatedPrograms } from './safe-wallet.ts'
 import { Silences } from './silences.ts'
 import { addressOfReading, hasLastingCondition, isOnChain, readingKey, type Watch } from './watches.ts'
 
-const defaultOutflowShare = 0.2
-const criticalOutflowShare = 0.5
-/** Amounts are doubles: a smaller remainder of a balance is a rounding error. */
-const emptiedShare = 1 - 1e-12
-/** Prices are rough: a contract that gets this share of what it pays has probably traded. */
-const tradedShare = 0.5
-/** Without a price, a loss of a smaller share of the balance may be folded even if its recipient is new. */
-const notableShare = 0.01
-const unknownTokensRule = 1
 /** A monitor keeps its stored state if these fields change. */
 const notInKeys = { monitorIndex: undefined, decoder: undefined, decodeWith: undefined }
 
@@ -57,15 +45,11 @@ export interface Recovery extends Pick<Match, 'monitor' | 'severity' | 'text'> {
   readonly condition: string
 }
 
-interface Prepared extends Watch {
-  readonly contract: Address
-  readonly key: number
+interface Prepared extends ContractWatch {
   /** The same for all events and functions that a monitor watches on one address. */
   readonly addressKey: number
   readonly isAddressOnly: boolean
 }
-
-type Known = Pick<Surroundings, 'history' | 'holdings' | 'assets' | 'isListed'>
 
 /** Watches the user's own contracts. It knows no budget and no warm-up. */
 export class Monitors {
@@ -94,7 +78,7 @@ export class Monitors {
       const { watched, address } = watch
       const seen = changesOfState(watch, event)
       if (watch.isAddressOnly)
-        seen.push(...this.#changesOfControl(watch, event), ...this.#outflows(watch, event, known))
+        seen.push(...this.#changesOfControl(watch, event), ...matchOutflows({ watch, event, known }, this.#folding))
       else if (watched ? watched.kind !== 'view' : watch.failed)
         seen.push(...matchLogsAndCalls(watch, event, known.assets))
       if (watch.silentSeconds === undefined) {
@@ -114,7 +98,7 @@ export class Monitors {
     const matches = this.#watches.flatMap((watch) => {
       if (!isOnChain(watch, event.subject.transaction.chainId)) return []
       const seen = watch.silentSeconds ? this.#silence(watch, event, isComplete) : changesOfState(watch, event)
-      if (watch.isAddressOnly) seen.push(...this.#outflows(watch, event, known))
+      if (watch.isAddressOnly) seen.push(...matchOutflows({ watch, event, known }, this.#folding))
       return seen.map((one) => this.#matchOf(watch, one, context))
     })
     return [...this.#inspectOwn(event, known), ...matches]
@@ -223,109 +207,6 @@ export class Monitors {
       particulars: one.text,
     }))
   }
-
-  #outflows(watch: Prepared, event: ChainEvent, { history, holdings, assets, isListed }: Known): Seen[] {
-    const { contract, address, outflowShare = defaultOutflowShare, tokens } = watch
-    const { ledger, atSeconds, subject } = event
-    const party = partyIn(ledger, contract)
-    const { coins: unseenLoss = 0, when } = subject.readings?.unseenLosses.get(address) ?? {}
-    if (party === undefined && unseenLoss === 0) return []
-    const coins = { token: undefined, amount: netOf(party, undefined) - unseenLoss }
-    const changes: readonly Amount[] = [coins, ...(party?.changes.filter(({ token }) => token !== undefined) ?? [])]
-    const lostAssets = changes.filter(({ amount }) => amount < 0).length
-    // An own address that pays anything in the same transaction may only pass the funds on.
-    const keepsFunds = (other: Address) =>
-      isListed(other) && !event.movements.some(({ from }) => isSameAddress(from, other))
-    const isExpected = (other: Address) => watch.expectedRecipients?.includes(fullAddress(other)) || keepsFunds(other)
-    return changes.flatMap(({ token, amount: net }): Seen[] => {
-      const paid = event.movements.filter((one) => isSameAddress(one.from, contract) && isSameAddress(one.token, token))
-      const expected = paid.reduce((sum, one) => sum + (isExpected(one.to) ? one.amount : 0), 0)
-      const amount = net < 0 ? Math.min(0, net + expected) : net
-      if (amount === 0 || (token !== undefined && tokens?.includes(fullAddress(token)) === false)) return []
-      // A pool burns the shares that it redeems. What it pays for them is judged by itself.
-      const burnsShares = amount < 0 && isSameAddress(token, contract) && paid.every(({ to }) => isVoid(to))
-      if (burnsShares && lostAssets > 1 && tokens === undefined) return []
-      const rule = token?.tail ?? 0
-      const key: RuleKey = [watch.key, rule]
-      if (amount > 0) {
-        this.#folding.addOutflow(key, atSeconds, -amount)
-        return []
-      }
-      const read = subject.readings?.balances.get(balanceKey(address, token))
-      const { balance: observed } =
-        token === undefined ? history.accountOf(contract) : holdings.holdingOf(contract, token)
-      const isUncertain = subject.readings?.unread.has(balanceKey(address, token)) === true
-      // If the node failed, any loss may be the whole balance.
-      const balance = isUncertain ? Math.max(read ?? 0, -amount) : (read ?? observed)
-      const isObserved = !isUncertain && read === undefined
-      const excess = -amount > maxShareOfBalance * balance ? -amount - balance : 0
-      const overdraft = isObserved ? this.#folding.addOverdraft(key, atSeconds, excess) : 0
-      const limitOfExcess =
-        isObserved && excess > 0
-          ? limitOfOverdraft({ token, amount: -amount }, { balance, overdraft }, assets)
-          : undefined
-      // Of a payment above the observed balance, only that balance counts towards the share of later payments.
-      const counted = limitOfExcess === undefined ? -amount : limitOfExcess === 'none' ? 0 : balance
-      const outflow = this.#folding.addOutflow(key, atSeconds, counted)
-      if (excess > 0 && !isObserved) return []
-      const share = excess > 0 ? 1 : outflow / (outflow + Math.max(0, balance + amount))
-      const limit =
-        limitOfExcess ?? (isObserved ? limitOfObserved({ token, amount: outflow }, overdraft, assets) : 'critical')
-      if (share < outflowShare || limit === 'none') return []
-      const movement = { token, amount: -amount }
-      const payments = paid.filter(({ to }) => !isVoid(to) && !isExpected(to))
-      const recipients = recipientsOf({ from: contract, token }, event).filter((one) => !isExpected(one.address))
-      // A recipient that unwraps or burns the tokens has no net gain.
-      const recipient =
-        recipients[0]?.address ??
-        largestOf(ledger, (one) => (isExpected(one.address) ? 0 : netOf(one, token)))?.address ??
-        largestOf(payments, (one) => one.amount)?.to
-      const isUnseen = token === undefined && unseenLoss > 0
-      const names =
-        recipients.length > 1 ? splitText(recipients, movement, assets) : recipient && shortAddress(recipient)
-      const place = isUnseen ? when : names ? `to ${names}` : 'by burning or unwrapping'
-      const inAll =
-        !isUncertain && outflow > 1.01 * -amount ? `; with the payments of the last hour, ${percentText(share)}` : ''
-      const received = largestOf(party?.changes ?? [], ({ usd = 0 }) => usd)
-      const inReturn = received ? `, and got ${amountText(received, assets)}` : ''
-      const lostUsd = Math.max(party?.lostUsd ?? 0, assets.usdOf(movement) ?? Infinity)
-      const isCritical =
-        !isUncertain &&
-        limit === 'critical' &&
-        share >= criticalOutflowShare &&
-        (party?.gainedUsd ?? 0) <= tradedShare * lostUsd
-      const basis = isUncertain ? 'estimated ' : isObserved ? 'observed ' : ''
-      const part =
-        isUncertain && read === undefined
-          ? 'of a balance that the node did not return'
-          : `${excess > 0 ? 'more than' : `${percentText(-amount / balance)} of`} its ${basis}balance`
-      const sizes = {
-        amount: -amount,
-        outflow,
-        share,
-        critical: Number(isCritical),
-        emptied: Number(share >= emptiedShare),
-      }
-      const usd = assets.usdOf(movement)
-      const isNotable = usd === undefined ? -amount >= notableShare * balance : usd >= lossLevels.theft
-      const isReal = !paid.some((one) => isForgeable(one, contract, { event, history, assets }))
-      const route = [token, recipient, ...recipients.map((one) => one.address)].map((one) => one && fullAddress(one))
-      return [
-        {
-          // Anyone can log transfers of ever new tokens, so the unknown ones share one rate.
-          rule: tokens !== undefined || assets.named(movement).name !== null ? rule : unknownTokensRule,
-          sizes: new Map(Object.entries(sizes)),
-          lossRoute: isNotable && isReal ? keyOf(route.join()) : undefined,
-          weight: usd ?? Math.min(1, -amount / balance),
-          severity: isCritical ? 'critical' : 'high',
-          text: `lost ${ownerAmountText(movement, assets)}, ${part}, ${place}${inReturn}${inAll}`,
-          roles: { recipient: isUnseen ? undefined : recipient, token },
-          otherRecipients: isUnseen ? undefined : recipients.slice(1),
-          movement,
-        },
-      ]
-    })
-  }
 }
 
 function prepare(watch: Watch): Prepared {
@@ -336,18 +217,6 @@ function prepare(watch: Watch): Prepared {
     addressKey: keyOf(JSON.stringify({ ...watch, ...notInKeys, watched: undefined })),
     isAddressOnly: isAddressMonitor(watch),
   }
-}
-
-/** Identifies the balance of a contract in a token, or in the coin. */
-export function balanceKey(address: string, token: Address | undefined): string {
-  return `${address} ${token === undefined ? '' : fullAddress(token)}`
-}
-
-/** Names the recipients of a loss, with their parts unless they also gained from other payers. */
-function splitText(recipients: readonly Recipient[], loss: Amount, assets: Assets): string {
-  const hasOtherPayers = recipients.reduce((sum, { amount }) => sum + amount, 0) > 1.001 * loss.amount
-  const partText = (amount: number) => (hasOtherPayers ? '' : ` (${ownerAmountText({ ...loss, amount }, assets)})`)
-  return recipientsText(recipients.map(({ address, amount }) => `${shortAddress(address)}${partText(amount)}`))
 }
 
 const maxTextLength = 600

@@ -16,11 +16,17 @@ export const noReadings = () => ({
   replayedFailure: undefined as CallFailure | undefined,
 })
 
+/** The coins of a contract: as read at `height`, plus the payments that transactions have shown since. */
+export interface KnownCoins {
+  readonly amount: number
+  readonly height: number
+  readonly isExact: boolean
+}
+
 /** The readings that are known after a block. */
 export interface Memory {
   readonly height: number
-  /** The coins of each contract: as read at `height`, plus the payments that transactions have shown since. */
-  readonly coins: Map<Watch, { readonly amount: number; readonly height: number; readonly isExact: boolean }>
+  readonly coins: Map<Watch, KnownCoins>
   /** The latest result of each view. */
   readonly results: Map<Watch, string>
   /** The number of consecutive blocks in which a view has reverted. */

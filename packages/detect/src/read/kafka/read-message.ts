@@ -1,7 +1,7 @@
 import type { Message } from '@platformatic/kafka'
 import { isCodedError } from '@windlass/errors/coded-error'
 import { type FeatureSubject, subjectOf, subjectsOf } from '../features/feature-subject.ts'
-import { blockHashOf, contentOf, parseTransactionJson } from '../transactions/json-content.ts'
+import { blockHashOf, contentOf, fieldsIn, parseTransactionJson } from '../transactions/json-content.ts'
 import { ignoredField } from '../transactions/known-fields.ts'
 import { readBlock } from '../transactions/read-block.ts'
 import { type ReadTransaction, readTransaction } from '../transactions/read-transaction.ts'
@@ -99,7 +99,7 @@ function readContent(json: unknown, seenAtSeconds: number): MessageContent {
 
 /** Returns the position of a transaction in its block, if its JSON has a valid one. */
 function indexOf(json: unknown): number | undefined {
-  const fields = Object(json)
+  const fields = fieldsIn(json)
   const index = Number(
     fields.transaction_index ?? ignoredField(fields, 'transactionIndex') ?? fields.index ?? Number.NaN,
   )

@@ -74,6 +74,18 @@ export interface ReadBlock {
   readonly isEstimated?: boolean | undefined
 }
 
+interface Reading {
+  readonly ask: AskNode
+  readonly attempt: Attempt
+}
+
+/** A block after one step of its reading. */
+interface Enriched {
+  readonly block: ChainBlock
+  /** Why the step has not added everything. */
+  readonly problem?: string | undefined
+}
+
 /** Reads the logs, traces and state of blocks, and decides whether a block is done. */
 export class BlockReader {
   /** `null` if the node does not tell it. */
@@ -114,45 +126,24 @@ export class BlockReader {
 
   /** @throws CodedError `DETECT_BLOCK_INCOMPLETE` if the block must be read again. */
   async read(bare: ChainBlock, attempt: Attempt, signal: AbortSignal): Promise<ReadBlock> {
-    const { client, monitors, callTraces, onGap } = this.#options
+    const { monitors, onGap } = this.#options
     monitors?.forgetFrom(Number(bare.number))
-    const isCut = monitors !== undefined && lacksTransactions(bare, this.#receipts.get(bare.hash)?.result)
-    const missing = isCut ? `${client.node} returns fewer transactions than the block has` : undefined
-    if (missing !== undefined && !attempt.isLast) throw incompleteBlock(bare.number, missing)
+    const cut = this.#checkTransactions(bare, attempt)
     const isEmpty = bare.transactions.length === 0
     if (isEmpty && !monitors?.needsNextBlock) {
-      const blockSubject = monitors && blockSubjectOf(onChain(bare, this.chainId), { isComplete: !isCut })
-      return { block: bare, subjects: [], blockSubject, unread: missing }
+      const blockSubject = monitors && blockSubjectOf(onChain(bare, this.chainId), { isComplete: cut === undefined })
+      return { block: bare, subjects: [], blockSubject, unread: cut }
     }
-    const ask: AskNode = (calls) => client.answers(calls, signal)
-    const { block: logged = bare, problem, isRefused } = isEmpty ? {} : await this.#readLogs(bare, ask, attempt)
-    // A rate limit or a broken connection is known to pass, so it is always worth a long delay.
-    const isLastForLogs = !this.#needsLogs && isRefused ? attempt.mayApproximate : attempt.isLast
-    if (problem !== undefined && this.#waitsFor('logs', isLastForLogs)) throw incompleteBlock(bare.number, problem)
-    const { traced, isPruned } =
-      callTraces && !isEmpty ? await this.#addTraces(logged, ask) : { traced: logged, isPruned: false }
-    const cause = `${client.node} ${isPruned ? 'lacks the state to trace old blocks, which an archive node keeps' : 'returns no call traces'}`
-    const lacksTraces = traced === undefined && (this.#offersTraces || isPruned) && monitors?.needsTraces
-    const untraced = lacksTraces ? `${cause}, so inner calls are unseen` : undefined
-    // Only the first block of an outage waits for its traces, and briefly.
-    if (untraced !== undefined && this.#wasTraced && !attempt.mayApproximate)
-      throw incompleteBlock(bare.number, untraced)
-    if (traced === undefined && this.#wasTraced)
-      onGap(`${cause}, so inner calls and coins that contracts pay are not seen`)
-    if (!isEmpty) this.#wasTraced = traced !== undefined
-    const block = await this.#askAboutSuspects(onChain(traced ?? logged, this.chainId), ask)
+    const ask: AskNode = (calls) => this.#options.client.answers(calls, signal)
+    const logged: Enriched = isEmpty ? { block: bare } : await this.#addLogs(bare, { ask, attempt })
+    const traced = isEmpty ? logged : await this.#addTraces(logged.block, { ask, attempt })
+    const block = await this.#askAboutSuspects(onChain(traced.block, this.chainId), ask)
     if (monitors === undefined) {
-      if (problem !== undefined) onGap(`the logs of block ${block.number} are not seen: ${problem}`)
+      if (logged.problem !== undefined) onGap(`the logs of block ${block.number} are not seen: ${logged.problem}`)
       return { block, subjects: subjectsOf(block) }
     }
-    const askState: AskNode = (calls) => this.#askState(block, calls, { ask, attempt })
-    const mayApproximate = attempt.mayApproximate || this.#wasPruned
-    const state = await monitors.read(block, askState, { ...attempt, mayApproximate })
-    if (state.problem !== undefined && !state.isPruned && this.#waitsFor('state', attempt.isLast))
-      throw incompleteBlock(block.number, state.problem)
-    state.accept()
-    this.#wasPruned = state.isPruned === true
-    const unseen = missing ?? problem ?? untraced
+    const state = await this.#readState(monitors, block, { ask, attempt })
+    const unseen = cut ?? logged.problem ?? traced.problem
     const isComplete = unseen === undefined && (isEmpty || !this.#absent.has('logs'))
     return {
       block,
@@ -161,6 +152,60 @@ export class BlockReader {
       unread: unseen ?? state.problem,
       isEstimated: state.isPruned && unseen === undefined,
     }
+  }
+
+  // Each of the next four steps throws if the block is worth another attempt, and otherwise says what it lacks.
+
+  #checkTransactions(bare: ChainBlock, attempt: Attempt): string | undefined {
+    const { client, monitors } = this.#options
+    if (monitors === undefined || !lacksTransactions(bare, this.#receipts.get(bare.hash)?.result)) return undefined
+    const problem = `${client.node} returns fewer transactions than the block has`
+    if (!attempt.isLast) throw incompleteBlock(bare.number, problem)
+    return problem
+  }
+
+  async #addLogs(bare: ChainBlock, { ask, attempt }: Reading): Promise<Enriched> {
+    const { block = bare, problem, isRefused } = await this.#readLogs(bare, ask, attempt)
+    // A rate limit or a broken connection is known to pass, so it is always worth a long delay.
+    const isLast = !this.#needsLogs && isRefused ? attempt.mayApproximate : attempt.isLast
+    if (problem !== undefined && this.#waitsFor('logs', isLast)) throw incompleteBlock(bare.number, problem)
+    return { block, problem }
+  }
+
+  /** Adds the calls and payments of contracts, if the user has asked for them. */
+  async #addTraces(block: ChainBlock, { ask, attempt }: Reading): Promise<Enriched> {
+    const { client, monitors, callTraces, onGap } = this.#options
+    if (!callTraces) return { block }
+    const [answer] = await ask([{ method: 'debug_traceBlockByHash', params: [block.hash, { tracer: 'callTracer' }] }])
+    const traced = withTraces(block, answer?.result)
+    if (traced !== undefined) {
+      this.#offersTraces = true
+      this.#wasTraced = true
+      return { block: traced }
+    }
+    const isPruned = answer?.failure?.kind === 'other' && prunedWords.test(answer.failure.message)
+    const cause = `${client.node} ${isPruned ? 'lacks the state to trace old blocks, which an archive node keeps' : 'returns no call traces'}`
+    const isMissed = (this.#offersTraces || isPruned) && monitors?.needsTraces
+    const problem = isMissed ? `${cause}, so inner calls are unseen` : undefined
+    // Only the first block of an outage waits for its traces, and briefly.
+    if (this.#wasTraced) {
+      if (problem !== undefined && !attempt.mayApproximate) throw incompleteBlock(block.number, problem)
+      onGap(`${cause}, so inner calls and coins that contracts pay are not seen`)
+    }
+    this.#wasTraced = false
+    return { block, problem }
+  }
+
+  async #readState(monitors: StateReader, block: ChainBlock, reading: Reading): Promise<ReadState> {
+    const { attempt } = reading
+    const askState: AskNode = (calls) => this.#askState(block, calls, reading)
+    const mayApproximate = attempt.mayApproximate || this.#wasPruned
+    const state = await monitors.read(block, askState, { ...attempt, mayApproximate })
+    if (state.problem !== undefined && !state.isPruned && this.#waitsFor('state', attempt.isLast))
+      throw incompleteBlock(block.number, state.problem)
+    state.accept()
+    this.#wasPruned = state.isPruned === true
+    return state
   }
 
   /** Returns whether a block that lacks a part is read again. */
@@ -218,7 +263,7 @@ export class BlockReader {
   async #askState(
     block: ChainBlock,
     calls: readonly RpcCall[],
-    { ask, attempt }: { readonly ask: AskNode; readonly attempt: Attempt },
+    { ask, attempt }: Reading,
   ): Promise<readonly RpcAnswer[]> {
     if (calls.length === 0) return []
     const header = { method: 'eth_getBlockByNumber', params: [`0x${block.number.toString(16)}`, false] }
@@ -267,17 +312,6 @@ export class BlockReader {
     if (answers.every(({ failure }) => failure?.kind === 'request'))
       this.#askAtMs[kind] = performance.now() + refusalPauseMs
     return answers
-  }
-
-  /** Adds the calls and payments of contracts. `traced` is `undefined` if the node returns no traces of this block. */
-  async #addTraces(
-    block: ChainBlock,
-    ask: AskNode,
-  ): Promise<{ readonly traced: ChainBlock | undefined; readonly isPruned: boolean }> {
-    const [answer] = await ask([{ method: 'debug_traceBlockByHash', params: [block.hash, { tracer: 'callTracer' }] }])
-    const traced = withTraces(block, answer?.result)
-    this.#offersTraces ||= traced !== undefined
-    return { traced, isPruned: answer?.failure?.kind === 'other' && prunedWords.test(answer.failure.message) }
   }
 }
 

@@ -1,3 +1,4 @@
+import { fieldsIn } from '../transactions/json-content.ts'
 import { headCall, heightSchema } from './block-answers.ts'
 import type { HeadProgress } from './head-progress.ts'
 import type { JsonRpcClient } from './json-rpc-client.ts'
@@ -30,7 +31,7 @@ export class HeadChecks {
     if (quietMs < comparisonIntervalMs) return headHeight
     this.#confirmedAtMs = now()
     const [answer] = await client.answers([{ method: 'eth_getBlockByNumber', params: ['latest', false] }], signal)
-    const height = Math.max(headHeight, heightSchema.safeParse(Object(answer?.result).number).data ?? 0)
+    const height = Math.max(headHeight, heightSchema.safeParse(fieldsIn(answer?.result).number).data ?? 0)
     head.note(height, now())
     return height
   }

@@ -2,7 +2,8 @@ import { CodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
 import { pause, type Wait } from '../waiting/wait.ts'
 import { RefusedMethods } from './refused-methods.ts'
-import { answersOf, type RefusalKind, type RpcAnswer, RpcRefusal, wrongAnswer } from './rpc-answer.ts'
+import { firstPauseMs, RequestPace } from './request-pace.ts'
+import { answersOf, type RpcAnswer, RpcRefusal, wrongAnswer } from './rpc-answer.ts'
 import { createTransport, keysOf, type RpcTransport } from './rpc-transport.ts'
 
 export interface RpcCall {
@@ -26,15 +27,6 @@ export interface JsonRpcClientOptions {
 
 export const requestTimeoutMs = 10_000
 
-/** Maximum number of calls in one request, as go-ethereum accepts by default. */
-const maxCalls = 1_000
-/** Number of calls in a request that hardly any provider refuses without saying so. */
-const usualCalls = 32
-/** Number of successful requests after which the batch size is doubled again. */
-const requestsBeforeGrowth = { afterSize: 100, afterRate: 8 }
-/** Pauses after a refusal, if the node names none. */
-const firstPauseMs = 1_000
-const maxPauseMs = 60_000
 /** After a longer pause, or after more refusals in a row, the source is reported as away. */
 const maxWaitMs = 10_000
 const maxRefusals = 5
@@ -58,11 +50,7 @@ export class JsonRpcClient implements Disposable {
         host,
         keys: keysOf(url),
         transport,
-        callsAtOnce: transport.isSingle ? 1 : maxCalls,
-        accepted: 0,
-        growsAfter: requestsBeforeGrowth.afterSize,
-        refused: 0,
-        pausedUntilMs: 0,
+        pace: new RequestPace(transport.isSingle),
         methods: new RefusedMethods(),
       }
     })
@@ -80,7 +68,7 @@ export class JsonRpcClient implements Disposable {
 
   /** Time until a node accepts calls again. */
   get pausedMs(): number {
-    return Math.max(0, Math.min(...this.#nodes.map(({ pausedUntilMs }) => pausedUntilMs)) - performance.now())
+    return Math.min(...this.#nodes.map(({ pace }) => pace.pausedMs))
   }
 
   get #node(): KnownNode {
@@ -175,7 +163,7 @@ export class JsonRpcClient implements Disposable {
     if (first.error !== undefined) return calls.flatMap(() => first.answers)
     const others = await this.#requiredAnswers(calls.slice(1), signal)
     // If a limit still holds for the required methods, their next call will show it.
-    this.#node.pausedUntilMs = 0
+    this.#node.pace.endPause()
     return [...first.answers, ...others]
   }
 
@@ -205,7 +193,7 @@ export class JsonRpcClient implements Disposable {
 
   /** Switches to another node whose result of a call is better, if one answers in time. Returns whether it did. */
   async switchIf(call: RpcCall, isBetter: (result: unknown) => boolean, signal: AbortSignal): Promise<boolean> {
-    const others = this.#nodes.filter((node) => node !== this.#node && node.pausedUntilMs <= performance.now())
+    const others = this.#nodes.filter((node) => node !== this.#node && node.pace.pausedMs === 0)
     // The present node works, so a failure of another one does not matter yet.
     const answers = await Promise.all(others.map((node) => this.#ask(node, [call], signal).catch(() => [])))
     const better = others.find((_, index) => isBetter(answers[index]?.[0]?.result))
@@ -223,45 +211,34 @@ export class JsonRpcClient implements Disposable {
     { retries }: { readonly retries: boolean },
     signal: AbortSignal,
   ): AsyncGenerator<RpcAnswer> {
-    const { wait = pause } = this.#options
     const node = this.#node
+    const { pace } = node
     let answered = 0
     while (answered < calls.length) {
-      const pausedMs = node.pausedUntilMs - performance.now()
-      const isHopeless = this.pausedMs === 0 || pausedMs > maxWaitMs || node.refused > maxRefusals
-      if (pausedMs > 0 && isHopeless) throw limited(node, pausedMs)
-      if (pausedMs > 0) {
-        await wait(pausedMs, signal)
-        node.pausedUntilMs = 0
-      }
-      const some = calls.slice(answered, answered + node.callsAtOnce)
+      if (pace.pausedMs > 0) await this.#waitForPause(node, signal)
+      const some = calls.slice(answered, answered + pace.callsAtOnce)
       try {
         yield* await this.#ask(node, some, signal)
         answered += some.length
-        node.refused = 0
-        if (++node.accepted % node.growsAfter === 0 && !node.transport.isSingle)
-          node.callsAtOnce = Math.min(maxCalls, 2 * node.callsAtOnce)
+        pace.noteAccepted()
       } catch (error) {
-        // Gateways refuse a large batch in many ways: some drop the connection, or leave calls unanswered.
-        const mayBeTooLarge = some.length > usualCalls && !signal.aborted
-        if (!(error instanceof RpcRefusal)) {
-          if (mayBeTooLarge) halveBatches(node, some.length, requestsBeforeGrowth.afterRate)
-          throw error
-        }
-        if (!retries) throw error
-        const { kind, message, retryAfterMs } = error
-        const isLimit = kind === 'rate' || kind === 'quota'
-        if (isLimit || retryAfterMs !== undefined) {
-          node.refusal = message
-          node.pausedUntilMs = performance.now() + (retryAfterMs ?? pauseMs(kind, node.refused))
-          node.refused++
-        }
-        if (some.length > 1 && (kind === 'size' || (kind === 'other' && mayBeTooLarge)))
-          halveBatches(node, some.length, requestsBeforeGrowth.afterSize)
-        else if (isLimit && node.refused > 1) halveBatches(node, some.length, requestsBeforeGrowth.afterRate)
-        else if (!isLimit) throw wrongAnswer(node.host, message, error)
+        const isRefusal = error instanceof RpcRefusal
+        if (!isRefusal && !signal.aborted) pace.noteUnanswered(some.length)
+        if (!isRefusal || !retries) throw error
+        pace.pauseAfter(error)
+        if (!pace.adaptTo(error, some.length)) throw wrongAnswer(node.host, error.message, error)
       }
     }
+  }
+
+  /** @throws CodedError `DETECT_NODE_LIMIT` if another node is ready, the pause is long, or pauses have not helped. */
+  async #waitForPause(node: KnownNode, signal: AbortSignal): Promise<void> {
+    const { wait = pause } = this.#options
+    const { pausedMs, refusals } = node.pace
+    const isOtherReady = this.#nodes.some((other) => other !== node && other.pace.pausedMs === 0)
+    if (isOtherReady || pausedMs > maxWaitMs || refusals > maxRefusals) throw limited(node, pausedMs)
+    await wait(pausedMs, signal)
+    node.pace.endPause()
   }
 
   /** Sends a single call without a list, because some nodes reject even a list of one. */
@@ -279,34 +256,15 @@ interface KnownNode {
   readonly keys: readonly string[]
   readonly transport: RpcTransport
   readonly methods: RefusedMethods
-  callsAtOnce: number
-  accepted: number
-  /** Number of accepted requests after which `callsAtOnce` doubles. */
-  growsAfter: number
-  /** Consecutive refusals because of a limit. */
-  refused: number
-  /** The last of them. */
-  refusal?: string
-  /** The end of the pause, as `performance.now()` counts. */
-  pausedUntilMs: number
-}
-
-function halveBatches(node: KnownNode, refusedCalls: number, growsAfter: number): void {
-  if (refusedCalls === 1) return
-  node.callsAtOnce = Math.ceil(refusedCalls / 2)
-  node.growsAfter = growsAfter
-}
-
-function pauseMs(kind: RefusalKind, refused: number): number {
-  return kind === 'quota' ? maxPauseMs : Math.min(firstPauseMs * 2 ** refused, maxPauseMs)
+  readonly pace: RequestPace
 }
 
 const limitHint =
   'Nothing is read from this provider until its limit ends. If that lasts, use a larger plan or another address, or raise pollIntervalMs.'
 
-function limited({ host, refusal }: KnownNode, pausedMs: number): CodedError {
+function limited({ host, pace }: KnownNode, pausedMs: number): CodedError {
   const seconds = Math.ceil(pausedMs / 1_000)
-  return new CodedError('DETECT_NODE_LIMIT', `${host} accepts no more calls for ${seconds} s: ${refusal}`, {
+  return new CodedError('DETECT_NODE_LIMIT', `${host} accepts no more calls for ${seconds} s: ${pace.lastRefusal}`, {
     hint: limitHint,
     details: { node: host },
   })

@@ -1,3 +1,4 @@
+import { fieldsIn } from '../transactions/json-content.ts'
 import { comparable } from '../transactions/known-fields.ts'
 import type { Fields } from './columns.ts'
 
@@ -63,7 +64,7 @@ export function mappedMeaning(name: string, mapping: ColumnMapping | undefined):
 export function withNestedColumns(record: Fields, mapping: ColumnMapping): Fields {
   const nested = Object.keys(mapping)
     .filter((name) => name.includes('.'))
-    .map((name) => [name, name.split('.').reduce<unknown>((value, key) => Object(value)[key], record)])
+    .map((name) => [name, name.split('.').reduce<unknown>((value, key) => fieldsIn(value)[key], record)])
     .filter(([, value]) => value !== undefined)
   return nested.length === 0 ? record : { ...record, ...Object.fromEntries(nested) }
 }

@@ -1,6 +1,6 @@
 import type { FileRecord } from '../files/file-record.ts'
 import { logSchema } from '../transactions/hex.ts'
-import { blockHashOf } from '../transactions/json-content.ts'
+import { blockHashOf, fieldsIn } from '../transactions/json-content.ts'
 import { ignoredField, meaningOf } from '../transactions/known-fields.ts'
 import { zeroAddress } from '../transactions/public-chains.ts'
 import { readBlock } from '../transactions/read-block.ts'
@@ -58,7 +58,7 @@ function isTransfer(cells: Cells, context: ExportContext): boolean {
 /** Returns whether a record tells if a transaction failed. A token transfer does not: a failed transaction has none. */
 export function hasStatus(cells: Cells, entity: Entity): boolean {
   const { transactions } = cells.fields
-  if (Array.isArray(transactions)) return 'status' in Object(transactions[0])
+  if (Array.isArray(transactions)) return 'status' in fieldsIn(transactions[0])
   if (entity === 'transfer') return cells.has('tracePath') && cells.has('status', 'error', 'isError')
   return (entity === 'transaction' || entity === 'receipt') && cells.has('status', 'receiptStatus')
 }

@@ -20,7 +20,7 @@ export function contentOf(json: unknown): unknown {
   for (let opened = 0; opened < maxEnvelopes; opened++) {
     if (typeof content !== 'object' || content === null || 'from' in content || 'transactions' in content) break
     if ('result' in content && content.result === null) return null
-    const fields = content as Readonly<Record<string, unknown>>
+    const fields = fieldsIn(content)
     const key = envelopes.find((name) => typeof fields[name] === 'object' && fields[name] !== null)
     if (key === undefined) break
     content = fields[key]
@@ -28,13 +28,16 @@ export function contentOf(json: unknown): unknown {
   return content
 }
 
+/** Returns the fields of a JSON object or array, each still to be checked. Any other value has none. */
+export function fieldsIn(json: unknown): Readonly<Record<string, unknown>> {
+  return typeof json === 'object' && json !== null ? (json as Readonly<Record<string, unknown>>) : {}
+}
+
 const hash = /^0x[0-9a-fA-F]{64}$/
 
 /** Returns the block hash in the JSON of a transaction from a node or ethereum-etl; `null` if there is none. */
 export function blockHashOf(json: unknown): string | null {
-  const record = contentOf(json)
-  if (typeof record !== 'object' || record === null) return null
-  const { blockHash, block_hash: exported } = record as { readonly blockHash?: unknown; readonly block_hash?: unknown }
+  const { blockHash, block_hash: exported } = fieldsIn(contentOf(json))
   const value = blockHash ?? exported
   return typeof value === 'string' && hash.test(value) ? value.toLowerCase() : null
 }

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { hashSchema, logSchema } from './hex.ts'
-import { contentOf } from './json-content.ts'
+import { contentOf, fieldsIn } from './json-content.ts'
 import type { Transaction } from './transaction.ts'
 
 const placeSchema = z.coerce.number().int().optional().catch(undefined)
@@ -15,7 +15,7 @@ export type LogRecord = z.output<typeof recordSchema>
 
 /** Returns `undefined` for a log that a reorganisation has removed. */
 export function readLogRecord(json: unknown): z.ZodSafeParseResult<LogRecord> | undefined {
-  const fields = Object(contentOf(json))
+  const fields = fieldsIn(contentOf(json))
   if (fields.removed === true) return undefined
   return recordSchema.safeParse({
     address: fields.address,

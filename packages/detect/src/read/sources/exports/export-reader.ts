@@ -11,7 +11,7 @@ import { RowProblem } from '../../tables/parse-cells.ts'
 import { type Entity, entityOf, hasStatus, parseRow } from '../../tables/parse-row.ts'
 import type { Row } from '../../tables/row.ts'
 import { TableReport } from '../../tables/table-report.ts'
-import { contentOf } from '../../transactions/json-content.ts'
+import { contentOf, fieldsIn } from '../../transactions/json-content.ts'
 import type { Block } from '../../transactions/transaction.ts'
 import type { SkippedFile } from '../block-paths.ts'
 import { hasKnownColumns, readRecords } from './read-records.ts'
@@ -57,7 +57,7 @@ export class ExportReader {
     const { context, signal } = this.#options
     try {
       for await (const { json } of unwrappedRecords(file, context.columns, signal)) {
-        const cells = context.cellsOf(Object(json))
+        const cells = context.cellsOf(fieldsIn(json))
         const entity = entityOf(cells, context)
         context.observe(cells)
         if (entity === 'block' || entity === 'transaction' || entity === 'other') break
@@ -76,7 +76,7 @@ export class ExportReader {
       const report = new TableReport()
       let reason: string | undefined = 'empty'
       for await (const record of unwrappedRecords(file, context.columns, signal)) {
-        const cells = context.cellsOf(Object(record.json))
+        const cells = context.cellsOf(fieldsIn(record.json))
         const entity = entityOf(cells, context)
         if (reason !== undefined) reason = entity === 'other' ? 'it has no transactions, transfers or logs' : undefined
         report.add(cells, entity)
@@ -143,7 +143,7 @@ export async function mayHoldTransfers(path: string, context: ExportContext, sig
     // Opening a pipe would wait for its writer.
     if (!(await stat(path)).isFile()) return false
     for await (const { json } of unwrappedRecords(path, context.columns, signal)) {
-      const cells = context.cellsOf(Object(json))
+      const cells = context.cellsOf(fieldsIn(json))
       return cells.has('hash') && cells.has('from')
     }
   } catch {

@@ -1,7 +1,7 @@
-import { lossLevels } from '../detectors/detector.ts'
-import type { Amount, Assets } from '../history/assets.ts'
+import { lossLevels } from '../../detectors/detector.ts'
+import type { Amount, Assets } from '../../history/assets.ts'
 
-type SeverityLimit = 'none' | 'high' | 'critical'
+export type SeverityLimit = 'none' | 'high' | 'critical'
 
 /** A payment from unseen funds is routine unless it is this many times the sum of the earlier ones. */
 const unusualOverdraft = 5
