@@ -6,9 +6,9 @@ import { strategyOf } from '../plan/plan-strategy.ts'
 import { recordBackup, recordEarlierBackup } from '../records/release-backups.ts'
 import type { RolloutEvent } from '../run/rollout-event.ts'
 import { backUp } from './back-up.ts'
-import { skipBackupHint } from './release/backup-steps.ts'
+import { skipBackupHint } from './release/data/backup-steps.ts'
+import type { BackupPlan, PlannedBackup } from './release/data/plan-backups.ts'
 import { haltsAhead } from './release/halt-height.ts'
-import type { BackupPlan, PlannedBackup } from './release/plan-backups.ts'
 import type { Preparation, PreparationFacts } from './release/release-context.ts'
 
 type Facts = PreparationFacts & BackupPlan & { readonly volumes: Volumes }

@@ -15,14 +15,14 @@ export function addBackupCommands(program: Command, run: Run): void {
   const backup = running(program.command('backup'))
     .argument('[component]', 'only this component')
     .description('back up the volumes of a release now')
-    .action(run(async () => onEveryCluster((await import('../commands/backup.ts')).backup)))
+    .action(run(async () => onEveryCluster((await import('../commands/backups/backup.ts')).backup)))
   // Commander gives an option that `backup` shares with a subcommand to `backup`, wherever it is on the command line.
   const inner = (name: string, execute: 'backupList' | 'backupPassword') =>
     running(backup.command(name))
       .argument('[component]', 'only this component')
       .action(
         run(async () => {
-          const commands = await import('../commands/backup.ts')
+          const commands = await import('../commands/backups/backup.ts')
           return (options: object, context) => commands[execute]({ ...options, ...backup.opts() }, context)
         }),
       )
@@ -51,14 +51,14 @@ export function addBackupCommands(program: Command, run: Run): void {
     .option('--undo', 'return to the data before the last restore, or before one that was interrupted', false)
     .option('--dry-run', 'only show what would be restored', false)
     .description('restore volumes from their backups; the replaced ones are kept')
-    .action(run(async () => (await import('../commands/restore.ts')).restore))
+    .action(run(async () => (await import('../commands/backups/restore.ts')).restore))
 
   running(program.command('drill'))
     .argument('[component]', 'only this component')
     .addOption(new Option('--from <place>', 'where to restore from').choices(['snapshot', 'copy']))
     .option('--dry-run', 'only show the plan', false)
     .description('prove that backups can be restored, in a closed namespace of its own')
-    .action(run(async () => onEveryCluster((await import('../commands/drill.ts')).drill)))
+    .action(run(async () => onEveryCluster((await import('../commands/backups/drill.ts')).drill)))
 
   const mirror = new Option('--mirror <host=url>', 'mirror of a registry, * for all; may be repeated').argParser(
     collect,
@@ -66,7 +66,7 @@ export function addBackupCommands(program: Command, run: Run): void {
   running(program.command('standby'))
     .addOption(mirror)
     .description('check whether each standby cluster could take over, and how far it is behind')
-    .action(run(async () => (await import('../commands/standby.ts')).standby))
+    .action(run(async () => (await import('../commands/backups/standby.ts')).standby))
 
   running(program.command('failover'))
     .requiredOption('--to <cluster>', 'cluster that becomes the active one')
@@ -75,5 +75,5 @@ export function addBackupCommands(program: Command, run: Run): void {
     .addOption(mirror)
     .option('--dry-run', 'only show the plan', false)
     .description('move a release to a standby cluster, planned or after a loss')
-    .action(run(async () => (await import('../commands/failover.ts')).failover))
+    .action(run(async () => (await import('../commands/backups/failover.ts')).failover))
 }

@@ -10,7 +10,7 @@ export function addDescribingCommands(program: Command, run: Run): void {
     .option('--env <name>', 'only this environment')
     .option('--strict', 'treat warnings as errors', false)
     .description('check a stack file and report every problem')
-    .action(run(async () => (await import('../commands/check.ts')).check))
+    .action(run(async () => (await import('../commands/authoring/check.ts')).check))
 
   program
     .command('version')
@@ -32,7 +32,7 @@ export function addDescribingCommands(program: Command, run: Run): void {
     .command('explain')
     .argument('<code>', 'code of an error (ROLLOUT_LOCKED) or name of a runbook (chain-forked)')
     .description('explain an error code, or print a runbook')
-    .action(run(async () => (await import('../commands/explain.ts')).explain))
+    .action(run(async () => (await import('../commands/authoring/explain.ts')).explain))
 
   program
     .command('init')
@@ -47,7 +47,7 @@ export function addDescribingCommands(program: Command, run: Run): void {
     .option('--values <file>', 'file with values of the chart; may be repeated', collect)
     .option('--force', 'overwrite an existing file', false)
     .description('create a commented stack file')
-    .action(run(async () => (await import('../commands/init.ts')).init))
+    .action(run(async () => (await import('../commands/authoring/init.ts')).init))
 
   describing(program.command('render'))
     .option('--env <name>', 'environment (default: local, or the first one)')
@@ -56,19 +56,19 @@ export function addDescribingCommands(program: Command, run: Run): void {
     .option('--split <directory>', 'write one file per object')
     .option('--kustomize <directory>', 'write a base and an overlay per environment')
     .description('print the Kubernetes objects or processes of a stack, without applying them')
-    .action(run(async () => (await import('../commands/render.ts')).render))
+    .action(run(async () => (await import('../commands/authoring/render.ts')).render))
 
   describing(program.command('keys'))
     .option('--env <name>', 'environment (default: local, or the only one on this machine)')
     .option('--component <name>', 'name of the chain, if there are several')
     .option('--output <directory>', 'directory for keys that go into a Secret of the cluster')
     .description('create an identity key for each node of a chain')
-    .action(run(async () => ofStackFile((await import('../commands/keys.ts')).keys)))
+    .action(run(async () => ofStackFile((await import('../commands/nodes/keys.ts')).keys)))
 
   const ci = program.command('ci').description('generate a CI pipeline')
   describing(ci.command('github'))
     .option('--output <file>', 'output file, such as .github/workflows/deploy.yml')
     .option('--drill', 'instead, a workflow that runs drills every month', false)
     .description('print a GitHub Actions workflow that builds, deploys and verifies a stack')
-    .action(run(async () => ofStackFile((await import('../commands/ci.ts')).ciGithub)))
+    .action(run(async () => ofStackFile((await import('../commands/authoring/ci.ts')).ciGithub)))
 }

@@ -33,17 +33,17 @@ function addCanaryCommands(program: Command, run: Run): void {
     .option('--env <name>', 'environment of that stack file')
     .option('--component <name>', 'name of the detector, if there are several')
     .description('print the alerts for transactions, blocks or a file; exit with 6 if there are any')
-    .action(run(async () => (await import('../commands/scan.ts')).scan))
+    .action(run(async () => (await import('../commands/detector/scan.ts')).scan))
 
   asking(program.command('test-alert'))
     .argument('[monitor]', 'name of a monitor (default: the first)')
     .addOption(new Option('--severity <severity>', 'instead of that of the monitor, or high').choices(severities))
     .description('send a test alert from the running detector to its webhooks and through the watcher')
-    .action(run(async () => (await import('../commands/test-alert.ts')).testAlert))
+    .action(run(async () => (await import('../commands/detector/test-alert.ts')).testAlert))
 }
 
 function addModelCommands(models: Command, run: Run): void {
-  const load = () => import('../commands/models.ts')
+  const load = () => import('../commands/detector/models.ts')
   asking(models.command('list'))
     .description('list the models, with their scores on later transactions')
     .action(run(async () => (await load()).listModels))
@@ -59,7 +59,7 @@ function addModelCommands(models: Command, run: Run): void {
     .option('--model <model>', 'ID of the model (default: the active isolation forest)')
     .option('--history <export>', 'earlier transactions, which show the habits of the payers')
     .description('score each transaction of a file against those before it')
-    .action(run(async () => (await import('../commands/score-file.ts')).scoreFile))
+    .action(run(async () => (await import('../commands/detector/score-file.ts')).scoreFile))
 
   asking(models.command('activate'))
     .argument('<model>', 'ID of the model')
@@ -78,7 +78,7 @@ function addModelCommands(models: Command, run: Run): void {
 }
 
 function addLabelCommands(labels: Command, run: Run): void {
-  const load = () => import('../commands/labels.ts')
+  const load = () => import('../commands/detector/labels.ts')
   asking(labels.command('list'))
     .description('list the labels')
     .action(run(async () => (await load()).listLabels))
@@ -103,7 +103,7 @@ function addLabelCommands(labels: Command, run: Run): void {
     .option('--note <text>', 'reason for the labels')
     .option('--author <name>', 'who gives the labels')
     .description('label the past cases in a file')
-    .action(run(async () => (await import('../commands/import-labels.ts')).importLabels))
+    .action(run(async () => (await import('../commands/detector/import-labels.ts')).importLabels))
 
   asking(labels.command('remove'))
     .argument('<hash>', 'hash of the transaction')

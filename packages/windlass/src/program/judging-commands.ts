@@ -41,7 +41,7 @@ export function addJudgingCommands(program: Command, run: Run): void {
   const ofRelease = run(async () =>
     onEveryCluster((await import('../commands/verify.ts')).verify, { apart: exitCode.failed }),
   )
-  const ofNodes = run(async () => (await import('../commands/verify-nodes.ts')).verifyNodes)
+  const ofNodes = run(async () => (await import('../commands/nodes/verify-nodes.ts')).verifyNodes)
   verify.action((...called) => (verify.getOptionValue('node') ? ofNodes : ofRelease)(...called))
 
   running(program.command('capacity'))
@@ -75,5 +75,5 @@ export function addJudgingCommands(program: Command, run: Run): void {
     .option('--label <column>', 'column with the label (default: found by its name)')
     .option('--report <file>', 'write tables and curves to this HTML file')
     .description('measure what the detector finds: simulated attacks in real transactions, or labelled data')
-    .action(run(async () => (await import('../commands/evaluate.ts')).evaluate))
+    .action(run(async () => (await import('../commands/detector/evaluate.ts')).evaluate))
 }

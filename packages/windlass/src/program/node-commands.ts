@@ -33,11 +33,11 @@ export function addNodeCommands(program: Command, run: Run): void {
     .option('--tool-image <image>', 'in a cluster: image with Node.js 24 for the pods that move the data')
     .option('--undo', 'return to the data from before the last resync, if that kept it', false)
     .description('rebuild a node from a sibling or an archive, or let it sync again from its peers')
-    .action(run(async () => (await import('../commands/resync.ts')).resync))
+    .action(run(async () => (await import('../commands/nodes/resync.ts')).resync))
   task('prune')
     .argument('[arguments...]', 'for the client, after --: --history.chain=postmerge')
     .description('stop one Ethereum node, let its client delete old blocks, and start it again')
-    .action(run(async () => (await import('../commands/node-task.ts')).nodeTask('prune')))
+    .action(run(async () => (await import('../commands/nodes/node-task.ts')).nodeTask('prune')))
 
   const node = program.command('node').description('run a chain node by hand, or work on its data')
 
@@ -48,7 +48,7 @@ export function addNodeCommands(program: Command, run: Run): void {
     .option('--genesis <file>', 'genesis.json of the chain')
     .option('--peer <address>', 'peer to connect to, such as /ip4/10.0.0.1/tcp/8545; may be repeated', collect)
     .description('run a node and show its progress until Ctrl-C')
-    .action(run(async () => (await import('../commands/node-start.ts')).nodeStart))
+    .action(run(async () => (await import('../commands/nodes/node-start.ts')).nodeStart))
 
   node
     .command('backup')
@@ -65,7 +65,7 @@ export function addNodeCommands(program: Command, run: Run): void {
         .default(28),
     )
     .description('save the chain and state of a running node, and test that they can be restored')
-    .action(run(async () => (await import('../commands/node.ts')).nodeBackup))
+    .action(run(async () => (await import('../commands/nodes/node.ts')).nodeBackup))
 
   node
     .command('restore')
@@ -73,7 +73,7 @@ export function addNodeCommands(program: Command, run: Run): void {
     .requiredOption('--data-dir <directory>', 'data directory to create')
     .option('--trust <hash>', 'hash that the last block of the backup must have')
     .description('create the data directory of a node from a backup')
-    .action(run(async () => (await import('../commands/node.ts')).nodeRestore))
+    .action(run(async () => (await import('../commands/nodes/node.ts')).nodeRestore))
 
   node
     .command('import')
@@ -81,7 +81,7 @@ export function addNodeCommands(program: Command, run: Run): void {
     .requiredOption('--data-dir <directory>', 'data directory of the node')
     .option('--genesis <file>', 'genesis.json of the chain, to create the data directory with')
     .description('verify and store the blocks of a chain file')
-    .action(run(async () => (await import('../commands/node.ts')).nodeImport))
+    .action(run(async () => (await import('../commands/nodes/node.ts')).nodeImport))
 
   node
     .command('export')
@@ -90,19 +90,19 @@ export function addNodeCommands(program: Command, run: Run): void {
     .option('--from <height>', 'first block (default: genesis)', wholeNumber)
     .option('--to <height>', 'last block (default: the head)', wholeNumber)
     .description('write blocks into a chain file that `geth import` reads')
-    .action(run(async () => (await import('../commands/node.ts')).nodeExport))
+    .action(run(async () => (await import('../commands/nodes/node.ts')).nodeExport))
 
   node
     .command('rewind')
     .requiredOption('--data-dir <directory>', 'data directory of the node')
     .requiredOption('--genesis <file>', 'genesis.json with the forks that the network follows')
     .description('set the blocks aside that contradict a genesis file, after a missed fork')
-    .action(run(async () => (await import('../commands/node.ts')).nodeRewind))
+    .action(run(async () => (await import('../commands/nodes/node.ts')).nodeRewind))
 
   node
     .command('check')
     .requiredOption('--data-dir <directory>', 'data directory of the node')
     .option('--repair', 'delete all blocks from the first damaged one on; the node fetches them again', false)
     .description('verify every block, and the state at the head')
-    .action(run(async () => (await import('../commands/node.ts')).nodeCheck))
+    .action(run(async () => (await import('../commands/nodes/node.ts')).nodeCheck))
 }

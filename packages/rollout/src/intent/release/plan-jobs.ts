@@ -11,7 +11,7 @@ import { repeatableSetups } from '../../records/lost-setups.ts'
 import type { Release } from '../../records/release.ts'
 import { migratingJobs, undoneJobs } from '../../records/restored-jobs.ts'
 import type { TargetContext } from '../../store/target-context.ts'
-import { dueMigrations } from './due-migrations.ts'
+import { dueMigrations } from './data/due-migrations.ts'
 import type { WantedRelease } from './release-context.ts'
 import { assumedMigrationWarnings, forcedRuns, overdueJobs, overdueWarning, rollbackJobs } from './rollback-jobs.ts'
 

@@ -14,7 +14,7 @@ import type { FactRecorder } from '../../records/fact-recorder.ts'
 import type { Release } from '../../records/release.ts'
 import type { ReleaseDetails } from '../../records/release-details.ts'
 import type { DecidedFault } from '../../verdict/circumstances.ts'
-import type { BackupPlan } from './plan-backups.ts'
+import type { BackupPlan } from './data/plan-backups.ts'
 
 /** A change context whose lock is held, with the environment that its releases are recorded for. */
 export interface LockedContext extends HeldChangeContext {

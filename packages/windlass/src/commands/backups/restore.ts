@@ -1,0 +1,258 @@
+import { basename, dirname } from 'node:path'
+import type { Unverified } from '@windlass/facts/gate-state'
+import type { Action } from '@windlass/rollout/action-history'
+import { chooseBackedUp } from '@windlass/rollout/choose-backups'
+import type { ConsentFlags } from '@windlass/rollout/consent'
+import { uncheckedCopyNotes, unverifiedCopies } from '@windlass/rollout/copy-consistency'
+import { readHeldClients } from '@windlass/rollout/held-clients'
+import { readHistory } from '@windlass/rollout/history'
+import type { ClientHandling } from '@windlass/rollout/restore-clients'
+import {
+  type ComponentRestore,
+  type Restore,
+  replacedName,
+  replicasOf,
+  restoredName,
+} from '@windlass/rollout/restore-record'
+import { restoreVolumes } from '@windlass/rollout/restore-volumes'
+import { verified, withUnverifiedChecks } from '@windlass/rollout/verdict-schema'
+import { nodeFilesOf } from '@windlass/stack/node-files'
+import { exportDump } from '../../backups/export-dump.ts'
+import { type BackupFlags, type OpenedBackups, openBackups } from '../../backups/open-backups.ts'
+import { restoreWarnings } from '../../backups/restore-warnings.ts'
+import { type CommandContext, type CommandResult, done, exitCode, usageError } from '../../command.ts'
+import { sayWarningLines } from '../../deploy/loss-warnings.ts'
+import { commandWords } from '../../load/command-words.ts'
+import { throwFailure, undoneResult } from '../../operate/action-result.ts'
+import { agrees } from '../../operate/agrees.ts'
+import { procedureOf } from '../../operate/procedure.ts'
+import { durationText } from '../../reporters/duration-text.ts'
+import { restoreReporter } from '../../reporters/rollout/restore-reporter.ts'
+import { verifyRunning } from '../verify.ts'
+
+interface RestoreFlags extends BackupFlags, ConsentFlags {
+  /** The latest time of a backup, in milliseconds since the epoch. */
+  readonly at?: number | undefined
+  readonly from?: 'snapshot' | 'copy' | undefined
+  readonly formerName?: string | undefined
+  readonly machine?: string | undefined
+  readonly toolImage?: string | undefined
+  /** The file that gets the dump, instead of a restore. */
+  readonly dumpTo?: string | undefined
+  readonly clients?: ClientHandling | undefined
+  readonly beside: boolean
+  readonly undo: boolean
+  readonly dryRun: boolean
+  readonly yes: boolean
+}
+
+/**
+ * Restores volumes from their backups. New volumes are filled while the release runs; then its replicas are stopped and
+ * started with them. An interrupted restore is continued by the same command.
+ */
+export async function restore(options: RestoreFlags, context: CommandContext): Promise<CommandResult> {
+  const {
+    component: name,
+    from,
+    formerName,
+    machine,
+    acceptQuorumLoss,
+    acceptDoubleSigning,
+    abandonMigration,
+  } = options
+  if (formerName !== undefined && name === undefined)
+    throw usageError('--former-name is for one component.', 'Name the component that has had this name.')
+  if (options.undo && (options.beside || [options.at, from, formerName, machine].some((value) => value !== undefined)))
+    throw usageError(
+      '--undo cannot be combined with --beside, --at, --from, --machine or --former-name.',
+      'It returns to the volumes from before the last restore, and reads no backup. Pass either --undo or the others.',
+    )
+  await using opened = await openBackups(options, context, 'restore')
+  if (options.dumpTo !== undefined)
+    return await exportDump(
+      opened,
+      { name, file: options.dumpTo, atMs: options.at, from, formerName, machine },
+      context,
+    )
+  const { target, volumes } = opened
+  const signal = context.interruption.drain
+  const chosen = options.beside ? [] : chooseBackedUp(volumes.backedUp(opened.release.rendered), name)
+  const { releases } = await readHistory({ records: target.records, signal })
+  const wholes = chosen.filter(({ component }) => (name ?? component) === component)
+  if (!options.undo) sayWarningLines(restoreWarnings(opened, wholes, releases), context)
+  using reporter = restoreReporter(context)
+  const mode = options.undo ? 'undo' : options.beside ? 'beside' : 'restore'
+  const { result, restores, hasStoppedStore } = await restoreVolumes(
+    procedureOf('restore', target, context, reporter),
+    {
+      release: opened.release,
+      name,
+      mode,
+      atMs: options.at,
+      from,
+      formerName,
+      machine,
+      acceptQuorumLoss,
+      acceptDoubleSigning,
+      abandonMigration,
+      filesOf: (component) => nodeFilesOf(opened.stack, component),
+      toolImage: options.toolImage,
+      clients: options.clients,
+      isDryRun: options.dryRun,
+      report: reporter.step,
+      async agrees(planned, { warnings, operations }) {
+        if (!options.yes) {
+          sayWarningLines(warnings, context)
+          reporter.omit(warnings)
+        }
+        if (mode !== 'undo') for (const line of backupLines(planned, volumes.nowMs())) reporter.step(line)
+        for (const { kind, reason } of operations)
+          if (kind === 'stop-replicas' && !options.yes) reporter.step(`plan: ${reason}`)
+        reporter.rest()
+        const startsOnly = planned.every(({ restore }) => mode === 'restore' && restore.state === 'restored')
+        return !opened.release.isApplied || mode === 'beside' || startsOnly || confirm(planned, options, context)
+      },
+    },
+  )
+  reporter.rest()
+  const held = result.state === 'failed' || result.state === 'interrupted' ? await heldLines(opened, context) : []
+  throwFailure(result, held.join(' '))
+  const undone = undoneResult(result, target)
+  if (undone === undefined) {
+    const action = result.state === 'done' ? result.action : undefined
+    const unverifiedChecks = 'verdict' in result ? result.verdict.unverified : []
+    const ended = await finished(opened, restores.map(recordOf), {
+      options,
+      context,
+      action,
+      unverifiedChecks,
+      hasStoppedStore,
+    })
+    const verdict = ended.verdict ?? (unverifiedChecks.length > 0 ? verified : undefined)
+    const started = new Set(
+      action?.operations.flatMap(({ kind, component }) => (kind === 'start-replicas' ? component : [])),
+    )
+    const restarted = started.size > 0 ? [`restarted with this data: ${[...started].join(', ')}`] : []
+    const warnings = mode === 'undo' ? [] : restores.flatMap(({ restore }) => restore.volumes.flatMap(breakLines))
+    return {
+      ...ended,
+      lines: [...ended.lines, ...restarted, ...warnings],
+      data: { restores: restores.map(recordOf), ...ended.data },
+      verdict: verdict && withUnverifiedChecks(verdict, unverifiedChecks),
+    }
+  }
+  if (result.state !== 'planned') return { ...undone, lines: [...undone.lines, ...held] }
+  const backups = mode === 'undo' ? [] : backupLines(restores, volumes.nowMs())
+  const data = { ...undone.data, restores: restores.map(recordOf) }
+  return done(data, [...backups, ...undone.lines])
+}
+
+/** Names the clients that an unfinished restore leaves stopped. */
+async function heldLines({ target }: OpenedBackups, { interruption }: CommandContext): Promise<readonly string[]> {
+  const clients = await readHeldClients({ records: target.records, signal: interruption.force }).catch(() => [])
+  const names = clients.flatMap(({ replicas }) => replicas.map(({ name }) => name)).join(', ')
+  return names ? [`These clients stay stopped until you repeat the command, or go back with --undo: ${names}.`] : []
+}
+
+/** Scripts have always undone without `--yes`, and an undo deletes nothing, so it asks only on a terminal. */
+function confirm(chosen: readonly ComponentRestore[], { undo, yes }: RestoreFlags, context: CommandContext) {
+  const names = chosen.map(({ backedUp }) => backedUp.component).join(', ')
+  const what = undo ? `Return to the data that ${names} had before the restore?` : `Replace the data of ${names}?`
+  return agrees(`${what} The present data is kept beside it.`, yes, context, undo ? 'agree' : 'refuse')
+}
+
+function recordOf({ restore: { previous: _, ...record } }: ComponentRestore): Restore {
+  return record
+}
+
+function breakLines({ warning }: Restore['volumes'][number]): readonly string[] {
+  return warning ? [`warning: ${warning}`] : []
+}
+
+function backupLines(restores: readonly ComponentRestore[], nowMs: number): readonly string[] {
+  return restores.flatMap((one) =>
+    one.restore.volumes.flatMap((backup) => {
+      const { claim, from, atMs, machine, isDump } = backup
+      const { name = claim } = replicasOf(one).find((replica) => replica.claim === claim) ?? {}
+      const age = durationText(Math.max(0, nowMs - atMs))
+      const source = machine ? `, from the machine ${machine}` : ''
+      return [
+        `${name}: ${isDump ? 'dump' : from} of ${new Date(atMs).toISOString()}, ${age} old${source}`,
+        ...breakLines(backup),
+        ...unverifiedCopies([backup]).map(({ what }) => `warning: ${what}`),
+        ...uncheckedCopyNotes([backup]).map((note) => `note: ${note}`),
+      ]
+    }),
+  )
+}
+
+interface Ending {
+  readonly options: RestoreFlags
+  readonly context: CommandContext
+  readonly action: Action | undefined
+  readonly unverifiedChecks: readonly Unverified[]
+  readonly hasStoppedStore: boolean
+}
+
+/** Verifies the release, and says where the data is that the replicas no longer have. */
+async function finished(opened: OpenedBackups, restores: readonly Restore[], ending: Ending): Promise<CommandResult> {
+  const { target } = opened
+  const { options, context } = ending
+  const volumes = restores.flatMap(({ id, state, volumes: all }) => all.map((volume) => ({ ...volume, id, state })))
+  const pathsOf = (volume: string | undefined) => (volume && target.volumes?.pathsOf?.(volume)) || []
+  if (options.beside && !options.undo) {
+    const placeOf = (name: string, volume: string | undefined) =>
+      target.place ? `the claim ${name}` : pathsOf(volume).join(', ')
+    const lines = volumes.map(
+      ({ claim, id, restored }) => `the data of ${claim} is in ${placeOf(restoredName(claim, id), restored)}`,
+    )
+    const failed = volumes.flatMap(({ failedStatements = [] }) => failedStatements.map((text) => `  ${text}`))
+    if (failed.length === 0) return done({ state: 'beside', restores }, lines)
+    const heading =
+      'it is incomplete, because these statements failed; load-errors.log in that directory has the details:'
+    return { exitCode: exitCode.failed, data: { state: 'partial', restores }, lines: [...lines, heading, ...failed] }
+  }
+  const kept = volumes.flatMap(({ claim, id, state, replaced }) => {
+    if (options.undo) return state === 'filling' ? [] : restoredName(claim, id)
+    return replaced === undefined ? [] : replacedName(claim, id)
+  })
+  const { windlass } = commandWords(options, undefined, context)
+  const undo = windlass(`${`restore ${options.component ?? ''}`.trim()} --undo`)
+  const keptPaths = volumes.flatMap(({ restored, replaced }) => pathsOf(options.undo ? restored : replaced))
+  const keptPlaces = [...Map.groupBy(keptPaths, (path) => dirname(path))].map(
+    ([parent, paths]) => `${parent}: ${paths.map((path) => basename(path)).join(', ')}`,
+  )
+  const keptLines = [
+    options.undo
+      ? `the restored volumes are kept, with what was written to them: ${kept.join(', ')}`
+      : `the backup is restored, and the replaced volumes are kept; to return to them, without what is written from now on: ${undo}`,
+    target.place
+      ? `to delete them: kubectl -n ${target.place.namespace} delete pvc ${kept.join(' ')}`
+      : `they are in ${keptPlaces.join('; ')}`,
+  ]
+  const ended = await verifyRestored(opened, ending)
+  const exchanged = ended.exitCode === 0 ? [] : ['the data was exchanged; the verification after that reports:']
+  return { ...ended, lines: [...exchanged, ...ended.lines, ...(kept.length > 0 ? keptLines : [])] }
+}
+
+/** Runs the gates of the release, if its replicas run with the restored data. */
+async function verifyRestored(
+  { target, release }: OpenedBackups,
+  { context, action, unverifiedChecks, hasStoppedStore }: Ending,
+): Promise<CommandResult> {
+  if (!release.isApplied) return done({ state: 'restored' }, ['the data is restored; deploy the stack now'])
+  if (hasStoppedStore)
+    return done({ target: target.description, release: release.number, state: 'completed' }, [
+      'no gate was awaited; run `windlass verify` once everything is started',
+    ])
+  try {
+    return await verifyRunning(target, context, { after: action, unverifiedChecks })
+  } catch (error) {
+    // The usual advice to repeat an interrupted command would replace the data once more.
+    if (!context.interruption.drain.aborted) throw error
+    const verdict = withUnverifiedChecks(verified, [
+      { what: 'no gate was awaited', command: 'windlass verify', kind: 'unobserved' },
+    ])
+    return { exitCode: exitCode.interrupted, data: { state: 'interrupted' }, lines: [], verdict }
+  }
+}

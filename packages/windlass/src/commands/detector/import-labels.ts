@@ -1,0 +1,38 @@
+import { resolve } from 'node:path'
+import { importedSchema, type PastCase } from '@windlass/detect/label-schemas'
+import { readPastCases } from '@windlass/detect/past-cases'
+import { type CommandContext, type CommandResult, done } from '../../command.ts'
+import { columnsOf } from '../../load/column-flags.ts'
+import { type DetectorFlags, explainOlder, withDetector } from '../../operate/call-detector.ts'
+
+interface ImportFlags extends DetectorFlags {
+  readonly cases: string
+  readonly label?: PastCase['label']
+  readonly note?: string
+  readonly author?: string
+  readonly chain?: string
+  readonly unit?: 'whole' | 'base'
+  readonly column?: readonly string[]
+}
+
+/** Stores the cases of a file as labels: all of them, or none. */
+export function importLabels(options: ImportFlags, context: CommandContext): Promise<CommandResult> {
+  const { cases: path, label, note, author, chain, unit, column, ...flags } = options
+  return withDetector(flags, context, async (ask, settings) => {
+    const notes: string[] = []
+    const cases = await readPastCases({
+      file: { kind: 'file', path: resolve(context.directory, path), chain, unit, columns: columnsOf(column) },
+      label,
+      assets: settings?.assets,
+      onNote: (text) => notes.push(text),
+      signal: context.interruption.drain,
+    })
+    const request = { method: 'POST', path: '/api/v1/labels/import', body: { cases, note, author } } as const
+    const counts = await ask({ ...request, answer: importedSchema }).catch(explainOlder('how to import labels'))
+    return done({ ...counts, notes }, [
+      ...notes.map((text) => `note: ${text}`),
+      `labels: ${counts.added} added, ${counts.replaced} replaced, ${counts.unchanged} unchanged`,
+      '`windlass labels list` shows what the detector has learned from each.',
+    ])
+  })
+}

@@ -1,0 +1,68 @@
+import type { AnyOperationOf, RunnablePlan } from '@windlass/rollout/action-operation'
+import { change } from '@windlass/rollout/change'
+import { consentsOf } from '@windlass/rollout/consent'
+import type { FilesOf } from '@windlass/rollout/release-context'
+import { clientResyncIntent } from '@windlass/rollout/resync-client'
+import { nodeFilesOf } from '@windlass/stack/node-files'
+import { parseStack } from '@windlass/stack/stack'
+import { type CommandContext, type CommandResult, done, usageError } from '../../command.ts'
+import { commandWords } from '../../load/command-words.ts'
+import { openRunningTarget } from '../../load/running-release.ts'
+import { actionResult, throwFailure } from '../../operate/action-result.ts'
+import { agrees } from '../../operate/agrees.ts'
+import { procedureOf } from '../../operate/procedure.ts'
+import { stepReporter } from '../../reporters/rollout/step-reporter.ts'
+import type { ResyncFlags } from './resync-source.ts'
+
+/** Lets Windlass's own node or one client of an Ethereum node sync again, or gives it its old database back. */
+export async function resyncClient(options: ResyncFlags, context: CommandContext): Promise<CommandResult> {
+  const { replica: node, client, undo: isUndo } = options
+  await using target = await openRunningTarget(options, context, 'resync', node)
+  using reporter = stepReporter(context)
+  const changeContext = procedureOf('resync', target, context, reporter)
+  const intent = clientResyncIntent(changeContext, {
+    ...options,
+    node,
+    isUndo,
+    filesIn: client ? nodesWithTwoClients : ownNodes,
+    agrees: (plan) =>
+      agrees([...plan.warnings, `${node} stops, and ${resetIn(plan)?.reason}. Go on?`].join(' '), options.yes, context),
+  })
+  const result = await change(changeContext, intent, { consents: consentsOf(options), isDryRun: options.dryRun })
+  reporter.rest()
+  throwFailure(result, `If ${node} is stopped now, run \`windlass start ${node}\`.`)
+  const how = resetIn(result.plan)?.how ?? 'keep'
+  const undo = commandWords(options, undefined, context).windlass(
+    `resync ${node}${client ? ` --client ${client}` : ''} --undo`,
+  )
+  const directory = client ?? 'ledger'
+  const until = client ? 'you delete it' : 'a peer has supplied a longer chain'
+  const rest = {
+    keep: `its old database stays in its data as ${directory}.replaced-… until ${until}; to return to it: ${undo}`,
+    delete: 'its old database was deleted, because the disk has no room for two',
+    undo: `the newer database stays in its data as ${directory}.rejected-… until you delete it`,
+  }
+  const summary = `${client ? `the ${client} client of ${node}` : node} ${isUndo ? 'has its old database again' : 'begins with an empty database'}`
+  const data = { target: target.description, state: result.state, node, client, canUndo: how === 'keep' }
+  const shown = actionResult(result, target, done(data, [summary]))
+  return result.state === 'done' || result.state === 'failed' ? { ...shown, lines: [...shown.lines, rest[how]] } : shown
+}
+
+function resetIn({ operations }: RunnablePlan): AnyOperationOf<'reset-directory'> | undefined {
+  return operations.find((operation) => operation.kind === 'reset-directory')
+}
+
+function ownNodes(description: unknown): FilesOf {
+  const stack = parseStack(description)
+  return (name) => nodeFilesOf(stack, name)
+}
+
+function nodesWithTwoClients(description: unknown): FilesOf {
+  const stack = description ? parseStack(description) : undefined
+  const names = Object.entries(stack?.components ?? {}).flatMap(([name, component]) =>
+    component.kind === 'chain' && component.beacon ? name : [],
+  )
+  if (stack === undefined || names.length === 0)
+    throw usageError('--client is for an Ethereum node with a `beacon`.', 'Rebuild any other node with --from.')
+  return (name) => (names.includes(name) ? nodeFilesOf(stack, name) : undefined)
+}

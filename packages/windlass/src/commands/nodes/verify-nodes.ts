@@ -1,0 +1,55 @@
+import { resolve } from 'node:path'
+import { type CommandContext, type CommandResult, done, exitCode } from '../../command.ts'
+import { readSavedNode, saveNode } from '../../external/saved-nodes.ts'
+import { openChain } from '../../library/open-chain.ts'
+import { areAllWell, isBack, mayStop, type Verdict } from '../../library/verify.ts'
+import { chainOfFlags, type NodeFlags } from '../../load/node-flags.ts'
+import { answerLines, waitReporter } from '../../reporters/answer-lines.ts'
+
+export interface VerifyNodesFlags extends NodeFlags {
+  readonly mayStop?: string
+  readonly isBack?: string
+  readonly save?: string
+  readonly compare?: string
+  readonly serve?: string
+  /** The time limit in seconds. */
+  readonly timeout?: number
+}
+
+const exitCodes = { yes: exitCode.done, no: exitCode.unhealthy, 'cannot-tell': exitCode.failed } as const
+
+/** Judges nodes that are only addresses. It needs no stack file, state or rights, and changes nothing. */
+export async function verifyNodes(flags: VerifyNodesFlags, context: CommandContext): Promise<CommandResult> {
+  const { directory, environment, interruption } = context
+  const chain = await chainOfFlags(flags, directory)
+  const timeoutMs = flags.timeout && flags.timeout * 1_000
+  const options = { environment, timeoutMs, onWait: waitReporter(context), signal: interruption.drain }
+  if (flags.serve !== undefined) {
+    const { serveReadiness } = await import('../../external/serve-readiness.ts')
+    await serveReadiness(await openChain(chain, options), flags.serve)
+    return done(undefined)
+  }
+  if (flags.mayStop !== undefined) {
+    const { baseline, ...verdict } = await mayStop(chain, flags.mayStop, options)
+    if (verdict.answer === 'yes' && flags.save !== undefined)
+      await saveNode(resolve(directory, flags.save), flags.mayStop, baseline)
+    return resultOf(`May ${flags.mayStop} stop?`, verdict)
+  }
+  if (flags.isBack === undefined) return resultOf('Are all nodes well?', await areAllWell(chain, options))
+  const baseline =
+    flags.compare === undefined ? undefined : await readSavedNode(resolve(directory, flags.compare), flags.isBack)
+  return resultOf(`Is ${flags.isBack} back?`, await isBack(chain, flags.isBack, { ...options, baseline }))
+}
+
+function resultOf(question: string, verdict: Verdict): CommandResult {
+  const data = { ...verdict, reasons: verdict.reasons.map(withOptions) }
+  return { exitCode: exitCodes[data.answer], data, lines: answerLines(question, data) }
+}
+
+/** Names the options of this command in the place of the settings of a stack file. */
+function withOptions(reason: string): string {
+  return reason
+    .replace('set `remoteSigner: true`', 'pass --remote-signer')
+    .replaceAll('`reference`', '--reference')
+    .replace(/^the time limit of \S+ s/, '$& (--timeout)')
+}
