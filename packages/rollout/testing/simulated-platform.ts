@@ -86,5 +86,5 @@ export async function simulatedPlatform(components: object, respond: Respond) {
   calls.length = 0
   const { signal, emit, holder } = deployOptions({ target, clock, rendered: { resources: [], workloads: [] } })
   const context = { target, clock, signal, emit, holder }
-  return { deploy, calls, health: () => healthOf(context), verify: () => verifyRelease(context) }
+  return { deploy, calls, world, context, health: () => healthOf(context), verify: () => verifyRelease(context) }
 }
