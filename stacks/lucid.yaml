@@ -71,7 +71,7 @@ components:
     image: registry.example.com/lucid/lucid-api-gateway:1.0.0
     ports: { http: 8080 }
     healthPath: /health
-    checks: [{ get: /sessions }] # passes auth, session-api and their stores; list requests that your clients send
+    checks: [{ get: /sessions }] # passes auth, session-api and session-storage; list requests that your clients send
     needs: [auth, redis]
     talksTo:
       [service-mesh-controller, blockchain-engine, session-api, rdp-server-manager, node-management, tron-gateway]
@@ -422,17 +422,23 @@ environments:
             - |
               const { env } = process
               const text = `${env.WINDLASS_NAME ?? env.HOSTNAME} is a placeholder, version ${env.VERSION ?? 1}\n`
-              const callees = ['AUTH', 'SESSION_API', 'SESSION_STORAGE', 'MONGODB'].filter((name) => env[`${name}_HOST`])
-              async function call(name) {
-                const url = `http://${env[`${name}_HOST`]}:${env[`${name}_PORT`]}/sessions`
-                const response = await fetch(url, { headers: { connection: 'close' } })
-                if (response.status >= 500) throw new Error(`${url} answers ${response.status}`)
-                return (await response.text()).replace(/^(?=.)/gm, '  ')
+              const calls = { // by the end of the path: the components to call, each with its path
+                sessions: { AUTH: '/token', SESSION_API: '/session' },
+                session: { SESSION_STORAGE: '/chunks' },
+              }
+              async function call([name, path]) {
+                if (!env[`${name}_HOST`]) return ''
+                const request = http.get({ host: env[`${name}_HOST`], port: env[`${name}_PORT`], path, agent: false })
+                const [response] = await events.once(request, 'response')
+                const body = (await response.toArray()).join('')
+                if (response.statusCode >= 500) throw new Error(`${name} answers ${response.statusCode}`)
+                return body
               }
               async function answer(path) {
-                if (path === '/metrics') return ''
-                if (env.BROKEN && !path.endsWith('/health')) throw new Error('this version is broken')
-                return path.endsWith('/sessions') ? text + (await Promise.all(callees.map(call))).join('') : text
+                const end = path.split('/').at(-1)
+                if (end === 'metrics') return ''
+                if (env.BROKEN && end !== 'health') throw new Error('this version is broken')
+                return text + (await Promise.all(Object.entries(calls[end] ?? {}).map(call))).join('')
               }
               async function respond(request, response) {
                 response.setHeader('content-type', 'text/plain')
