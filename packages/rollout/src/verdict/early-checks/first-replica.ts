@@ -1,0 +1,213 @@
+import { describeError } from '@windlass/errors/describe-error'
+import type { Unverified } from '@windlass/facts/gate-state'
+import { givenNameOf } from '@windlass/target/object-traits'
+import type { Resource } from '@windlass/target/resource'
+import type { AnyOperation } from '../../plan/action-operation.ts'
+import { serves } from '../../plan/replica-state.ts'
+import { replacesServingPods, whyNotHeld } from '../../plan/resource/rollout-hold.ts'
+import type { ReplicaRequest } from '../../routes/replica-requests.ts'
+import type { FailedResult } from '../final-checks/final-check.ts'
+import type { VerifiedRun } from '../verified-run.ts'
+import { awaitCatchUp, mustCatchUp } from './catch-up.ts'
+import { type Comparison, compareReplicas } from './compare-replicas.ts'
+import type { FirstPodErrors } from './first-pod-errors.ts'
+import type { PendingChanges } from './pending-changes.ts'
+import { checkUnderTraffic } from './under-traffic.ts'
+
+/** What the first replicas of all workloads of a plan share. */
+export interface CourseContext {
+  readonly run: VerifiedRun
+  readonly pending: PendingChanges
+  readonly errors: FirstPodErrors
+  /** Lists the requests that both versions of a workload must pass. */
+  requestsFor(workload: Resource): Promise<readonly ReplicaRequest[]>
+  /** Whether the old version is broken already, so that the release must go forward at once. */
+  hasOldVersionFailed(): boolean
+  onStale(stale: Unverified): void
+  /** Ends the plan. */
+  fail(failed: FailedResult): void
+}
+
+/** The plan is about to run an `operation` on the workload, or begins the `observation` of its first new replica. */
+type Moment = 'operation' | 'observation'
+
+/** The operation that waits at a moment. */
+interface Turn {
+  readonly kind: AnyOperation['kind']
+  readonly signal: AbortSignal
+}
+
+/** Lets the first new replica of a workload prove its version before the old replicas go. */
+export class FirstReplica {
+  readonly #context: CourseContext
+  readonly #workload: Resource
+  readonly #isDeployment: boolean
+  readonly #steps: AsyncGenerator<Moment, void, Turn>
+  /** Resolves once the course waits for its next moment, or has ended. */
+  #paused: Promise<IteratorResult<Moment, void>>
+  /** Whether it is a Deployment that keeps its old pods for now. */
+  #keepsOldPods = false
+
+  constructor(context: CourseContext, workload: Resource) {
+    this.#context = context
+    this.#workload = workload
+    this.#isDeployment = workload.id.startsWith('apps/v1/Deployment/')
+    this.#steps = this.#course()
+    this.#paused = this.#steps.next()
+  }
+
+  /** The course of the first replica. Each `yield` lets the plan go on until it reaches that moment. */
+  async *#course(): AsyncGenerator<Moment, void, Turn> {
+    const { pending, fail } = this.#context
+    const workload = this.#workload
+
+    // Hold: the old replicas stay, while the plan starts a new one.
+    let turn = yield 'operation'
+    while ((await this.#hold(turn)) === 'starting') turn = yield 'operation'
+    const run = { ...this.#context.run, signal: turn.signal }
+    const comparison = await this.#comparison()
+
+    // Catch up, and compare: the new replica must reach the height of an old one, and pass the same requests.
+    const failed = await pending.whileHeld(workload, async () => {
+      const stalled = mustCatchUp(run, workload) ? await awaitCatchUp(run, workload, this.#context.onStale) : undefined
+      return stalled ?? (comparison && compareReplicas(run, workload, comparison))
+    })
+    if (failed) return fail(withHookAdvice(failed, pending.laterParts(workload)))
+
+    // Admit: on one machine, it gets clients. A Deployment goes on to replace its pods.
+    await this.#admit(turn.signal)
+
+    // Observe: on one machine, it must keep passing with clients, while `ObservedRun` sees that it stays up.
+    const { signal } = yield 'observation'
+    const relapse = comparison && (await checkUnderTraffic({ ...run, signal }, workload, comparison))
+    if (relapse) fail(relapse)
+  }
+
+  /** Delays an operation on the workload until the course lets it run. */
+  async before({ kind }: AnyOperation, signal: AbortSignal): Promise<void> {
+    if (this.#isDeployment) return this.#beforeDeploymentStep(kind)
+    if (kind === 'apply' || kind === 'replace-replica') await this.#reach('operation', { kind, signal })
+  }
+
+  /** Runs the last part of the course, if the replica has been admitted. */
+  async observe({ kind }: AnyOperation, signal: AbortSignal): Promise<void> {
+    await this.#reach('observation', { kind, signal })
+  }
+
+  /** Ends the hold of a Deployment that has no old pod left. */
+  async endHold(signal: AbortSignal): Promise<void> {
+    if (this.#keepsOldPods) await this.#admit(signal)
+  }
+
+  /** Resolves once no part of the course runs. */
+  async idle(): Promise<void> {
+    await this.#paused.catch(() => undefined)
+  }
+
+  /** Resumes the course if it waits for this moment, and resolves at its next pause. */
+  #reach(moment: Moment, turn: Turn): Promise<unknown> {
+    this.#paused = this.#paused.then((paused) => (paused.value === moment ? this.#steps.next(turn) : paused))
+    return this.#paused
+  }
+
+  /** The controller of a Deployment replaces the pods, so the course runs beside the gate that waits for them. */
+  async #beforeDeploymentStep(kind: Turn['kind']): Promise<void> {
+    const { run, fail } = this.#context
+    const { target, before, signal } = run
+    const workload = this.#workload
+    if (kind === 'apply') await this.#reach('operation', { kind, signal })
+    else if (this.#keepsOldPods && kind === 'gate')
+      this.#reach('operation', { kind, signal }).catch((error: unknown) => {
+        if (!signal.aborted) fail(resultOfTargetError(run, workload, error))
+      })
+    else if (!this.#keepsOldPods && kind !== 'gate' && kind !== 'remove') {
+      const isAbandoned = before.resources.some((one) => one.id === workload.id && one.isOnProbation)
+      if (isAbandoned) await target.probation?.end(workload, signal)
+    }
+  }
+
+  /** Keeps the old replicas in service during an operation. Returns `started` once there is a new replica to judge. */
+  #hold(turn: Turn): Promise<'starting' | 'started'> {
+    return this.#isDeployment ? this.#holdPods(turn) : this.#holdReplicas(turn)
+  }
+
+  /** Holds a workload whose replicas the plan replaces one by one. */
+  async #holdReplicas({ kind, signal }: Turn): Promise<'starting' | 'started'> {
+    const { run, requestsFor } = this.#context
+    const workload = this.#workload
+    const { id, digest } = workload
+    if (!run.plan.operations.some((one) => one.kind === 'replace-replica' && one.resource === id)) return 'starting'
+    const hasRequests = (await requestsFor(workload)).length > 0
+    if (!hasRequests && !mustCatchUp(run, workload)) return 'starting'
+    const { resources } = await run.target.observe({ isQuick: true, signal })
+    const hasNewReplica = resources.some(
+      (one) => one.id === id && one.replicas.some((replica) => replica.digest === digest && serves(replica)),
+    )
+    if (hasNewReplica && kind !== 'apply') return 'started'
+    // A rollback may return to a version that still runs, which must keep its clients.
+    if (hasRequests || !hasNewReplica) await run.target.probation?.begin(workload, signal)
+    return 'starting'
+  }
+
+  /** Makes a Deployment keep its old pods when it is applied, if they can be compared with a new one. Its gate waits for that one. */
+  async #holdPods({ kind, signal }: Turn): Promise<'starting' | 'started'> {
+    const { run, requestsFor, hasOldVersionFailed } = this.#context
+    const workload = this.#workload
+    if (kind === 'gate') {
+      await awaitFirstPod(run, workload)
+      return 'started'
+    }
+    if (canHold(run, workload) && (await requestsFor(workload)).length > 0 && !hasOldVersionFailed()) {
+      this.#keepsOldPods = true
+      await run.target.probation?.begin(workload, signal)
+    }
+    return 'starting'
+  }
+
+  /** Returns what to compare, unless the old version is no measure, or the new one may need a change that has yet to come. */
+  async #comparison(): Promise<Comparison | undefined> {
+    const { pending, errors, requestsFor, hasOldVersionFailed } = this.#context
+    const workload = this.#workload
+    const tests = await requestsFor(workload)
+    if (tests.length === 0 || hasOldVersionFailed() || pending.awaitsCallee(workload)) return undefined
+    return { tests, errors, awaitsOthers: () => pending.mayAwaitOtherUpdate(workload) }
+  }
+
+  async #admit(signal: AbortSignal): Promise<void> {
+    await this.#context.run.target.probation?.end(this.#workload, signal)
+    this.#keepsOldPods = false
+  }
+}
+
+function canHold({ plan, before }: VerifiedRun, deployment: Resource): boolean {
+  // A canary has compared the versions already.
+  const hasCanary = plan.rendered.workloads.some(({ resource, trial }) => resource === deployment.id && trial)
+  return !hasCanary && replacesServingPods(deployment, before) && whyNotHeld(deployment, before) === undefined
+}
+
+/** Waits until a new pod serves, or no old one does. */
+async function awaitFirstPod({ target, signal }: VerifiedRun, { id, digest }: Resource): Promise<void> {
+  for await (const { resources } of target.watch({ signal })) {
+    const serving = resources.find((one) => one.id === id)?.replicas.filter(serves) ?? []
+    if (serving.length === 0 || serving.some((one) => one.digest === digest)) break
+  }
+  signal.throwIfAborted()
+}
+
+function resultOfTargetError({ clock }: VerifiedRun, { id, component }: Resource, error: unknown): FailedResult {
+  const { message: detail, code, hint } = describeError(error)
+  return {
+    state: 'failed',
+    name: component,
+    failure: { cause: 'target-error', component, detail, code, hint, atMs: clock.nowMs(), ordinals: [] },
+    fault: { kind: 'gate', component, resource: id },
+  }
+}
+
+/** Says that a hook has not run, because Windlass cannot recognize every migration that a new pod may need. */
+function withHookAdvice(result: FailedResult, hooks: readonly Resource[]): FailedResult {
+  if (hooks.length === 0) return result
+  const { failure } = result
+  const advice = `${hooks.map(givenNameOf).join(', ')} did not run; a post-upgrade hook that migrates data needs the setting \`migrates\``
+  return { ...result, failure: { ...failure, detail: `${failure.detail} (${advice})` } }
+}
