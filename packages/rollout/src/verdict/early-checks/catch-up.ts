@@ -1,6 +1,6 @@
 import type { Unverified } from '@windlass/facts/gate-state'
 import { hasSpareReplica } from '@windlass/target/process-set'
-import type { Resource } from '@windlass/target/resource'
+import type { Resource, Workload } from '@windlass/target/resource'
 import { type Follower, followerPollMs, followerText, positionOf, sampleFollowers } from '../../findings/followers.ts'
 import { serves } from '../../plan/replica-state.ts'
 import { patienceMsOf } from '../../run/deadlines.ts'
@@ -14,6 +14,21 @@ const rollbackPatienceMs = 30_000
 /** A version that reports no height for this long is broken, and must not hold up its repair. */
 const silentPredecessorMs = 10_000
 const reportEveryMs = 25_000
+
+type FollowSpec = NonNullable<Workload['follows']>
+
+/** How far the new version of a follower is behind the one that serves. */
+interface Gap {
+  readonly old: Follower
+  /** The last height that the old version has reported. */
+  readonly oldHeight: number
+  readonly next: Follower | undefined
+  /** This is infinite as long as the new version reports no height. */
+  readonly blocks: number
+  /** The time since the gap has last shrunk. */
+  readonly steadyMs: number
+  readonly atMs: number
+}
 
 /** Whether a workload follows a chain, and starts beside another version that serves. */
 export function mustCatchUp({ plan, before }: VerifiedRun, { id, body, digest }: Resource): boolean {
@@ -32,64 +47,81 @@ export async function awaitCatchUp(
   workload: Resource,
   onStale: (stale: Unverified) => void,
 ): Promise<FailedResult | undefined> {
-  const { target, plan, clock, signal, emit } = run
-  const { id, component, digest } = workload
-  const workloads = plan.rendered.workloads.map((one) => (one.resource === id ? one : { ...one, follows: undefined }))
-  const spec = workloads.find(({ follows }) => follows)?.follows
+  const { id, component } = workload
+  const spec = run.plan.rendered.workloads.find(({ resource }) => resource === id)?.follows
   if (spec === undefined) return undefined
 
+  const startedMs = run.clock.nowMs()
+  let reportAtMs = startedMs + followerPollMs
+  for await (const gap of measureGaps(run, workload)) {
+    const { atMs } = gap
+    const standing = standingOf(gap, spec)
+    if (standing === 'caught-up') return undefined
+    if (standing === 'stalled' && isDeploy(run)) return resultOfStall(workload, gap, spec)
+    if (!isDeploy(run) && atMs - startedMs >= patienceMsOf(run, rollbackPatienceMs)) {
+      if (standing !== 'close') onStale(staleCheck(component, gap))
+      return undefined
+    }
+    if (atMs >= reportAtMs) {
+      run.emit({ type: 'follower-progress', component, reason: gapText(component, gap), atMs })
+      reportAtMs = atMs + reportEveryMs
+    }
+  }
+  return undefined
+}
+
+/** Yields the gap at every poll. Ends once the old version is gone or stays silent, or the run must not wait. */
+async function* measureGaps(run: VerifiedRun, { id, digest }: Resource): AsyncGenerator<Gap> {
+  const { target, plan, clock, signal } = run
+  const workloads = plan.rendered.workloads.map((one) => (one.resource === id ? one : { ...one, follows: undefined }))
   const startedMs = clock.nowMs()
   let followers: readonly Follower[] = []
-  let smallestGap = { blocks: Number.POSITIVE_INFINITY, atMs: startedMs }
-  let reportAtMs = startedMs + followerPollMs
+  let smallest = { blocks: Number.POSITIVE_INFINITY, atMs: startedMs }
   let oldHeight: number | undefined
   while (mayWait(run)) {
     const observation = await target.observe({ isQuick: true, isPolled: true, signal })
     followers = await sampleFollowers({ ...run, rendered: { ...plan.rendered, workloads }, observation }, followers)
     const next = followers.find((one) => one.digest === digest)
     const old = followers.find((one) => one.digest !== digest)
-    oldHeight = heightOf(old) ?? oldHeight
-    if (old === undefined) return undefined
-    if (oldHeight === undefined) {
-      if (clock.nowMs() - startedMs >= silentPredecessorMs) return undefined
-      await clock.sleep({ ms: followerPollMs, signal })
-      continue
-    }
-
+    if (old === undefined) return
     const atMs = clock.nowMs()
-    const blocks = oldHeight - (heightOf(next) ?? Number.NEGATIVE_INFINITY)
-    if (blocks < smallestGap.blocks) smallestGap = { blocks, atMs }
-    const steadyMs = atMs - smallestGap.atMs
-    const isClose = blocks <= spec.maxLagBlocks
-    if (blocks <= 0 || (isClose && steadyMs >= steadyGapMs)) return undefined
-    if (!isDeploy(run) && atMs - startedMs >= patienceMsOf(run, rollbackPatienceMs)) {
-      const what = `${component} got its clients at height ${heightOf(next) ?? 'unknown'}, although they had seen ${oldHeight}. They get older data until it has caught up`
-      if (!isClose) onStale({ what, command: 'windlass status', kind: 'outage' })
-      return undefined
-    }
-
-    const state = next ? followerText(next) : `the new version of ${component} is not ready`
-    const detail = `${state}, while the old ${old.replica} serves at height ${oldHeight}`
-    if (isDeploy(run) && !isClose && steadyMs >= spec.stallSeconds * 1_000) {
-      const hint =
-        next?.unknown?.isOwnFault === false
-          ? `The new version may not be at fault. Check ${spec.chain}, and deploy again.`
-          : 'If it pauses for that long, raise `follows.stallSeconds`. If it is meant to lag, raise `follows.maxLagBlocks`.'
-      const failure = { cause: 'gate-failed', component, detail, hint, atMs } as const
-      return {
-        state: 'failed',
-        name: `the progress of ${component}`,
-        failure: { ...failure, ordinals: [] },
-        fault: { kind: 'stall', component, resource: id },
-      }
-    }
-    if (atMs >= reportAtMs) {
-      emit({ type: 'follower-progress', component, reason: detail, atMs })
-      reportAtMs = atMs + reportEveryMs
-    }
+    oldHeight = heightOf(old) ?? oldHeight
+    if (oldHeight !== undefined) {
+      const blocks = oldHeight - (heightOf(next) ?? Number.NEGATIVE_INFINITY)
+      if (blocks < smallest.blocks) smallest = { blocks, atMs }
+      yield { old, oldHeight, next, blocks, steadyMs: atMs - smallest.atMs, atMs }
+    } else if (atMs - startedMs >= silentPredecessorMs) return
     await clock.sleep({ ms: followerPollMs, signal })
   }
-  return undefined
+}
+
+function standingOf({ blocks, steadyMs }: Gap, spec: FollowSpec): 'caught-up' | 'close' | 'behind' | 'stalled' {
+  if (blocks <= 0) return 'caught-up'
+  if (blocks <= spec.maxLagBlocks) return steadyMs >= steadyGapMs ? 'caught-up' : 'close'
+  return steadyMs >= spec.stallSeconds * 1_000 ? 'stalled' : 'behind'
+}
+
+function resultOfStall({ id, component }: Resource, gap: Gap, { chain }: FollowSpec): FailedResult {
+  const hint =
+    gap.next?.unknown?.isOwnFault === false
+      ? `The new version may not be at fault. Check ${chain}, and deploy again.`
+      : 'If it pauses for that long, raise `follows.stallSeconds`. If it is meant to lag, raise `follows.maxLagBlocks`.'
+  return {
+    state: 'failed',
+    name: `the progress of ${component}`,
+    failure: { cause: 'gate-failed', component, detail: gapText(component, gap), hint, atMs: gap.atMs, ordinals: [] },
+    fault: { kind: 'stall', component, resource: id },
+  }
+}
+
+function staleCheck(component: string, { next, oldHeight }: Gap): Unverified {
+  const what = `${component} got its clients at height ${heightOf(next) ?? 'unknown'}, although they had seen ${oldHeight}. They get older data until it has caught up`
+  return { what, command: 'windlass status', kind: 'outage' }
+}
+
+function gapText(component: string, { next, old, oldHeight }: Gap): string {
+  const state = next ? followerText(next) : `the new version of ${component} is not ready`
+  return `${state}, while the old ${old.replica} serves at height ${oldHeight}`
 }
 
 function heightOf(follower: Follower | undefined): number | undefined {
