@@ -6,16 +6,13 @@ import { afterLoadedScripts } from '../../routes/page-scripts.ts'
 import { askReplica, type ReplicaRequest } from '../../routes/replica-requests.ts'
 import { works } from '../../routes/route-history.ts'
 import { serviceOf } from '../../routes/test-request.ts'
-import { patienceMsOf } from '../../run/deadlines.ts'
 import { isEvicted, isOnItsWay, movesOffLostMachine, successorMs } from '../evictions.ts'
 import type { FailedResult } from '../final-checks/final-check.ts'
 import { leastRoundMs, roundMs } from '../test-client.ts'
-import { descriptionOf, mayWait, observeMsOf, reachOf, type VerifiedRun, wrongResponsesMsOf } from '../verified-run.ts'
+import { descriptionOf, mayWait, reachOf, type VerifiedRun } from '../verified-run.ts'
 import { isWrongResponse, mayBeStarting } from '../wrong-responses.ts'
 import type { FirstPodErrors } from './first-pod-errors.ts'
-
-/** A new replica that may still be starting gets this time on top of the observation period. */
-const startingMs = { probed: 30_000, unprobed: 60_000 }
+import { ReplicaPatience } from './replica-patience.ts'
 
 export interface Comparison {
   readonly tests: readonly ReplicaRequest[]
@@ -45,51 +42,44 @@ export async function compareReplicas(
   { tests, awaitsOthers, errors }: Comparison,
 ): Promise<FailedResult | undefined> {
   const { clock, signal, emit } = run
-  const { id, component } = workload
+  const { component } = workload
   const reach = reachOf(run)
-  const isUnprobed = tests.some((test) => reach.unprobed(test).length > 0)
-  const wrongMs = wrongResponsesMsOf(run)
-  const limitMs = Math.max(
-    wrongMs,
-    observeMsOf(run) + patienceMsOf(run, startingMs[isUnprobed ? 'unprobed' : 'probed']),
-  )
+  const patience = new ReplicaPatience(run, tests)
   const startedMs = clock.nowMs()
-  let endMs = startedMs + limitMs
-  let wrongSinceMs: number | undefined
   for (let round = 0; mayWait(run); round++) {
     const pair = await findPair(run, workload)
     if (pair === undefined) return undefined
-    const { next, desiredReplicas } = pair
-    // The successor of an evicted pod gets the whole time once it is ready.
-    const awaitsSuccessor =
-      desiredReplicas !== undefined && (isEvicted(next) || isOnItsWay(next) || movesOffLostMachine(id, next))
-    if (awaitsSuccessor && clock.nowMs() - startedMs < successorMs) {
+    if (awaitsSuccessor(workload, pair) && clock.nowMs() - startedMs < successorMs) {
       await clock.sleep({ ms: roundMs, signal })
-      endMs = clock.nowMs() + limitMs
-      wrongSinceMs = undefined
+      patience.restart()
       continue
     }
     const worst = await worstRegression(run, tests, pair)
     if (worst === undefined) return undefined
 
     const { test, result, detail } = worst
-    // On one machine, the replica gets no clients yet.
-    const reachesClients = !id.startsWith('processes/') && serves(next)
+    const reachesClients = getsClients(workload, pair.next)
     if (reachesClients && result.status !== undefined && isConclusive(worst))
-      errors.add({ component, pod: next.name, name: test.name, reason: result.facts, atMs: clock.nowMs() })
-    if (awaitsOthers()) {
-      endMs = clock.nowMs() + limitMs
-      wrongSinceMs = undefined
-    }
-    const isBlamed = reachesClients && isWrongResponse(result) && !mayBeStarting(test, reach)
-    if (isBlamed) wrongSinceMs ??= clock.nowMs()
-    const dueMs = isBlamed && wrongSinceMs !== undefined ? wrongSinceMs + wrongMs : endMs
-    if (clock.nowMs() >= dueMs) return isConclusive(worst) ? resultOfRegression(run, workload, worst) : undefined
-    const reason = `${detail}; waiting up to ${(isBlamed ? wrongMs : limitMs) / 1_000} s before another one is replaced`
+      errors.add({ component, pod: pair.next.name, name: test.name, reason: result.facts, atMs: clock.nowMs() })
+    if (awaitsOthers()) patience.restart()
+    const harmsClients = reachesClients && isWrongResponse(result) && !mayBeStarting(test, reach)
+    const { lengthMs, isOver } = harmsClients ? patience.forWrongResponse() : patience.forSlowStart()
+    if (isOver) return isConclusive(worst) ? resultOfRegression(run, workload, worst) : undefined
+    const reason = `${detail}; waiting up to ${lengthMs / 1_000} s before another one is replaced`
     if (round === 1) emit({ type: 'route-progress', component, reason, atMs: clock.nowMs() })
     await clock.sleep({ ms: Math.max(roundMs, leastRoundMs(tests, descriptionOf(run))), signal })
   }
   return undefined
+}
+
+/** Whether the new pod was evicted, or its successor is not ready yet. That one gets the whole time. */
+function awaitsSuccessor({ id }: Resource, { next, desiredReplicas }: ReplicaPair): boolean {
+  return desiredReplicas !== undefined && (isEvicted(next) || isOnItsWay(next) || movesOffLostMachine(id, next))
+}
+
+/** A ready pod gets clients at once. On one machine, a replica gets them only once it has passed. */
+function getsClients({ id }: Resource, replica: ObservedReplica): boolean {
+  return !id.startsWith('processes/') && serves(replica)
 }
 
 export function resultOfRegression(
