@@ -23,6 +23,19 @@ export interface NewReplica {
   evictedAtMs?: number | undefined
 }
 
+/** What one observation shows of a new replica. */
+type Sighting =
+  | { readonly state: 'up' }
+  /** It is not ready, which another step of the plan may explain. */
+  | { readonly state: 'recovering' }
+  /** It has crashed, or has lost its readiness without such an excuse. */
+  | { readonly state: 'down'; readonly replica: ObservedReplica }
+  | { readonly state: 'stopped'; readonly replica: ObservedReplica }
+  /** Its pod is gone, and the controller of its workload owes a successor. */
+  | { readonly state: 'replaced'; readonly workload: ObservedResource }
+  /** Nothing can be said yet. If that lasts, its period never completes, and the change is not verified. */
+  | { readonly state: 'unseen' }
+
 /** Time in which a replica must be ready again after the plan has replaced one of its peers, or a service that it calls. */
 const recoveryMs = 30_000
 /** A replica of a proven version only has to show that it can start. */
@@ -105,40 +118,67 @@ export class NewReplicas {
 
   /** Returns the failure of the first replica that has not stayed up. `running` are the operations in progress. */
   judge(observation: Observation, running: readonly AnyOperation[], nowMs: number): Failure | undefined {
-    const { resources } = observation
     const replacing = replacingPods(this.#before, observation)
     for (const id of replacing) this.#disrupted.add(id)
-    for (const [name, known] of [...this.#byName]) {
-      const { gate, first } = known
-      const hasPeers = this.#rollingOf(gate) === 'one-at-a-time' || this.#rollingOf(gate) === 'in-turn'
-      if ([...running.map(({ resource }) => resource), ...replacing].some((id) => hasPeers || id !== gate.resource))
-        known.graceUntilMs = nowMs + recoveryMs
-      const observed = resources.find(({ id }) => id === gate.resource)
-      const stopped = observed?.stopped?.find((one) => one.name === name)
-      if (stopped) return failureOf(known, stopped, nowMs)
-      const replica = observed?.replicas.find((one) => one.name === name)
-      const isReplaced =
-        !replica || isEvicted(replica) || movesOffLostMachine(gate.resource, replica) || known.evictedAtMs !== undefined
-      if (isReplaced && observed?.desiredReplicas !== undefined) {
-        const failure = this.#followSuccessor(known, observed, nowMs)
-        if (failure) return failure
-        continue
-      }
-      // The observation of a replica that has no successor never completes, so it is reported as not verified.
-      if (!replica || hasCondition(replica, 'terminating') || replica.readiness.state === 'unknown') continue
-      if (hasCondition(replica, 'exited') && this.leftMs(known) > 0) continue
-      // While a restart tries to add a pod, those that it has already replaced count as outdated. They still serve.
-      const state = hasCondition(replica, 'outdated') ? 'ready' : replica.readiness.state
-      const isDown = state === 'failed' || (state !== 'ready' && nowMs >= known.graceUntilMs)
-      if (isDown || replica.restarts > first.restarts) {
-        if (!this.#lostItsStore(gate, replica, observation)) return failureOf(known, replica, nowMs)
-        known.first = replica
-        known.fromMs = nowMs
-      }
-      if (state !== 'ready') known.fromMs = nowMs
-      known.toMs = nowMs
+    const changing = [...running.map(({ resource }) => resource), ...replacing]
+    for (const known of this.all) {
+      if (this.#mayDependOn(known, changing)) known.graceUntilMs = nowMs + recoveryMs
+      const failure = this.#track(known, observation, nowMs)
+      if (failure) return failure
     }
     return undefined
+  }
+
+  /** Whether a replica may lose its readiness while these resources change. Its own workload counts only if it has peers there. */
+  #mayDependOn({ gate }: NewReplica, changing: readonly string[]): boolean {
+    const rolling = this.#rendered.workloads.find(({ resource }) => resource === gate.resource)?.rolling.kind
+    const hasPeers = rolling === 'one-at-a-time' || rolling === 'in-turn'
+    return changing.some((id) => hasPeers || id !== gate.resource)
+  }
+
+  /** Extends or restarts the period of a replica, or returns its failure. */
+  #track(known: NewReplica, observation: Observation, nowMs: number): Failure | undefined {
+    const sighting = this.#sightingOf(known, observation, nowMs)
+    switch (sighting.state) {
+      case 'stopped':
+        return failureOf(known, sighting.replica, nowMs)
+      case 'replaced':
+        return this.#followSuccessor(known, sighting.workload, nowMs)
+      case 'unseen':
+        return undefined
+      case 'down':
+        if (!this.#lostItsStore(known.gate, sighting.replica, observation))
+          return failureOf(known, sighting.replica, nowMs)
+        known.first = sighting.replica
+        known.fromMs = nowMs
+        break
+      case 'recovering':
+        known.fromMs = nowMs
+        break
+      case 'up':
+        break
+    }
+    known.toMs = nowMs
+    return undefined
+  }
+
+  #sightingOf(known: NewReplica, { resources }: Observation, nowMs: number): Sighting {
+    const { gate, first } = known
+    const workload = resources.find(({ id }) => id === gate.resource)
+    const stopped = workload?.stopped?.find(({ name }) => name === first.name)
+    if (stopped) return { state: 'stopped', replica: stopped }
+    const replica = workload?.replicas.find(({ name }) => name === first.name)
+    const isGone =
+      !replica || isEvicted(replica) || movesOffLostMachine(gate.resource, replica) || known.evictedAtMs !== undefined
+    if (isGone && workload?.desiredReplicas !== undefined) return { state: 'replaced', workload }
+    if (!replica || hasCondition(replica, 'terminating') || replica.readiness.state === 'unknown')
+      return { state: 'unseen' }
+    if (hasCondition(replica, 'exited') && this.leftMs(known) > 0) return { state: 'unseen' }
+    if (replica.restarts > first.restarts) return { state: 'down', replica }
+    // While a restart tries to add a pod, those that it has already replaced count as outdated. They still serve.
+    if (replica.readiness.state === 'ready' || hasCondition(replica, 'outdated')) return { state: 'up' }
+    const isExcused = replica.readiness.state !== 'failed' && nowMs < known.graceUntilMs
+    return isExcused ? { state: 'recovering' } : { state: 'down', replica }
   }
 
   /** Tracks an evicted pod's replacement once it is ready. Returns a failure if the replacement cannot start. */
@@ -181,10 +221,6 @@ export class NewReplicas {
         starting.includes(id) || this.#disrupted.has(id) || digestIn(this.#rendered, id) !== digestIn(this.#before, id),
     )
     return storeAwayAt(lastEnd.atMs, changed, observation) !== undefined
-  }
-
-  #rollingOf({ resource }: AnyOperation) {
-    return this.#rendered.workloads.find((workload) => workload.resource === resource)?.rolling.kind
   }
 }
 
