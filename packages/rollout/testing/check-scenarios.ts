@@ -98,6 +98,7 @@ export const checkScenarios: Partial<Record<UnverifiedKind, CheckScenario>> = {
   'other-database': reported(checkOf('other-database', { subject: 'app', command: 'windlass verify --checked app' })),
   'undone-migration': reported(checkOf('undone-migration', { subject: 'app', command: 'windlass restart app' })),
   unknown: reported(checkOf('unknown'), 'verify', 'release'),
+  unserved: reported(checkOf('unserved', { subject: 'app' }), 'verify', 'release'),
   'unread-settings': reported(
     checkOf('unread-settings', { subject: 'app', pods: ['app-0'], command: 'windlass restart app' }),
   ),

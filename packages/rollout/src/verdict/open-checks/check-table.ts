@@ -4,7 +4,7 @@ import { unverifiedOutsideChanges } from '../../findings/second-instances.ts'
 import { updateBaseline } from '../../gates/baseline-record.ts'
 import { unverifiedSetups } from '../../records/lost-setups.ts'
 import { readAbandonedChange } from '../../records/standing-change.ts'
-import { askRoutes, isDead } from '../../routes/ask-routes.ts'
+import { askRoutes } from '../../routes/ask-routes.ts'
 import { accept, isWithdrawn } from '../../routes/route-history.ts'
 import { haveClientsRecovered } from '../client-responses.ts'
 import { unverifiedBuilds } from '../in-place-builds.ts'
@@ -19,6 +19,7 @@ import { remarkRows } from './remark-rows.ts'
 import {
   areFilesSettled,
   canBackUp,
+  diagnoseUntilReady,
   hasCurrentSettings,
   hasPassed,
   hasPodRun,
@@ -28,8 +29,8 @@ import {
   isJudgedAgain,
   isMeasuredAgain,
   isMigrationSettled,
-  isReady,
   isRestored,
+  isServedAgain,
   isStarted,
   passesProbes,
   reachesPods,
@@ -161,7 +162,7 @@ export const checkTable: Readonly<Record<UnverifiedKind, CheckRow>> = {
     meaning: 'A component that the release neither changes nor affects is in trouble',
     next: 'repair the cause that `windlass diagnose` shows',
     isSettled: (check, now) => isJudgedAgain(check, now) || hasRecovered(check, now),
-    command: (check, now) => (isReady(check, now) ? 'windlass verify' : 'windlass diagnose'),
+    command: diagnoseUntilReady,
   },
   chain: {
     lifetime: 'event',
@@ -348,7 +349,8 @@ export const checkTable: Readonly<Record<UnverifiedKind, CheckRow>> = {
     subject: 'component',
     meaning: 'Nothing serves a check or a route after a change that affects it, because this component is down',
     next: 'repair the cause that `windlass diagnose` shows, or stop the component',
-    isSettled: ({ subject = '' }, { observation }) => !isDead(subject, observation),
+    isSettled: isServedAgain,
+    command: diagnoseUntilReady,
   },
   'unused-change': {
     lifetime: 'event',

@@ -3,6 +3,7 @@ import type { GateSpec } from '@windlass/interfaces/gate-spec'
 import type { ObservedResource } from '@windlass/target/observation'
 import { isAllStopped } from '../../plan/replica-state.ts'
 import { isResolvedByRestart } from '../../plan/unverified.ts'
+import { isDead } from '../../routes/ask-routes.ts'
 import { checkedBalancers, whyBalancerFails } from '../../routes/load-balancers.ts'
 import { ChangeReach } from '../change-reach.ts'
 import { lastProbes, serviceProbe } from '../last-probes.ts'
@@ -26,7 +27,7 @@ export function hasPassed(gate: GateSpec['kind']): EventLifetime['isSettled'] {
   }
 }
 
-export function isReady(check: Unverified, now: CheckContext): boolean {
+function isReady(check: Unverified, now: CheckContext): boolean {
   return resourcesOf(check, now).every(({ readiness }) => readiness.state === 'ready')
 }
 
@@ -34,6 +35,17 @@ export function isReady(check: Unverified, now: CheckContext): boolean {
 export function hasRecovered(check: Unverified, now: CheckContext): boolean {
   const replicas = resourcesOf(check, now).flatMap((resource) => resource.replicas)
   return isReady(check, now) && replicas.some(({ readiness }) => readiness.sinceMs > openedAtMs(check, now))
+}
+
+/** Whether a dead subject has recovered, was stopped on purpose, or serves when a release or `verify` judges the stack. */
+export function isServedAgain(check: Unverified, now: CheckContext): boolean {
+  if (isDead(check.subject ?? '', now.observation)) return false
+  return hasRecovered(check, now) || resourcesOf(check, now).some(isAllStopped) || isJudgedAgain(check, now)
+}
+
+/** Returns the advice for a subject that was in trouble. */
+export function diagnoseUntilReady(check: Unverified, now: CheckContext): string {
+  return isReady(check, now) ? 'windlass verify' : 'windlass diagnose'
 }
 
 export function isStarted({ replica }: Unverified, { observation }: CheckContext): boolean {
