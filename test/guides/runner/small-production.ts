@@ -35,7 +35,7 @@ export async function smallProduction(template: string, outside: OutsideServices
       // The address of PagerDuty is a setting of Alertmanager, which a test must not change.
       components: {
         ...sizesOf(components),
-        entry: { host: 'production.invalid', loadTest: true },
+        entry: { host: `${outside.name}.invalid`, loadTest: true },
         monitoring: { alerts: { pagerduty: null } },
       },
     },
