@@ -1,6 +1,6 @@
 /** Matches what a browser does not run, and each script with its attributes. An element that is never closed ends with the text. */
 const scriptPattern =
-  /<!--[^]*?(?:-->|$)|<(noscript|template|textarea)\b[^]*?(?:<\/\1|$)|<script\b([^>]*)[^]*?(?:<\/script|$)/gi
+  /<!--.*?(?:-->|$)|<(noscript|template|textarea)\b.*?(?:<\/\1|$)|<script\b([^>]*).*?(?:<\/script|$)/gis
 const runnableType = /^(|module|(text|application)\/javascript)$/i
 
 /** Whether a body is HTML. The reply of a replica has no content type, and no script begins with a tag. */

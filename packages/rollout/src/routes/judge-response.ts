@@ -85,7 +85,7 @@ export function judgeResponse(test: DirectRequest, response: RouteAnswer): Judge
     state: 'answers',
     status,
     facts: `${name} answers ${status}`,
-    ...(page && { scriptUrls: scriptUrlsIn(body, page) }),
+    scriptUrls: page ? scriptUrlsIn(body, page) : undefined,
   }
 }
 

@@ -1,6 +1,5 @@
 import { describeError } from '@windlass/errors/describe-error'
 import type { Unverified } from '@windlass/facts/gate-state'
-import type { Resource } from '@windlass/target/resource'
 import type { AnyOperation } from '../../plan/action-operation.ts'
 import { isServedBy, type ReplicaRequest, unchangedRequests } from '../../routes/replica-requests.ts'
 import { hasTestRequests } from '../../routes/test-request.ts'
