@@ -1,6 +1,6 @@
 import { errorCatalogue } from '../../packages/errors/src/catalogue.ts'
 import { causes } from '../../packages/rollout/src/findings/causes.ts'
-import { decisionTable } from '../../packages/rollout/src/verdict/decide.ts'
+import { decisionTable } from '../../packages/rollout/src/verdict/decision/decide.ts'
 import { checkTable } from '../../packages/rollout/src/verdict/open-checks/check-table.ts'
 import { table } from './markdown-table.ts'
 

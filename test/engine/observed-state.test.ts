@@ -17,7 +17,7 @@ import { planRelease } from '../../packages/rollout/src/plan/release/plan-releas
 import { workloadsOf } from '../../packages/rollout/src/plan/workloads.ts'
 import type { Release } from '../../packages/rollout/src/records/release.ts'
 import { commandOf } from '../../packages/rollout/src/store/command.ts'
-import { stillFailing } from '../../packages/rollout/src/verdict/unused-changes.ts'
+import { stillFailing } from '../../packages/rollout/src/verdict/open-checks/unused-changes.ts'
 import { Watch } from '../../packages/rollout/src/watch/watch.ts'
 import { watchStateSchema } from '../../packages/rollout/src/watch/watch-state.ts'
 import { chainRelease } from '../../packages/rollout/testing/simulated-release.ts'

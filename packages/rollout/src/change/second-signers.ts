@@ -11,7 +11,7 @@ import { operationOn } from '../plan/plan-context.ts'
 import type { Release } from '../records/release.ts'
 import type { RunResult } from '../run/run-plan.ts'
 import { updateStopRecord } from '../store/stop-record.ts'
-import { ranAt } from '../verdict/new-replicas.ts'
+import { ranAt } from '../verdict/replicas/new-replicas.ts'
 import type { ChangeContext } from './change-context.ts'
 import type { Intent } from './intent.ts'
 

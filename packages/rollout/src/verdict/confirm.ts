@@ -12,8 +12,8 @@ import { planRelease } from '../plan/release/plan-release.ts'
 import { drifted } from '../plan/resource/resource-change.ts'
 import type { Failure } from '../run/rollout-event.ts'
 import { type RunPlanOptions, type RunResult, runPlan } from '../run/run-plan.ts'
-import { awaitSuccessors, replacingPods } from './evictions.ts'
 import type { Trace } from './judge.ts'
+import { awaitSuccessors, replacingPods } from './replicas/evictions.ts'
 
 /** Number of checks after which a component that keeps losing its readiness has failed. */
 const maxLooks = 4

@@ -10,7 +10,7 @@ import { type Verdict, verified, withUnverifiedChecks } from '../records/verdict
 import { type Measurement, sumOfMeasurements } from '../routes/measurement.ts'
 import type { Failure, RolloutEvent } from '../run/rollout-event.ts'
 import type { RunResult } from '../run/run-plan.ts'
-import type { DecidedFault } from './circumstances.ts'
+import type { DecidedFault } from './decision/circumstances.ts'
 import { failuresAmong } from './failed-results.ts'
 import type { CheckResult } from './final-checks/final-check.ts'
 import { lastLinesIn, shortenedLog } from './last-lines.ts'

@@ -8,7 +8,7 @@ import type { Release } from '../records/release.ts'
 import { patienceMsOf } from '../run/deadlines.ts'
 import type { RunPlanOptions } from '../run/run-plan.ts'
 import { ChangeReach } from './change-reach.ts'
-import type { Circumstances } from './decide.ts'
+import type { Circumstances } from './decision/decide.ts'
 
 /** These settings say how long new replicas must stay up. Without them, replicas are not observed. */
 export interface ObserveSettings {

@@ -2,7 +2,7 @@ import type { WatchEvent } from '@windlass/interfaces/watcher-report'
 import { type ObservedResource, withCondition } from '@windlass/target/observation'
 import { expect, it } from 'vitest'
 import type { Release } from '../records/release.ts'
-import { stillFailing } from '../verdict/unused-changes.ts'
+import { stillFailing } from '../verdict/open-checks/unused-changes.ts'
 import { Watch } from './watch.ts'
 import { watchStateSchema } from './watch-state.ts'
 

@@ -13,7 +13,7 @@ import type { Plan, ReleasePurpose } from '../../plan/plan.ts'
 import type { FactRecorder } from '../../records/fact-recorder.ts'
 import type { Release } from '../../records/release.ts'
 import type { ReleaseDetails } from '../../records/release-details.ts'
-import type { DecidedFault } from '../../verdict/circumstances.ts'
+import type { DecidedFault } from '../../verdict/decision/circumstances.ts'
 import type { BackupPlan } from './data/plan-backups.ts'
 
 /** A change context whose lock is held, with the environment that its releases are recorded for. */

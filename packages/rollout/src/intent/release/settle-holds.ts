@@ -5,9 +5,9 @@ import type { Resource } from '@windlass/target/resource'
 import { sentence } from '../../findings/finding.ts'
 import { serves } from '../../plan/replica-state.ts'
 import { removeOtherPods } from '../../run/failed-pods.ts'
-import { whyNotPutBack } from '../../verdict/decide.ts'
-import type { Fault } from '../../verdict/fault.ts'
-import { undoRisks } from '../../verdict/undo-risks.ts'
+import { whyNotPutBack } from '../../verdict/decision/decide.ts'
+import type { Fault } from '../../verdict/decision/fault.ts'
+import { undoRisks } from '../../verdict/decision/undo-risks.ts'
 import type { ReleaseRun } from './release-context.ts'
 
 interface ReleaseEnding {

@@ -1,7 +1,7 @@
 import type { Resource } from '@windlass/target/resource'
 import { leastOutage } from '../../routes/samples.ts'
 import type { FailedResult } from '../final-checks/final-check.ts'
-import { leastRoundMs, roundMs } from '../test-client.ts'
+import { leastRoundMs, roundMs } from '../requests/test-client.ts'
 import { descriptionOf, mayWait, observeMsOf, type VerifiedRun } from '../verified-run.ts'
 import {
   type Comparison,

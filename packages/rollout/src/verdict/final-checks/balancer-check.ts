@@ -6,7 +6,7 @@ import { failedChecksOf } from '../../records/failed-checks.ts'
 import { type CheckedService, checkedBalancers, whyBalancerFails } from '../../routes/load-balancers.ts'
 import { patienceMsOf } from '../../run/deadlines.ts'
 import { routeDelayMs } from '../../run/network-waits.ts'
-import { roundMs } from '../test-client.ts'
+import { roundMs } from '../requests/test-client.ts'
 import { descriptionOf, isDeploy, mayWait, reachOf, type VerifiedRun } from '../verified-run.ts'
 import type { CheckResult, FinalCheck } from './final-check.ts'
 

@@ -6,7 +6,7 @@ import { type ClientErrors, clientErrorsText } from '../../routes/measurement.ts
 import { hasIngress } from '../../routes/test-request.ts'
 import { hasRisen } from '../../traffic/compare-versions.ts'
 import type { ChangeTimeline } from '../change-timeline.ts'
-import { countsOf, failsMostClients, responsesSince } from '../client-responses.ts'
+import { countsOf, failsMostClients, responsesSince } from '../requests/client-responses.ts'
 import {
   descriptionOf,
   isDeploy,

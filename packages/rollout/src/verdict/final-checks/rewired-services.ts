@@ -3,7 +3,7 @@ import { objectBody } from '@windlass/target/resource-body'
 import { askServices } from '../../findings/subjects/service-findings.ts'
 import { failedChecksOf } from '../../records/failed-checks.ts'
 import { checkedServices } from '../../routes/load-balancers.ts'
-import { serviceProbe } from '../last-probes.ts'
+import { serviceProbe } from '../replicas/last-probes.ts'
 import { descriptionOf, isDeploy, isObserved, reachOf, type VerifiedRun } from '../verified-run.ts'
 import type { CheckResult, FinalCheck } from './final-check.ts'
 

@@ -6,15 +6,13 @@ import { unverifiedSetups } from '../../records/lost-setups.ts'
 import { readAbandonedChange } from '../../records/standing-change.ts'
 import { askRoutes } from '../../routes/ask-routes.ts'
 import { accept, isWithdrawn } from '../../routes/route-history.ts'
-import { haveClientsRecovered } from '../client-responses.ts'
-import { unverifiedBuilds } from '../in-place-builds.ts'
-import { doubleSigningKeys } from '../key-standings.ts'
-import { forgetLostContracts, lostContracts } from '../lost-contracts.ts'
-import { isJob } from '../new-replicas.ts'
-import { unverifiedRoutes } from '../route-rules.ts'
-import { heldPodChecks, stillFailing } from '../unused-changes.ts'
-import { crashingReplicas } from '../warning-signs.ts'
+import { isJob } from '../replicas/new-replicas.ts'
+import { haveClientsRecovered } from '../requests/client-responses.ts'
+import { unverifiedRoutes } from '../requests/route-rules.ts'
 import type { CheckContext, CheckRow, CompletedRun } from './check-row.ts'
+import { unverifiedBuilds } from './in-place-builds.ts'
+import { doubleSigningKeys } from './key-standings.ts'
+import { forgetLostContracts, lostContracts } from './lost-contracts.ts'
 import { remarkRows } from './remark-rows.ts'
 import {
   areFilesSettled,
@@ -36,6 +34,8 @@ import {
   reachesPods,
   respondsAgain,
 } from './settled-checks.ts'
+import { heldPodChecks, stillFailing } from './unused-changes.ts'
+import { crashingReplicas } from './warning-signs.ts'
 
 /**
  * Every kind of check that can leave a change not verified. `openChecks` applies these rules. After you edit a row, run

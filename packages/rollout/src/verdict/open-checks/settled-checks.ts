@@ -6,9 +6,9 @@ import { isResolvedByRestart } from '../../plan/unverified.ts'
 import { isDead } from '../../routes/ask-routes.ts'
 import { checkedBalancers, whyBalancerFails } from '../../routes/load-balancers.ts'
 import { ChangeReach } from '../change-reach.ts'
-import { lastProbes, serviceProbe } from '../last-probes.ts'
-import { hasRunSince } from '../unused-changes.ts'
+import { lastProbes, serviceProbe } from '../replicas/last-probes.ts'
 import type { CheckContext, EventLifetime } from './check-row.ts'
+import { hasRunSince } from './unused-changes.ts'
 
 /* These conditions settle the checks with the lifetime `event`. */
 

@@ -1,0 +1,36 @@
+import type { Backend } from '../../records/known-facts.ts'
+
+/** A check reports what has gone wrong, and never what to do about it. */
+export type FaultKind =
+  /** A replica crashes or does not become ready, a job fails, or the target refuses a step. */
+  | 'gate'
+  /** The application fails a route or a check. */
+  | 'check'
+  /** No client reaches the application at all. */
+  | 'unreachable'
+  /** A check gets 503 at the end of a change. */
+  | 'unavailable'
+  /** A check gets no response at the end of a change. */
+  | 'silent'
+  /** The stack's own ingress fails a route. */
+  | 'ingress'
+  /** Most real clients of a backend get errors. */
+  | 'client-errors'
+  /** A service no longer follows its chain. */
+  | 'stall'
+  | 'missing-image'
+  | 'double-vote'
+  /** A database has started on other data. */
+  | 'other-data'
+  /** It has done so in another major version. */
+  | 'other-major-version'
+
+export interface Fault extends Backend {
+  readonly kind: FaultKind
+  /** The id of the resource at fault, if it is known. */
+  readonly resource?: string | undefined
+  /** Whether the previous release fails in the same place. */
+  readonly failedBefore?: boolean | undefined
+  /** Whether it has shown only after the release had deleted what it drops. */
+  readonly followsDeletion?: boolean | undefined
+}

@@ -1,0 +1,102 @@
+import { withCondition } from '@windlass/target/observation'
+import { expect, test } from 'vitest'
+import { quorumRelease } from '../../../testing/simulated-release.ts'
+import { simulate } from '../../../testing/simulation.ts'
+import type { Operation } from '../../plan/plan.ts'
+import { revertedKeyWarnings } from '../../plan/release/reverted-secrets.ts'
+import { isResolvedByRestart } from '../../plan/unverified.ts'
+import { writeRelease } from '../../records/history.ts'
+import type { Release } from '../../records/release.ts'
+import { verified, withUnverifiedChecks } from '../../records/verdict-schema.ts'
+import { readVerdicts, writeVerdict } from '../../records/verdicts.ts'
+import { rolledBackFromMs, unusedChanges } from './unused-changes.ts'
+
+test('pods from before the releases that a rollback takes back have its settings, unless they had missed those too', async () => {
+  const context = { ...simulate(), signal: new AbortController().signal }
+  for (const version of [1, 2]) await context.deploy(quorumRelease({ version }))
+  const [first, second] = (await context.releases()) as [Release, Release]
+  const operations = second.operations.map((one) => ({ ...one, difference: [{ path: 'data.greeting' }] }))
+  const rollback: Release = { ...second, operations, intent: { kind: 'rollback', to: 1 } }
+  expect(await rolledBackFromMs(rollback, context)).toBe(second.createdAtMs)
+  expect(await rolledBackFromMs({ ...second, operations }, context)).toBe(Number.NEGATIVE_INFINITY)
+
+  const release = {
+    ...first,
+    paragraph: 'not verified: ConfigMap settings has changed since the start of api-0; run `windlass restart api`',
+  }
+  await writeRelease({ records: context.target.records, signal: context.signal, release })
+  expect(await rolledBackFromMs(rollback, context)).toBe(Number.NEGATIVE_INFINITY)
+})
+
+function rotationOf(path: string, values = {}): Operation {
+  const difference = [{ path, ...values }, { path: 'metadata.annotations.windlass.dev/stored-values' }]
+  return { kind: 'apply', resource: 'v1/Secret/logins', difference } as Operation
+}
+
+function afterRotation(path: string, body: object, values = {}) {
+  const resource = {
+    id: 'apps/v1/StatefulSet/db',
+    component: 'app',
+    phase: 'core' as const,
+    needs: [],
+    digest: 'a',
+    body,
+  }
+  const readiness = withCondition({ state: 'ready', reason: 'Ready', detail: '', sinceMs: 5 })
+  const replicas = [{ name: 'db-0', ordinal: 0, digest: 'a', addresses: {}, readiness, restarts: 0 }]
+  const observation = { atMs: 20, warnings: [], resources: [{ ...resource, readiness, replicas }] }
+  const rendered = { resources: [resource], workloads: [] }
+  const unverifiedChecks = unusedChanges({
+    rendered,
+    observation,
+    operations: [rotationOf(path, values)],
+    createdAtMs: 10,
+    isOlder: () => true,
+  })
+  return { unverifiedChecks, observation }
+}
+
+test.each([
+  ['data.API_KEY', { secretKeyRef: { name: 'logins', key: 'PASSWORD' } }, 0],
+  ['data.PASSWORD', { secretKeyRef: { name: 'logins', key: 'PASSWORD' } }, 1],
+  ['type', { secretKeyRef: { name: 'logins', key: 'PASSWORD' } }, 1],
+  ['data.API_KEY', { secretRef: { name: 'logins' } }, 1],
+  ['data.tls.key', { secret: { secretName: 'logins', items: [{ key: 'tls.crt' }] } }, 0],
+  ['data.tls.crt: line 2', { secret: { secretName: 'logins', items: [{ key: 'tls.crt' }] } }, 1],
+])('a change of %s leaves a pod with %j in need of %i restarts', (path, reference, count) => {
+  expect(afterRotation(path, reference).unverifiedChecks).toHaveLength(count)
+})
+
+test('the advice to restart holds only for a pod that is older than the release', () => {
+  const { unverifiedChecks, observation } = afterRotation('data.API_KEY', { secretRef: { name: 'logins' } })
+  const resolvedFor = (releaseMs: number) =>
+    unverifiedChecks.map((unverifiedCheck) =>
+      isResolvedByRestart({ ...unverifiedCheck, what: 'noise' }, observation, releaseMs),
+    )
+  expect([resolvedFor(10), resolvedFor(1)]).toEqual([[false], [true]])
+})
+
+test('a verdict that an earlier version has stored gets its pods from its words', async () => {
+  const { deploy, releases, target } = simulate()
+  await deploy(quorumRelease({ version: 1 }))
+  const [release] = (await releases()) as [Release]
+  const what = 'ConfigMap settings has changed since the start of api-0, api-1'
+  const stored = { records: target.records, signal: new AbortController().signal }
+  const former = withUnverifiedChecks(verified, [{ what, command: 'windlass restart api', kind: 'unread-settings' }])
+  await writeVerdict(stored, release, former)
+  expect((await readVerdicts(stored))(release)?.unverified).toMatchObject([{ pods: ['api-0', 'api-1'] }])
+})
+
+test('a rollback names the keys that it reverts', () => {
+  expect(revertedKeyWarnings([rotationOf('data.PASSWORD')], 1).join()).toContain(
+    'Secret logins gets the values of release 1 again: PASSWORD.',
+  )
+})
+
+test.each([
+  [false, 'windlass deploy'],
+  [true, 'windlass restart app'],
+])('after the removal of a key with `optional: %s`, the advice is `%s`', (optional, command) => {
+  const reference = { secretKeyRef: { name: 'logins', key: 'PASSWORD', optional } }
+  expect(afterRotation('data.PASSWORD', reference, { from: '(hidden)' }).unverifiedChecks).toMatchObject([{ command }])
+})
