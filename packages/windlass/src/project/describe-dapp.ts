@@ -2,7 +2,7 @@ import { dirname, join, relative } from 'node:path'
 import { gap } from '@windlass/stack/gaps'
 import type { DescribedSource } from '../adopt/describe-source.ts'
 import type { ProjectPlace } from './describe-procfile.ts'
-import { findIn, findScript, installationOf, migrationFilesOf } from './project-files.ts'
+import { findIn, findScript, installationOf, migrationFilesOf, migrationScripts } from './project-files.ts'
 import { type ProjectVariables, readProjectVariables } from './project-variables.ts'
 import {
   block,
@@ -32,6 +32,7 @@ interface DappPlace {
 const parents = ['', '*/', '{packages,apps}/*/']
 const hardhatConfig = 'hardhat.config.*'
 const viteConfig = 'vite.config.*'
+const webNames = 'web,frontend,client,ui,app,nextjs'
 
 /** Finds the configurations of Foundry and Hardhat in a project, relative to its root. */
 export function findContractConfigs(root: string): readonly string[] {
@@ -50,11 +51,11 @@ export function describeDapp(root: string, { directory, available }: ProjectPlac
   const place = { root, directory }
   const folderOf = (files: readonly string[], taken: readonly (string | undefined)[] = []) =>
     files.map((file) => join(root, dirname(file))).find((folder) => !taken.includes(folder))
-  const named = (names: string) => findIn(root, `{.,packages,apps}/{${names}}/package.json`)
+  const named = (names: string, file = 'package.json') => findIn(root, `{.,packages,apps}/{${names}}/${file}`)
   const contracts = folderOf([...findContractConfigs(root), ...named('contracts,contract')])
   const api = folderOf(named('api,backend,server'), [contracts])
   const withVite = findIn(root, ...parents.map((parent) => parent + viteConfig))
-  const web = folderOf([...withVite, ...named('web,frontend,client,ui,app,nextjs')], [api])
+  const web = folderOf([...withVite, ...named(webNames), ...named(webNames, 'index.html')], [api])
 
   const parts = [contractsPart(contracts, place), api && apiPart(api, place), web && webPart(web, place)].flatMap(
     (part) => part || [],
@@ -132,7 +133,7 @@ function apiPart(folder: string, place: DappPlace): Part {
   const port = { PORT: '$(WINDLASS_HTTP_PORT)' }
   const migrate = block('migrate:', [
     'kind: job',
-    ...setting('run', scriptOr('the command that migrates the database', 'migrate', 'db:migrate')),
+    ...setting('run', scriptOr('the command that migrates the database', ...migrationScripts)),
     ...shared,
     'before: [api]',
     ...setting('rerunOn', migrations, 'the only changes that run it again'),
@@ -160,10 +161,12 @@ function webPart(folder: string, { root, directory }: DappPlace): Part {
   const variables = withOwn(readProjectVariables(folder), own)
   const { commands, runner } = installationOf(folder, root)
   const build = findScript(folder, 'build') ? [[runner, 'run', 'build']] : isVite ? [['vite', 'build']] : []
-  const serveFiles = ['caddy', 'file-server', '--root', 'dist', '--listen', '127.0.0.1:$(WINDLASS_HTTP_PORT)']
+  const isPlainPage = findIn(folder, 'package.json').length === 0
+  const served = isVite ? 'dist' : '.'
+  const serveFiles = ['caddy', 'file-server', '--root', served, '--listen', '127.0.0.1:$(WINDLASS_HTTP_PORT)']
   const lines = [
     'kind: service',
-    ...setting('run', isVite ? serveFiles : gap('the command that serves the built frontend on $PORT')),
+    ...setting('run', isVite || isPlainPage ? serveFiles : gap('the command that serves the built frontend on $PORT')),
     ...setting('prepare', [...commands, ...build]),
     ...sourceLines(folder, directory),
     ...needsLines(variables),

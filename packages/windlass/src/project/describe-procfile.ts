@@ -1,7 +1,14 @@
 import { basename, dirname } from 'node:path'
 import { invalidStack } from '@windlass/stack/problem'
 import type { DescribedSource } from '../adopt/describe-source.ts'
-import { bytesOf, findScript, installationOf, migrationFilesOf } from './project-files.ts'
+import {
+  bytesOf,
+  findScript,
+  type Installation,
+  installationOf,
+  migrationFilesOf,
+  migrationScripts,
+} from './project-files.ts'
 import { readProjectVariables } from './project-variables.ts'
 import {
   block,
@@ -41,9 +48,11 @@ export function isProcfile(path: string): boolean {
 /** Translates a Procfile, with the lockfiles and env files beside it. Throws `STACK_INVALID` if it is no Procfile. */
 export function describeProcfile(path: string, { directory, available }: ProjectPlace): DescribedSource {
   const folder = dirname(path)
-  const types = readProcessTypes(path)
+  const written = readProcessTypes(path)
   const variables = readProjectVariables(folder)
   const installation = installationOf(folder, directory)
+  const migration = variables.needsDatabase ? migrationOf(written, folder, installation) : undefined
+  const types = migration?.process ? [migration.process, ...written] : written
   const build = findScript(folder, 'heroku-postbuild', 'build')
   const prepare = [...installation.commands, ...(build ? [[installation.runner, 'run', build]] : [])]
   const named = (name: string) => types.filter((type) => type.name === name)
@@ -103,9 +112,35 @@ export function describeProcfile(path: string, { directory, available }: Project
     ...(prepare.length > 0
       ? []
       : ['No known lockfile was found. Add any commands that install or build to `prepare`.']),
+    ...(migration ? [migration.remark] : []),
+    ...(hasWeb
+      ? ['Each release is tested only with `GET /`. Name a path that does real work in `checks` of web.']
+      : []),
     ...variableRemarks([variables], available),
   ]
   return { text, remarks }
+}
+
+/** Says how the new, empty database gets its tables if no process migrates it. A script of package.json then becomes the release. */
+function migrationOf(
+  types: readonly ProcessType[],
+  folder: string,
+  installation: Installation,
+): { readonly process?: ProcessType; readonly remark: string } | undefined {
+  const migrates = ({ name, command }: ProcessType) =>
+    name === 'release' || (!oneOffName.test(name) && /migrat|upgrade/.test(command))
+  if (types.some(migrates)) return undefined
+  const script = findScript(folder, ...migrationScripts)
+  if (script !== undefined) {
+    const command = `${installation.runner} run ${script}`
+    const remark = `The Procfile has no \`release\`, so \`${command}\` migrates the new database.`
+    return { process: { name: 'release', command }, remark }
+  }
+  if (migrationFilesOf(folder, installation) === undefined) return undefined
+  return {
+    remark:
+      'The new database is empty, and no process seems to run your migrations. Add `release: COMMAND` to the Procfile, and repeat this command with --force.',
+  }
 }
 
 function readProcessTypes(path: string): readonly ProcessType[] {

@@ -71,6 +71,30 @@ describe('a Procfile', () => {
     expect(components.release.rerunOn).toBeUndefined()
   })
 
+  describe('without a release', () => {
+    const manifest = (scripts: object) => JSON.stringify({ scripts, dependencies: { pg: '8' } })
+    const files = { 'package.json': manifest({ migrate: 'postgrator' }), 'migrations/1.sql': '' }
+
+    test('migrates the new database with the script of package.json', async () => {
+      const { problems, components, remarks } = await fromProcfile(files)
+      expect(problems).toEqual([])
+      expect(components.release).toMatchObject({ run: ['sh', '-c', 'npm run migrate'], rerunOn: ['migrations'] })
+      expect(remarks.join()).toContain('`npm run migrate` migrates the new database')
+    })
+
+    test('says that the database stays empty if no script is known', async () => {
+      const { components, remarks } = await fromProcfile({ ...files, 'package.json': manifest({}) })
+      expect(components.release).toBeUndefined()
+      expect(remarks.join()).toContain('Add `release: COMMAND` to the Procfile')
+    })
+
+    test('leaves the migration to a process that runs it at its start', async () => {
+      const { components, remarks } = await fromProcfile({ ...files, Procfile: 'web: npm run migrate && npm start' })
+      expect(components.release).toBeUndefined()
+      expect(remarks.join()).not.toContain('new database is empty')
+    })
+  })
+
   test('also covers the migrations of later Django apps', async () => {
     const { components } = await fromProcfile({ Procfile: 'release: a', 'manage.py': '', 'shop/migrations/1.py': '' })
     expect(components.release.rerunOn).toEqual(['*/migrations'])
@@ -186,6 +210,13 @@ describe('a dapp', () => {
     const { gaps, components } = await fromDapp(files)
     expect(gaps).toEqual(['components.contracts.run', 'components.web.run'])
     expect(Object.keys(components)).toEqual(['node', 'contracts', 'web', 'entry'])
+  })
+
+  test('whose frontend is a plain page serves a copy of it, so that an edit waits for a deploy', async () => {
+    const { gaps, components } = await fromDapp({ 'foundry.toml': '', 'frontend/index.html': '' })
+    expect(gaps).toEqual(['components.contracts.run'])
+    expect(components.web).toMatchObject({ directory: '/project/frontend', prepare: [] })
+    expect(components.web.run.slice(0, 4)).toEqual(['caddy', 'file-server', '--root', '.'])
   })
 
   test('without any known folder asks for that of the contracts', async () => {

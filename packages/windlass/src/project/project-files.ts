@@ -82,6 +82,9 @@ function nodeInstallation(folder: string, root: string): { command: readonly str
   return isBelowRoot ? nodeInstallation(dirname(folder), root) : { command: ['npm', 'install', '--include=dev'] }
 }
 
+/** The usual names of the script in package.json that migrates a database. */
+export const migrationScripts = ['migrate', 'db:migrate']
+
 /** Returns the `rerunOn` of a migration job, or `undefined` if the folder has no migrations in a usual place. */
 export function migrationFilesOf(folder: string, { lockfiles }: Installation): readonly string[] | undefined {
   const holdsFiles = (place: string) => findIn(folder, `${place}/*`).length > 0
