@@ -55,7 +55,7 @@ describe('windlass init and check', () => {
     project.write('windlass.yaml', example)
     await project.done(['init', '--from', 'Procfile'])
     expect(project.read('windlass.yaml')).toContain('node server.js')
-    await project.done(['check'])
+    expect((await project.done(['check', '--strict'])).stdout).toContain('no rate limits')
   })
 
   test('describe a dapp that has a folder of this name, and list its gaps', async () => {

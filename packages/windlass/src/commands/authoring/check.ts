@@ -49,7 +49,8 @@ export async function check(
   ]
   const errors = problems.filter(isError).length
   const warnings = problems.length - errors
-  const valid = errors === 0 && !(strict && warnings > 0)
+  // A warning that no edit lifts would fail every run.
+  const valid = errors === 0 && !(strict && problems.some(({ isStanding }) => !isStanding))
   const counts = [
     ...(errors > 0 ? [counted(errors, 'problem')] : []),
     ...(warnings > 0 ? [counted(warnings, 'warning')] : []),
