@@ -210,8 +210,9 @@ export class Rules {
     const candidate = this.#candidateOf(finding, event, ofLosses)
     const { report, isUrgent, isLargeLoss, isOrdinary, verdict } = candidate
     const { suspicion, attackKind, fallback } = finding
+    const isOfRule = attackKind !== undefined
     // Large losses do not compete, so they take no rank from others.
-    const competes = attackKind !== undefined && !isOrdinary && !isLargeLoss
+    const competes = isOfRule && !isOrdinary && !isLargeLoss
     const ranked = competes ? this.#incidents.add({ ...report, suspicion }) : undefined
     const { tail, isAlert, isWeak } = this.#budget.decide({
       suspicion,
@@ -219,13 +220,14 @@ export class Rules {
       conclusiveRank: ranked?.conclusiveRank,
       isRoutine: ranked?.isRoutine ?? false,
       harm: isUrgent ? Math.max(report.harm, 2) : report.harm,
+      // What the guard raises is budgeted like a large loss.
       isLargeLoss: isLargeLoss || verdict?.decision === 'raise',
       isReported: () => this.#isKnownToUser(candidate),
       atSeconds: event.atSeconds,
     })
     if (isAlert) return { tail, ...this.#raise(candidate, ranked?.addresses) }
     // Every transaction has a finding of a model, and most of them mean nothing.
-    if (attackKind === undefined) return { tail, alert: undefined }
+    if (!isOfRule) return { tail, alert: undefined }
     const withheld = this.#withheld(candidate)
     if (isWeak) this.#reports.ignore(report)
     return fallback === undefined ? { tail, alert: undefined, withheld } : this.#decide(fallback, event, ofLosses)

@@ -97,6 +97,7 @@ function judgeAtOnce(step: TrafficStep, { sample, failure, slowness, noBaseline 
     return { state: 'fail', reasons: isPlain ? [] : [inWords(failure, step)] }
   }
   const mostFail = sample !== 'small' && 2 * next.failed > next.requests
+  // The old version gets no requests any more, so the failures are judged alone.
   if (noBaseline && percent === 100 && mostFail) return { state: 'fail', reasons: [noBaseline] }
   if (decision !== undefined) return { state: 'pass', reasons: [`promoted by ${decision.by}`] }
   if (sample === 'full' && slowness.length > 0 && !canary.confirm) return { state: 'fail', reasons: slowness }

@@ -107,9 +107,10 @@ export function followIncidents(incidents: Incidents, look: IncidentLook): reado
     if (further.some((trouble) => has(incident, trouble))) report(incident, 'further')
     noteFaults(incident, look, changes.has(incident))
   }
+  // The end of an incident overrules any other message.
   for (const incident of incidents.open)
-    if (isOver(incident, look, incidents)) changes.set(incident, 'over')
-    else if (!changes.has(incident)) report(incident, reminderOf(incident, look))
+    if (trackQuiet(incident, look, incidents)) changes.set(incident, 'over')
+    else if (!changes.has(incident)) report(incident, takeReminder(incident, look))
   close(incidents, (incident) => changes.get(incident) === 'over', atMs)
 
   return [...changes].map(([incident, type]) => {
@@ -173,7 +174,7 @@ function place(
 }
 
 /** Returns the message that an incident without news needs, if any. */
-function reminderOf(incident: Incident, look: IncidentLook): 'remains' | 'lasts' | undefined {
+function takeReminder(incident: Incident, look: IncidentLook): 'remains' | 'lasts' | undefined {
   if (outlastsCause(incident, look)) return 'remains'
   return isDueAgain(incident, look) ? 'lasts' : undefined
 }
@@ -363,8 +364,8 @@ function outlastsCause(incident: Incident, look: IncidentLook): boolean {
   return true
 }
 
-/** Whether an incident has been quiet long enough to close. Records when it went quiet; each recurrence quadruples the required time. */
-function isOver(
+/** Records when an incident went quiet, and returns whether it can close. Each recurrence quadruples the required time. */
+function trackQuiet(
   incident: Incident,
   { atMs, troubles, hidden, isSuppressed, afterMs }: IncidentLook,
   { pending }: Incidents,

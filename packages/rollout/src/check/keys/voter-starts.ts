@@ -115,6 +115,7 @@ async function askStart(facts: VoterFacts, replica: StartingReplica): Promise<Ke
     spec,
     replica: name,
   }).filter(({ reference }) => reference === undefined || !late?.hasCaughtUp)
+  // Without a query, the key is unknown. Without keys in it, none is new here.
   if (query === undefined) return isRevived || witnesses.length === 0 ? undefined : withoutKey(facts, name)
   if (query.keys.length === 0) return undefined
 

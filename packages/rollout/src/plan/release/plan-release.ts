@@ -33,7 +33,7 @@ import { withVotersInTurn } from './voters-in-turn.ts'
  * @throws CodedError `ROLLOUT_ORDER` or `ROLLOUT_QUORUM`.
  */
 export function planRelease(options: PlanReleaseOptions): Plan {
-  const tried = options.rendered.resources.filter(({ trialOf }) => trialOf !== undefined)
+  const trialResources = options.rendered.resources.filter(({ trialOf }) => trialOf !== undefined)
   const lasting = options.rendered.resources.filter(({ trialOf }) => trialOf === undefined)
   const context = planContext({ ...options, rendered: { ...options.rendered, resources: lasting } })
   const { rendered, observed, previous, observation, revertsTo } = context
@@ -43,7 +43,7 @@ export function planRelease(options: PlanReleaseOptions): Plan {
   const untouched = leftAlone(context)
   context.warnings.push(...leftAloneWarnings(untouched))
 
-  const canaries = { begun: canariesIn(context), abandoned: abandonedCanaries(context), tried }
+  const canaries = { begun: canariesIn(context), abandoned: abandonedCanaries(context), trialResources }
   const ofCanaries = canaries.begun.flatMap(({ resource, route }) => [resource, route])
   const phases = planPhases(context, {
     skipped: new Set([...[...ofCanaries, ...untouched].map(({ id }) => id), observation.tightQuota]),
@@ -52,7 +52,7 @@ export function planRelease(options: PlanReleaseOptions): Plan {
   })
   const { operations, last } = withCanaries(context, phases, canaries)
   const removals = planObsolete(context, {
-    temporary: tried.filter(({ trialOf }) => canaries.begun.some(({ resource }) => resource.id === trialOf)),
+    temporary: trialResources.filter(({ trialOf }) => canaries.begun.some(({ resource }) => resource.id === trialOf)),
     stopped: phases.stopped,
     abandoned: new Set(canaries.abandoned.map(({ trial: canary }) => canary.component)),
     last,
@@ -96,15 +96,19 @@ interface Canaries {
   readonly begun: ReturnType<typeof canariesIn>
   readonly abandoned: ReturnType<typeof abandonedCanaries>
   /** The resources of the new versions, for all workloads that may have a canary. */
-  readonly tried: readonly Resource[]
+  readonly trialResources: readonly Resource[]
 }
 
 /** Appends the canaries one after the other, and then the drain of those that a rollback abandons. */
-function withCanaries(context: PlanContext, before: PlanPart, { begun, abandoned, tried }: Canaries): PlanPart {
+function withCanaries(
+  context: PlanContext,
+  before: PlanPart,
+  { begun, abandoned, trialResources }: Canaries,
+): PlanPart {
   const operations = [...before.operations]
   let { last } = before
   for (const canary of begun) {
-    operations.push(...planCanary(context, canary, { tried, after: last }))
+    operations.push(...planCanary(context, canary, { tried: trialResources, after: last }))
     last = operations.slice(-1).map(({ id }) => id)
   }
   // New versions stop only once the old ones get all requests again.

@@ -25,7 +25,7 @@ interface Gap {
   readonly next: Follower | undefined
   /** This is infinite as long as the new version reports no height. */
   readonly blocks: number
-  /** The time since the gap has last shrunk. */
+  /** The time since the gap was smallest. */
   readonly steadyMs: number
   readonly atMs: number
 }
@@ -67,6 +67,7 @@ export async function awaitCatchUp(
       reportAtMs = atMs + reportEveryMs
     }
   }
+  // There is nothing to compare with, or no time to wait.
   return undefined
 }
 

@@ -61,7 +61,7 @@ export class FirstReplica {
     const { pending, fail } = this.#context
     const workload = this.#workload
 
-    // Hold: the old replicas stay, while the plan starts a new one.
+    // Hold: the old replicas stay, while the plan starts a new one. If nothing needs a hold, the course stays here.
     let turn = yield 'operation'
     while ((await this.#hold(turn)) === 'starting') turn = yield 'operation'
     const run = { ...this.#context.run, signal: turn.signal }

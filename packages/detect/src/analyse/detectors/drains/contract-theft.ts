@@ -62,6 +62,7 @@ export function inspectLoss(
   const isPaid = isPaidFor(party, change, event, surroundings)
   if (isPaid && !isPaymentForged(loss, sign, surroundings)) return undefined
   if (!loss.victim.hasNewControl && isInvested(loss.payout.to, event, surroundings)) return undefined
+  // A payment that has not explained the loss by now is forged.
   return evidenceOf({ ...loss, sign, hasForgedPayment: isPaid }, event, surroundings)
 }
 

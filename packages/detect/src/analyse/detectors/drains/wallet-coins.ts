@@ -62,6 +62,7 @@ export function inspectCoins(event: ChainEvent, payment: Movement, surroundings:
     const usd = assets.usdOf({ amount, token: undefined })
     // The observed balance ends at 0, so earlier parts count only if it has covered them.
     const balance = held > 0 ? held + row.inRow : 0
+    // One point for each tenfold of the wallet's largest payment, and for each tenfold of rarity on the chain.
     const suspicion = 1 + Math.log10(amount / row.largest) - Math.log10(history.shareOfLarger(amount))
     const loss = { wallet, row, paid, amount, usd, balance, suspicion }
     const damage = isBusy ? damageToBusyWallet(loss, surroundings) : damageToQuietWallet(loss, event, surroundings)

@@ -53,6 +53,7 @@ export function matchOutflows(watching: Watching, folding: Folding): Seen[] {
   const { outflowShare = defaultOutflowShare } = watch
   return flowsOf(watching).flatMap((flow) => {
     const loss = { token: flow.token, amount: -flow.amount }
+    // A gain is a negative loss, and offsets recent outflows.
     if (flow.amount > 0) {
       folding.addOutflow(ruleKeyOf(loss, watching), event.atSeconds, loss.amount)
       return []
