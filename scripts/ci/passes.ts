@@ -8,6 +8,8 @@ interface Pass {
   readonly tree: string
   /** Missing if the tree had uncommitted changes. */
   readonly commit?: string | undefined
+  /** The version of Windlass at that commit. */
+  readonly version?: string | undefined
   readonly seed: number
   readonly seconds: number
   /** The CPU time of the suite's processes, without the cluster and the servers. Missing if it could not be measured. */

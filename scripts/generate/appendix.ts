@@ -6,6 +6,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { commandReference, consentsTable, sharedOptionsTable } from './command-tables.ts'
+import { maturityTable } from './maturity-table.ts'
 import { causesTable, decisionsTable, errorEntries, openChecksTable } from './problem-tables.ts'
 import { settingsTable } from './stack-tables.ts'
 
@@ -15,6 +16,7 @@ export const appendixPages = [
   'docs/operate/roll-back.md',
   'docs/reference/causes.md',
   'docs/reference/commands.md',
+  'docs/reference/maturity.md',
   'docs/reference/node.md',
   'docs/reference/stack.md',
   'docs/reference/verdicts.md',
@@ -25,6 +27,7 @@ const generators: Readonly<Record<string, () => string>> = {
   consents: consentsTable,
   decisions: decisionsTable,
   errors: errorEntries,
+  maturity: maturityTable,
   openChecks: openChecksTable,
   sharedOptions: sharedOptionsTable,
 }

@@ -56,6 +56,7 @@ function smallProject() {
   for (const path of ['.ci', 'scripts/ci']) cpSync(join(root, path), join(cwd, path), { recursive: true })
   write('project/scripts/ci/suites.ts', `export const suites = ${JSON.stringify(suites)}`)
   write('project/scripts/ci/passes.json', '{}')
+  write('project/package.json', '{ "version": "1.2.0", "type": "module" }')
   appendFileSync(join(cwd, 'scripts/ci/watchdog.sh'), 'load_percent() { cat $TMPDIR/load; }\n')
   write('load', '0')
   program('act', 'echo $1 >>$TMPDIR/log; . $TMPDIR/steps/$1')
@@ -119,7 +120,7 @@ describe.runIf(process.platform === 'linux')('.ci/run, whose watchdog needs Linu
     project.during('first', 'touch $TMPDIR/project/new.txt; test ! -e new.txt')
     await project.run('SEED=7 .ci/run --resume HEAD first')
     const [tree, commit] = [project.git('rev-parse', 'HEAD^{tree}'), project.git('rev-parse', '--short=8', 'HEAD')]
-    expect(project.passes()).toEqual({ first: expect.objectContaining({ tree, commit, seed: 7 }) })
+    expect(project.passes()).toEqual({ first: expect.objectContaining({ tree, commit, version: '1.2.0', seed: 7 }) })
     expect((await project.run('SEED=8 .ci/run --resume HEAD first')).steps).toEqual(['first'])
   })
 
