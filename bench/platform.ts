@@ -1,5 +1,5 @@
 /**
- * Measures a deploy, an update and a rollback of the template `lucid`, with placeholders for its services. At the same time, kubectl
+ * Measures a deploy, an update and a rollback of the template `lucid`, with placeholders for its services. After each, kubectl
  * applies the same objects to another namespace, phase by phase. `COMPONENTS` is a pattern that selects some components.
  */
 import { randomUUID } from 'node:crypto'
@@ -38,13 +38,8 @@ export const measure: Benchmark = async ({ version, directory }) => {
     for (const { name, command, release } of steps) {
       await writeFile(file, await stackText(context, namespace, release))
       const resources = await resourcesOf(file, await stackText(context, scripted, release))
-      const runs = [
-        windlass(command, '--observe', String(observationSeconds)),
-        applyByPhase(resources, scripted, directory),
-      ] as const
-      // If one fails, the other must end before its namespace is deleted.
-      await Promise.allSettled(runs)
-      const [seconds, scriptSeconds] = await Promise.all(runs)
+      const seconds = await windlass(command, '--observe', String(observationSeconds))
+      const scriptSeconds = await applyByPhase(resources, scripted, directory)
       figures[`${name}, windlass, s`] = seconds
       figures[`${name}, kubectl, s`] = scriptSeconds
       figures[`${name}, ratio without the observation period`] = (seconds - observationSeconds) / scriptSeconds
