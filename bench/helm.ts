@@ -1,4 +1,4 @@
-/** A good and two bad releases of one chart, with Windlass and with `helm upgrade --atomic` at the same time. Needs a cluster and Helm 3. */
+/** A good and two bad releases of one chart, with Windlass and with `helm upgrade --atomic` in turn. Needs a cluster and Helm 3. */
 import { execFile } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { mkdir, writeFile } from 'node:fs/promises'
@@ -60,13 +60,12 @@ export const measure: Benchmark = async ({ version, directory, signal }) => {
     for (const [value, release] of Object.entries(releases)) {
       if (process.env['RELEASES']?.includes(value) === false) continue
       await write('values.yaml', `version: ${value}\n`)
-      const startedMs = performance.now()
-      const upgrades = Object.entries(tools).map(async ([tool, upgrade]) => {
+      for (const [tool, upgrade] of Object.entries(tools)) {
+        const startedMs = performance.now()
         await Promise.allSettled([upgrade()])
         figures[`${release}, ${tool}, s`] = (performance.now() - startedMs) / 1_000
         figures[`${release}, ${tool}, stays deployed`] = Number((await deployedVersion(`${prefix}-${tool}`)) === value)
-      })
-      await Promise.all(upgrades)
+      }
     }
     return figures
   } finally {
