@@ -1,4 +1,4 @@
-import { readdir, writeFile } from 'node:fs/promises'
+import { readdir, rename, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { expect, test } from 'vitest'
 import { startTestNode, temporaryDirectory } from '../../testing/start-test-node.ts'
@@ -34,6 +34,19 @@ test('a new node that starts from the backup of a running node follows its chain
   expect((await follower.status()).height).toBeGreaterThanOrEqual(second.height)
   const status = await follower.until(({ height, peers }) => height > second.height && peers.length > 0)
   expect(status.peers.map(({ chain }) => chain)).not.toContain('refused')
+})
+
+test('the new backup stays although the name of an older one sorts after it', async () => {
+  await using opened = new AsyncDisposableStack()
+  const { path } = opened.use(await temporaryDirectory())
+  const node = opened.use(await startTestNode({ name: 'node-0', dataDir: join(path, 'node-0') }))
+  await node.until(({ height }) => height >= 1)
+  const directory = join(path, 'backups')
+  const options = { source: node.metrics.url, directory, keep: 1, signal }
+  const first = await backUpNode(options)
+  await rename(first.file, join(directory, `2999-01-01T00-00-00Z-block-${first.height}.snapshot`))
+  const second = await backUpNode(options)
+  expect(await readdir(directory)).toEqual([basename(second.file)])
 })
 
 test('a backup of an unreachable node fails, and the message names the address', async () => {

@@ -44,7 +44,7 @@ export async function backUpNode(options: {
     const isTaken = (await readdir(directory)).includes(`${start}${suffix}`)
     const name = `${start}${isTaken ? `-${head.hash.slice(2, 10)}` : ''}${suffix}`
     await rename(partial, join(directory, name))
-    const deleted = await deleteOld(directory, join(directory, name), keep)
+    const deleted = await deleteOld(directory, name, keep)
     return { ...head, file: join(directory, name), bytes, restoreSeconds, deleted }
   } finally {
     for (const path of [partial, test]) deleteOwn(path)
@@ -72,14 +72,14 @@ async function download(source: string, file: string, signal: AbortSignal): Prom
   }
 }
 
-/** Deletes all but the latest `keep` backups of the chain that `latest` contains. */
+/** Deletes all but `keep` backups of the chain in the file named `latest`. That file stays, wherever the clock has sorted its name. */
 async function deleteOld(directory: string, latest: string, keep: number): Promise<readonly string[]> {
-  const chain = await firstBlockHash(latest)
+  const chain = await firstBlockHash(join(directory, latest))
   const chainFiles: string[] = []
   for (const name of (await readdir(directory)).toSorted())
     if (chain !== undefined && name.endsWith(suffix) && (await firstBlockHash(join(directory, name))) === chain)
       chainFiles.push(name)
-  const old = chainFiles.slice(0, -keep)
+  const old = [...chainFiles.filter((name) => name !== latest), latest].slice(0, -keep)
   for (const name of old) deleteOwn(join(directory, name))
   return old
 }
