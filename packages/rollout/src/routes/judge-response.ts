@@ -60,6 +60,7 @@ export interface Judgement {
   readonly secureStatus?: number
   /** If a good response is HTML, this lists the scripts of its own origin, until `withScripts` has requested them. */
   readonly scriptUrls?: readonly string[] | undefined
+  /** Whether the response is a page whose own scripts have all loaded. That includes a page without any. */
   readonly hasLoadedScripts?: true | undefined
   /** Says which script the page lacks. That alone is no failure, because the old version may have lacked it too. */
   readonly missingScript?: string | undefined

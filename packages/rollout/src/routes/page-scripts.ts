@@ -24,11 +24,11 @@ export async function withScripts<Test extends DirectRequest, Page extends Judge
     return why ? `the page ${test.name} needs the script ${url.pathname}, which ${why}` : []
   })
   const hasLoaded =
-    scripts.length > 0 && scripts.every(({ result }) => result?.state === 'answers' && result.status === 200)
+    page.scriptUrls !== undefined && scripts.every(({ result }) => result?.state === 'answers' && result.status === 200)
   return { ...page, scriptUrls: undefined, missingScript, hasLoadedScripts: (hasLoaded && !missingScript) || undefined }
 }
 
-/** Turns the result of a page that lacks a script into a failure. Use this if the scripts of the old version have loaded. */
+/** Turns the result of a page that lacks a script into a failure. Use this if the old version's page has lacked none. */
 export function afterLoadedScripts<Page extends Judgement>(page: Page): Page {
   return page.missingScript ? { ...page, state: 'regressed', facts: page.missingScript } : page
 }

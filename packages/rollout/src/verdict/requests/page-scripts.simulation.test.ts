@@ -33,6 +33,13 @@ describe.each([1, 3])('with %i replicas', (replicas) => {
     expect(result).toMatchObject(lacksScript(why))
   })
 
+  test('a page whose first own script is missing is rolled back', async () => {
+    const inline = { status: 200, body: '<!doctype html>apples<script>start()</script>' }
+    const respond: ReturnType<typeof site> = (call) => (call.version === 1 ? inline : site([2])(call))
+    const { result } = await (await simulatedMachine(respond, { replicas })).deploy()
+    expect(result).toMatchObject(lacksScript('answers 404'))
+  })
+
   test('new names of scripts fail nothing, although the ingress mixes the versions for a while', async () => {
     const { result } = await (await simulatedMachine(site(), { replicas })).deploy()
     expect(result).toMatchObject({ verdict: { outcome: 'verified', testRequests: { failed: 0 } } })
