@@ -21,6 +21,7 @@ import {
 interface Part {
   readonly variables: ProjectVariables
   readonly components: readonly Lines[]
+  readonly remarks?: readonly string[]
 }
 
 /** The root of the project, and the folder of the stack file. */
@@ -74,7 +75,8 @@ export function describeDapp(root: string, { directory, available }: ProjectPlac
     ([what, folder]) => `${what}: ${folder ? `./${relative(root, folder)}` : 'not found'}`,
   )
   const recipes = 'docs/setup/contracts.md has deploy scripts for Hardhat and Foundry.'
-  return { text, remarks: [`Folders for ${found.join('; ')}.`, ...variableRemarks(variables, available), recipes] }
+  const ofParts = [...parts.flatMap(({ remarks = [] }) => remarks), ...variableRemarks(variables, available)]
+  return { text, remarks: [`Folders for ${found.join('; ')}.`, ...ofParts, recipes] }
 }
 
 function contractsPart(found: string | undefined, { root, directory }: DappPlace): Part {
@@ -167,7 +169,7 @@ function webPart(folder: string, { root, directory }: DappPlace): Part {
   const lines = [
     'kind: service',
     ...setting('run', isVite || isPlainPage ? serveFiles : gap('the command that serves the built frontend on $PORT')),
-    ...setting('prepare', [...commands, ...build]),
+    ...setting('prepare', isPlainPage ? [writeAddress] : [...commands, ...build]),
     ...sourceLines(folder, directory),
     ...needsLines(variables),
     'ports: { http: 8091 }',
@@ -175,8 +177,13 @@ function webPart(folder: string, { root, directory }: DappPlace): Part {
     'checks: [{ get: /, expect: { text: <script } }]',
     ...variableLines(variables),
   ]
-  return { variables, components: [block('web:', lines)] }
+  return { variables, components: [block('web:', lines)], remarks: isPlainPage ? [addressRemark] : [] }
 }
+
+// A plain page has no build that could read a variable.
+const addressFile = 'contract-address.txt'
+const writeAddress = ['sh', '-c', `printf %s "$CONTRACT_ADDRESS" >${addressFile}`]
+const addressRemark = `Let the page fetch /${addressFile}. If its code has the address, it keeps calling the old contract after a new one is deployed.`
 
 const nodeUrl = 'http://$(NODE_HOST):$(NODE_PORT)'
 const contractAddress = '$(contracts.address)'

@@ -79,7 +79,7 @@ export function describeProcfile(path: string, { directory, available }: Project
       'kind: service',
       `ports: { http: ${[8090, 8100].includes(entryPort) ? 8091 : 8090} }`,
       'replace: side-by-side # the old version serves until the new one has passed',
-      '# checks: [{ get: / }] # requests that every release must answer',
+      '# checks: [{ get: /, expect: { text: Welcome } }] # requests that every release must answer',
     ]
   }
   const componentLines = (type: ProcessType): Lines => {
@@ -114,7 +114,9 @@ export function describeProcfile(path: string, { directory, available }: Project
       : ['No known lockfile was found. Add any commands that install or build to `prepare`.']),
     ...(migration ? [migration.remark] : []),
     ...(hasWeb
-      ? ['Each release is tested only with `GET /`. Name a path that does real work in `checks` of web.']
+      ? [
+          'Each release is tested only with `GET /`. List the paths that do real work in `checks` of web, each with a text to `expect`.',
+        ]
       : []),
     ...variableRemarks([variables], available),
   ]

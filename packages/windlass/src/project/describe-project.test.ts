@@ -212,10 +212,11 @@ describe('a dapp', () => {
     expect(Object.keys(components)).toEqual(['node', 'contracts', 'web', 'entry'])
   })
 
-  test('whose frontend is a plain page serves a copy of it, so that an edit waits for a deploy', async () => {
+  test('whose frontend is a plain page serves a copy of it, with the address of the contract in a file', async () => {
     const { gaps, components } = await fromDapp({ 'foundry.toml': '', 'frontend/index.html': '' })
     expect(gaps).toEqual(['components.contracts.run'])
-    expect(components.web).toMatchObject({ directory: '/project/frontend', prepare: [] })
+    expect(components.web).toMatchObject({ directory: '/project/frontend' })
+    expect(components.web.prepare).toEqual([['sh', '-c', 'printf %s "$CONTRACT_ADDRESS" >contract-address.txt']])
     expect(components.web.run.slice(0, 4)).toEqual(['caddy', 'file-server', '--root', '.'])
   })
 
