@@ -74,7 +74,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
   'rollout/intent': ['.', 'release'],
   service: ['.'],
   stack: ['change', 'load', 'compose', 'checks', 'derived', '.', 'components'],
-  target: ['target.ts', 'claims', '.', 'records'],
+  target: ['target.ts', 'claims', 'warnings', '.', 'records'],
   windlass: [
     'main.ts',
     'program',

@@ -29,6 +29,8 @@ export const strategyAnnotation = 'windlass.dev/update-strategy'
 export const restartBudgetAnnotation = 'windlass.dev/restart-budget'
 /** Label on probe pods, which test the connections of a component in its place and are not among its replicas. */
 export const probeLabel = 'windlass.dev/probe'
+/** Label on a pod that runs without the objects of its release, and on what it needs: the name of the run. */
+export const temporaryLabel = 'windlass.dev/temporary'
 /** Label on volume claims: the StatefulSet whose template they were created from, which may no longer exist. */
 export const claimOwnerLabel = 'windlass.dev/stateful-set'
 

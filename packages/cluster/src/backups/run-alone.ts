@@ -1,13 +1,10 @@
 import type { Resource } from '@windlass/target/resource'
 import type { IPodTemplateSpec } from 'kubernetes-models/v1'
-import { createObject, readObject, requestDeletion } from '../api/live/collection.ts'
+import { cleanUpMs, createObject, readObject, requestDeletion } from '../api/live/collection.ts'
 import { parseResourceId } from '../api/live/live-object.ts'
-import type { NamespaceScope } from '../api/ownership.ts'
+import { type NamespaceScope, temporaryLabel } from '../api/ownership.ts'
 import type { SecretData } from '../state/secrets/resolve-secrets.ts'
-import { cleanUpMs, type PodRun, runPod } from './run-pod.ts'
-
-/** Label on a pod that runs without the objects of its release, and on what it needs: the name of the run. */
-export const temporaryLabel = 'windlass.dev/temporary'
+import { type PodRun, runPod } from './run-pod.ts'
 
 /** The kinds that a pod reads, with their plurals. */
 const plurals: Readonly<Record<string, string>> = {

@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { VolumeRequest } from '@windlass/target/volumes'
 import type { IEvent, IPod, IPodTemplateSpec, IPreferredSchedulingTerm, IVolume } from 'kubernetes-models/v1'
-import { createObject, listObjects, readObject, requestDeletion } from '../api/live/collection.ts'
+import { cleanUpMs, createObject, listObjects, readObject, requestDeletion } from '../api/live/collection.ts'
 import { untilObject } from '../api/live/informer.ts'
 import { hasEnded, type Live, timeMs } from '../api/live/live-object.ts'
 import { type NamespaceScope, probeLabel } from '../api/ownership.ts'
@@ -12,8 +12,6 @@ import { podReadiness } from '../readiness/pod.ts'
 /** Time for a volume to be created, a node to be found and an image to be pulled. */
 const startMs = 600_000
 const reportMs = 10_000
-/** Time to delete what an interrupted command has created. */
-export const cleanUpMs = 10_000
 
 export interface PodRun extends Pick<VolumeRequest, 'report' | 'signal'> {
   /** Names the run: the same one is continued, not started again. */

@@ -3,11 +3,11 @@ import type { Rendered } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
 import type { VolumeRequest } from '@windlass/target/volumes'
 import type { ILimitRange, IResourceQuota } from 'kubernetes-models/v1'
+import { cleanUpMs } from '../api/live/collection.ts'
 import { untilObject } from '../api/live/informer.ts'
 import { type Live, parseResourceId } from '../api/live/live-object.ts'
 import type { NamespaceScope } from '../api/ownership.ts'
 import { preparationOf } from './backed-up.ts'
-import { cleanUpMs } from './run-pod.ts'
 
 const requests = { cpu: '10m', memory: '32Mi' }
 const limits = { cpu: '1', memory: '512Mi' }

@@ -1,6 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join, relative, resolve } from 'node:path'
 import type { FileChange } from '@windlass/target/observation'
+import { appliedVersion } from '../code/applied-version.ts'
 import { changesToUndo } from '../code/changes-to-undo.ts'
 import { latestVersions, wasReleased } from '../code/code-store.ts'
 import { earlierCode, writtenCopies } from '../code/earlier-copies.ts'
@@ -22,7 +23,7 @@ import type { WrittenFiles } from '../code/written-files.ts'
 import { fileAt, ifReadable, isInside, realDirectory } from '../files/file-facts.ts'
 import type { Home } from '../files/home.ts'
 import type { DesiredSet } from '../state/desired-set.ts'
-import { appliedVersion, type PreparedCode } from './prepare-code.ts'
+import type { PreparedCode } from './prepare-code.ts'
 import { presentWrites } from './present-writes.ts'
 
 /* What a user should know about the code and data of programs, in sentences. */

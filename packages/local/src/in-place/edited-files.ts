@@ -1,5 +1,6 @@
 import { resolve } from 'node:path'
 import { outputsFileVariable } from '@windlass/interfaces/job-outputs'
+import { appliedVersion } from '../code/applied-version.ts'
 import { isSource } from '../code/file-kinds.ts'
 import { rerunsJob } from '../code/listed-files.ts'
 import { type CodeRule, manifestPath, readManifestAt } from '../code/manifest.ts'
@@ -10,7 +11,6 @@ import { fileAt, hashFile } from '../files/file-facts.ts'
 import { type Home, homeAt } from '../files/home.ts'
 import { editedSources } from '../releases/read-sources.ts'
 import { appliedRelease, type DesiredReplica, type DesiredSet, readDesiredSets } from '../state/desired-set.ts'
-import { appliedVersion } from './prepare-code.ts'
 import { presentWrites } from './present-writes.ts'
 
 /** Returns the absolute paths of the code and the mounted files that differ from what the release in a home holds. */

@@ -3,13 +3,12 @@ import { join, resolve } from 'node:path'
 import { digestOf } from '@windlass/target/canonical-json'
 import type { ProcessSet } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'
-import { latestVersions } from '../code/code-store.ts'
+import { lastVersionOf } from '../code/applied-version.ts'
 import { earlierCode } from '../code/earlier-copies.ts'
 import { dotenvFiles, isDotenv } from '../code/file-kinds.ts'
 import {
   type CodeChange,
   type CodeRule,
-  type CodeVersion,
   codeDirectory,
   contentOf,
   type Manifest,
@@ -70,16 +69,6 @@ export interface PreparedCode {
   /** The version that was deployed last, if it is stored. */
   readonly known: Manifest | undefined
   readonly written: WrittenFiles
-}
-
-/** Returns the version of the code that was last applied to a process set. */
-export function appliedVersion({ component, applied: [first] }: DesiredSet): CodeVersion | undefined {
-  return first && { component, content: first.launch.content, digest: first.digest }
-}
-
-/** Returns the version of the code that a component last had. After `down`, only the store remembers it. */
-export function lastVersionOf(home: Home, component: string, set: DesiredSet | undefined): CodeVersion | undefined {
-  return (set && appliedVersion(set)) ?? latestVersions(home).find((one) => one.component === component)
 }
 
 /** Returns the applied process set, unless it runs from a release directory. */

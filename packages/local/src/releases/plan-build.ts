@@ -4,10 +4,10 @@ import { runsForVariable } from '@windlass/interfaces/process-environment'
 import { digestOf } from '@windlass/target/canonical-json'
 import type { ProcessSet } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'
+import { lastVersionOf } from '../code/applied-version.ts'
 import { dotenvFiles } from '../code/file-kinds.ts'
 import { fileAt, ifReadable, isInside, realDirectory } from '../files/file-facts.ts'
 import type { Home } from '../files/home.ts'
-import { lastVersionOf } from '../in-place/prepare-code.ts'
 import { appliedRelease, type DesiredSet, readDesiredSet } from '../state/desired-set.ts'
 import {
   type BuiltRelease,

@@ -3,6 +3,7 @@ import type { Observation } from '@windlass/target/observation'
 import type { ProcessSet } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'
 import { withBackupSecrets } from '../backups/backup-secrets.ts'
+import { appliedVersion } from '../code/applied-version.ts'
 import { recordLatest, repairCode, storeCode } from '../code/code-store.ts'
 import { unrestorableFiles } from '../code/damaged-code.ts'
 import { type CodeVersion, type Manifest, manifestPath, readManifestAt } from '../code/manifest.ts'
@@ -20,7 +21,7 @@ import {
   returnAdvice,
   unfollowedRemarks,
 } from '../in-place/code-advice.ts'
-import { appliedVersion, type CodeOptions, prepareCode, runningInPlace } from '../in-place/prepare-code.ts'
+import { type CodeOptions, prepareCode, runningInPlace } from '../in-place/prepare-code.ts'
 import { refuseLeftData, releaseAdvice } from '../in-place/release-advice.ts'
 import { buildImage, pullImage } from '../processes/container-images.ts'
 import { refuseUnreachableHost } from '../processes/container-network.ts'

@@ -1,17 +1,14 @@
 import { hasCondition } from '@windlass/target/condition'
 import type { Observation } from '@windlass/target/observation'
-import { readBaseline } from '../gates/baseline-record.ts'
 import { serves } from '../plan/replica-state.ts'
 import { outsideStops } from '../plan/resource/outside-stops.ts'
-import { failedChecksOf } from '../records/failed-checks.ts'
-import type { Release } from '../records/release.ts'
 import { withLostTls } from './lost-tls.ts'
 import { rejectMisrouted } from './misrouted.ts'
 import { withScripts } from './page-scripts.ts'
 import type { RouteContext } from './route-context.ts'
 import { isFailure, type RouteHistory, withHistory, works } from './route-history.ts'
 import { type AskedRoute, sendRequest } from './send-request.ts'
-import { listTestRequests, serviceRequests, type TestRequest } from './test-request.ts'
+import type { TestRequest } from './test-request.ts'
 
 /** The context in which a test request's result is evaluated. */
 export interface RouteFacts {
@@ -23,28 +20,6 @@ const mostAttempts = 3
 const retryMs = 200
 /** A slow failure is not repeated, because a command has little time. */
 const retryWithinMs = 2_000
-
-/**
- * Tests every route, every check and every request that a release has failed, at the same time. `health` and the watcher judge by
- * this. The workloads in `canaries` get no request, because it would count as their traffic.
- */
-export async function askRoutes(
-  context: RouteContext,
-  observation: Observation,
-  release: Release | undefined,
-  canaries: readonly string[] = [],
-): Promise<readonly AskedRoute[]> {
-  const marks = failedChecksOf(release)
-  const failed = serviceRequests(release?.description).filter(({ name }) => marks.some((one) => one.name === name))
-  const tests = await listTestRequests(context, observation, release?.description, failed)
-  if (tests.length === 0) return []
-  const history = await readBaseline(context.target.records, context.signal)
-  const spared = (test: TestRequest): TestRequest =>
-    test.backends.some((name) => canaries.includes(name))
-      ? { ...test, request: { whySkipped: 'a canary is counting its requests' } }
-      : test
-  return Promise.all(tests.map((test) => askWithRetries(context, spared(test), { observation, history })))
-}
 
 /** Sends a test request, and retries on errors so that a single one does not decide the result. */
 export function askWithRetries(context: RouteContext, test: TestRequest, facts: RouteFacts): Promise<AskedRoute> {

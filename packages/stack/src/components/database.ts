@@ -1,6 +1,5 @@
 import { tcpPortSchema } from '@windlass/interfaces/quantities'
 import { z } from 'zod'
-import { valueAt } from '../path.ts'
 import { containerPathSchema, portNameSchema } from './name.ts'
 import { backupSchema } from './settings/backup.ts'
 import { servingProgramFields } from './settings/container.ts'
@@ -50,7 +49,8 @@ const postgresPort = 15_432
 export function postgresDefaults(written: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
   const { ports, backup } = written
   const hasOwnMethod = (settings: object) => ['dump', 'load', 'stop', 'before'].some((key) => key in settings)
-  const isDumped = backup instanceof Object && !hasOwnMethod(backup) && valueAt(backup, ['method']) !== 'archive'
+  const isArchived = (settings: object) => 'method' in settings && settings.method === 'archive'
+  const isDumped = backup instanceof Object && !hasOwnMethod(backup) && !isArchived(backup)
   const defaults = {
     image: 'postgres',
     run: ['postgres'],

@@ -111,6 +111,9 @@ export function patchObject(connection: Connection, path: string, content: unkno
   return connection.request({ method: 'PATCH', path, query: { fieldManager }, body, ...rest })
 }
 
+/** Time to delete what an interrupted command has created. */
+export const cleanUpMs = 10_000
+
 /** Deletes an object, or with `preconditions` exactly this one. It may be gone, or be another one by now. */
 export function requestDeletion(
   connection: Connection,

@@ -10,7 +10,7 @@ import { metadataOnly, patchObject } from '../../api/live/collection.ts'
 import { parseResourceId, resourceIdOf } from '../../api/live/live-object.ts'
 import { type NamespaceScope, stackLabel, stackSelector } from '../../api/ownership.ts'
 import { type SecretsApi, secretsApi } from '../secrets-api.ts'
-import { readSecret, valuesOf } from './find-secret-keys.ts'
+import { readSecret, valuesOf } from './read-secret.ts'
 import {
   originInWords,
   parseNamedSecret,

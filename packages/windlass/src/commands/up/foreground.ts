@@ -1,13 +1,13 @@
-import type { CommandContext } from '../command.ts'
-import { deployFile } from '../deploy/deploy-file.ts'
-import type { DeployFlags } from '../deploy/deploy-options.ts'
-import { deployResult } from '../deploy/deploy-result.ts'
-import { errorLines } from '../error-report.ts'
-import { commandWords } from '../load/command-words.ts'
-import { loadWanted } from '../load/wanted-stack.ts'
-import { withVerdictShown } from '../reporters/verdict-report.ts'
-import type { OpenedTarget } from '../target/opened-target.ts'
-import { showUntil } from './show-until.ts'
+import type { CommandContext } from '../../command.ts'
+import { deployFile } from '../../deploy/deploy-file.ts'
+import type { DeployFlags } from '../../deploy/deploy-options.ts'
+import { deployResult } from '../../deploy/deploy-result.ts'
+import { errorLines } from '../../error-report.ts'
+import { commandWords } from '../../load/command-words.ts'
+import { loadWanted } from '../../load/wanted-stack.ts'
+import { showUntil } from '../../operate/show-until.ts'
+import { withVerdictShown } from '../../reporters/verdict-report.ts'
+import type { OpenedTarget } from '../../target/opened-target.ts'
 
 /** Resolves at the first edit of a watched file. It is undefined without `--watch`. */
 type UntilChanged = ((signal: AbortSignal) => Promise<void>) | undefined

@@ -1,15 +1,15 @@
 import type { FoundSecretKey, SecretQuery } from '@windlass/target/release-queries'
 import type { Resource } from '@windlass/target/resource'
 import type { IPod, ISecret } from 'kubernetes-models/v1'
-import { lastWriteMs, startedAtMs } from '../../access/changed-secrets.ts'
-import { listObjects, readIfAllowed } from '../../api/live/collection.ts'
+import { listObjects } from '../../api/live/collection.ts'
 import type { Live } from '../../api/live/live-object.ts'
 import type { NamespaceScope } from '../../api/ownership.ts'
 import { podGroups } from '../../checks/preflight/rendered-pods.ts'
 import { createdSecrets, secretKeysOfObjects } from '../../checks/preflight/secrets-of-objects.ts'
 import { podsPath } from '../../pods/component-pods.ts'
 import { secretKeysOfPods, type WantedSecretKey } from '../../pods/referenced.ts'
-import { secretsApi } from '../secrets-api.ts'
+import { readSecret, valuesOf } from '../../state/secrets/read-secret.ts'
+import { lastWriteMs, startedAtMs } from '../changed-secrets.ts'
 
 type SecretRead = WantedSecretKey & { readonly component: string }
 
@@ -51,23 +51,6 @@ export function isChangedStoreReader(resource: Resource, { deployed }: SecretQue
 
 export function isStoreReader({ id }: Resource): boolean {
   return /^external-secrets\.io\/\w+\/ExternalSecret\//.test(id)
-}
-
-/** Reads a Secret with its values. Returns `undefined` if it is missing, or if the user may not read it. */
-export async function readSecret(
-  scope: NamespaceScope,
-  name: string,
-  signal: AbortSignal,
-): Promise<Live<ISecret> | undefined> {
-  const path = secretsApi(scope).pathOf(name)
-  const secret = await readIfAllowed<Live<ISecret>>({ connection: scope.connection, path, signal })
-  return typeof secret === 'string' ? undefined : secret
-}
-
-/** Returns the values of a Secret as text, by key. */
-export function valuesOf(secret: Live<ISecret> | undefined): Readonly<Record<string, string>> {
-  const entries = Object.entries(secret?.data ?? {})
-  return Object.fromEntries(entries.map(([key, value]) => [key, Buffer.from(value, 'base64').toString()]))
 }
 
 /** Whether the last release, or else any running pod, has begun to read a key after it was last written. */

@@ -3,13 +3,12 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { FoundSecretKey, SecretPreview, SecretQuery } from '@windlass/target/release-queries'
 import type { Resource } from '@windlass/target/resource'
 import { z } from 'zod'
-import { createObject, readObject, requestDeletion } from '../../api/live/collection.ts'
+import { cleanUpMs, createObject, readObject, requestDeletion } from '../../api/live/collection.ts'
 import { conditionOf, type LiveObject, parseResourceId } from '../../api/live/live-object.ts'
-import type { NamespaceScope } from '../../api/ownership.ts'
-import { temporaryLabel } from '../../backups/run-alone.ts'
-import { cleanUpMs } from '../../backups/run-pod.ts'
-import { secretsApi } from '../secrets-api.ts'
-import { isChangedStoreReader, isStoreReader, readSecret, valuesOf } from './find-secret-keys.ts'
+import { type NamespaceScope, temporaryLabel } from '../../api/ownership.ts'
+import { readSecret, valuesOf } from '../../state/secrets/read-secret.ts'
+import { secretsApi } from '../../state/secrets-api.ts'
+import { isChangedStoreReader, isStoreReader } from './find-secret-keys.ts'
 
 const syncMs = 30_000
 const pauseMs = 500
