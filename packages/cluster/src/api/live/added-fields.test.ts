@@ -51,11 +51,28 @@ test.each([
   expect(foundIn(object)).toEqual([])
 })
 
-test('added fields stay only in charts and manifests, and not if `rollout undo` has brought them back', () => {
-  const object = live(['windlass', {}], ['kubectl-set', variables('DEBUG')], ['kubectl-rollout', variables('OLD')])
-  const [hotFix, undone] = [{ owner: 'kubectl-set' }, { owner: 'kubectl-rollout' }]
-  expect(sortAddedFields(object, wanted, false)).toMatchObject({ removed: [hotFix, undone], staying: [] })
-  expect(sortAddedFields(object, wanted, true)).toMatchObject({ removed: [undone], staying: [hotFix] })
+test('added fields stay only in charts and manifests, except for those of `kubectl rollout`', () => {
+  const object = live(
+    ['windlass', {}],
+    ['kubectl-set', variables('DEBUG')],
+    ['kubectl-rollout', { 'f:spec': { 'f:paused': {} } }],
+  )
+  const [hotFix, pause] = [{ owner: 'kubectl-set' }, { owner: 'kubectl-rollout' }]
+  expect(sortAddedFields(object, wanted, false)).toMatchObject({ removed: [hotFix, pause], staying: [] })
+  expect(sortAddedFields(object, wanted, true)).toMatchObject({ removed: [pause], staying: [hotFix] })
+})
+
+test('a variable was added by hand as a whole, also after `rollout undo` has set its value', () => {
+  const owning = (fields: object) =>
+    podFields({ 'f:containers': { 'k:{"name":"api"}': { 'f:env': { 'k:{"name":"HOT"}': fields } } } })
+  const object = live(
+    ['kubectl-set', owning({ '.': {}, 'f:name': {} })],
+    ['kubectl', owning({ 'f:value': {} })],
+    ['windlass', variables('LEVEL')],
+  )
+  expect(foundIn(object)).toEqual([
+    { owner: 'kubectl-set', field: '.spec.template.spec.containers[name="api"].env[name="HOT"]' },
+  ])
 })
 
 test('an object without its added fields has all others', () => {

@@ -48,7 +48,7 @@ export function addedFields({ metadata }: LiveObject, wanted: unknown): readonly
 
 /**
  * Divides the added fields into those that a deploy removes, and those that stay. In charts and manifests they stay, as under Helm,
- * unless `kubectl rollout undo` has brought them back from an earlier version of the files.
+ * except for those of `kubectl rollout pause`, with which no deploy could finish.
  */
 export function sortAddedFields(live: LiveObject, wanted: unknown, isOfUserFiles: boolean) {
   const { removed = [], staying = [] } = Object.groupBy(addedFields(live, wanted), ({ owner }) =>
@@ -81,11 +81,18 @@ function fieldsOnlyIn(
     const below = part as FieldSet
     const value = valueAt(wanted, key)
     const known = others.flatMap((set) => (key in set ? [set[key] as FieldSet] : []))
-    if (known.length === 0 && value === undefined) return [{ path: [key], below }]
+    // An item belongs to its creator, also after `kubectl rollout undo` has set its value under another name.
+    const isCreated = key.startsWith('k:') && ownsItself(below) && !known.some(ownsItself)
+    if ((known.length === 0 || isCreated) && value === undefined) return [{ path: [key], below }]
     // A leaf owns everything below it.
     if (known.some((set) => Object.keys(set).length === 0)) return []
     return fieldsOnlyIn(below, known, value).map((field) => ({ ...field, path: [key, ...field.path] }))
   })
+}
+
+/** Whether a field set owns its field, and not only some fields below it. */
+function ownsItself(fields: FieldSet): boolean {
+  return '.' in fields || Object.keys(fields).length === 0
 }
 
 /** The part of a value that a key of a field set names; `undefined` if there is none. */
@@ -119,4 +126,15 @@ export function ownerOfField({ owner, path }: AddedField): FieldOwner {
     return `[${names.map(([name, value]) => `${name}=${JSON.stringify(value)}`).join(',')}]`
   })
   return { owner, field: field.join('') }
+}
+
+/** A field set without these fields. No empty set remains, since that would own everything below it. */
+export function withoutAdded(fields: FieldSet, added: readonly AddedField[]): FieldSet {
+  return added.reduce((set, { path }) => without(set, path), fields)
+}
+
+function without(fields: FieldSet, [key = '', ...below]: readonly string[]): FieldSet {
+  const { [key]: part = {}, ...rest } = fields
+  const left = below.length === 0 ? {} : without(part as FieldSet, below)
+  return Object.keys(left).length === 0 ? rest : { ...rest, [key]: left }
 }

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import { appliers, type FieldSet } from '../../api/live/added-fields.ts'
+import { type AddedField, addedFields, appliers, type FieldSet, withoutAdded } from '../../api/live/added-fields.ts'
 import { metadataOnly, patchObject, readObject } from '../../api/live/collection.ts'
 import { type LiveObject, resourceIdOf } from '../../api/live/live-object.ts'
 import { objectPath, type ServedKinds } from '../../api/live/served-kinds.ts'
@@ -42,9 +42,9 @@ async function takeFields(
 }
 
 /** The patch of the metadata; undefined if the adoption is complete. */
-function changeOf({ metadata }: LiveObject, kind: string): object | undefined {
-  const { managedFields = [], resourceVersion, annotations } = metadata
-  const taken = withTakenFields(managedFields, kind)
+function changeOf(live: LiveObject, kind: string): object | undefined {
+  const { managedFields = [], resourceVersion, annotations } = live.metadata
+  const taken = withTakenFields(managedFields, kind, addedFields(live, { kind }))
   if (annotations?.[formerStateAnnotation] === undefined && isDeepStrictEqual(taken, managedFields)) return undefined
   return { resourceVersion, managedFields: taken, annotations: { [formerStateAnnotation]: null } }
 }
@@ -62,8 +62,9 @@ async function markRevision({ connection, namespace }: NamespaceScope, set: Live
  * Moves the fields of kubectl and Helm to Windlass, with the defaults that the API server has credited to them: half a
  * probe would otherwise outlive the rest. They keep the labels, annotations and number of replicas that the files do not
  * set, such as the annotations by which Helm would recognise the object again, and the values of a Secret that the files lack.
+ * What they have set within an item that was added by hand gets no owner, and so stays with that item.
  */
-function withTakenFields(managedFields: ManagedFields, kind: string): ManagedFields {
+function withTakenFields(managedFields: ManagedFields, kind: string, byHand: readonly AddedField[]): ManagedFields {
   const own = managedFields.find(({ manager, operation }) => manager === fieldManager && operation === 'Apply')
   if (own === undefined) return managedFields
   const applied = (own.fieldsV1 ?? {}) as FieldSet
@@ -81,7 +82,7 @@ function withTakenFields(managedFields: ManagedFields, kind: string): ManagedFie
     const values = kind === 'Secret' ? data : undefined
     const theirs = Object.entries({ 'f:metadata': metadata, 'f:status': status, 'f:spec': replicas, 'f:data': values })
     const lasting = Object.fromEntries(theirs.filter(([, fields]) => fields !== undefined))
-    ours = plus(ours, minus(fieldsV1, lasting))
+    ours = plus(ours, minus(withoutAdded(fieldsV1, byHand), lasting))
     const left = minus(lasting, applied)
     return Object.keys(left).length === 0 ? [] : [{ ...entry, fieldsV1: left as typeof fieldsV1 }]
   })

@@ -2,7 +2,14 @@ import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import type { FieldOwner } from '@windlass/target/difference'
 import { apiStatus, refusal } from '../../api/connection/refusal.ts'
 import type { ApiRequest, Connection } from '../../api/connection.ts'
-import { type AddedField, addedFields, editors, type FieldSet, ownerOfField } from '../../api/live/added-fields.ts'
+import {
+  type AddedField,
+  addedFields,
+  editors,
+  type FieldSet,
+  ownerOfField,
+  withoutAdded,
+} from '../../api/live/added-fields.ts'
 import { unionOf } from '../../api/live/applied-fields.ts'
 import { patchObject, readObject } from '../../api/live/collection.ts'
 import type { LiveObject } from '../../api/live/live-object.ts'
@@ -152,12 +159,10 @@ function withOwner(managedFields: ManagedFields, added: readonly AddedField[]): 
     managedFields.find(({ manager, operation }) => manager === fieldManager && operation === 'Apply') ??
     managedFields.find(({ manager }) => manager === formerEditor)
   const entries = managedFields.flatMap((entry) => {
-    const { manager, subresource, fieldsV1 = {} } = entry
+    const { subresource, fieldsV1 = {} } = entry
     if (subresource !== undefined) return [entry]
     if (entry === heir) return [withFields(entry, taken.reduce(unionOf, fieldsV1))]
-    const left = added
-      .filter(({ owner }) => owner === manager)
-      .reduce<FieldSet>((set, { path }) => without(set, path), fieldsV1)
+    const left = withoutAdded(fieldsV1, added)
     return Object.keys(left).length === 0 ? [] : [withFields(entry, left)]
   })
   if (heir !== undefined || edited === undefined) return entries
@@ -167,11 +172,4 @@ function withOwner(managedFields: ManagedFields, added: readonly AddedField[]): 
 
 function withFields(entry: ManagedFields[number], fieldsV1: FieldSet): ManagedFields[number] {
   return { ...entry, fieldsV1: fieldsV1 as NonNullable<typeof entry.fieldsV1> }
-}
-
-/** A field set without one field. No empty set remains, since that would own everything below it. */
-function without(fields: FieldSet, [key = '', ...below]: readonly string[]): FieldSet {
-  const { [key]: part, ...rest } = fields
-  const left = below.length === 0 ? {} : without(part as FieldSet, below)
-  return Object.keys(left).length === 0 ? rest : { ...rest, [key]: left }
 }
