@@ -102,6 +102,13 @@ test('beside an unready old pod, a bad version gets one pod, which goes even wit
   expect(await field('.spec.strategy.rollingUpdate.maxUnavailable')).toBe('25%')
 })
 
+test('the rollback of a held release does not take the hold for a lost setting', async () => {
+  const { place, statuses } = await adoptedChart(1, { patienceSeconds: 5 })
+  const { stderr } = await place.ends(3, 'deploy', '--set', 'status=500')
+  expect(stderr).not.toContain('loses settings')
+  await expect.poll(statuses).toEqual(['200'])
+})
+
 test('after a kill, Helm repairs the release, and the next deploy removes the hold', async () => {
   const { place, helm, startBadDeploy, field, statuses } = await adoptedChart(3, patient)
   const command = await startBadDeploy()
@@ -130,6 +137,9 @@ test('a release passes beside an autoscaler, keeps a hot fix, and records its --
   const { place, run, field } = await adoptedChart(1)
   await run('autoscale', 'deployment/api', '--min=2', '--max=2')
   await run('set', 'env', 'deployment/api', 'WITHDRAWALS=off')
+  // Afterwards, the name and the value of the variable have different owners.
+  await run('set', 'env', 'deployment/api', 'WITHDRAWALS=slow')
+  await run('rollout', 'undo', 'deployment/api')
   await expect.poll(() => field('.spec.replicas')).toBe('2')
   await run('rollout', 'status', 'deployment/api')
 
@@ -140,9 +150,12 @@ test('a release passes beside an autoscaler, keeps a hot fix, and records its --
   expect(planned.stderr).toContain('keeps the values of an earlier --set: status, token')
   expect(JSON.stringify([stdout, stderr, planned, await place.json('history', '2')])).not.toContain('hunter2')
 
+  await place.ends(0, 'deploy', '--set', 'status=202')
+  expect(await field('..env[*].value')).toBe('8080 202 off')
+
   const [, removal = ''] = /To remove it: kubectl (.*)/.exec(stdout) ?? []
   await run(...removal.split(' '))
-  await place.ends(0, 'rollback')
+  await place.ends(0, 'rollback', '1')
   expect(await field('..env[*].value')).toBe('8080 200')
   expect((await place.ends(0, 'plan')).stderr).not.toContain('earlier --set')
 })

@@ -1,5 +1,11 @@
 import type { Holder, ResourceDifference } from '@windlass/target/difference'
-import { isSettingField, isWindlassMark, objectFields, withLabelMap } from '@windlass/target/object-fields'
+import {
+  isPacingField,
+  isSettingField,
+  isWindlassMark,
+  objectFields,
+  withLabelMap,
+} from '@windlass/target/object-fields'
 import type { Resource, Workload } from '@windlass/target/resource'
 import { fieldDifference } from '../field-difference.ts'
 import type { FieldChange, Obstacle } from '../plan.ts'
@@ -129,6 +135,7 @@ export function reviewInheritedFields(context: PlanContext, resource: Resource, 
   const lost = fieldDifference(difference)
     .filter(({ path, from }) => from !== undefined && isSettingField(path) && !isDescribed(path))
     .map(({ path }) => path)
+    .filter((path) => !(difference.hasLeftovers && isPacingField(path)))
   if (described.length === 0 || lost.length === 0) return
   context.warnings.push(
     `${subjectOf(context, resource)} loses settings that its files never had (${firstOf(lost)}), and no rollback brings them back. To keep them, add them to the files.`,
