@@ -37,6 +37,11 @@ metadata: { name: store, annotations: { mode: {{ .Values.mode }} } }
 spec:
   selector: { matchLabels: { app: store } }
   template: { metadata: { labels: { app: store } }, spec: ${podSpec()} }
+---
+apiVersion: v1
+kind: ConfigMap
+metadata: { name: settings }
+data: { mode: {{ .Values.mode }} }
 `
 
 let chart: string
@@ -68,8 +73,8 @@ test('the hooks of a chart run before and after its other programs, and again wh
   )
   const order = journal
     .toSorted((a, b) => a.startedAtMs - b.startedAtMs)
-    .flatMap(({ operation }) => /(?:Job|Deployment)\/(\w+)/.exec(operation)?.[1] ?? [])
-  expect([...new Set(order)]).toEqual(['migrate', 'store', 'check'])
+    .flatMap(({ operation }) => /(?:Job|ConfigMap|Deployment)\/(\w+)/.exec(operation)?.[1] ?? [])
+  expect([...new Set(order)]).toEqual(['migrate', 'settings', 'store', 'check'])
   const first = await jobs()
   expect(first).toHaveLength(2)
 

@@ -2,18 +2,48 @@ import { podTemplateOf } from '../object/demand.ts'
 import { type KubernetesObject, resourceId } from '../object/object.ts'
 
 /**
- * Returns a function that lists the ids of the programs that must be ready before that of an object starts. As in Helm,
- * the hooks of a chart run before or after all others, and one after the other by weight and name.
+ * Returns a function that adds the hooks of a chart to the ids of what an object needs first. As in Helm, hooks run before or after all
+ * other programs, and one after the other by weight and name. Routes, Services and configuration wait for the early ones too.
  */
-export function programOrder(objects: readonly KubernetesObject[]): (object: KubernetesObject) => readonly string[] {
-  const programs = objects
-    .filter((object) => podTemplateOf(object) !== undefined)
-    .map((object) => ({ id: resourceId(object), place: placeOf(object) }))
-  if (programs.every(({ place }) => place.stage === 0)) return () => []
-  return (object) => {
-    const own = placeOf(object)
-    return programs.filter(({ place }) => isBefore(place, own)).map(({ id }) => id)
+export function hookOrder(
+  objects: readonly KubernetesObject[],
+): (object: KubernetesObject, needs: readonly string[]) => readonly string[] {
+  const programs = objects.filter((object) => podTemplateOf(object) !== undefined)
+  if (programs.every((program) => placeOf(program).stage === 0)) return (_, needs) => needs
+  const earlyHooks = programs.filter(isEarlyHook)
+  const waiting = new Set(objects.filter((object) => waitsFor(earlyHooks, object)).map(resourceId))
+  return (object, needs) => {
+    if (waiting.has(resourceId(object))) return [...needs, ...earlyHooks.map(resourceId)]
+    const own = isEarlyHook(object) ? needs.filter((id) => !waiting.has(id)) : needs
+    if (podTemplateOf(object) === undefined) return own
+    return [...own, ...programs.filter((program) => isBefore(placeOf(program), placeOf(object))).map(resourceId)]
   }
+}
+
+/** The kinds whose changes reach clients or running pods at once. */
+const liveKinds: ReadonlySet<string> = new Set([
+  'ConfigMap',
+  'GRPCRoute',
+  'HTTPRoute',
+  'Ingress',
+  'IngressRoute',
+  'Middleware',
+  'Secret',
+  'Service',
+  'TraefikService',
+])
+
+/** Whether an object must stay as it is until these hooks have succeeded. Configuration that one of them names comes first instead. */
+function waitsFor(earlyHooks: readonly KubernetesObject[], object: KubernetesObject): boolean {
+  const { kind, metadata } = object
+  if (earlyHooks.length === 0 || !liveKinds.has(kind) || isEarlyHook(object)) return false
+  const podSpecs = JSON.stringify(earlyHooks.map((hook) => podTemplateOf(hook)?.spec))
+  const isConfiguration = kind === 'ConfigMap' || kind === 'Secret'
+  return !(isConfiguration && podSpecs.includes(JSON.stringify(metadata.name)))
+}
+
+function isEarlyHook(object: KubernetesObject): boolean {
+  return placeOf(object).stage === -1
 }
 
 interface HookPosition {

@@ -28,7 +28,7 @@ import { chartObjects, isGuest, manifestObjects } from './components/manifests.t
 import { monitoringObjects } from './components/monitoring.ts'
 import { databaseObjects, jobObjects, serviceObjects } from './components/program.ts'
 import { asStandby, monitoredStack, withFailover } from './failover.ts'
-import { programOrder } from './hook-order.ts'
+import { hookOrder } from './hook-order.ts'
 import { ingressObjects } from './ingress/ingress-objects.ts'
 import { withLastVote } from './last-vote.ts'
 import { namespaceBounds, namespaceObject } from './namespace-objects.ts'
@@ -43,7 +43,7 @@ import { withWatcherRights } from './watcher-rights.ts'
  *
  * `needs` of a resource lists what must be in place before it: for every resource the namespace, and the definition of its
  * kind if the stack has it; for pods the other objects of their component, and the components it needs; for an autoscaler
- * the workload it scales; for the programs of a Helm chart its hooks. Components without pods of their own wait as a whole
+ * the workload it scales; for the objects of a Helm chart its hooks. Components without pods of their own wait as a whole
  * for those they need. Throws `RENDER_NO_CLUSTER_FORM` for a stack of a local environment, `RENDER_OBJECT_TWICE` if two
  * components have an object of the same kind and name, and `RENDER_NAME_TOO_LONG` if a name is too long for its kind.
  */
@@ -198,14 +198,13 @@ function resourcesOf(
     .map(resourceId)
     .filter((id) => !switched.includes(id))
   const needed = needs.flatMap((need) => awaited.get(need) ?? [])
-  const programsBefore = programOrder(objects)
+  const withHooks = hookOrder(objects)
   const described = stack.components[name]
   return objects.map((object): Resource => {
     const id = resourceId(object)
     const startsPods = podTemplateOf(object) !== undefined || id === workload?.resource
-    const before = startsPods
-      ? [...supporting, ...programsBefore(object)]
-      : [...scaledBy(object, objects), ...namedByRoute(object, objects)]
+    const own = startsPods ? supporting : [...scaledBy(object, objects), ...namedByRoute(object, objects)]
+    const before = withHooks(object, own)
     const components = startsPods || workload === undefined ? needed : []
     const definition = definitions.get(kindOf(object))
     const defined = definition && phases.indexOf(definition.phase) <= phases.indexOf(phase) ? [definition.id] : []
