@@ -298,9 +298,12 @@ export async function restoreToOwners(scope: NamespaceScope, { served, name, sig
     if (annotations[digestAnnotation] !== undefined || others.length === managedFields.length) return
     // An empty list would change nothing.
     const content = { metadata: { resourceVersion, managedFields: others.length > 0 ? others : [{}] } }
-    await patchObject(connection, path, content, { query: {}, ...raced })
+    await patchObject(connection, path, content, { query: { fieldManager: neutralManager }, ...raced })
   }
 }
+
+/** The API server credits every patch of an autoscaler with its quantities, so the last one must not have our name. */
+const neutralManager = 'before-first-apply'
 
 /** Applies the former state of an object, as far as it can be restored: no claim shrinks. */
 async function restore(
