@@ -22,6 +22,7 @@ spec:
           image: node:24-bookworm-slim
           command: ${JSON.stringify(['node', '--eval', shopProgram])}
           env: [{ name: WINDLASS_HTTP_PORT, value: "8080" }, { name: STATUS, value: "{{ .Values.status }}" }]
+          ports: [{ containerPort: 8080 }, { containerPort: 9999 }]
           readinessProbe: { httpGet: { path: /ready, port: 8080 }, periodSeconds: 2, timeoutSeconds: 5 }
 ---
 apiVersion: v1
@@ -34,7 +35,7 @@ spec: { selector: { app: api }, ports: [{ port: 80, targetPort: 8080 }] }
 const patient = { patienceSeconds: 300 }
 
 /** Installs a chart with Helm, and adopts it. Helm's record stays. */
-async function adoptedChart(replicas: number, timeouts = {}) {
+async function adoptedChart(replicas: number, timeouts = {}, moreTemplates = '') {
   const shop = { kind: 'chart', chart: './chart', releaseName: 'shop', checks: { api: [{ get: '/items' }] } }
   const rules = { podSecurity: 'unchanged', defaultDeny: false, quota: false, limits: false }
   const place = await CommandPlace.make({ stack: { components: { shop } }, settings: { rules, timeouts } })
@@ -43,7 +44,7 @@ async function adoptedChart(replicas: number, timeouts = {}) {
   mkdirSync(join(directory, 'chart/templates'), { recursive: true })
   writeFileSync(join(directory, 'chart/Chart.yaml'), 'apiVersion: v2\nname: shop\nversion: 1.0.0\n')
   writeFileSync(join(directory, 'chart/values.yaml'), `replicas: ${replicas}\nstatus: 200\n`)
-  writeFileSync(join(directory, 'chart/templates/api.yaml'), template)
+  writeFileSync(join(directory, 'chart/templates/api.yaml'), template + moreTemplates)
   const upgrade = [
     'upgrade',
     'shop',
@@ -158,4 +159,27 @@ test('a release passes beside an autoscaler, keeps a hot fix, and records its --
   await place.ends(0, 'rollback', '1')
   expect(await field('..env[*].value')).toBe('8080 200')
   expect((await place.ends(0, 'plan')).stderr).not.toContain('earlier --set')
+})
+
+test('a Service with an unused port is verified, and `down --leave` hands an autoscaler back', async () => {
+  const more = `---
+apiVersion: v1
+kind: Service
+metadata: { name: wide, annotations: { status: "{{ .Values.status }}" } }
+spec: { selector: { app: api }, ports: [{ name: http, port: 8080 }, { name: grpc, port: 9999 }] }
+---
+apiVersion: autoscaling/v2
+kind: HorizontalPodAutoscaler
+metadata: { name: api }
+spec:
+  scaleTargetRef: { apiVersion: apps/v1, kind: Deployment, name: api }
+  maxReplicas: 1
+  metrics: [{ type: Resource, resource: { name: memory, target: { type: AverageValue, averageValue: 200Mi } } }]
+`
+  const { place, run } = await adoptedChart(1, {}, more)
+  await place.ends(0, 'deploy', '--strict', '--set', 'status=201', '--observe', '5')
+  await place.ends(0, 'down', '--leave', '--yes')
+  expect(await run('get', 'hpa/api', '--output=jsonpath={.metadata.managedFields[*].manager}')).not.toContain(
+    'windlass',
+  )
 })

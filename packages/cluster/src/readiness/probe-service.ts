@@ -12,7 +12,8 @@ const connectMs = 10_000
 
 /**
  * Checks that each TCP port of a Service leads to a pod that listens. Kubernetes accepts any selector and any `targetPort`.
- * The Service fails only if all of its ports do, because charts often list ports of features that are switched off.
+ * Charts often list ports of features that are switched off. So the Service fails only if all of its ports do, and beside one that
+ * works, it may have ports that its pods declare without listening.
  */
 export async function probeService(scope: NamespaceScope, name: string, signal: AbortSignal): Promise<ProbeAnswer> {
   const { connection, namespace } = scope
@@ -35,7 +36,8 @@ export async function probeService(scope: NamespaceScope, name: string, signal: 
     }),
   )
   const [detail] = answers.flatMap((answer) => (answer.state === 'pass' ? [] : answer.detail))
-  if (detail === undefined) return { state: 'pass' }
+  const has = (state: ProbeAnswer['state']) => answers.some((answer) => answer.state === state)
+  if (detail === undefined || (has('pass') && !has('fail'))) return { state: 'pass' }
   return { state: answers.every(({ state }) => state === 'fail') ? 'fail' : 'unknown', detail }
 }
 
