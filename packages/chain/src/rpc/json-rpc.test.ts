@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { z } from 'zod'
 import { turnMs } from '../turn-time.ts'
 import { createJsonRpc, maxBatchCalls } from './server/json-rpc.ts'
@@ -103,13 +103,16 @@ test.each([
   ['other clients', 'one'],
   ['its own client', 'many'],
 ])('a call waits for few long calls of %s', async (_, client) => {
+  // On a busy machine, real turns also end while nothing computes.
+  let nowMs = performance.now()
+  const clock = vi.spyOn(performance, 'now').mockImplementation(() => nowMs)
+  onTestFinished(() => clock.mockRestore())
   const begun: string[] = []
   const computing = createJsonRpc(
     [
       rpcMethod('eth_call', 'Computes for longer than a turn.', { name: z.string() }, ({ name }) => {
         begun.push(name)
-        const endMs = performance.now() + 2 * turnMs
-        while (performance.now() < endMs);
+        nowMs += 2 * turnMs
       }),
     ],
     () => {},
