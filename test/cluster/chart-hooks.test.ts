@@ -8,7 +8,7 @@ import { registryImage } from './harness/registry-image.ts'
 import { smallResources } from './harness/stacks/stand-in-components.ts'
 
 /** Fields of a pod that the namespace admits. */
-const podSpec = (command?: readonly string[]) =>
+const podSpec = (command?: readonly string[], envFrom?: readonly object[]) =>
   JSON.stringify({
     restartPolicy: command && 'Never',
     securityContext: { runAsNonRoot: true, seccompProfile: { type: 'RuntimeDefault' } },
@@ -17,6 +17,7 @@ const podSpec = (command?: readonly string[]) =>
         name: 'main',
         image: 'IMAGE',
         command,
+        envFrom,
         resources: smallResources,
         securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
       },
@@ -30,18 +31,29 @@ metadata: { name: ${name}, annotations: { helm.sh/hook: "${events}", helm.sh/hoo
 spec: { backoffLimit: 0, template: { spec: ${podSpec(['/usr/local/bin/node', '-e', `console.log('${name} done')`])} } }
 `
 
+const settings = [{ configMapRef: { name: 'settings' } }]
+/** Runs until its pod is deleted, and then fails. */
+const hang = ['/usr/local/bin/node', '-e', "setInterval(() => {}, 1000); process.on('SIGTERM', () => process.exit(1))"]
+
 const templates = `${hook('migrate', 'pre-install,pre-upgrade')}${hook('check', 'post-install,post-upgrade')}---
 apiVersion: apps/v1
 kind: Deployment
 metadata: { name: store, annotations: { mode: {{ .Values.mode }} } }
 spec:
   selector: { matchLabels: { app: store } }
-  template: { metadata: { labels: { app: store } }, spec: ${podSpec()} }
+  template: { metadata: { labels: { app: store } }, spec: ${podSpec(undefined, settings)} }
 ---
 apiVersion: v1
 kind: ConfigMap
 metadata: { name: settings }
 data: { mode: {{ .Values.mode }} }
+{{- if eq .Values.mode "broken" }}
+---
+apiVersion: batch/v1
+kind: Job
+metadata: { name: hang, annotations: { helm.sh/hook: pre-upgrade } }
+spec: { backoffLimit: 0, template: { metadata: { labels: { app: hang } }, spec: ${podSpec(hang, settings)} } }
+{{- end }}
 `
 
 let chart: string
@@ -99,4 +111,26 @@ test('neither a rename of its component nor a rollback runs a hook of a chart ag
   await place.ends(0, 'rollback', '1')
   expect(before).toEqual(expect.arrayContaining(await uids()))
   await place.ends(0, 'health')
+})
+
+test('a pod that has started with the settings of a failed hook leaves the rollback not verified', async () => {
+  const store = { kind: 'chart', chart, values: { image, mode: 'slow' } }
+  await using failing = await CommandPlace.make({ stack: { components: { store } } })
+  const kube = (...words: string[]) => kubectl(failing.namespace, ...words)
+  await failing.ends(0, 'deploy')
+
+  failing.write({ store: { values: { image, mode: 'broken' } } })
+  const deploy = failing.start(['deploy'])
+  await expect.poll(() => kube('get', 'pods', '-l', 'app=hang')).toContain('Running')
+  await kube('delete', 'pods', '-l', 'app=store')
+  await expect.poll(() => kube('get', 'pods', '-l', 'app=store')).toContain('1/1')
+  await kube('delete', 'pods', '-l', 'app=hang')
+
+  const { stdout, stderr } = await deploy.ended
+  const finding = 'ConfigMap settings has changed since the start of store-'
+  expect(stdout + stderr).toContain('rolled back to release 1, but not verified')
+  expect(stdout + stderr).toContain(finding)
+  expect((await failing.run('status')).stdout).toContain(finding)
+  await failing.ends(0, 'restart', 'store')
+  expect((await failing.ends(0, 'status')).stdout).not.toContain(finding)
 })

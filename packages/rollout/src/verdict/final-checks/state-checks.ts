@@ -2,7 +2,12 @@ import type { Unverified } from '@windlass/facts/gate-state'
 import type { Observation, ObservedReplica, ObservedResource } from '@windlass/target/observation'
 import { externalProblems } from '../../findings/external-problems.ts'
 import { chainGateOf } from '../../plan/chain-gate.ts'
-import { rolledBackFromMs, stoppedValidators, unusedChanges } from '../open-checks/unused-changes.ts'
+import {
+  rolledBackFromMs,
+  settingsOfFailedRelease,
+  stoppedValidators,
+  unusedChanges,
+} from '../open-checks/unused-changes.ts'
 import { crashedMeanwhile } from '../open-checks/warning-signs.ts'
 import { KilledReplicas } from '../replicas/killed-replicas.ts'
 import { lastProbes, serviceProbes } from '../replicas/last-probes.ts'
@@ -77,8 +82,12 @@ export const changesAreInUse: FinalCheck = {
 export const rollbackIsComplete: FinalCheck = {
   subject: 'what the rollback has left',
   appliesTo: ({ stage, plan }) => stage === 'rollback' || (stage === 'release' && plan.intent?.kind === 'rollback'),
-  start: ofFinalState(async ({ target, plan, release }, after) => [
+  start: ofFinalState(async ({ target, stage, plan, release, before }, after) => [
     ...stoppedValidators(plan, after),
+    // A manual rollback is a release, so `changesAreInUse` covers its settings.
+    ...(stage === 'rollback' && release
+      ? settingsOfFailedRelease(plan, { before, after, sinceMs: release.createdAtMs })
+      : []),
     // Only on one machine do replicas read files that their release does not hold.
     ...((await target.unverifiedFiles?.({ rollbackSinceMs: release?.createdAtMs })) ?? []),
   ]),

@@ -9,7 +9,7 @@ import { writeRelease } from '../../records/history.ts'
 import type { Release } from '../../records/release.ts'
 import { verified, withUnverifiedChecks } from '../../records/verdict-schema.ts'
 import { readVerdicts, writeVerdict } from '../../records/verdicts.ts'
-import { rolledBackFromMs, unusedChanges } from './unused-changes.ts'
+import { rolledBackFromMs, settingsOfFailedRelease, unusedChanges } from './unused-changes.ts'
 
 test('pods from before the releases that a rollback takes back have its settings, unless they had missed those too', async () => {
   const context = { ...simulate(), signal: new AbortController().signal }
@@ -53,8 +53,24 @@ function afterRotation(path: string, body: object, values = {}) {
     createdAtMs: 10,
     isOlder: () => true,
   })
-  return { unverifiedChecks, observation }
+  return { unverifiedChecks, observation, rendered }
 }
+
+test.each([
+  ['started during the failed release', 5, {}, ['db-0']],
+  ['was ready before it', 6, {}, []],
+  ['was replaced by the rollback', 5, { digest: 'failed' }, []],
+  ['has restarted since the rollback began', 5, { restarts: 3 }, []],
+])('after an automatic rollback of its settings, a pod that %s', (_name, sinceMs, earlier, pods) => {
+  const { rendered, observation: after } = afterRotation('data.PASSWORD', { secretRef: { name: 'logins' } })
+  const resources = after.resources.map((one) => ({
+    ...one,
+    replicas: one.replicas.map((pod) => ({ ...pod, ...earlier })),
+  }))
+  const plan = { rendered, operations: [rotationOf('data.PASSWORD')] }
+  const checks = settingsOfFailedRelease(plan, { before: { ...after, resources }, after, sinceMs })
+  expect(checks.flatMap((check) => check.pods)).toEqual(pods)
+})
 
 test.each([
   ['data.API_KEY', { secretKeyRef: { name: 'logins', key: 'PASSWORD' } }, 0],

@@ -165,8 +165,24 @@ export async function rolledBackFromMs(
   return releases.find(({ number }) => number === intent.to + 1)?.createdAtMs ?? never
 }
 
+/** Lists the pods that started with the settings of a failed release, and that its automatic rollback has not replaced. */
+export function settingsOfFailedRelease(
+  { rendered, operations }: Pick<Changes, 'rendered' | 'operations'>,
+  { before, after, sinceMs }: { readonly before: Observation; readonly after: Observation; readonly sinceMs: number },
+): readonly Unverified[] {
+  const started = before.resources.flatMap(({ replicas }) => replicas).filter((one) => one.readiness.sinceMs >= sinceMs)
+  const isOlder = ({ name, digest, restarts }: ObservedReplica) =>
+    started.some((one) => one.name === name && one.digest === digest && one.restarts === restarts)
+  return operations
+    .flatMap((operation) => unreadSettings(operation, { rendered, observation: after, isOlder }))
+    .filter(({ kind }) => kind === 'unread-settings')
+}
+
 /** Kubernetes restarts no pod when a ConfigMap or Secret changes under the same name. */
-function unreadSettings(operation: AnyOperation, { rendered, observation, isOlder }: Changes): readonly Unverified[] {
+function unreadSettings(
+  operation: AnyOperation,
+  { rendered, observation, isOlder }: Pick<Changes, 'rendered' | 'observation' | 'isOlder'>,
+): readonly Unverified[] {
   const [, kind, name] = /^v1\/(ConfigMap|Secret)\/(.+)$/.exec(operation.resource) ?? []
   if (kind === undefined || name === undefined || !changesValues(operation)) return []
   const readers = rendered.resources.filter(
