@@ -10,6 +10,9 @@ import { containersOf, podsPath } from '../pods/component-pods.ts'
 
 const connectMs = 10_000
 
+/** `isUnused`: the pod declares the port, and refuses connections to it. */
+type PortAnswer = ProbeAnswer & { readonly isUnused?: boolean }
+
 /**
  * Checks that each TCP port of a Service leads to a pod that listens. Kubernetes accepts any selector and any `targetPort`.
  * Charts often list ports of features that are switched off. So the Service fails only if all of its ports do, and beside one that
@@ -28,20 +31,20 @@ export async function probeService(scope: NamespaceScope, name: string, signal: 
   })
   const ports = spec.ports?.filter(({ protocol }) => protocol === 'TCP') ?? []
   const answers = await Promise.all(
-    ports.map(async (served): Promise<ProbeAnswer> => {
+    ports.map(async (served): Promise<PortAnswer> => {
       const [backend] = slices.flatMap((slice) => backendIn(slice, served.name ?? '') ?? [])
       if (backend === undefined) return { state: 'fail', detail: `port ${served.port} leads to no ready pod` }
       // A watcher has no right to forward ports.
       return scope.isWatcher ? { state: 'pass' } : probeBackend(scope, { namespace, ...backend }, signal)
     }),
   )
-  const [detail] = answers.flatMap((answer) => (answer.state === 'pass' ? [] : answer.detail))
-  const has = (state: ProbeAnswer['state']) => answers.some((answer) => answer.state === state)
-  if (detail === undefined || (has('pass') && !has('fail'))) return { state: 'pass' }
+  const works = answers.some(({ state }) => state === 'pass')
+  const [detail] = answers.flatMap((one) => (one.state === 'pass' || (works && one.isUnused) ? [] : one.detail))
+  if (detail === undefined) return { state: 'pass' }
   return { state: answers.every(({ state }) => state === 'fail') ? 'fail' : 'unknown', detail }
 }
 
-async function probeBackend(scope: NamespaceScope, backend: PodPort, signal: AbortSignal): Promise<ProbeAnswer> {
+async function probeBackend(scope: NamespaceScope, backend: PodPort, signal: AbortSignal): Promise<PortAnswer> {
   const { connection } = scope
   try {
     await checkListening(connection, backend, AbortSignal.any([signal, AbortSignal.timeout(connectMs)]))
@@ -50,9 +53,10 @@ async function probeBackend(scope: NamespaceScope, backend: PodPort, signal: Abo
     signal.throwIfAborted()
     if (isCodedError(error, 'CLUSTER_FORBIDDEN')) return { state: 'unknown', detail: 'you may not forward ports' }
     const pod = await readObject<Live<IPod>>({ connection, path: `${podsPath(scope)}/${backend.pod}`, signal })
+    const detail = `port ${backend.port} of ${backend.pod} took no connection`
+    if (!isCodedError(error, 'CLUSTER_NOT_LISTENING') || pod === undefined) return { state: 'unknown', detail }
     // The way through the API server reaches only the loopback of a pod. A port that it names may be open on its own address.
-    const isWrong = isCodedError(error, 'CLUSTER_NOT_LISTENING') && pod !== undefined && !namesPort(pod, backend.port)
-    return { state: isWrong ? 'fail' : 'unknown', detail: `port ${backend.port} of ${backend.pod} took no connection` }
+    return namesPort(pod, backend.port) ? { state: 'unknown', detail, isUnused: true } : { state: 'fail', detail }
   }
 }
 
