@@ -40,8 +40,8 @@ export interface ResourceDifference {
   readonly owners: readonly FieldOwner[]
   /** Of an object of others: settings that they have applied and that the resource lacks. They go with its next change. */
   readonly undescribed?: readonly string[] | undefined
-  /** Whether it still has settings that Windlass gives it only during a release. */
-  readonly hasLeftovers?: true | undefined
+  /** The paths of settings that it still has, although Windlass gives them to it only during a release. */
+  readonly leftovers?: readonly string[] | undefined
   readonly way: ChangeWay
   /** Why the target currently refuses the change: a policy, a quota. It may accept it later. */
   readonly refused?: string

@@ -18,11 +18,6 @@ export function isSettingField(path: string): boolean {
   return /^spec\.(?!updateStrategy|replicas)/.test(path)
 }
 
-/** Whether a field is one that Windlass changes during a release, to hold or to hurry the rollout of a Deployment. */
-export function isPacingField(path: string): boolean {
-  return /^spec\.(minReadySeconds|progressDeadlineSeconds|paused|strategy)\b/.test(path)
-}
-
 /** Whether a field says how the pods of a workload or a CronJob run. */
 export function isPodField(path: string): boolean {
   return path.includes('template.spec')

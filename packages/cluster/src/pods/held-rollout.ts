@@ -96,8 +96,13 @@ export function restoredSpec(live: LiveObject, wanted: object): Spec {
   return restored
 }
 
+/** Returns the paths of the fields that {@link restoredSpec} puts back. */
+export function leftoverFields(live: LiveObject, wanted: object): readonly string[] {
+  return Object.keys(restoredSpec(live, wanted)).map((field) => `spec.${field}`)
+}
+
 export function hasLeftovers(live: LiveObject, wanted: object): boolean {
-  return Object.keys(restoredSpec(live, wanted)).length > 0
+  return leftoverFields(live, wanted).length > 0
 }
 
 /** Makes a wanted object set those fields explicitly, because an apply does not remove what a patch has written. */

@@ -18,7 +18,7 @@ import { lackingBytes, type SizedClaim, sizedClaims, withKeptSize } from '../../
 import { type FixedField, fixedFields, fixedInWords, isImmutable, recipeOf } from '../../change/apply/immutable.ts'
 import { type FieldConflict, isAutoscaled, replicasField, tryApply } from '../../change/apply/server-side-apply.ts'
 import { type WantedObject, withClaimsLike } from '../../change/apply/wanted-object.ts'
-import { withoutLeftovers } from '../../pods/held-rollout.ts'
+import { leftoverFields, withoutLeftovers } from '../../pods/held-rollout.ts'
 import { forDryRun } from '../../pods/stateful-set.ts'
 import { standInsForNewClaims } from './new-claims.ts'
 
@@ -42,8 +42,8 @@ export async function objectDifference(scope: NamespaceScope, asked: DifferenceO
   const object = withKeptSize(options.object, claims)
   const volumes = claims.some((claim) => lackingBytes(claim) > 0) ? 'grow' : 'same'
   const undescribed = options.isGuest && holder.kind === 'others' ? undescribedFields(live, object) : undefined
-  const hasLeftovers = restored !== asked.object || undefined
-  const plain = { ...noDifference, id, holder, volumes, undescribed, hasLeftovers } as const
+  const leftovers = live && restored !== asked.object ? leftoverFields(live, asked.object) : undefined
+  const plain = { ...noDifference, id, holder, volumes, undescribed, leftovers } as const
   try {
     const { applied, ...tried } = await tryChange(scope, { ...options, object })
     const states = comparableStates(live, applied, object)

@@ -1,11 +1,5 @@
 import type { Holder, ResourceDifference } from '@windlass/target/difference'
-import {
-  isPacingField,
-  isSettingField,
-  isWindlassMark,
-  objectFields,
-  withLabelMap,
-} from '@windlass/target/object-fields'
+import { isSettingField, isWindlassMark, objectFields, withLabelMap } from '@windlass/target/object-fields'
 import type { Resource, Workload } from '@windlass/target/resource'
 import { fieldDifference } from '../field-difference.ts'
 import type { FieldChange, Obstacle } from '../plan.ts'
@@ -131,11 +125,11 @@ export function adoptionChanges({ from, to }: ResourceDifference): FieldChange[]
 export function reviewInheritedFields(context: PlanContext, resource: Resource, difference: ResourceDifference): void {
   if (!resource.isGuest || difference.holder.kind !== 'this-release' || difference.changedBy.length > 0) return
   const described = changesSinceApplied(context, resource).map(({ path }) => path)
-  const isDescribed = (path: string) => described.some((other) => path.startsWith(other) || other.startsWith(path))
+  const known = [...described, ...(difference.leftovers ?? [])]
+  const isKnown = (path: string) => known.some((other) => path.startsWith(other) || other.startsWith(path))
   const lost = fieldDifference(difference)
-    .filter(({ path, from }) => from !== undefined && isSettingField(path) && !isDescribed(path))
+    .filter(({ path, from }) => from !== undefined && isSettingField(path) && !isKnown(path))
     .map(({ path }) => path)
-    .filter((path) => !(difference.hasLeftovers && isPacingField(path)))
   if (described.length === 0 || lost.length === 0) return
   context.warnings.push(
     `${subjectOf(context, resource)} loses settings that its files never had (${firstOf(lost)}), and no rollback brings them back. To keep them, add them to the files.`,

@@ -176,8 +176,8 @@ function driftOf(difference: ResourceDifference): string {
   return `was changed by ${whoIn(changers)}`
 }
 
-function hasOnlyLeftovers({ hasLeftovers, changedBy, owners }: ResourceDifference): boolean {
-  return hasLeftovers === true && changedBy.length + owners.length === 0
+function hasOnlyLeftovers({ leftovers, changedBy, owners }: ResourceDifference): boolean {
+  return leftovers !== undefined && changedBy.length + owners.length === 0
 }
 
 function whoIn(owners: readonly FieldOwner[]): string {
