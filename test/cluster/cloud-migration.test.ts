@@ -60,10 +60,11 @@ describe('a migration job', { concurrent: false }, () => {
     expect(stdout).toMatch(/half migrated.*step \d+.*`deadlineSeconds` of 15/s)
   })
 
-  test('outlasts the wait of the command, which says how to abandon it', async () => {
+  test('outlasts the wait of the command, and only a refused rollback says how to abandon it', async () => {
     place.write({ migrate: { env: { STEPS: '300' } } })
     const { stdout } = await place.ends(1, 'deploy', '--timeout', '20')
-    expect(stdout).toContain('--abandon-migration')
+    expect(stdout).toContain('to go on waiting: windlass deploy')
+    expect((await place.ends(1, 'rollback', '--yes')).stderr).toContain('--abandon-migration')
     expect(await evict(place.namespace, await runningPod())).toBe(429)
   })
 })
