@@ -128,11 +128,14 @@ test('a deploy without an ingress reports kills, outages and what was not measur
   const taken = await windlass('up --detach --yes')
   expect(taken).toContain('store-0 did not stop within `stop_grace_period` and was killed')
   expect(taken).not.toMatch(/worker-0 did not stop|not tested/)
+  expect(taken).toMatch(/passed at the end of the change|cover only a part of the change/)
 
   write(2)
   expect((await windlass('plan')).match(/\w+(?= has one replica, so it will be down)/g)).toEqual(['web'])
   expect(await windlass('deploy --component web')).toMatch(/^64 .*as a whole.*--component shop/s)
-  expect(await windlass('deploy --strict')).toMatch(/^0 .*\/ of web was not tested during the change/s)
+  const deployed = await windlass('deploy --strict')
+  expect(deployed).toMatch(/^0 .*\d+ of \d+ test requests failed/s)
+  expect(deployed).not.toMatch(/not tested|only a part of the change/)
 
   docker('kill', `${project}-web-1`)
   await expect.poll(() => windlass('status')).toMatch(/It stays down.* restart web-0/)
