@@ -196,6 +196,7 @@ describe('a pod with a volume and without a node', () => {
     const detail = expect.stringMatching(/^data-store-0: no volume has been created yet/)
     expect(found({ seconds: 5 })).toMatchObject({ state: 'progressing', reason: 'NoVolume', detail })
     expect(found({ seconds: 121 })).toMatchObject({ state: 'failed', reason: 'NoVolume', detail })
+    expect([5, 10].map((seconds) => found({ seconds }).detail.includes('provisioner'))).toEqual([false, true])
     const scheduled = {
       reason: 'Unschedulable',
       message: 'pod has unbound immediate PersistentVolumeClaims. not found',

@@ -31,6 +31,8 @@ export interface PodView {
 }
 
 export const defaultLimits: PodLimits = { schedulingMs: 120_000, provisioningMs: 600_000 }
+/** A provisioner that works has usually taken up a claim by then. */
+const provisionerReactionMs = 8_000
 
 const mountGraceMs = 30_000
 /** How long a container without probes must run before it counts as working: a wrong setting ends it at its start. */
@@ -116,7 +118,8 @@ function unscheduled({ pod, events, nowMs, limits }: PodView): Readiness {
   }
   const claims = (pod.spec?.volumes ?? []).flatMap((volume) => volume.persistentVolumeClaim?.claimName ?? [])
   if ((reason === undefined || unbound.test(message)) && claims.length > 0) {
-    const detail = `${claims.join(', ')}: no volume has been created yet`
+    const hint = nowMs - sinceMs < provisionerReactionMs ? '' : '; check the provisioner of its class'
+    const detail = `${claims.join(', ')}: no volume has been created yet${hint}`
     return failsAfter(schedulingMs, nowMs)('NoVolume', detail, sinceMs)
   }
   if (reason !== 'Unschedulable') return progressing('Pending', message || 'waiting for a machine', sinceMs)
