@@ -135,8 +135,10 @@ export function retryWarnings(backups: readonly SuitedBackup[]): readonly string
     )
 }
 
-export function backupNote({ component, atMs }: SuitedBackup): string {
-  return `${component} was backed up before the migration, at ${new Date(atMs).toISOString()}.`
+/** Names the backup from before a migration, and warns if it may hold the damage of an earlier attempt. */
+export function backupNote(backup: SuitedBackup): string {
+  const note = `${backup.component} was backed up before the migration, at ${new Date(backup.atMs).toISOString()}.`
+  return [note, ...retryWarnings([backup])].join(' ')
 }
 
 /** Says that a rollback without its data leaves the data of a component as it is. */

@@ -169,7 +169,7 @@ async function chooseDestination(
       ),
       ...damaged.map(({ error }) => error.message),
       ...(flags.dryRun && !flags.restore
-        ? backups.flatMap((one) => [`${newerDataNote(one)} --restore returns to that backup.`, ...retryWarnings([one])])
+        ? backups.map((one) => `${newerDataNote(one)} --restore returns to that backup.`)
         : []),
     ],
   }
