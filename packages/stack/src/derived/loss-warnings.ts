@@ -1,4 +1,4 @@
-import { backupsIn, backupsOf, ignoresCommands } from '../backups.ts'
+import { backupsIn, backupsOf, copiesIn, ignoresCommands } from '../backups.ts'
 import type { Stack } from '../stack.ts'
 
 /** What the backups of a stack leave out, or may copy in a state that cannot be restored. */
@@ -34,6 +34,17 @@ function dataWarnings({ target, components }: Stack): readonly string[] {
         ({ part = name }) =>
           `The backups of ${part} copy its files while it writes them, so a copy may be unusable. Set \`before\` and \`after\`, or \`method: snapshot\`.`,
       )
+  })
+}
+
+/** Warns of the backups that the deletion of all data destroys, or may leave unreadable. */
+export function endangeredBackups(stack: Stack): readonly string[] {
+  return [...backupsOf(stack)].flatMap(([name, backup]) => {
+    if (backup.method === 'archive') return `The archives of ${name} are deleted too.`
+    const password = copiesIn(backup)?.password
+    if (password?.from !== 'env' && password?.from !== 'file') return []
+    const source = password.from === 'env' ? `the variable ${password.variable}` : password.path
+    return `The copies of ${name} stay, but their stored password is deleted. To read them, you need the value that came from ${source}.`
   })
 }
 

@@ -1,7 +1,8 @@
-import { expectedRelease, readHistory } from '@windlass/rollout/history'
+import { expectedRelease, latestRelease, readHistory } from '@windlass/rollout/history'
 import { readKnownContracts, writeKnownContracts } from '@windlass/rollout/known-contracts'
 import { readStopRecord } from '@windlass/rollout/stop-record'
 import { defaultEnvironment } from '@windlass/stack/description'
+import { endangeredBackups } from '@windlass/stack/loss-warnings'
 import { stackSchema } from '@windlass/stack/stack'
 import { operatorVolumes, unmarkedSecrets } from '@windlass/target/data-warnings'
 import type { ObservedResource } from '@windlass/target/observation'
@@ -24,7 +25,7 @@ export async function down(
   if (options.leave) return (await import('../adopt/leave.ts')).leave(options, context)
   await using target = await openRunningTarget({ ...options, deletesData: options.volumes }, context, 'down')
   if (options.volumes && target.place === undefined) await refuseDeletingExternals(target.records, context)
-  if (!options.volumes) await warnOfLosses(target, context)
+  await (options.volumes ? warnOfLostBackups : warnOfLosses)(target, context)
   const question = options.volumes
     ? 'Stop everything and DELETE ALL DATA, including the history?'
     : 'Stop everything? Data is kept.'
@@ -80,6 +81,13 @@ async function stopNotes(
         ]
       : []),
   ]
+}
+
+/** Names the backups that a user may count on, but that do not survive the deletion of the data. */
+async function warnOfLostBackups({ records }: OpenedTarget, context: CommandContext): Promise<void> {
+  const { releases } = await readHistory({ records, signal: context.interruption.drain })
+  const stack = stackSchema.safeParse(latestRelease(releases)?.description).data
+  if (stack) sayWarningLines(endangeredBackups(stack), context)
 }
 
 const rolledBackCompose =

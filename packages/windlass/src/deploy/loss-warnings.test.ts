@@ -1,5 +1,5 @@
 import { renderKubernetes } from '@windlass/render/kubernetes/render-kubernetes'
-import { backupWarnings, forgottenAlerts } from '@windlass/stack/loss-warnings'
+import { backupWarnings, endangeredBackups, forgottenAlerts } from '@windlass/stack/loss-warnings'
 import { type Stack, stackSchema } from '@windlass/stack/stack'
 import { operatorVolumes, replacedSecrets, unmarkedSecrets } from '@windlass/target/data-warnings'
 import { outdatedGuards } from '@windlass/target/guard-warnings'
@@ -29,6 +29,15 @@ test('a failover warns of a second primary, and after a loss of what no guard ke
   const warningsAfter = (lost: string[]) => failoverWarnings(stack, { from: 'eu', lost })
   expect(warningsAfter([])).toEqual(saying('orders stays a primary in eu'))
   expect(warningsAfter(['eu'])).toEqual(saying('orders stays', 'both clusters write', 'it runs api again'))
+})
+
+test('deleting all data warns of archives, and of copies whose password only Windlass may have', () => {
+  const warningsOf = (backup: object) => endangeredBackups(stackOf({ api, db: { ...db, backup } }))
+  const password = { from: 'existing', name: 'copies', key: 'password' }
+  expect(warningsOf(db.backup)).toEqual(saying('the variable PASSWORD'))
+  expect(warningsOf({ method: 'archive', image: 'dump:1', size: '1Gi' })).toEqual(saying('archives of db are deleted'))
+  expect(warningsOf({ method: 'copy', copies: { ...copies, password } })).toEqual([])
+  expect(warningsOf({ method: 'snapshot' })).toEqual([])
 })
 
 test('only a guard that cannot tell a missing repository is outdated', () => {
