@@ -74,7 +74,7 @@ const because = {
 /** The first row that applies decides. After you edit one, run `npm run docs` to update the manual. */
 // biome-ignore format: One line for each row keeps the table on one screen.
 export const decisionTable: readonly Row[] = [
-  row('Most real clients of a service get errors', 'keep', (it) => it.kind === 'client-errors' && because.clients(it)),
+  row('Most real clients of a service get errors, although no check fails', 'keep', (it) => it.kind === 'client-errors' && because.clients(it)),
   row('A check fails only after the release has deleted what you removed', 'keep', (it) => it.followsDeletion && because.deleted),
   row('The previous release fails in the same place', 'keep', (it) => it.failedBefore && because.failedBefore),
   row('A check gets 503 at the end of the release', 'keep', (it) => it.kind === 'unavailable' && because.unavailable),

@@ -8,7 +8,7 @@ const fields = {
     .regex(/^(\S+\s+){4}\S+$/, 'expected five cron fields: 0 */6 * * *')
     .default('0 */6 * * *')
     .describe('Schedule, as five cron fields in UTC'),
-  keep: z.int().min(1).default(28).describe('Number of backups to keep; older ones are deleted'),
+  keep: z.int().min(1).default(28).describe('Number of snapshots or archives to keep; older ones are deleted'),
   recoveryPointHours: z
     .number()
     .positive()
