@@ -1,5 +1,6 @@
 import { join } from 'node:path'
 import { Consumer, MessagesStreamModes } from '@platformatic/kafka'
+import type { Program } from '@windlass/interfaces/testing/program'
 import { expect, vi } from 'vitest'
 import { ModelRegistry } from '../src/models/model-registry.ts'
 import { trainModel } from '../src/models/train-model.ts'
@@ -44,6 +45,7 @@ export async function startSystem({ brokers, redisUrl }: Services, partitions: n
   // A marker, both models and the activation.
   await eventually(async () => expect(await topic.size('-models')).toBeGreaterThanOrEqual(4))
   const running = started.move()
+  const spawned: Program[] = []
   return {
     topic,
     redis,
@@ -53,12 +55,19 @@ export async function startSystem({ brokers, redisUrl }: Services, partitions: n
       processes.use(
         await runDetector({ name, dataDir: await newDirectory(), settings: { ...shared, role: 'consumer', ...own } }),
       ),
-    spawn: async (name: string) =>
-      processes.use(
-        await startDetectorProcess({ directory: await newDirectory(), config: { ...shared, role: 'consumer', name } }),
-      ),
+    async spawn(name: string) {
+      const config = { ...shared, role: 'consumer', name }
+      const program = processes.use(await startDetectorProcess({ directory: await newDirectory(), config }))
+      spawned.push(program)
+      return program
+    },
     /** Waits until every message is both scored and analysed. */
-    finished: () => eventually(async () => expect(await topic.committed()).toBe(await topic.size())),
+    finished: () =>
+      eventually(async () => {
+        const scored = await topic.committed(`${topic.source.groupId}-scoring`)
+        const state = [`scoring has committed ${scored}`, ...spawned.map(({ lastLines }) => lastLines)].join('\n')
+        expect(await topic.committed(), state).toBe(await topic.size())
+      }),
     [Symbol.asyncDispose]: () => running.disposeAsync(),
   }
 }
