@@ -3,12 +3,13 @@ import { expectWholeIndex, indexerScript } from '../support/harness/indexer-scri
 import { CommandPlace } from './harness/command-place.ts'
 import { kubectl } from './harness/kubectl.ts'
 import { onceRecovered, postgres, psql, resources } from './harness/stacks/postgres.ts'
+import { unscheduled } from './harness/stacks/unscheduled.ts'
 
 const existing = (name: string) => ({ from: 'existing', name, key: 'value' })
 const db = {
   ...postgres,
   secrets: { 'admin-password': existing('admin') },
-  backup: { method: 'snapshot', image: 'backup-tools:1' },
+  backup: { ...unscheduled, method: 'snapshot', image: 'backup-tools:1' },
 }
 const client = {
   image: 'postgres:15',

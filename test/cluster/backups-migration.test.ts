@@ -2,8 +2,9 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { CommandPlace } from './harness/command-place.ts'
 import { kubectl } from './harness/kubectl.ts'
 import { onceRecovered, postgres, resources } from './harness/stacks/postgres.ts'
+import { unscheduled } from './harness/stacks/unscheduled.ts'
 
-const db = { ...postgres, backup: { method: 'snapshot', image: 'backup-tools:1' } }
+const db = { ...postgres, backup: { ...unscheduled, method: 'snapshot', image: 'backup-tools:1' } }
 
 const migration = (statement: string) => ({
   ...{ kind: 'job', image: 'postgres:15', needs: ['db'], retries: 0, resources, env: { PGPASSWORD: 'for-tests' } },

@@ -4,6 +4,7 @@ import { apiServer } from './harness/api-server.ts'
 import { CommandPlace } from './harness/command-place.ts'
 import { kubectl } from './harness/kubectl.ts'
 import { copiesServer, backupTools as image } from './harness/stacks/copies-server.ts'
+import { unscheduled } from './harness/stacks/unscheduled.ts'
 
 const server = copiesServer(`windlass-test-${randomUUID().slice(0, 8)}-copies`)
 const resources = { requests: { cpu: '10m', memory: '16Mi' }, limits: { cpu: '1', memory: '512Mi' } }
@@ -14,6 +15,7 @@ const files = (path: string, size = '64Mi') => ({
   pod: { command: ['node', '-e', "net.createServer().listen(9000); process.on('SIGTERM', process.exit)"] },
   storage: { size, reclaim: 'Delete' },
   backup: {
+    ...unscheduled,
     ...{ method: 'snapshot', image, recoveryTimeMinutes: 1 },
     before: ['sh', '-c', `printf %s "it's $$ saved" | tr -d 0-9 >/data/word`],
     check: ['sh', '-c', 'echo no orders; exit 1'],

@@ -2,6 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { apiServer } from './harness/api-server.ts'
 import { CommandPlace } from './harness/command-place.ts'
 import { kubectl } from './harness/kubectl.ts'
+import { unscheduled } from './harness/stacks/unscheduled.ts'
 
 const image = 'backup-tools:1'
 const resources = { requests: { cpu: '10m', memory: '16Mi' }, limits: { cpu: '1', memory: '512Mi' } }
@@ -10,7 +11,7 @@ const files = (method: string, replicas: number) => ({
   ...{ kind: 'database', image: 'node:24-bookworm-slim', ports: { any: 9000 }, replicas, resources },
   pod: { command: ['node', '-e', "net.createServer().listen(9000); process.on('SIGTERM', process.exit)"] },
   storage: { size: '1Gi', reclaim: 'Delete' },
-  backup: { method, image, copies },
+  backup: { ...unscheduled, method, image, copies },
 })
 
 /** A pod that has the destination, for what happens to copies behind the back of Windlass. */

@@ -6,12 +6,14 @@ import { kubectl } from './harness/kubectl.ts'
 import { lookingOnly } from './harness/looking-only.ts'
 import { onceRecovered, postgres } from './harness/stacks/postgres.ts'
 import { mirror } from './harness/stacks/two-regions.ts'
+import { unscheduled } from './harness/stacks/unscheduled.ts'
 
 const psql = ['psql', '-h', '/tmp', '-U', 'postgres']
 
 const db = {
   ...postgres,
   backup: {
+    ...unscheduled,
     method: 'snapshot',
     image: 'backup-tools:1',
     check: [...psql, '-c', 'select 1/count(*) from orders'],

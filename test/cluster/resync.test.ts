@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import { CommandPlace } from './harness/command-place.ts'
 import { kubectl } from './harness/kubectl.ts'
 import { resources } from './harness/stacks/postgres.ts'
+import { unscheduled } from './harness/stacks/unscheduled.ts'
 
 /** A node that adds a block each second. At its first start, it writes its name into its files and votes. */
 const program = `process.chdir('/data'); process.on('SIGTERM', () => process.exit())
@@ -26,7 +27,7 @@ const node = {
   signs: true,
   lastVote: 'vote',
   ownFiles: ['key'],
-  backup: { method: 'snapshot', image: 'backup-tools:1' },
+  backup: { ...unscheduled, method: 'snapshot', image: 'backup-tools:1' },
 }
 
 test('a signer keeps its key and its newest vote through a resync, an undo and a restore', {

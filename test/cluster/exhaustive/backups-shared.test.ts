@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { CommandPlace } from '../harness/command-place.ts'
 import { kubectl } from '../harness/kubectl.ts'
 import { backupTools, copiesServer } from '../harness/stacks/copies-server.ts'
+import { unscheduled } from '../harness/stacks/unscheduled.ts'
 
 const server = copiesServer(`windlass-test-${randomUUID().slice(0, 8)}-copies`)
 const [repository, password] = ['shop/tested-db-backup', 'for-tests']
@@ -14,6 +15,7 @@ const db = (value = password) => ({
   pod: { command: ['node', '-e', "net.createServer().listen(9000); process.on('SIGTERM', process.exit)"] },
   storage: { size: '64Mi', reclaim: 'Delete' },
   backup: {
+    ...unscheduled,
     ...{ method: 'copy', image: backupTools },
     copies: {
       to: server.destination('shop'),

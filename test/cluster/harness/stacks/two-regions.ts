@@ -9,6 +9,7 @@ import { RunningCommand } from '../../../support/harness/running-command.ts'
 import { kubectl } from '../kubectl.ts'
 import { backupTools, copiesServer } from './copies-server.ts'
 import { onceRecovered, psql } from './postgres.ts'
+import { unscheduled } from './unscheduled.ts'
 
 export const mirror = ['--mirror', `*=http://${process.env['REGISTRY']}`]
 
@@ -61,7 +62,7 @@ export function twoRegions() {
     await server.start()
     const password = { from: 'literal', value: 'for-tests', test: true }
     const copies = { to: server.destination('shop'), password, image: backupTools }
-    return { method: 'snapshot', schedule: '0 0 1 1 *', recoveryPointHours: 9000, image: backupTools, copies }
+    return { ...unscheduled, method: 'snapshot', image: backupTools, copies }
   }
 
   async function remove() {
