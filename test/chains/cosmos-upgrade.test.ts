@@ -7,6 +7,7 @@ import { messageReceiver } from '../support/harness/message-receiver.ts'
 import { needsProgram } from '../support/harness/needs-program.ts'
 import { Place } from '../support/harness/place.ts'
 
+const votingSeconds = 30
 const patiently = { timeout: 240_000, interval: 1_000 }
 const environments = { local: { target: 'local', timeouts: { observeSeconds: 1 } } }
 
@@ -20,7 +21,7 @@ async function reboot({ directory, home }: Place, signal: AbortSignal): Promise<
 
 test('the watcher upgrades a validator and its sentries, despite a reboot at the halt and a network that resumes late', async (context) => {
   needsProgram(context, 'minid')
-  await using network = await CosmosNetwork.start()
+  await using network = await CosmosNetwork.start({ votingSeconds })
   await using place = await Place.make()
   using receiver = await messageReceiver()
   const messages = () => receiver.messages.map(({ title, text }) => `${title} ${text}`).join('\n')
@@ -34,7 +35,7 @@ test('the watcher upgrades a validator and its sentries, despite a reboot at the
   describe()
   await place.done(['up', '--detach'])
 
-  const height = (await network.height()) + 45
+  const height = (await network.height()) + votingSeconds + 35
   await network.proposeUpgrade(height)
   const warning = `sentry and validator: no release is prepared for the upgrade "v2" at height ${height}. It is due at about`
   await expect.poll(messages, patiently).toContain(warning)
