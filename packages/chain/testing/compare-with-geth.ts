@@ -191,6 +191,8 @@ export function compareWithGeth({ fork, times, rounds, instructions }: ComparedC
       await compare('eth_getTransactionByHash', hash)
       await compare('debug_traceTransaction', hash, instructions ? {} : callsWithLogs)
     }
+    // The traces of the first blocks include the delegation only if go-ethereum has mined it early.
+    await compare('debug_traceTransaction', hashes[transactionsPerRound], { tracer: 'prestateTracer' })
     await compare('eth_getLogs', { fromBlock: '0x0', toBlock: head })
     await compare('eth_getLogs', { toBlock: '0x9999' })
     await compare('eth_getBlockByNumber', head, true)

@@ -58,6 +58,11 @@ export function prestateTracer(options: Options): Tracer {
     before.set(key, state)
     return state
   }
+  const touchCallee = async (address: Address): Promise<void> => {
+    await touch(address)
+    const delegate = vm && delegateOf(await vm.stateManager.getCode(address))
+    if (delegate !== undefined) await touch(delegate)
+  }
   const touchSlot = async ({ address, stack, stateManager }: Instruction): Promise<void> => {
     const account = await touch(address)
     const slot = stack.at(-1)
@@ -83,15 +88,14 @@ export function prestateTracer(options: Options): Tracer {
     async begin(start) {
       vm = start.vm
       await touch(start.message.from)
-      if (start.message.to) await touch(start.message.to)
+      if (start.message.to) await touchCallee(start.message.to)
       await touch(start.environment.coinbase)
       const { authorizationList = [] } = start.message
       for (const authority of authoritiesOf(authorizationList, vm.common.chainId())) await touch(authority)
     },
-    async enter({ to }) {
-      await touch(to)
-      const delegate = vm && delegateOf(await vm.stateManager.getCode(to))
-      if (delegate !== undefined) await touch(delegate)
+    async enter({ to, depth }) {
+      // Like go-ethereum, this omits the recipient's delegate if the transaction itself has set it.
+      await (depth === 0 ? touch(to) : touchCallee(to))
     },
     async step(step) {
       const { code } = step.opcode
