@@ -89,7 +89,9 @@ export const podSchema = z
       .min(1)
       .max(daySeconds)
       .default(30)
-      .describe('Time to shut down before the process is killed; 300 for a custom chain, and 10 for a program on one machine'),
+      .describe(
+        'Time to shut down before the process is killed; 300 for a custom chain, and 10 for a program on one machine',
+      ),
     startupSeconds: z
       .int()
       .min(1)
