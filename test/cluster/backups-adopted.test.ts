@@ -2,6 +2,7 @@ import { expect, test } from 'vitest'
 import { CommandPlace } from './harness/command-place.ts'
 import { kubectl } from './harness/kubectl.ts'
 import { onceRecovered, psql, resources } from './harness/stacks/postgres.ts'
+import { unscheduled } from './harness/stacks/unscheduled.ts'
 
 const claim = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } }
 const labels = { app: 'orders' }
@@ -51,6 +52,7 @@ test('an adopted database gets backups without a restart, and is drilled and res
   const image = 'backup-tools:1'
   const copies = { to: 'claim:vault/copies', image, password: { from: 'literal', value: 'for-tests', test: true } }
   const orders = {
+    ...unscheduled,
     method: 'snapshot',
     image,
     copies,
