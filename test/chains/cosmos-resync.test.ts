@@ -76,10 +76,10 @@ test('a validator is never cut off while its two sentries are backed up', async 
     method: 'copy',
     copies: { to: join(place.directory, 'copies'), password: { from: 'file', path: 'password' } },
   }
-  place.write(
-    'windlass.yaml',
-    JSON.stringify({ name: 'cosmos', components: { sentry: { ...sentry, backup }, validator, watcher } }),
-  )
+  const describe = (components: object) =>
+    place.write('windlass.yaml', JSON.stringify({ name: 'cosmos', components: { ...components, watcher } }))
+  const DIAL = `${network.peer},${network.peerAt('validator-0', validator.ports.p2p)}`
+  describe({ sentry: { ...sentry, backup, env: { ...sentry.env, DIAL } }, validator })
   await place.done(['up', '--detach'])
   const peers = async () => {
     const response = await fetch(`http://127.0.0.1:${validator.ports.rpc}/net_info`)
@@ -92,4 +92,11 @@ test('a validator is never cut off while its two sentries are backed up', async 
   const sampling = setInterval(() => counts.push(peers()), 100)
   await place.done(['backup', 'sentry']).finally(() => clearInterval(sampling))
   expect(Math.min(...(await Promise.all(counts)))).toBe(1)
+
+  await place.done(['down', '--yes'])
+  const firstSentry = network.peerAt('sentry-0', sentry.ports.p2p)
+  describe({ sentry: { ...sentry, backup }, validator: { ...validator, env: { ...validator.env, DIAL: firstSentry } } })
+  await place.done(['up', '--detach'])
+  const refusal = 'sentry-0 is not stopped for its backup, because it may be the only peer of validator-0'
+  expect(await outcomeOf(place, ['backup', 'sentry'])).toEqual([1, expect.stringContaining(refusal)])
 })
