@@ -15,6 +15,8 @@ type SecretRead = WantedSecretKey & { readonly component: string }
 
 /** Kubernetes records times in whole seconds. */
 const timeResolutionMs = 1_000
+/** Time that the operator may take to fetch the entries of an ExternalSecret. */
+export const syncMs = 30_000
 
 /** Finds the matching keys in the Secrets that a release reads but does not write. Skips those that the user may not read. */
 export async function findExistingKeys(scope: NamespaceScope, query: SecretQuery): Promise<readonly FoundSecretKey[]> {
@@ -53,7 +55,7 @@ export function isStoreReader({ id }: Resource): boolean {
   return /^external-secrets\.io\/\w+\/ExternalSecret\//.test(id)
 }
 
-/** Whether the last release, or else any running pod, has begun to read a key after it was last written. */
+/** Whether the last release has fetched a key, or it or any running pod has begun to read the key after its last write. */
 async function isInUse(
   scope: NamespaceScope,
   { secret, key }: { readonly secret: Live<ISecret>; readonly key: string },
@@ -61,8 +63,12 @@ async function isInUse(
 ): Promise<boolean> {
   const writtenAtMs = lastWriteMs(secret, key)
   const isMeant = (read: WantedSecretKey) => covers(read, secret.metadata.name, key)
-  if (deployed && writtenAtMs + timeResolutionMs <= deployed.atMs && secretReads(deployed.resources).some(isMeant))
-    return true
+  if (deployed && secretReads(deployed.resources).some(isMeant)) {
+    // A release that edits an ExternalSecret may end before the operator has written the Secret.
+    const fetched = deployed.resources.filter(isStoreReader).flatMap(({ body }) => createdSecrets(body))
+    const latestWriteMs = deployed.atMs + (fetched.includes(secret.metadata.name) ? syncMs : 0)
+    if (writtenAtMs + timeResolutionMs <= latestWriteMs) return true
+  }
   const { connection } = scope
   const pods = await listObjects<Live<IPod>>({ connection, path: podsPath(scope), ifAllowed: true, signal })
   return pods

@@ -8,9 +8,8 @@ import { conditionOf, type LiveObject, parseResourceId } from '../../api/live/li
 import { type NamespaceScope, temporaryLabel } from '../../api/ownership.ts'
 import { readSecret, valuesOf } from '../../state/secrets/read-secret.ts'
 import { secretsApi } from '../../state/secrets-api.ts'
-import { isChangedStoreReader, isStoreReader } from './find-secret-keys.ts'
+import { isChangedStoreReader, isStoreReader, syncMs } from './find-secret-keys.ts'
 
-const syncMs = 30_000
 const pauseMs = 500
 
 const externalSecretSchema = z.looseObject({
