@@ -5,7 +5,8 @@ import { objectBody } from '@windlass/target/resource-body'
 import type { Probation } from '@windlass/target/target'
 import { patchObject, readObject } from '../api/live/collection.ts'
 import { type LiveObject, parseResourceId } from '../api/live/live-object.ts'
-import { holdAnnotation, type NamespaceScope, pauseAnnotation } from '../api/ownership.ts'
+import type { CachedScope } from '../api/live/watch-cache.ts'
+import { holdAnnotation, pauseAnnotation, stackSelector } from '../api/ownership.ts'
 import { extendedHold, restoredSpec } from '../pods/held-rollout.ts'
 
 const lookMs = 2_000
@@ -17,12 +18,12 @@ interface Hold {
 
 /** Holds the rollouts of Deployments for as long as this process lives. Windlass replaces the pods of a StatefulSet itself. */
 export class ClusterProbation implements Probation, Disposable {
-  readonly #scope: NamespaceScope
+  readonly #scope: CachedScope
   readonly #observe: (signal: AbortSignal) => Promise<Observation>
   /** By the id of the Deployment. */
   readonly #holds = new Map<string, Hold>()
 
-  constructor(scope: NamespaceScope, observe: (signal: AbortSignal) => Promise<Observation>) {
+  constructor(scope: CachedScope, observe: (signal: AbortSignal) => Promise<Observation>) {
     this.#scope = scope
     this.#observe = observe
   }
@@ -84,12 +85,20 @@ export class ClusterProbation implements Probation, Disposable {
     if (readySince.length === 0) return
     const { connection } = this.#scope
     const path = this.#pathOf(resource)
-    const live = await readObject({ connection, path, signal })
+    const live = this.#watched(resource) ?? (await readObject({ connection, path, signal }))
     if (live?.metadata.annotations?.[holdAnnotation] !== resource.digest) return
     const spec = extendedHold(live, objectBody(resource.body), (atMs - Math.min(...readySince)) / 1_000)
     // The version keeps this patch from bringing back a hold that has ended meanwhile.
     const metadata = { resourceVersion: live.metadata.resourceVersion }
     if (spec) await patchObject(connection, path, { metadata, spec }, { answers: [409], signal })
+  }
+
+  /** Returns a Deployment as its watch has last seen it, if that takes no request. */
+  #watched({ id }: Resource): LiveObject | undefined {
+    const { cache, namespace } = this.#scope
+    const path = `/apis/apps/v1/namespaces/${namespace}/deployments`
+    const deployments = cache?.peek({ path, labelSelector: stackSelector(this.#scope), detail: 'whole' })
+    return deployments?.find(({ metadata }) => metadata.name === parseResourceId(id).name)
   }
 
   #pathOf({ id }: Resource): string {
