@@ -60,6 +60,7 @@ import {
 } from './rights/namespace-bounds.ts'
 import { mayWrite, missingPermissions } from './rights/rights.ts'
 import { KubernetesLock, permittedWrites } from './state/lock/lease-lock.ts'
+import { CachedRecords } from './state/records/cached-records.ts'
 import { SecretRecords } from './state/records/secret-records.ts'
 import { SharedRecords } from './state/records/shared-records.ts'
 import type { SecretOptions } from './state/secrets/secret-keeper.ts'
@@ -144,7 +145,7 @@ export function createClusterTarget(options: ClusterTargetOptions): ClusterTarge
   // Test requests run concurrently and read the same lists. So does the collection of evidence.
   const sharing = { ...scope, caller, connection: shareReads(scope.connection) }
   const mirror = new Mirror(context)
-  const records = new SecretRecords(scope, { randomId: randomUUID })
+  const records = new CachedRecords(new SecretRecords(scope, { randomId: randomUUID }), lock)
   const shared = { summary: new SharedRecords(scope, 'summary'), repairs: new SharedRecords(scope, 'repairs') }
   const probation = new ClusterProbation(scope, (signal) =>
     observeNamespace(context, { isQuick: true, isPolled: true, signal }),

@@ -42,6 +42,7 @@ export type Baseline = z.infer<typeof baselineSchema>
 const record = defineRecord({
   name: 'baseline',
   schema: baselineSchema,
+  isWrittenUnderLock: true,
   onDamage: 'ignore',
   loss: 'Nodes, routes and disks are not compared with their state after the last release.',
 })

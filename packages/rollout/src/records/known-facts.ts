@@ -57,6 +57,7 @@ export type KnownFacts = z.infer<typeof entrySchema>
 const record = defineRecord({
   name: 'facts-of-releases',
   schema: z.object({ version: z.literal(1), releases: z.array(entrySchema) }),
+  isWrittenUnderLock: true,
   onDamage: 'ignore',
   loss: 'Windlass may not know that an earlier version fails on migrated data.',
   remedy: 'Check that yourself before you roll back across a migration.',

@@ -17,6 +17,8 @@ export interface StoredRecords {
 interface StoredDefinition<Value> extends RecordDefinition<Value> {
   /** The history has many records of this kind, so they are checked only when they are needed. */
   readonly isHistory?: boolean
+  /** Only the holder of the lock writes this record, so that holder need not read it twice. */
+  readonly isWrittenUnderLock?: boolean
 }
 
 /** The contents of the damaged records that were read from each store, by name. Remembering them spares each write a request. */
@@ -48,7 +50,8 @@ class StoredRecord<Value> {
       return { damage: new CodedError('ROLLOUT_RECORD_INVALID', message, { hint, cause, details: { record: name } }) }
     }
     try {
-      const content = await records.read({ name, signal })
+      const { isWrittenUnderLock = false } = this.definition
+      const content = await records.read({ name, isWrittenUnderLock, signal })
       const { data: value, error } = this.definition.schema.optional().safeParse(content)
       if (error) return damaged(content, error)
       damagedContents.get(records)?.delete(name)

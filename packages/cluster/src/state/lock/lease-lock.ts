@@ -58,6 +58,11 @@ export class KubernetesLock implements LeaseLock, Permit {
     return this.#held?.isCertain() ?? true
   }
 
+  /** The lease that was acquired here, until it is released or another holder may have taken it over. */
+  get lease(): Lease | undefined {
+    return this.#held?.isCertain() && !this.#held.hasEnded() ? this.#held : undefined
+  }
+
   async renew(): Promise<void> {
     await this.#held?.renew()
   }
@@ -122,6 +127,8 @@ const lookMs = 1_000
 interface HeldLease extends Lease {
   /** Whether no other holder can have taken it over yet. Also true after its release: nothing is left to protect. */
   isCertain(): boolean
+  /** Whether it was released or lost. */
+  hasEnded(): boolean
 }
 
 /**
@@ -165,6 +172,7 @@ function holdLease(api: LeaseApi, acquired: StoredLease): HeldLease {
       if (ended.signal.aborted) return !lost.signal.aborted
       return api.now() - stored.renewedAtMs < stored.ttlMs
     },
+    hasEnded: () => ended.signal.aborted,
     async renew() {
       for (;;) {
         lost.signal.throwIfAborted()
