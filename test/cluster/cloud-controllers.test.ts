@@ -16,7 +16,10 @@ async function create({ directory, namespace }: CommandPlace, ...items: object[]
   await kubectl(namespace, 'create', '--filename', file)
 }
 
-/** Refuses a second Ingress in the namespace, in the words of ingress-nginx. */
+/**
+ * Refuses a second Ingress in the namespace, in the words of ingress-nginx. Restart the API server before a second run: it stops
+ * watching the parameters of a deleted policy for good (kubernetes/kubernetes#130887), and then admits every Ingress.
+ */
 async function refuseDuplicates(place: CommandPlace): Promise<void> {
   const { namespace } = place
   const head = { apiVersion: 'admissionregistration.k8s.io/v1', metadata: { name: namespace } }
