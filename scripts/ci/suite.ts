@@ -16,6 +16,7 @@ export const preparationMinutes = {
   lodestar: 2,
   minid: 6,
   podman: 2,
+  postgres: 0,
   previous: 1,
   score: 0,
   services: 1,

@@ -20,6 +20,7 @@ export const suites: readonly Suite[] = [
     waits: true,
     project: 'released',
     tests: ['test/released/{first-ledger,one-machine}'],
+    needs: ['postgres'],
     place: 'loopback',
     required: true,
   },

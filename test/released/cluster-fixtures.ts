@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, readFileSync, writeFileSync } from 'node:fs'
 import { expect, onTestFinished } from 'vitest'
 import { parse, parseAllDocuments } from 'yaml'
 import { kubectl } from '../cluster/harness/kubectl.ts'
@@ -26,6 +26,7 @@ export const clusterFixtures: readonly ClusterFixture[] = [
   { commit: 'a0c2db26', releases: 3, actions: 2, isWebStopped: true },
   { commit: 'bf53fb6e', releases: 3, actions: 2, isWebStopped: true },
   { commit: '6358a677', releases: 3, actions: 2, isWebStopped: true },
+  { commit: 'abbfc6c2', releases: 3, actions: 2, isWebStopped: true },
 ]
 
 interface StoredObject {
@@ -47,8 +48,8 @@ function withoutAssigned(object: StoredObject): object {
 }
 
 /** Reads the stored objects, except for those that Kubernetes makes itself. */
-function storedObjects(commit: string): StoredObject[] {
-  return parseAllDocuments(readFileSync(storedFile(commit, 'cluster.yaml'), 'utf8'))
+function storedObjects(commit: string, file = 'cluster.yaml'): StoredObject[] {
+  return parseAllDocuments(readFileSync(storedFile(commit, file), 'utf8'))
     .map((document) => document.toJS())
     .flatMap((document): StoredObject[] => document.items ?? [document])
     .filter(
@@ -57,11 +58,14 @@ function storedObjects(commit: string): StoredObject[] {
     )
 }
 
-async function createObjects(project: ReleasedProject, commit: string): Promise<void> {
-  const objects = storedObjects(commit)
-  // The oldest objects were stored without the accounts that their pods need.
-  const isAccount = ({ kind }: StoredObject) => kind === 'ServiceAccount'
-  if (!objects.some(isAccount)) objects.unshift(...storedObjects('452eac24').filter(isAccount))
+/** Creates a namespace with stored objects, for the time of the test. */
+async function createObjects(project: ReleasedProject, namespace: string, objects: readonly StoredObject[]) {
+  await kubectl(namespace, 'create', 'namespace', namespace)
+  onTestFinished(async () => {
+    // A namespace that still has pods waits for most of their grace period before it looks again.
+    await kubectl(namespace, 'delete', 'deployments,statefulsets', '--all', '--cascade=foreground')
+    await kubectl(namespace, 'delete', 'namespace', namespace)
+  })
   const file = project.path('objects.json')
   writeFileSync(file, JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects.map(withoutAssigned) }))
   // Objects that were stored without the owners of their fields are applied as Windlass had applied them.
@@ -73,6 +77,14 @@ async function createObjects(project: ReleasedProject, commit: string): Promise<
     '-f',
     file,
   )
+}
+
+async function createShop(project: ReleasedProject, commit: string): Promise<void> {
+  const objects = storedObjects(commit)
+  // The oldest objects were stored without the accounts that their pods need.
+  const isAccount = ({ kind }: StoredObject) => kind === 'ServiceAccount'
+  if (!objects.some(isAccount)) objects.unshift(...storedObjects('452eac24').filter(isAccount))
+  await createObjects(project, namespace, objects)
   for (const workload of ['statefulset/shop-db', 'deployment/shop-web'])
     await kubectl(namespace, 'rollout', 'status', '--timeout=3m', workload)
 }
@@ -91,13 +103,7 @@ const webVersion = () =>
 /** Creates the stored objects. Expects their history to be shown, and a deploy and a rollback to leave the database running. */
 export async function expectFixtureGoesOn({ commit, isWebStopped, ...counts }: ClusterFixture): Promise<void> {
   await using project = new ReleasedProject(['--env', 'test'])
-  await kubectl(namespace, 'create', 'namespace', namespace)
-  onTestFinished(async () => {
-    // A namespace that still has pods waits for most of their grace period before it looks again.
-    await kubectl(namespace, 'delete', 'deployments,statefulsets', '--all', '--cascade=foreground')
-    await kubectl(namespace, 'delete', 'namespace', namespace)
-  })
-  await createObjects(project, commit)
+  await createShop(project, commit)
   await writeNextVersion(project)
   await project.expectHistory(counts)
   const database = await field('pod/shop-db-0', '.metadata.uid')
@@ -112,4 +118,15 @@ export async function expectFixtureGoesOn({ commit, isWebStopped, ...counts }: C
   expect(await webVersion()).toBe('1')
   expect(await field('deployment/shop-web', '.status.readyReplicas')).toBe('2')
   expect(await field('pod/shop-db-0', '.metadata.uid')).toBe(database)
+}
+
+/** Creates the objects of a chart whose second release was killed during its hold, and gives the project its files. */
+export async function createHeldChart(project: ReleasedProject) {
+  const chartNamespace = 'released-chart'
+  await createObjects(project, chartNamespace, storedObjects('abbfc6c2', 'cluster-chart.yaml'))
+  cpSync(storedFile('abbfc6c2', 'relay'), project.directory, { recursive: true })
+  const stack = parse(readFileSync(project.path('windlass.yaml'), 'utf8'))
+  stack.environments.test.target.kubernetes.context = (await kubectl(namespace, 'config', 'current-context')).trim()
+  writeFileSync(project.path('windlass.yaml'), JSON.stringify(stack))
+  return { field: (path: string) => kubectl(chartNamespace, 'get', 'deployment/relay', '-o', `jsonpath={${path}}`) }
 }

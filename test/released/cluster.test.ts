@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
-import { clusterFixtures, expectFixtureGoesOn } from './cluster-fixtures.ts'
+import { clusterFixtures, createHeldChart, expectFixtureGoesOn } from './cluster-fixtures.ts'
+import { ReleasedProject } from './released-project.ts'
 import { storedReleases } from './stored-releases.ts'
 
 const oldestAndNewest = clusterFixtures.toSpliced(1, clusterFixtures.length - 2)
@@ -12,3 +13,16 @@ test.each(oldestAndNewest)(
   '$commit: the history is shown, and a deploy and a rollback leave the database running',
   expectFixtureGoesOn,
 )
+
+test('abbfc6c2: a rollback ends the hold of a killed deploy, and a deploy then keeps the values of --set', async () => {
+  await using project = new ReleasedProject(['--env', 'test'])
+  const { field } = await createHeldChart(project)
+  const { releases } = await project.expectHistory({ releases: 2, actions: 0 })
+  expect(releases[0]).toMatchObject({ number: 1, status: 'deployed' })
+  expect([await field('..env[*].value'), await field('.spec.minReadySeconds')]).toEqual(['bad kept', '30'])
+
+  await project.done('rollback', '1', '--yes')
+  expect([await field('..env[*].value'), await field('.spec.minReadySeconds')]).toEqual(['two kept', ''])
+  await project.done('deploy', '--yes')
+  expect(await field('..env[*].value')).toBe('two kept')
+})

@@ -64,6 +64,7 @@ test('every stored release has a test here', () => {
     '51450a3d',
     '6358a677',
     'a0c2db26',
+    'abbfc6c2',
     'b642c439',
     'bf53fb6e',
     'ffe54f8',
@@ -308,4 +309,52 @@ test('6358a677: the detector has its model, its serious alert, the habits of a w
   const custodian = '0x15d34aaf54267db7d7c367839aaf71a00a2c6a65'
   expect(await predict(custodian, '500')).toMatchObject({ isAnomaly: false })
   expect(await predict(custodian, '50000')).toMatchObject({ isAnomaly: true })
+})
+
+test('abbfc6c2: PostgreSQL, its dumps, a job that has run and a rewound chain survive a power cut and a move', async () => {
+  await using project = unpack('abbfc6c2')
+  const file = project.path('local.yaml')
+  writeFileSync(file, readFileSync(file, 'utf8').replaceAll('/srv/released', project.directory))
+  const outputOf = async (...words: string[]) => {
+    const { stdout, stderr } = await project.run(...words)
+    return `${stdout}${stderr}`.replaceAll(/\s+/g, ' ')
+  }
+  expect((await project.json<{ releases: unknown[] }>('history')).releases).toHaveLength(11)
+  expect(await outputOf('history', '5')).toMatch(/\/docs.* fails its check/)
+  expect(await outputOf('health')).toMatch(/site.*\b59\b/)
+  expect(await outputOf('rollback', '8', '--dry-run')).toContain('ROLLOUT_MIGRATED_DATA')
+
+  await project.done(...up)
+  expect(await askEntry()).toMatch(/^hello 3, ticket 7082974, first-word/)
+  expect(await askEntry('/api')).toMatch(/^api 5: one two three/)
+  await expectChainGoesOn(8545, 100n, /^0x0c88f2d5.*094d9$/)
+  const status = await outputOf('status')
+  expect(status).toMatch(/31,?000,?000/)
+  expect(status).toContain('5 ETH (set by dailyLimit)')
+  expect(await labelOf(project, /^0xae6e1421.*f247b$/)).toMatchObject({ label: 'benign' })
+
+  await project.done('rollback', '8', '--accept-migrated-data', '--yes')
+  expect(await askEntry()).toMatch(/^hello 2/)
+  expect(await askEntry('/api')).toMatch(/^api 3/)
+  await project.done('restore', 'db', '--machine', 'released', '--yes')
+
+  writeFileSync(file, readFileSync(file, 'utf8').replace(', londonBlock: 20', ''))
+  await project.run('deploy', 'local.yaml', '--accept-consensus-risk', '--yes')
+  await expectChainGoesOn(8745, 112n, /^0xf259a73b.*1e31a$/)
+})
+
+// The habits of a wallet expire, so this detector runs at the time of the release.
+test('abbfc6c2: the detector has the limit that it has learned for a wallet, and its payments of the last day', async () => {
+  await using project = unpack('abbfc6c2')
+  const settings = JSON.parse(readFileSync(project.path('.windlass/config/detector-724988de91b7c375.json'), 'utf8'))
+  settings.sources[0].path = project.path('wallet.csv')
+  const dataDir = project.path('.windlass/data/detector-0')
+  await using detector = await runDetector({ dataDir, settings, now: () => Date.parse('2027-01-04T14:00:00Z') })
+  const predict = async (from: string, ether: string) => {
+    const payment = { from, to: '0x976ea74026e726554db657fa54763abd0c3a0aa9', value: String(parseEther(ether)) }
+    return JSON.stringify((await detector.send('POST', '/api/v1/predict', payment)).body)
+  }
+  const [, cold] = settings.ownAddresses
+  await expect.poll(() => predict(cold.address, '3')).toContain('6 ETH to others within a day')
+  expect(JSON.stringify(await detector.status())).toMatch(/hot wallet.*\b68000\b/)
 })
