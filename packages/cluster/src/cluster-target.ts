@@ -29,6 +29,7 @@ import { clusterVolumes } from './backups/cluster-volumes.ts'
 import { applyResource } from './change/apply/apply-resource.ts'
 import { expandClaims } from './change/apply/claim-sizes.ts'
 import { completeAdoption } from './change/apply/complete-adoption.ts'
+import { noteReplicas } from './change/apply/kept-replicas.ts'
 import { listSigners, runTask } from './change/ethereum-operations.ts'
 import { followMigration } from './change/migrations/follow-migration.ts'
 import { ClusterProbation } from './change/probation.ts'
@@ -220,6 +221,7 @@ export function createClusterTarget(options: ClusterTargetOptions): ClusterTarge
       open: (other) => createClusterTarget({ ...other, connection }),
     }),
     async remove(request) {
+      if (request.isCreatedAgain) await noteReplicas(scope, request)
       const isKept = !request.restores && (await keeper.keep(request.id, request.signal))
       return isKept ? [] : removeResource(context, request)
     },

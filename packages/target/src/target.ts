@@ -128,6 +128,8 @@ export interface Target extends Caller, ReleaseQueries {
     readonly volumes: 'keep' | 'delete'
     readonly replicas?: 'keep' | 'give-up-lost' | undefined
     readonly restores?: true | undefined
+    /** Whether the resource will be applied again, and then keeps a number of replicas that others have chosen. */
+    readonly isCreatedAgain?: boolean | undefined
     readonly signal: AbortSignal
   }): Promise<readonly string[]>
 

@@ -1,6 +1,9 @@
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { CommandPlace } from '../harness/command-place.ts'
 import { rigidStorageClass } from '../harness/faults/rigid-storage-class.ts'
+import { kubectl } from '../harness/kubectl.ts'
 import { openCluster } from '../harness/open-cluster.ts'
 import { missingImage, standInImages, standInStore } from '../harness/stacks/stand-in-components.ts'
 
@@ -99,4 +102,46 @@ describe.runIf(process.env['KUBECONFIG'])('with KUBECONFIG, a volume', () => {
     sized('48Mi')
     expect((await place.ends(0, 'deploy')).stdout).toContain('as described: nothing to do')
   })
+})
+
+/** Returns a StatefulSet that leaves its number of replicas to others, and that deletes the volumes of those it loses. */
+function scaledStore(storage: string) {
+  const labels = { app: 'store' }
+  const volumeMounts = [{ name: 'data', mountPath: '/data' }]
+  const containers = [{ name: 'store', image: 'debian:bookworm-slim', command: ['sleep', 'infinity'], volumeMounts }]
+  const claim = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage } } }
+  const spec = {
+    serviceName: 'store',
+    podManagementPolicy: 'Parallel',
+    persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete' },
+    selector: { matchLabels: labels },
+    template: { metadata: { labels }, spec: { terminationGracePeriodSeconds: 1, containers } },
+    volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: claim }],
+  }
+  return { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name: 'store' }, spec }
+}
+
+test.runIf(process.env['KUBECONFIG'])('a StatefulSet that is created again keeps the replicas of others', async () => {
+  const rules = { podSecurity: 'unchanged', defaultDeny: false, quota: false, limits: false }
+  const components = { store: { kind: 'manifests', path: 'store.json' } }
+  await using place = await CommandPlace.make({ stack: { components }, settings: { rules } })
+  const run = (...words: string[]) => kubectl(place.namespace, ...words)
+  const deploy = (size: string) => {
+    writeFileSync(join(place.directory, 'store.json'), JSON.stringify(scaledStore(size)))
+    return place.ends(0, 'deploy', '--observe', '1')
+  }
+  const identities = () => run('get', 'pods,persistentvolumeclaims', '--output=jsonpath={..metadata.uid}')
+  await deploy('16Mi')
+  await run('scale', 'statefulset/store', '--replicas=3')
+  await run('rollout', 'status', 'statefulset/store')
+  const before = await identities()
+
+  await deploy('24Mi')
+  expect(await identities()).toBe(before)
+  // A command that is killed between the two steps leaves this state.
+  await run('delete', 'statefulset/store', '--cascade=orphan')
+  await deploy('24Mi')
+  expect(await identities()).toBe(before)
+  expect(await run('get', 'statefulset/store', '--output=jsonpath={.spec.replicas}')).toBe('3')
+  expect((await deploy('24Mi')).stdout).toContain('nothing to do')
 })

@@ -39,7 +39,9 @@ export async function runOperation(operation: AnyOperation, context: OperationCo
       return runReplacement(operation, context)
     case 'remove': {
       const { resource: id, volumes, replicas, givesBack: restores } = operation
-      const removal = context.target.remove({ id, volumes, replicas, restores, signal: context.abandonSignal })
+      const isCreatedAgain = context.plan.operations.some(({ kind, resource }) => kind === 'apply' && resource === id)
+      const signal = context.abandonSignal
+      const removal = context.target.remove({ id, volumes, replicas, restores, isCreatedAgain, signal })
       const left = await reporting(operation, context, removal)
       return left.length === 0 ? { state: 'done' } : { state: 'done', left }
     }

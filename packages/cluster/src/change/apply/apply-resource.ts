@@ -38,6 +38,7 @@ import { removeOutdatedMark } from '../stop/scale-to-zero.ts'
 import { passOverStopped, removeGateFromTemplate } from '../stop/scheduling-gates.ts'
 import { sizedClaims, withKeptSize } from './claim-sizes.ts'
 import { immutableError } from './immutable.ts'
+import { forgetReplicas, formerReplicas } from './kept-replicas.ts'
 import { type ApplyOptions, applyObject, takeAddedFields } from './server-side-apply.ts'
 import { type WantedObject, wantedObject, withClaimsLike } from './wanted-object.ts'
 
@@ -80,7 +81,9 @@ export async function applyResource(
   const adopted = adopts && before ? withFormerState(held, before) : held
   const object = stopped.length > 0 ? asStopped(adopted, stopped.length) : keepingStopped(before, adopted)
   const request = { connection, path, object, takes: isHeld ? [...takes, ...ownersOfHold(before)] : takes, signal }
-  const applyOnce = async (): Promise<LiveObject> => {
+  const workload = { id: resource.id, signal }
+  const former = before && !isTerminating(before) ? undefined : await formerReplicas(scope, workload, object)
+  const applyOnce = async (request: WantedRequest): Promise<LiveObject> => {
     await takeAddedFields(request)
     if (`${apiVersion}/${kind}` === 'batch/v1/Job') return applyJob(scope, request, { hasRun, migration })
     if (`${apiVersion}/${kind}` === 'apps/v1/StatefulSet') {
@@ -93,9 +96,16 @@ export async function applyResource(
   }
   try {
     for (;;) {
-      const applied = await applyOnce()
-      if (!isTerminating(applied)) return startReplicas(request, applied)
-      await untilGone({ connection, path: collectionPath(served, namespace), name, uid: applied.metadata.uid, signal })
+      const applied = await applyOnce({ ...request, object: withDefaultReplicas(object, former) })
+      const { uid } = applied.metadata
+      if (isTerminating(applied)) {
+        await untilGone({ connection, path: collectionPath(served, namespace), name, uid, signal })
+        continue
+      }
+      if (former === undefined) return startReplicas(request, applied)
+      await leaveReplicas(request)
+      await forgetReplicas(scope, workload)
+      return applied
     }
   } catch (error) {
     if (!isCodedError(error, 'CLUSTER_INVALID')) throw error
@@ -266,6 +276,12 @@ function describedStrategy(object: WantedObject) {
 
 interface Replicated {
   readonly spec?: { readonly replicas?: number }
+}
+
+/** Gives a workload a number of replicas, unless it has one. */
+function withDefaultReplicas(object: WantedObject, replicas: number | undefined): WantedObject {
+  const spec = object['spec'] as Replicated['spec']
+  return replicas === undefined ? object : { ...object, spec: { ...spec, replicas: spec?.replicas ?? replicas } }
 }
 
 /**
