@@ -31,10 +31,16 @@ test('a watcher delivers a problem although it is killed while its receiver is d
   place.write('stack.json', JSON.stringify({ name: 'shop', components }))
   await place.done(['deploy', 'stack.json'])
   expect((await place.done(['events', '--send-test'])).stdout).toContain('webhook: accepted\nheartbeat: accepted\n')
+  const delivery = async () => {
+    const { checks } = JSON.parse((await place.run(['go-live', 'stack.json', '--json'])).stdout)
+    return checks.find(({ id }: { id: string }) => id === 'alert-delivered')
+  }
+  expect(await delivery()).toMatchObject({ state: 'pass', detail: 'a test was accepted by webhook, heartbeat' })
   const titles = () => receiver.messages.map(({ title }) => title)
   await expect.poll(titles, patiently).toContain('Release 1 (deploy) is deployed.')
 
   receiver.state.isDown = true
+  expect(await delivery()).toMatchObject({ state: 'fail', detail: expect.stringContaining('webhook: ') })
   place.write('home/data/api-0/broken', '')
   const events = async () => (await place.done(['events'])).stdout
   await expect.poll(events, patiently).toContain('webhook does not take messages')

@@ -93,6 +93,7 @@ describe('a watcher in a cluster', { tags: 'rare', timeout: 1_800_000 }, () => {
     for (const words of refused) expect(await it.may(...words.split(' ')), words).toBe(false)
     expect(await it.may('list', 'deployments')).toBe(true)
     expect((await it.place.ends(0, 'events', '--send-test')).stdout).toContain('webhook: accepted')
+    expect((await it.place.run('go-live')).stdout).toContain('a test was accepted by webhook')
 
     const deploy = () => it.place.ends(0, 'deploy')
     const service = await it.play(() => it.kubectl('delete', 'service', 'tested-api'), deploy)

@@ -25,6 +25,8 @@ export type GoLiveFact =
   | { readonly kind: 'metrics-read'; readonly service: string; readonly port: string; readonly path: string }
   /** A test alert reaches its receiver. */
   | { readonly kind: 'alert-delivered'; readonly receiver: string }
+  /** Every receiver of the watcher accepts a test message. */
+  | { readonly kind: 'watcher-delivers' }
   /** The last successful backup is no older than the acceptable data loss. */
   | { readonly kind: 'backup-recent'; readonly maxAgeHours: number }
   /** A backup was restored in a drill within the time limit for a restore. */

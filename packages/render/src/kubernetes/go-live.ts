@@ -40,6 +40,7 @@ export function goLiveChecks(stack: Stack): readonly GoLiveCheck[] {
     ...named.flatMap(([name, component]) => [
       ...answering(stack, name, component),
       ...watched(stack, name, component),
+      ...notifying(name, component),
       ...backedUp({ tier: stack.tier, resources }, name, component),
       ...wayIn(name, component),
       ...secrets(resources, name, component),
@@ -107,6 +108,11 @@ function watched(stack: Stack, name: string, component: Component): readonly GoL
   if (!isMonitored || endpoint === undefined) return []
   const service = serviceOf(stack, name, endpoint.port).name
   return [check(name, `the metrics of ${name} are scraped`, { kind: 'metrics-read', service, ...endpoint })]
+}
+
+function notifying(name: string, component: Component): readonly GoLiveCheck[] {
+  if (component.kind !== 'watcher' || component.notify.length === 0) return []
+  return [check(name, `a test message reaches every receiver of ${name}`, { kind: 'watcher-delivers' })]
 }
 
 function backedUp(

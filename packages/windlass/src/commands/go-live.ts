@@ -23,6 +23,7 @@ import { commandWords } from '../load/command-words.ts'
 import { readSourcesAt } from '../load/read-sources.ts'
 import { loadWanted, runningStack } from '../load/wanted-stack.ts'
 import { currentUser } from '../operate/procedure.ts'
+import { checkWatcherDelivery } from '../operate/watcher-delivery.ts'
 import { checkLines } from '../reporters/check-lines.ts'
 import { withCompleteCommands } from '../reporters/complete-commands.ts'
 import { goLiveReport } from '../reporters/go-live-report.ts'
@@ -73,6 +74,7 @@ async function onCluster(described: Stack, options: GoLiveFlags, context: Comman
   const seen = await place.goLive({
     checks,
     isPlaceholder: containsPlaceholder,
+    testWatcher: () => checkWatcherDelivery(target, signal),
     probeImage: probe !== undefined ? (probe === true ? usualProbeImage : probe) : undefined,
     signal,
   })
@@ -94,7 +96,7 @@ async function onServer(stack: Stack, options: GoLiveFlags, context: CommandCont
   await using target = (await import('../target/open-local.ts')).openLocal(context)
   sayTarget(target, context, 'go-live', options.file)
   const released = (await judgedRelease(target, context)) ?? stack
-  const seen = await serverGoLive(released, target, signal)
+  const seen = await serverGoLive(released, target, { testWatcher: () => checkWatcherDelivery(target, signal), signal })
   refuseUnknown(options, seen)
   const { results } = await withRecords(seen, { target, options, atMs: Date.now(), signal })
   const completed = withCompleteCommands(results, commandWords(options, stack, context))

@@ -15,11 +15,11 @@ import { unsavedMounts } from './unsaved-mounts.ts'
 
 const hourMs = 3_600_000
 
-/** The checks before a release on this machine takes real traffic. Changes nothing. */
+/** The checks before a release on this machine takes real traffic. Changes nothing, but lets the watcher send a test. */
 export async function serverGoLive(
   stack: Stack,
   target: LocalTarget,
-  signal: AbortSignal,
+  { testWatcher, signal }: { readonly testWatcher: () => Promise<Outcome>; readonly signal: AbortSignal },
 ): Promise<readonly CheckResult[]> {
   const { resources } = await target.observe({ signal })
   const rendered = expectedRelease(await readRecentReleases({ records: target.records, signal }))?.rendered
@@ -42,7 +42,7 @@ export async function serverGoLive(
         ? passes('its unit is enabled')
         : fails('it has no unit', 'Run `windlass up --boot`.')),
     },
-    { id: 'alert-delivered', title: 'A message reaches a person', ...watcherOutcome(watcher) },
+    { id: 'alert-delivered', title: 'A message reaches a person', ...(await watcherOutcome(watcher, testWatcher)) },
   ]
   const backups = backupsOf(watcher ? stack : { components: {} })
   const unsaved = rendered && unsavedMounts(rendered, target.serverFacts().anonymousMounts)
@@ -82,12 +82,16 @@ export async function serverGoLive(
   return results
 }
 
-function watcherOutcome(watcher: ComponentOf<'watcher'> | undefined): Outcome {
+async function watcherOutcome(
+  watcher: ComponentOf<'watcher'> | undefined,
+  testWatcher: () => Promise<Outcome>,
+): Promise<Outcome> {
   if (watcher === undefined || watcher.notify.length === 0)
     return fails('no watcher sends messages', 'Add a component of kind watcher with `notify`.')
-  if (watcher.heartbeat === undefined)
+  const tested = await testWatcher()
+  if (tested.state !== 'fail' && watcher.heartbeat === undefined)
     return fails('a dead machine sends no message', 'Set `heartbeat` of the watcher.')
-  return confirms('only you know that', 'Run `windlass events --send-test`, and look at your phone.')
+  return tested
 }
 
 async function backupOutcome(options: {

@@ -10,6 +10,7 @@ export interface GoLiveLook {
   readonly facts: ClusterFacts
   readonly caller: PodCaller
   readonly isPlaceholder: (value: string) => boolean
+  readonly testWatcher: () => Promise<Outcome>
   readonly observation: Observation
   readonly pods: readonly ReplicaPod[]
   /** Image of the pods that try connections; if omitted, no pods are created. */

@@ -20,6 +20,8 @@ export interface GoLiveOptions {
   readonly checks: readonly GoLiveCheck[]
   readonly observe: (options: { readonly signal: AbortSignal }) => Promise<Observation>
   readonly isPlaceholder: (value: string) => boolean
+  /** Lets the watcher send a test to its receivers. */
+  readonly testWatcher: () => Promise<Outcome>
   /** Image of the pods that try connections; if omitted, no pods are created. */
   readonly probeImage?: string | undefined
   readonly signal: AbortSignal
@@ -30,11 +32,11 @@ const atOnce = 8
 
 /**
  * Runs every check that is possible from here and returns the results in the given order. Changes nothing, except that
- * it creates pods to try connections and fires an alert. A check that could not be made never passes, but must be
+ * it creates pods to try connections, and sends test alerts. A check that could not be made never passes, but must be
  * confirmed by a person. Throws only the reason of `signal`, and errors of `observe`.
  */
 export async function runGoLive(options: GoLiveOptions): Promise<readonly CheckResult[]> {
-  const { scope, checks, observe, isPlaceholder, probeImage, signal } = options
+  const { scope, checks, observe, isPlaceholder, testWatcher, probeImage, signal } = options
   const facts = new ClusterFacts(scope, signal)
   using caller = new PodCaller(scope)
   const [observation, pods] = await Promise.all([
@@ -42,7 +44,7 @@ export async function runGoLive(options: GoLiveOptions): Promise<readonly CheckR
     listReplicaPods(scope, { foreign: true, signal }),
   ])
   const nowMs = scope.connection.now()
-  const look: GoLiveLook = { facts, caller, isPlaceholder, observation, pods, nowMs, probeImage }
+  const look: GoLiveLook = { facts, caller, isPlaceholder, testWatcher, observation, pods, nowMs, probeImage }
   const results = new Map<string, CheckResult>()
   const single = checks.filter((check): check is SingleCheck => !isConnection(check))
   for (let index = 0; index < single.length; index += atOnce)
@@ -79,6 +81,8 @@ async function run(look: GoLiveLook, check: SingleCheck): Promise<Outcome> {
       return checkSecret(look, check)
     case 'alert-delivered':
       return checkAlert(look, check)
+    case 'watcher-delivers':
+      return look.testWatcher()
     case 'restore-drilled':
     case 'backup-waived':
     case 'safeguard-waived':
