@@ -78,3 +78,46 @@ test('production refuses a placeholder in a store before a pod gets it', async (
   use('real')
   await place.ends(0, 'deploy')
 })
+
+test('a deploy waits for an edited ExternalSecret, and a placeholder that arrives right afterwards is new', async () => {
+  await using place = await productionPlace()
+  const { namespace } = place
+  const entries = { first: 'one value', second: 'another value' }
+  const store = await applySecretStore(namespace, { wallet: entries })
+  onTestFinished(async () => void (await apiServer().remove(store)))
+  const use = (property: string, env = {}) =>
+    place.write({ auth: { env, secrets: { wallet: { from: 'external', store: namespace, key: 'wallet', property } } } })
+  const value = async () =>
+    atob(await kubectl(namespace, 'get', 'secret/tested-auth-external-secrets', '-o', 'jsonpath={.data.wallet}'))
+  const selectController = (controller: string) =>
+    kubectl(
+      namespace,
+      'patch',
+      `clustersecretstore/${namespace}`,
+      '--type=merge',
+      '-p',
+      JSON.stringify({ spec: { controller } }),
+    )
+  use('first')
+  await place.ends(0, 'deploy', '--observe', '0')
+
+  // The operator passes over the ExternalSecrets of a store that names another controller.
+  await selectController('absent')
+  use('second')
+  const command = place.start(['deploy', '--observe', '0', '--accept-placeholders'])
+  await command.line(/waiting for its operator to sync the edit/)
+  expect(await value()).toBe('one value')
+  await selectController('')
+  const refresh = (mark: string) =>
+    kubectl(namespace, 'annotate', 'externalsecret', '--all', '--overwrite', `force-sync=${mark}`)
+  await refresh('1')
+  expect((await command.ended).exitCode).toBe(0)
+  expect(await value()).toBe('another value')
+
+  await place.ends(0, 'health')
+  await applySecretStore(namespace, { wallet: { ...entries, second: 'PLACEHOLDER_PRIVATE_KEY' } })
+  await refresh('2')
+  await expect.poll(value).toBe('PLACEHOLDER_PRIVATE_KEY')
+  use('second', { VERSION: '2' })
+  expect((await place.ends(1, 'deploy')).stderr).toContain('auth would get a placeholder under wallet')
+})

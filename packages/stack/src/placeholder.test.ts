@@ -18,6 +18,9 @@ it.each([
   'your-api-key',
   'insert key here',
   'placeholder',
+  'PLACEHOLDER_PRIVATE_KEY',
+  'dummy_token',
+  'TODO_SET_ME',
 ])('recognizes %j as a placeholder', (value) => {
   expect(isPlaceholder(value)).toBe(true)
 })
@@ -32,6 +35,8 @@ it.each([
   'changelog',
   'yourself',
   'todo-app',
+  'todo_app',
+  'tbd7Hq2x',
   'change-metrics',
 ])('accepts %j as a value', (value) => {
   expect(isPlaceholder(value)).toBe(false)

@@ -6,8 +6,8 @@ const placeholders = [
   /^x{3,}$/i,
   /^(change|replace|fill)[-_ ]?(me|this|it|in)(?![a-z])/i,
   /^(change|replace)(me|this)/i,
-  /^(tbd|fixme|placeholder|dummy)\b/i,
-  /^TODO\b/,
+  /^(tbd|fixme|placeholder|dummy)(?![a-z0-9])/i,
+  /^TODO(?![A-Za-z0-9])/,
   /^todo($|[:! ]|-(set|add|fill|change|replace)\b)/i,
   /^(your|insert)[-_ ]/i,
 ]

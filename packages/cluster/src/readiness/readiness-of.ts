@@ -103,6 +103,30 @@ export const judgeConditions: Judge<Conditioned> = (object, index) => {
   return ready(detail, appliedMs)
 }
 
+interface ExternalSecret extends Conditioned {
+  readonly spec?: {
+    readonly refreshPolicy?: string
+    readonly refreshInterval?: string
+    readonly target?: { readonly immutable?: boolean }
+  }
+  /** `syncedResourceVersion` is the generation of the last sync, a hyphen, and a hash of the labels and annotations. */
+  readonly status?: Conditioned['status'] & { readonly syncedResourceVersion?: string }
+}
+
+/** Ready once its present generation is synced. Its conditions name no generation, so they stay `Ready` after an edit. */
+const judgeExternalSecret: Judge<ExternalSecret> = (object, index) => {
+  const readiness = judgeConditions(object, index)
+  const { refreshPolicy = 'Periodic', refreshInterval = '1h', target } = object.spec ?? {}
+  const syncsOnce =
+    target?.immutable ||
+    refreshPolicy === 'CreatedOnce' ||
+    (refreshPolicy === 'Periodic' && !/[1-9]/.test(refreshInterval))
+  const synced = Number.parseInt(object.status?.syncedResourceVersion ?? '', 10)
+  const isBehind = !syncsOnce && synced < (object.metadata.generation ?? 0)
+  if (!isBehind || readiness.state !== 'ready') return readiness
+  return progressing('Pending', 'waiting for its operator to sync the edit', appliedAtMs(object))
+}
+
 /** The reasons of the Gateway API for which waiting does not help. Some controllers send them without a message. */
 const rejections: Readonly<Record<string, string>> = {
   NoMatchingParent: 'its Gateway has no listener with the `sectionName` or `port` in `parentRefs`',
@@ -155,6 +179,7 @@ const judges = {
   'apiextensions.k8s.io/CustomResourceDefinition': judgeDefinition,
   'apiregistration.k8s.io/APIService': judgeConditions,
   'autoscaling/HorizontalPodAutoscaler': judgeAutoscaler,
+  'external-secrets.io/ExternalSecret': judgeExternalSecret,
   'networking.k8s.io/Ingress': judgeIngress,
   'policy/PodDisruptionBudget': judgeDisruptionBudget,
 } as unknown as Readonly<Record<string, Judge<LiveObject>>>

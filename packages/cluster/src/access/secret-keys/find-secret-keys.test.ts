@@ -23,8 +23,7 @@ test.each([
   ['a user', -5, true],
   ['a user', 2, false],
   ['its ExternalSecret', 0, true],
-  ['its ExternalSecret', 2, true],
-  ['its ExternalSecret', 3_600, false],
+  ['its ExternalSecret', 2, false],
 ] as const)('a key that %s wrote %i s after a release is live: %s', async (writer, seconds, isLive) => {
   const api = new MemoryApi()
   const time = new Date(releasedAtMs + seconds * 1_000).toISOString().replace('.500', '')

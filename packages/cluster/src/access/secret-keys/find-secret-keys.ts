@@ -15,8 +15,6 @@ type SecretRead = WantedSecretKey & { readonly component: string }
 
 /** Kubernetes records times in whole seconds. */
 const timeResolutionMs = 1_000
-/** Time that the operator may take to fetch the entries of an ExternalSecret. */
-export const syncMs = 30_000
 
 /** Finds the matching keys in the Secrets that a release reads but does not write. Skips those that the user may not read. */
 export async function findExistingKeys(scope: NamespaceScope, query: SecretQuery): Promise<readonly FoundSecretKey[]> {
@@ -64,10 +62,10 @@ async function isInUse(
   const writtenAtMs = lastWriteMs(secret, key)
   const isMeant = (read: WantedSecretKey) => covers(read, secret.metadata.name, key)
   if (deployed && secretReads(deployed.resources).some(isMeant)) {
-    // A release that edits an ExternalSecret may end before the operator has written the Secret.
+    // A release waits for its ExternalSecrets, and may end in the second in which they are synced.
     const fetched = deployed.resources.filter(isStoreReader).flatMap(({ body }) => createdSecrets(body))
-    const latestWriteMs = deployed.atMs + (fetched.includes(secret.metadata.name) ? syncMs : 0)
-    if (writtenAtMs + timeResolutionMs <= latestWriteMs) return true
+    const marginMs = fetched.includes(secret.metadata.name) ? 0 : timeResolutionMs
+    if (writtenAtMs + marginMs <= deployed.atMs) return true
   }
   const { connection } = scope
   const pods = await listObjects<Live<IPod>>({ connection, path: podsPath(scope), ifAllowed: true, signal })

@@ -8,9 +8,11 @@ import { conditionOf, type LiveObject, parseResourceId } from '../../api/live/li
 import { type NamespaceScope, temporaryLabel } from '../../api/ownership.ts'
 import { readSecret, valuesOf } from '../../state/secrets/read-secret.ts'
 import { secretsApi } from '../../state/secrets-api.ts'
-import { isChangedStoreReader, isStoreReader, syncMs } from './find-secret-keys.ts'
+import { isChangedStoreReader, isStoreReader } from './find-secret-keys.ts'
 
 const pauseMs = 500
+/** Time that the operator may take to fetch the entries of a copy. */
+const syncMs = 30_000
 
 const externalSecretSchema = z.looseObject({
   metadata: z.looseObject({ name: z.string() }),
