@@ -87,6 +87,10 @@ export function wrongResponsesMsOf(run: VerifiedRun): number {
   return patienceMsOf(run, (seconds ?? defaultPatienceSeconds) * 1000)
 }
 
+/** The hint for a failure that has outlasted {@link wrongResponsesMsOf}. */
+export const patienceHint =
+  'If the new version only needs longer to answer correctly, raise `timeouts.patienceSeconds`.'
+
 /** Whether nothing ran before. The part of a deploy that follows its jobs counts too, if it replaces nothing. */
 function isFirstDeploy({ stage, before, plan }: VerifiedRun): boolean {
   if (stage !== 'release') return false

@@ -10,7 +10,7 @@ import type { FailedResult } from '../final-checks/final-check.ts'
 import { isEvicted, isOnItsWay, movesOffLostMachine, successorMs } from '../replicas/evictions.ts'
 import { leastRoundMs, roundMs } from '../requests/test-client.ts'
 import { isWrongResponse, mayBeStarting } from '../requests/wrong-responses.ts'
-import { descriptionOf, mayWait, reachOf, type VerifiedRun } from '../verified-run.ts'
+import { descriptionOf, mayWait, patienceHint, reachOf, type VerifiedRun } from '../verified-run.ts'
 import type { FirstPodErrors } from './first-pod-errors.ts'
 import { ReplicaPatience } from './replica-patience.ts'
 
@@ -64,7 +64,7 @@ export async function compareReplicas(
     if (awaitsOthers()) patience.restart()
     const harmsClients = reachesClients && isWrongResponse(result) && !mayBeStarting(test, reach)
     const { lengthMs, isOver } = harmsClients ? patience.forWrongResponse() : patience.forSlowStart()
-    if (isOver) return isConclusive(worst) ? resultOfRegression(run, workload, worst) : undefined
+    if (isOver) return isConclusive(worst) ? resultOfRegression(run, workload, worst, patienceHint) : undefined
     const reason = `${detail}; waiting up to ${lengthMs / 1_000} s before another one is replaced`
     if (round === 1) emit({ type: 'route-progress', component, reason, atMs: clock.nowMs() })
     await clock.sleep({ ms: Math.max(roundMs, leastRoundMs(tests, descriptionOf(run))), signal })
@@ -86,11 +86,12 @@ export function resultOfRegression(
   { clock }: VerifiedRun,
   { component }: Resource,
   { test, detail }: Regression,
+  hint?: string,
 ): FailedResult {
   return {
     state: 'failed',
     name: test.name,
-    failure: { cause: 'gate-failed', component, detail, ordinals: [], atMs: clock.nowMs() },
+    failure: { cause: 'gate-failed', component, detail, hint, ordinals: [], atMs: clock.nowMs() },
     fault: { kind: 'check', component, service: serviceOf(test) },
   }
 }

@@ -28,7 +28,7 @@ import {
   type RunningPlan,
   type StartedCheck,
 } from '../final-checks/final-check.ts'
-import { descriptionOf, hasGates, isDeploy, mayWait, reachOf, type VerifiedRun } from '../verified-run.ts'
+import { descriptionOf, hasGates, isDeploy, mayWait, patienceHint, reachOf, type VerifiedRun } from '../verified-run.ts'
 import { controllerDelayMs, staleRouteMs } from './controller-delay.ts'
 import { RoutePatience } from './route-patience.ts'
 import {
@@ -348,7 +348,9 @@ class EntryGate implements StartedCheck {
     if (fault) {
       const { component } = fault
       const failure = { cause: 'gate-failed', component, detail: last.facts, atMs: this.#run.clock.nowMs() } as const
-      return [{ state: 'failed', name: last.name, fault, failure: { ...failure, ordinals: [] } }]
+      const hadPatience = isDeploy(this.#run) && isWrongResponse(last) && course.before && works(course.before)
+      const hint = hadPatience ? patienceHint : undefined
+      return [{ state: 'failed', name: last.name, fault, failure: { ...failure, hint, ordinals: [] } }]
     }
     // An outage counts only if the route worked when this plan began.
     const before = this.#before.results.get(last.id)
