@@ -65,6 +65,15 @@ export const clusterSuites: readonly Suite[] = [
     place: 'cluster',
   },
   {
+    name: 'cluster-same-as-helm',
+    minutes: 20,
+    sources: ['packages/cluster/src/{api/live,change/apply,observe/difference}', 'packages/windlass/src/load'],
+    project: 'cluster',
+    tests: ['test/cluster/{files-and-flags,same-as-helm}'],
+    needs: ['cluster'],
+    place: 'cluster',
+  },
+  {
     name: 'cluster-adoption',
     minutes: 9,
     sources: ['packages/render/src/charts', 'packages/cluster/src/change'],

@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -127,6 +127,17 @@ describe('a component of kind chart', () => {
       exitCode: exitCode.usage,
       stdout: expect.stringContaining(reason),
     })
+  })
+
+  test('gets a required value from --set in `init` and `check`, which do not write it down', async () => {
+    await writeFile(join(directory, 'store/templates/login.yaml'), '# {{ required "no password" .Values.password }}')
+    const ends = (...words: string[]) => run(words, { environment: { KUBECONFIG: join(directory, 'none') } })
+    const init = await ends('init', '--from', 'store', '--set', 'password=hunter2,mode=fast')
+    expect(init.exitCode, init.stderr).toBe(exitCode.done)
+    expect(await readFile(join(directory, 'windlass.yaml'), 'utf8')).not.toContain('hunter2')
+    expect((await ends('check')).stdout).toContain('no password')
+    const checked = await ends('check', '--strict', '--set-string', 'password=hunter2,mode=fast')
+    expect(checked.exitCode, checked.stdout).toBe(exitCode.done)
   })
 
   test('is rendered for the version and the API versions of the cluster', async () => {

@@ -145,7 +145,7 @@ test('a release passes beside an autoscaler, keeps a hot fix, and records its --
   await run('rollout', 'status', 'deployment/api')
 
   const { stdout, stderr } = await place.ends(0, 'deploy', '--set', 'status=201,token=hunter2', '--observe', '10')
-  expect(stderr).toContain('loses what an autoscaler has set: spec.replicas')
+  expect(await field('.spec.replicas')).toBe('2')
   expect(await field('..env[*].value')).toBe('8080 201 off')
   const planned = await place.ends(0, 'plan', '--json')
   expect(planned.stderr).toContain('keeps the values of an earlier --set: status, token')

@@ -30,6 +30,7 @@ import { applyResource } from './change/apply/apply-resource.ts'
 import { expandClaims } from './change/apply/claim-sizes.ts'
 import { completeAdoption } from './change/apply/complete-adoption.ts'
 import { noteReplicas } from './change/apply/kept-replicas.ts'
+import { OverwrittenValues } from './change/apply/overwritten-values.ts'
 import { listSigners, runTask } from './change/ethereum-operations.ts'
 import { followMigration } from './change/migrations/follow-migration.ts'
 import { ClusterProbation } from './change/probation.ts'
@@ -140,6 +141,7 @@ export function createClusterTarget(options: ClusterTargetOptions): ClusterTarge
     explainer,
     secrets,
     turns: new Turns(),
+    overwritten: new OverwrittenValues(),
     now,
     limits,
   }

@@ -38,6 +38,8 @@ export interface ResourceDifference {
   readonly changedBy: readonly FieldOwner[]
   /** Other managers of fields, which may reapply their values. */
   readonly owners: readonly FieldOwner[]
+  /** Fields that others share, and that go because the previous release had them and the resource lacks them. */
+  readonly dropped?: readonly FieldOwner[] | undefined
   /** Of an object of others: settings that they have applied and that the resource lacks. They go with its next change. */
   readonly undescribed?: readonly string[] | undefined
   /** The paths of settings that it still has, although Windlass gives them to it only during a release. */

@@ -36,6 +36,10 @@ export const storedValuesAnnotation = 'windlass.dev/stored-values'
 /** Ends the name of the Secret that holds the `--set` values of a chart. No pod reads it. */
 export const setValuesSuffix = '-windlass-set'
 
+export function isSetValuesId(id: string): boolean {
+  return id.startsWith('v1/Secret/') && id.endsWith(setValuesSuffix)
+}
+
 /** A resource as its target knows it, without the fields that only a release defines. */
 export type AppliedResource = Pick<Resource, 'id' | 'component' | 'digest' | 'body'>
 

@@ -16,6 +16,11 @@ import type { VoterFile } from './voter-file.ts'
 
 export interface ObserveOptions {
   readonly wanted?: readonly Resource[]
+  /**
+   * The resources of the running release, and then those of unfinished ones. The fields that the applied version has and the wanted
+   * one lacks are removed, even if others share them. If none of them is the applied version, the first one counts.
+   */
+  readonly previous?: readonly Resource[]
   readonly compare?: 'all' | 'present'
   /** Leaves out what can take seconds: memory usage, and reasons for which replicas have to be asked. */
   readonly isQuick?: boolean
@@ -94,7 +99,7 @@ export interface Target extends Caller, ReleaseQueries {
    *
    * `all` moves every replica to it. `hold` leaves replicas of an older revision unchanged (new ones are started), and
    * {@link Target.replaceReplica} then moves them one by one. Fields that other managers have set are taken over only
-   * if `takes` names them. With `adopts`, an object that others created is adopted: its former state is recorded so that
+   * if `takes` names them, and removed if the resource lacks them. With `adopts`, an object that others created is adopted: its former state is recorded so that
    * it can be restored. With `hasRun`, a job counts as completed without running, and has no outputs.
    */
   apply(options: {

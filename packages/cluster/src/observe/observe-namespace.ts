@@ -32,11 +32,14 @@ export interface ObserveContext {
 
 /** Observes the current state of a release. */
 export async function observeNamespace(context: ObserveContext, options: ObserveOptions): Promise<Observation> {
-  const { wanted, compare = 'all', signal } = options
+  const { wanted, previous = [], compare = 'all', signal } = options
   const seen = await readObjects(context, options)
   const observation = observationOf(context.scope, seen)
   if (wanted === undefined) return observation
-  const compared = { ...observation, differences: await differencesOf(context, { seen, wanted, compare, signal }) }
+  const compared = {
+    ...observation,
+    differences: await differencesOf(context, { seen, wanted, previous, compare, signal }),
+  }
   const { connection, namespace } = context.scope
   const keptFields = keptFieldNotes(seen.applied, wanted, { context: connection.context, namespace })
   return { ...compared, keptFields, tightQuota: await tightQuota(context.scope, compared, { wanted, signal }) }

@@ -9,6 +9,7 @@ import {
   latestRelease,
   prunable,
   readHistory,
+  readLastBegun,
   readRecentReleases,
   readRelease,
   shownStatus,
@@ -38,6 +39,26 @@ function store() {
 }
 
 describe('the history', () => {
+  it.each([
+    [['deployed', 'running'], [2], 2],
+    [['deployed', 'interrupted', 'running'], [2], 2],
+    [['deployed', 'failed'], [], 1],
+    [['deployed', 'interrupted', 'rolled-back'], [2, 3], 1],
+    [['deployed', 'interrupted', 'removed'], [2], 2],
+    [['rolled-back'], [1], undefined],
+  ] as const)('of %j, where %j have applied something, the last begun release is %s', async (statuses, begun, last) => {
+    const { clock, target } = store()
+    const stored = { records: target.records, signal }
+    for (const number of begun)
+      await new Journal({ ...stored, clock, release: number }).record({
+        stage: 'release',
+        operation: 'apply:api',
+        state: 'started',
+      })
+    const releases = statuses.map((status, index) => (status === 'removed' ? removal : release)(index + 1, status))
+    expect((await readLastBegun(stored, releases))?.number).toBe(last)
+  })
+
   it('returns releases as written, oldest first', async () => {
     const { records } = store().target
     for (const number of [10, 9, 2]) await writeRelease({ records, signal, release: release(number, 'deployed') })

@@ -256,6 +256,24 @@ export function latestRelease(releases: readonly Release[]): Release | undefined
   return expected ?? (removal > 0 ? latestRelease(releases.slice(0, removal)) : undefined)
 }
 
+/**
+ * Finds the newest release that began to apply anything and was not rolled back, even if its command was killed. Its migrations may
+ * have run. A rollback also undoes the unfinished releases before the one that failed.
+ */
+export async function readLastBegun(
+  stored: HistoryOptions,
+  releases: readonly Release[],
+): Promise<Release | undefined> {
+  for (const release of releases.filter(({ intent }) => intent.kind !== 'remove').toReversed()) {
+    const { status, number } = release
+    if (status === 'rolled-back') return latestRelease(releases.filter((one) => one.number <= number))
+    if (status === 'deployed' || status === 'applied') return release
+    const journal = await journalRecord.read(stored, number)
+    if (journal?.some(({ operation }) => operation.startsWith('apply:'))) return release
+  }
+  return undefined
+}
+
 /** The last release that was applied and never verified, unless a later one succeeded or was rolled back. */
 export function appliedRelease(releases: readonly Release[]): Release | undefined {
   return unfinishedSinceRemoval(releases).find(({ status }) => status === 'applied')

@@ -68,7 +68,9 @@ async function compare(
         await awaitSuccessors(context, context.before)
         continue
       }
-      const differences = seen.differences?.filter(isOtherVersion) ?? []
+      const differences = (seen.differences ?? []).filter(
+        (one) => isOtherVersion(one) && !(owned === 'yield' && hasOnlyAddedFields(one)),
+      )
       const observation = { ...seen, differences }
       const planned = planRelease({
         rendered: asScaled(rendered, seen),
@@ -97,6 +99,12 @@ async function compare(
 /** Whether a resource differs in more than its number of replicas. An admission controller may own fields without changing them. */
 function isOtherVersion(difference: ResourceDifference): boolean {
   return fieldDifference(difference).some(({ path }) => path !== objectFields.replicas)
+}
+
+/** Whether a resource only has fields on top that were added by hand. An automatic rollback leaves a hot fix that its release had committed. */
+function hasOnlyAddedFields(difference: ResourceDifference): boolean {
+  const { changedBy, leftovers } = difference
+  return changedBy.length > 0 && !leftovers && fieldDifference(difference).every(({ to }) => to === undefined)
 }
 
 /** Gives each workload the number of replicas that others have set, which is no evidence against its version. */

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { objectName } from '../object-traits.ts'
-import { generatedAnnotation, type Resource, setValuesSuffix, storedValuesAnnotation } from '../resource.ts'
+import { generatedAnnotation, isSetValuesId, type Resource, storedValuesAnnotation } from '../resource.ts'
 import { objectBody } from '../resource-body.ts'
 
 /* Warnings that a change of Kubernetes objects may lose secrets or volumes, which the steps of a plan do not show. */
@@ -16,19 +16,21 @@ const isKept = (resource: Resource) => annotationsOf(resource)['helm.sh/resource
 
 /**
  * Warns when a release overwrites the Secrets of a chart or manifests. The plan would not show this, as it hides their
- * values.
+ * values. `unedited` names the charts whose values are known to be the same as before.
  */
 export function replacedSecrets(
   { components }: ComponentKinds,
   applied: readonly Resource[],
   running: readonly Resource[],
+  unedited: readonly string[],
 ): readonly string[] {
   return applied.flatMap((secret) => {
     const before = running.find(({ id }) => id === secret.id)
-    if (before === undefined || !isSecret(secret) || secret.id.endsWith(setValuesSuffix)) return []
+    if (before === undefined || !isSecret(secret) || isSetValuesId(secret.id)) return []
     const kind = components[secret.component]?.kind
-    if (kind === 'chart') return overwrittenKeys(secret) ?? regeneratedValues(before, secret) ?? []
-    return kind === 'manifests' ? (overwrittenKeys(secret) ?? []) : []
+    if (kind !== 'chart' && kind !== 'manifests') return []
+    const regenerated = unedited.includes(secret.component) ? regeneratedValues(before, secret) : undefined
+    return overwrittenKeys(secret) ?? regenerated ?? []
   })
 }
 
@@ -42,7 +44,7 @@ function overwrittenKeys({ id, body }: Resource): string | undefined {
 function regeneratedValues(before: Resource, secret: Resource): string | undefined {
   const valuesOf = (one: Resource) => [objectBody(one.body).data, annotationsOf(one)[storedValuesAnnotation]]
   if (isDeepStrictEqual(valuesOf(before), valuesOf(secret))) return undefined
-  return `The values of ${objectName(secret.id)} change. If you have not changed them, the chart makes one from the time: set it in the values.`
+  return `The values of ${objectName(secret.id)} change, although those of its chart do not. If the chart makes one from the time, set it in the values.`
 }
 
 /** Warns when a removed custom resource has storage. Its operator owns the volumes, so Windlass cannot retain them. */

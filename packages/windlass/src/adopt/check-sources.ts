@@ -5,15 +5,20 @@ import type { Component } from '@windlass/stack/component'
 import type { Problem } from '@windlass/stack/problem'
 import type { Stack } from '@windlass/stack/stack'
 import { readSources } from '../load/read-sources.ts'
+import type { SetValueFlags } from '../load/set-values.ts'
 
 /** A chart may refuse to render because it misses a version or a kind that the real cluster has. */
 const mayDependOnCluster = /requires kubeVersion|execution error at|renders no objects/
 
 /**
  * Reads the manifests and charts of a stack from `file`, and names each pod that does not meet the rules of the namespace:
- * in a warning if the rule is on, else in a note.
+ * in a warning if the rule is on, else in a note. Every chart gets the values of `valueFlags`.
  */
-export async function checkSources(described: Stack, file: string, signal: AbortSignal): Promise<SourceFindings> {
+export async function checkSources(
+  described: Stack,
+  file: string,
+  options: { readonly valueFlags?: SetValueFlags; readonly signal: AbortSignal },
+): Promise<SourceFindings> {
   // A chart of a repository is only downloaded if the file depends on what it renders.
   const isOptional = (one: Component) => one.kind === 'chart' && !one.chains && !one.valuesFiles
   const components = Object.entries(described.components).map(([name, one]) => [
@@ -21,10 +26,7 @@ export async function checkSources(described: Stack, file: string, signal: Abort
     one.kind === 'chart' && isOptional(one) && !isAbsolute(one.chart) ? { ...one, objects: one.objects ?? [] } : one,
   ])
   try {
-    return violationsIn(
-      await readSources({ ...described, components: Object.fromEntries(components) }, { signal }),
-      file,
-    )
+    return violationsIn(await readSources({ ...described, components: Object.fromEntries(components) }, options), file)
   } catch (error) {
     if (!isCodedError(error)) throw error
     if (error.code === 'STACK_INVALID') return { problems: error.details?.['problems'] as Problem[], notes: [] }

@@ -11,6 +11,7 @@ import { parseKubernetesYaml } from '@windlass/stack/kubernetes-yaml'
 import { valueAt } from '@windlass/stack/path'
 import { invalidStack } from '@windlass/stack/problem'
 import { Document, isMap, visit } from 'yaml'
+import { usageError } from '../command.ts'
 import { migrationHints } from '../compose/migration-hints.ts'
 import { readManifestFiles } from '../load/manifest-files.ts'
 import { usualCapabilities } from '../load/render-charts.ts'
@@ -34,16 +35,20 @@ export interface SourceChoice {
    */
   readonly release?: string | undefined
   readonly values: readonly string[]
+  /** Helm's `--set` arguments. They may be secret, and are not written to the description. */
+  readonly setArguments?: readonly string[]
   readonly signal: AbortSignal
 }
 
 /** Describes manifests, kustomize trees or a chart, with the nodes in them. Throws `STACK_INVALID` if they are unreadable. */
 export async function describeSource(choice: SourceChoice): Promise<DescribedSource> {
-  const { paths, directory, signal } = choice
+  const { paths, directory, setArguments = [], signal } = choice
   const near = (path: string) => relative(directory, path) || '.'
   const [first = directory] = paths
   const folder = basename(first) === 'Chart.yaml' ? dirname(first) : first
   const isChart = paths.length === 1 && (folder.endsWith('.tgz') || existsSync(join(folder, 'Chart.yaml')))
+  if (!isChart && setArguments.length > 0)
+    throw usageError('--set and --set-string are for a chart, and these files are none.', 'Leave them out.')
   const place = await currentPlace(signal)
   const { name, component, objects } = isChart
     ? await chartOf(folder, { ...choice, namespace: choice.namespace ?? place.namespace }, near)
@@ -77,6 +82,9 @@ export async function describeSource(choice: SourceChoice): Promise<DescribedSou
       ...(isChart
         ? [`Check that \`releaseName\` and \`valuesFiles\` are those of \`helm list\` and \`helm get values\`.`]
         : []),
+      ...(setArguments.length > 0
+        ? ['The values of --set are not in the file. Pass them to `check`, `plan` and `deploy` too.']
+        : []),
       ...remarks,
       ...migrationHints(databaseClientsIn(objects)),
       ...(others.length === 0
@@ -104,7 +112,7 @@ async function manifestsOf({ paths, signal }: SourceChoice, near: Near) {
 }
 
 async function chartOf(chart: string, choice: SourceChoice & { readonly namespace: string }, near: Near) {
-  const { values, namespace, signal } = choice
+  const { values, setArguments = [], namespace, signal } = choice
   const helm = (...args: readonly string[]) =>
     runProgram({ program: 'helm', args, purpose: 'read the chart', input: '', signal })
   const name = choice.release ?? String(valueAt(parseKubernetesYaml(await helm('show', 'chart', chart)), [0, 'name']))
@@ -117,6 +125,7 @@ async function chartOf(chart: string, choice: SourceChoice & { readonly namespac
     '--kube-version',
     usualCapabilities.version,
     ...values.flatMap((file) => ['-f', file]),
+    ...setArguments,
   )
   const path = near(resolve(chart))
   const component = {

@@ -1,5 +1,6 @@
 import { removeRelease } from '@windlass/rollout/remove-release'
 import { defaultEnvironment } from '@windlass/stack/description'
+import { isSetValuesId } from '@windlass/target/resource'
 import { type CommandContext, type CommandResult, done, exitCode, usageError } from '../command.ts'
 import { openRunningTarget, type RunningFlags } from '../load/running-release.ts'
 import { agrees } from '../operate/agrees.ts'
@@ -36,9 +37,13 @@ export async function leave(
     }
   // With the history, a later `down --volumes` would take the volumes for its own.
   await target.forget({ signal })
-  const objects = result.plan.operations.length
+  const { left = [], removed = [] } = Object.groupBy(result.plan.operations, ({ resource }) =>
+    isSetValuesId(resource) ? 'removed' : 'left',
+  )
+  const objects = left.length
   return done({ ...data, state: 'left', objects }, [
     `Windlass has let go of ${objects} objects; nothing was deleted or restarted`,
+    ...(removed.length > 0 ? ['its own record of the values of --set is removed, so pass them to Helm again'] : []),
     'kubectl can apply the files again, and `helm upgrade --install --no-hooks` takes back the objects that Helm made; for newer ones add --take-ownership',
     'without its record, Helm takes that for an installation: --no-hooks keeps it from running the install hooks on your data again',
   ])

@@ -5,7 +5,7 @@ import { withoutContentHash } from '@windlass/rollout/secrets'
 import { digestOf } from '@windlass/target/canonical-json'
 import type { DescribedRelease } from '@windlass/target/holders-of'
 import { isOfCompose, isSecretObject, secretNamesOf } from '@windlass/target/object-traits'
-import { type Rendered, type Resource, setValuesSuffix, storedValuesAnnotation } from '@windlass/target/resource'
+import { isSetValuesId, type Rendered, type Resource, storedValuesAnnotation } from '@windlass/target/resource'
 import { objectBody } from '@windlass/target/resource-body'
 import { usageError } from '../command.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
@@ -55,7 +55,7 @@ export async function withPresentSecrets(
   let text = JSON.stringify({ rendered: release.rendered, description: release.description })
   for (const old of release.rendered.resources.filter(({ body }) => isSecretObject(body))) {
     const now = present.applied.findLast((one) => identityOf(one) === identityOf(old))
-    if (now === undefined || now.digest === old.digest || old.id.endsWith(setValuesSuffix)) continue
+    if (now === undefined || now.digest === old.digest || isSetValuesId(old.id)) continue
     const names = now.id === old.id ? await adoptedNames(old, now, present) : ownNames(old, now)
     if (names) text = text.replaceAll(names.from, names.to)
   }

@@ -7,6 +7,7 @@ import type { Resource } from '@windlass/target/resource'
 import { expect, test } from 'vitest'
 import { restoreWarnings } from '../backups/restore-warnings.ts'
 import { failoverWarnings } from '../failover/failover-warnings.ts'
+import { chartsWithSameValues } from './loss-warnings.ts'
 
 const copies = { to: 's3:https://example.org/shop', password: { from: 'env', variable: 'PASSWORD' } }
 const db = { kind: 'database', image: 'db:1', ports: { sql: 5432 }, backup: { method: 'copy', copies } }
@@ -69,11 +70,20 @@ test('a release warns before it overwrites the values of a Secret, but not of it
   const running = resourcesOf(chartOf({ ...secret, data: { key: 'MQ==' } }))
   const warningsOf = (fields: object) => {
     const stack = chartOf({ ...secret, ...fields })
-    return replacedSecrets(stack, resourcesOf(stack), running)
+    return replacedSecrets(stack, resourcesOf(stack), running, chartsWithSameValues(stack, chartOf(secret)))
   }
   expect(warningsOf({ data: { key: 'MQ==' }, type: 'Opaque' })).toEqual([])
   expect(warningsOf({ data: { key: 'Mg==' } })).toEqual(saying('The values of Secret login change'))
   expect(warningsOf({ stringData: { key: '1' } })).toEqual(saying('set by hand'))
+})
+
+test('new values of a chart explain those of its Secret', () => {
+  const rotated = (store: string) => ({ ...secret, metadata: { name: 'shop-windlass-set', annotations: { store } } })
+  const [before, after] = [chartOf(rotated('1')), chartOf(rotated('2'))]
+  expect(chartsWithSameValues(before, before)).toHaveLength(1)
+  expect(chartsWithSameValues(after, before)).toEqual([])
+  const changed = resourcesOf(chartOf({ ...secret, data: { key: 'Mg==' } }))
+  expect(replacedSecrets(after, changed, resourcesOf(chartOf(secret)), [])).toEqual([])
 })
 
 test('a removal warns of the volumes of an operator, and of passwords that do not stay with the data', () => {

@@ -1,7 +1,9 @@
+import { isDeepStrictEqual } from 'node:util'
 import { changedGenesisFiles } from '@windlass/rollout/genesis-rule'
 import { latestRelease } from '@windlass/rollout/history'
 import type { Preparation } from '@windlass/rollout/release-context'
 import { checkedWorkloads } from '@windlass/stack/checked-workloads'
+import type { Component } from '@windlass/stack/component'
 import { backupWarnings, forgottenAlerts } from '@windlass/stack/loss-warnings'
 import { type Stack, stackSchema } from '@windlass/stack/stack'
 import { operatorVolumes, replacedSecrets } from '@windlass/target/data-warnings'
@@ -9,6 +11,7 @@ import { outdatedGuards, uncheckedVotes, unguardedVotes } from '@windlass/target
 import { changedRoutes, danglingIngresses, droppedRoutes } from '@windlass/target/route-warnings'
 import type { CommandContext } from '../command.ts'
 import { sayLines } from '../compose/compose-takeover.ts'
+import { isSetValuesSecret } from '../load/set-values.ts'
 import { droppedBalancerPorts, uncheckedBalancers } from './balancer-warnings.ts'
 import { keepSecretsAdvice } from './kept-secrets.ts'
 import { lateMigrationWarnings } from './late-migration-warnings.ts'
@@ -18,6 +21,18 @@ export function sayWarningLines(warnings: readonly string[], context: CommandCon
     warnings.map((text) => (context.format === 'json' ? text : `warning: ${text}`)),
     context,
   )
+}
+
+/** Names the charts whose values are known to be unchanged. The content of values files is not recorded. */
+export function chartsWithSameValues({ components }: Stack, earlier: Stack | undefined): readonly string[] {
+  const valuesOf = (component: Component | undefined) =>
+    component?.kind === 'chart' && !component.valuesFiles?.length
+      ? [component.values, component.objects?.find(isSetValuesSecret)]
+      : undefined
+  return Object.entries(components).flatMap(([name, component]) => {
+    const values = valuesOf(component)
+    return values && isDeepStrictEqual(values, valuesOf(earlier?.components[name])) ? name : []
+  })
 }
 
 /** Warns, in a plan and before a release begins, of what it may lose for good. */
@@ -41,7 +56,7 @@ export function lossWarnings(stack: Stack, warn: (text: string) => void): Prepar
       ...backupWarnings(stack).filter((text) => !known.includes(text)),
       ...(plan.intent.kind === 'rollback'
         ? keepSecretsAdvice(plan, current?.rendered)
-        : replacedSecrets(stack, applied, running)),
+        : replacedSecrets(stack, applied, running, chartsWithSameValues(stack, latest))),
       ...changedGenesisFiles({ rendered, observation }),
       ...unguardedVotes(running, rendered.resources),
       ...uncheckedVotes(running, rendered.resources),

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path'
 import { dependsOnRunning, renderStack } from '@windlass/render/render-stack'
-import { expectedRelease, latestRelease, readUsableReleases } from '@windlass/rollout/history'
+import { expectedRelease, latestRelease, readLastBegun, readUsableReleases } from '@windlass/rollout/history'
 import type { Stack } from '@windlass/stack/stack'
 import type { Rendered } from '@windlass/target/resource'
 import { sayLines } from '../compose/compose-takeover.ts'
@@ -72,6 +72,7 @@ async function readAndRender({ stack: described, target, flags, context }: Deplo
   sayLines(compose.warnings, context)
   const stack = await readSources(await keepClientDefaults(compose.stack, target, context), {
     former: latestRelease(releases)?.description,
+    lastBegun: (await readLastBegun({ records: target.records, signal }, releases))?.description,
     capabilities: target.capabilities,
     cluster: target,
     valueFlags: flags,

@@ -4,7 +4,7 @@ import { continuedChart, releaseNameOf, withFormerChartNames } from '@windlass/r
 import type { ChartObject } from '@windlass/render/chart-objects'
 import { namespaceOf } from '@windlass/render/object/context'
 import { isSecret, sourceObjects } from '@windlass/render/source-objects'
-import { latestRelease, readRecentReleases } from '@windlass/rollout/history'
+import { latestRelease, readLastBegun, readRecentReleases } from '@windlass/rollout/history'
 import type { Component, ComponentOf } from '@windlass/stack/component'
 import { withFormerRules } from '@windlass/stack/namespace-rules'
 import { recordAt } from '@windlass/stack/path'
@@ -12,6 +12,7 @@ import { invalidStack } from '@windlass/stack/problem'
 import { parseStack, type Stack, stackSchema } from '@windlass/stack/stack'
 import { storedValuesAnnotation } from '@windlass/target/resource'
 import type { OpenedTarget } from '../target/opened-target.ts'
+import { readFileValues } from './file-values.ts'
 import { readManifestFiles } from './manifest-files.ts'
 import { type ChartOptions, renderChart } from './render-charts.ts'
 import { chooseSetValues, isSetValuesSecret, type SetValueFlags, setValuesSecret } from './set-values.ts'
@@ -19,15 +20,17 @@ import { chooseSetValues, isSetValuesSecret, type SetValueFlags, setValuesSecret
 interface SourceOptions {
   /** Description of the former release. */
   readonly former?: unknown
+  /** Description of the release whose values of `--set` are kept, if that is not the former one. */
+  readonly lastBegun?: unknown
   /** Asks the cluster for which charts are rendered, if there is one. */
   readonly capabilities?: ((signal: AbortSignal) => Promise<Capabilities>) | undefined
   /** The namespace in which the objects will run. Without it, the values of Secrets are left out for good. */
   readonly cluster?: { readonly [Part in 'existing' | 'storedValues']?: ClusterTarget[Part] } | undefined
-  /** The flags that set values of the charts. By default, each keeps those that the former release has recorded. */
+  /** The flags that set values of the charts. By default, each keeps the recorded ones. */
   readonly valueFlags?: SetValueFlags | undefined
   /** Gets the notes that name the keys of those values. */
   readonly say?: (notes: readonly string[]) => void
-  /** Gets the warnings about the generated values of charts. */
+  /** Gets the warnings about the values of charts. */
   readonly warn?: (warnings: readonly string[]) => void
   readonly signal: AbortSignal
 }
@@ -48,6 +51,7 @@ export async function readSources(described: Stack, options: SourceOptions): Pro
   const unread = Object.values(stack.components).filter(isUnread)
   if (unread.length === 0) return stack
   const former = options.former ? parseStack(options.former) : undefined
+  const begun = stackSchema.safeParse(options.lastBegun).data
   const capabilities = unread.some(({ kind }) => kind === 'chart') ? await options.capabilities?.(signal) : undefined
   const entries = Object.entries(stack.components).map(async ([name, component]): Promise<[string, Component]> => {
     if (!isUnread(component)) return [name, component]
@@ -55,31 +59,41 @@ export async function readSources(described: Stack, options: SourceOptions): Pro
       const objects = await manifestObjects(component, namespaceOf(stack), signal)
       return [name, { ...component, objects: await withValuesApart(objects, options) }]
     }
-    const before = await formerChart(former?.components[continuedChart(stack, name, former) ?? name], options)
-    return [name, await readChart({ stack, name, component, before, capabilities }, options)]
+    const chartIn = (earlier: Stack | undefined) =>
+      formerChart(earlier?.components[continuedChart(stack, name, earlier) ?? name], options)
+    const before = await chartIn(former)
+    const recording = (await chartIn(begun)) ?? before
+    return [name, await readChart({ stack, name, component, before, capabilities }, recording, options)]
   })
   return { ...stack, components: Object.fromEntries(await Promise.all(entries)) }
 }
 
 async function readChart(
   described: Pick<ChartOptions, 'stack' | 'name' | 'component' | 'before' | 'capabilities'>,
+  recording: ChartOptions['before'],
   options: SourceOptions,
 ): Promise<Component> {
-  const { stack, name, before } = described
+  const { stack, name, component, before } = described
   const { cluster, valueFlags = {}, warn, say, signal } = options
-  const { values: setValues, notes } = chooseSetValues(name, before?.objects.find(isSetValuesSecret), valueFlags)
+  const { record, notes, warnings } = chooseSetValues({
+    chart: name,
+    earlier: { secret: recording?.objects.find(isSetValuesSecret), values: recording?.values },
+    present: { values: component.values, merged: await readFileValues(component, signal) },
+    flags: valueFlags,
+  })
   say?.(notes)
+  warn?.(warnings)
   const chart = await renderChart({
     ...described,
     before: before && { ...before, objects: before.objects.filter((object) => !isSetValuesSecret(object)) },
-    setValues,
+    setValues: record?.values,
     existing: cluster?.existing,
     warn,
     signal,
   })
-  const recorded = setValues ? [setValuesSecret(releaseNameOf(stack, name, chart), setValues)] : []
+  const recorded = record ? [setValuesSecret(releaseNameOf(stack, name, chart), record)] : []
   // The releases of other charts have always contained their Secrets.
-  const isApart = chart.isGuest || chart.chains || chart.valuesFiles || setValues
+  const isApart = chart.isGuest || chart.chains || chart.valuesFiles || record
   return isApart ? { ...chart, objects: await withValuesApart([...chart.objects, ...recorded], options) } : chart
 }
 
@@ -88,7 +102,8 @@ export async function readSourcesAt(stack: Stack, target: OpenedTarget, signal: 
   const { capabilities, records } = target
   const releases = await readRecentReleases({ records, signal }).catch(() => signal.throwIfAborted())
   const former = releases && latestRelease(releases)?.description
-  return readSources(stack, { former, capabilities, cluster: releases ? target : undefined, signal })
+  const lastBegun = releases && (await readLastBegun({ records, signal }, releases))?.description
+  return readSources(stack, { former, lastBegun, capabilities, cluster: releases ? target : undefined, signal })
 }
 
 async function manifestObjects({ path = [] }: ComponentOf<'manifests'>, namespace: string, signal: AbortSignal) {

@@ -21,7 +21,7 @@ import type { ComponentOf } from '@windlass/stack/component'
 import { rulesOf } from '@windlass/stack/namespace-rules'
 import { recordAt, valueAt } from '@windlass/stack/path'
 import type { Stack } from '@windlass/stack/stack'
-import { helmArguments, type SetValues } from './set-values.ts'
+import { helmArguments, type SetValues } from './set-assignments.ts'
 
 /** Without a cluster, charts are rendered for the newest version that Windlass was tested with. */
 export const usualCapabilities: Capabilities = { version: 'v1.35.0', apiVersions: [] }

@@ -1,12 +1,12 @@
 import type { Command } from 'commander'
 import { done } from '../command.ts'
 import { templateNames } from '../load/stack-template.ts'
-import { collect, describing, ofStackFile, type Run } from './shared-options.ts'
+import { collect, describing, ofStackFile, type Run, settingValues } from './shared-options.ts'
 
 /** Commands that read a description and do not affect the running release. */
 export function addDescribingCommands(program: Command, run: Run): void {
   program.commandsGroup('Describe:')
-  describing(program.command('check'))
+  settingValues(describing(program.command('check')))
     .option('--env <name>', 'only this environment')
     .option('--strict', 'treat warnings as errors', false)
     .description('check a stack file and report every problem')
@@ -34,8 +34,7 @@ export function addDescribingCommands(program: Command, run: Run): void {
     .description('explain an error code, or print a runbook')
     .action(run(async () => (await import('../commands/authoring/explain.ts')).explain))
 
-  program
-    .command('init')
+  settingValues(program.command('init'))
     .argument('[file]', 'file to write', 'windlass.yaml')
     .option(
       '--from <source>',

@@ -40,7 +40,7 @@ export function running(command: Command): Command {
 
 /** Adds the options that select components, images and the values of a chart. */
 export function choosing(command: Command): Command {
-  return command
+  command
     .option(
       '--image <reference>',
       'use this image for every component with the same repository; may be repeated',
@@ -48,9 +48,16 @@ export function choosing(command: Command): Command {
     )
     .option('--update-images', 'replace the images of Windlass that the release keeps by those of this version', false)
     .option('--component <name>', 'change only this component; may be repeated', collect)
+  return settingValues(command)
+    .option('--reuse-values', 'merge --set into the values that an earlier --set has recorded', false)
+    .option('--reset-values', 'drop the values that an earlier --set has recorded', false)
+}
+
+/** Adds the options that set values of a chart. */
+export function settingValues(command: Command): Command {
+  return command
     .option('--set <key=value>', 'set a value of the chart, as in Helm; may be repeated', collect)
     .option('--set-string <key=value>', 'set a value of the chart as a string; may be repeated', collect)
-    .option('--reset-values', 'drop the values that an earlier --set has recorded', false)
 }
 
 /** Adds the options of commands whose outcome is verified, failed or not verified. */

@@ -5,8 +5,8 @@ import type { LiveObject } from './live-object.ts'
 /** Fields as `managedFields` lists them: `f:name`, `k:{"name":"main"}` or `v:"value"` → the fields below it. */
 export type FieldSet = Readonly<Record<string, unknown>>
 
-/** A field that only a person has set. */
-export interface AddedField {
+/** A field in the field set of a manager. */
+export interface OwnedField {
   readonly owner: string
   /** The keys that lead to it in the field set of its owner. */
   readonly path: readonly string[]
@@ -15,7 +15,7 @@ export interface AddedField {
 }
 
 /** The commands of kubectl that change single fields. Nothing applies these fields again. */
-export const editors: ReadonlySet<string> = new Set([
+const editors: ReadonlySet<string> = new Set([
   'kubectl-edit',
   'kubectl-patch',
   'kubectl-replace',
@@ -34,7 +34,7 @@ export const appliers =
 const kept: ReadonlySet<string> = new Set(['f:metadata', 'f:status', 'f:replicas', 'f:updateStrategy'])
 
 /** Finds the fields that were added to an object by hand: nothing else sets them, and `wanted` does not contain them. */
-export function addedFields({ metadata }: LiveObject, wanted: unknown): readonly AddedField[] {
+export function addedFields({ metadata }: LiveObject, wanted: unknown): readonly OwnedField[] {
   // Its values are kept out of files on purpose, and may exist nowhere else.
   if (valueAt(wanted, 'f:kind') === 'Secret') return []
   const written = (metadata.managedFields ?? []).filter(({ subresource }) => subresource === undefined)
@@ -75,7 +75,7 @@ function fieldsOnlyIn(
   fields: FieldSet,
   others: readonly FieldSet[],
   wanted: unknown,
-): readonly Omit<AddedField, 'owner'>[] {
+): readonly Omit<OwnedField, 'owner'>[] {
   return Object.entries(fields).flatMap(([key, part]) => {
     if (key === '.' || kept.has(key)) return []
     const below = part as FieldSet
@@ -96,7 +96,7 @@ function ownsItself(fields: FieldSet): boolean {
 }
 
 /** The part of a value that a key of a field set names; `undefined` if there is none. */
-function valueAt(value: unknown, key: string): unknown {
+export function valueAt(value: unknown, key: string): unknown {
   if (Array.isArray(value)) return value.find((item) => isItem(key, item))
   if (typeof value !== 'object' || value === null || !key.startsWith('f:')) return undefined
   return (value as FieldSet)[key.slice(2)]
@@ -118,7 +118,7 @@ function withoutField<Value>(value: Value, [key = '', ...below]: readonly string
 }
 
 /** Names a field as the API server does in conflicts: `.spec.template.spec.containers[name="api"].env[name="DEBUG"]`. */
-export function ownerOfField({ owner, path }: AddedField): FieldOwner {
+export function ownerOfField({ owner, path }: OwnedField): FieldOwner {
   const field = path.map((key) => {
     if (key.startsWith('f:')) return `.${key.slice(2)}`
     if (key.startsWith('v:')) return `[=${key.slice(2)}]`
@@ -129,7 +129,7 @@ export function ownerOfField({ owner, path }: AddedField): FieldOwner {
 }
 
 /** A field set without these fields. No empty set remains, since that would own everything below it. */
-export function withoutAdded(fields: FieldSet, added: readonly AddedField[]): FieldSet {
+export function withoutAdded(fields: FieldSet, added: readonly OwnedField[]): FieldSet {
   return added.reduce((set, { path }) => without(set, path), fields)
 }
 

@@ -36,10 +36,12 @@ import { blockEvictions, protectedJob, protectedLike } from '../migrations/prote
 import { deletePod, listDetached } from '../remove/delete-exactly.ts'
 import { removeOutdatedMark } from '../stop/scale-to-zero.ts'
 import { passOverStopped, removeGateFromTemplate } from '../stop/scheduling-gates.ts'
+import { Autoscalers } from './autoscaled-replicas.ts'
 import { sizedClaims, withKeptSize } from './claim-sizes.ts'
 import { immutableError } from './immutable.ts'
 import { forgetReplicas, formerReplicas } from './kept-replicas.ts'
-import { type ApplyOptions, applyObject, takeAddedFields } from './server-side-apply.ts'
+import type { OverwrittenValues } from './overwritten-values.ts'
+import { type ApplyOptions, applyObject, takeRemovedFields } from './server-side-apply.ts'
 import { type WantedObject, wantedObject, withClaimsLike } from './wanted-object.ts'
 
 type ApplyRequest = Parameters<Target['apply']>[0] & {
@@ -51,6 +53,7 @@ interface ApplyContext {
   readonly scope: NamespaceScope
   readonly kinds: ServedKinds
   readonly inventory: KindInventory
+  readonly overwritten: OverwrittenValues
 }
 
 /**
@@ -58,7 +61,7 @@ interface ApplyContext {
  * accepts changes, but they are lost with it: in that case, waits until it is gone and creates it again.
  */
 export async function applyResource(
-  { scope, kinds, inventory }: ApplyContext,
+  { scope, kinds, inventory, overwritten }: ApplyContext,
   { resource, replicas, takes = [], adopts, hasRun, migration, stopped = [], isHeld, signal }: ApplyRequest,
 ): Promise<LiveObject> {
   signal.throwIfAborted()
@@ -73,22 +76,26 @@ export async function applyResource(
   const path = objectPath(served, namespace, name)
   const hasClaims = (described['spec'] as LiveStatefulSet['spec'])?.volumeClaimTemplates !== undefined
   const mayBeStopped = kind === 'StatefulSet' || kind === 'Deployment' || kind === 'CronJob'
+  // A watcher runs for months, and what it has reverted must not return with a later release.
+  if (!scope.isWatcher && !adopts) await overwritten.beforeApply({ connection, path, object: described, takes, signal })
   const before = adopts || hasClaims || mayBeStopped ? await readObject({ connection, path, signal }) : undefined
-  if (before && !isTerminating(before)) await removeOutdatedMark({ connection, path, live: before, signal })
-  const sized = withClaimsLike(before && !isTerminating(before) ? before : undefined, withKeptSize(described, claims))
+  const present = before && !isTerminating(before) ? before : undefined
+  if (present) await removeOutdatedMark({ connection, path, live: present, signal })
+  const workload = { id: resource.id, signal }
+  const former = present ? undefined : await formerReplicas(scope, workload, described)
+  const scaled = await new Autoscalers(scope, signal).withoutScaledReplicas(resource, described, present, former)
+  const sized = withClaimsLike(present, withKeptSize(scaled, claims))
   const restored = withoutLeftovers(before, sized)
   const held = isHeld ? withHold(restored, resource.digest, before) : restored
   const adopted = adopts && before ? withFormerState(held, before) : held
   const object = stopped.length > 0 ? asStopped(adopted, stopped.length) : keepingStopped(before, adopted)
   const request = { connection, path, object, takes: isHeld ? [...takes, ...ownersOfHold(before)] : takes, signal }
-  const workload = { id: resource.id, signal }
-  const former = before && !isTerminating(before) ? undefined : await formerReplicas(scope, workload, object)
   const applyOnce = async (request: WantedRequest): Promise<LiveObject> => {
-    await takeAddedFields(request)
+    await takeRemovedFields({ ...request, object: described, takes })
     if (`${apiVersion}/${kind}` === 'batch/v1/Job') return applyJob(scope, request, { hasRun, migration })
     if (`${apiVersion}/${kind}` === 'apps/v1/StatefulSet') {
       const set = { ...request, namespace, name }
-      if (before && !isTerminating(before)) await updateStopped(set, before as LiveStatefulSet)
+      if (present) await updateStopped(set, present as LiveStatefulSet)
       return replicas === 'hold' ? holdStatefulSet(set) : moveStatefulSet(set)
     }
     if (kind === 'Deployment') await leaveReplicas(request)

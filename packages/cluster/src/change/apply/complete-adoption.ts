@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import { type AddedField, addedFields, appliers, type FieldSet, withoutAdded } from '../../api/live/added-fields.ts'
+import { addedFields, appliers, type FieldSet, type OwnedField, withoutAdded } from '../../api/live/added-fields.ts'
 import { metadataOnly, patchObject, readObject } from '../../api/live/collection.ts'
 import { type LiveObject, resourceIdOf } from '../../api/live/live-object.ts'
 import { objectPath, type ServedKinds } from '../../api/live/served-kinds.ts'
@@ -64,7 +64,7 @@ async function markRevision({ connection, namespace }: NamespaceScope, set: Live
  * set, such as the annotations by which Helm would recognise the object again, and the values of a Secret that the files lack.
  * What they have set within an item that was added by hand gets no owner, and so stays with that item.
  */
-function withTakenFields(managedFields: ManagedFields, kind: string, byHand: readonly AddedField[]): ManagedFields {
+function withTakenFields(managedFields: ManagedFields, kind: string, byHand: readonly OwnedField[]): ManagedFields {
   const own = managedFields.find(({ manager, operation }) => manager === fieldManager && operation === 'Apply')
   if (own === undefined) return managedFields
   const applied = (own.fieldsV1 ?? {}) as FieldSet

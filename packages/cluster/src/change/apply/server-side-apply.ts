@@ -2,18 +2,13 @@ import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import type { FieldOwner } from '@windlass/target/difference'
 import { apiStatus, refusal } from '../../api/connection/refusal.ts'
 import type { ApiRequest, Connection } from '../../api/connection.ts'
-import {
-  type AddedField,
-  addedFields,
-  editors,
-  type FieldSet,
-  ownerOfField,
-  withoutAdded,
-} from '../../api/live/added-fields.ts'
+import { type FieldSet, type OwnedField, withoutAdded } from '../../api/live/added-fields.ts'
 import { unionOf } from '../../api/live/applied-fields.ts'
 import { patchObject, readObject } from '../../api/live/collection.ts'
+import { removedFields } from '../../api/live/dropped-fields.ts'
 import type { LiveObject } from '../../api/live/live-object.ts'
 import { fieldManager } from '../../api/ownership.ts'
+import { isImmutable } from './immutable.ts'
 
 /** A field of an object that another manager owns. */
 export interface FieldConflict {
@@ -57,18 +52,27 @@ export async function applyObject(options: ApplyOptions): Promise<LiveObject> {
   return (await send(options, { force: true })).body as LiveObject
 }
 
+interface TryOptions extends Omit<ApplyOptions, 'dryRun' | 'takes'> {
+  /** The result if the API server finds the object invalid, for an apply that differs from its dry run. */
+  readonly ifInvalid?: LiveObject | undefined
+}
+
 /** The object as it would be after applying it with all fields taken over, and the conflicts with fields of others. */
-export async function tryApply(options: Omit<ApplyOptions, 'dryRun' | 'takes'>): Promise<{
+export async function tryApply({ ifInvalid, ...options }: TryOptions): Promise<{
   readonly applied: LiveObject
   readonly conflicts: readonly FieldConflict[]
   /** Whether no object of this name exists yet. */
   readonly isNew: boolean
 }> {
-  const canary = { ...options, dryRun: true }
-  const first = await send(canary, { force: false })
+  const dryRun = (force: boolean) =>
+    send({ ...options, dryRun: true }, { force }).catch((error: unknown) => {
+      if (ifInvalid === undefined || !isCodedError(error, 'CLUSTER_INVALID') || isImmutable(error)) throw error
+      return { status: 200, body: ifInvalid }
+    })
+  const first = await dryRun(false)
   if (first.status !== 409) return { applied: first.body as LiveObject, conflicts: [], isNew: first.status === 201 }
   const conflicts = conflictsOf(options.path, first).filter(({ manager }) => !manager.startsWith(fieldManager))
-  return { applied: (await send(canary, { force: true })).body as LiveObject, conflicts, isNew: false }
+  return { applied: (await dryRun(true)).body as LiveObject, conflicts, isNew: false }
 }
 
 /** The conflicts with other field managers. Throws if the request was refused for another reason. */
@@ -82,10 +86,11 @@ function conflictsOf(path: string, { status, body }: { readonly status: number; 
 }
 
 export const replicasField = '.spec.replicas'
+export const autoscalerManager = 'kube-controller-manager'
 
 /** Whether an autoscaler has set the number of replicas. One that is no longer described does so until it is removed. */
 export function isAutoscaled({ manager, field }: FieldConflict): boolean {
-  return manager === 'kube-controller-manager' && field === replicasField
+  return manager === autoscalerManager && field === replicasField
 }
 
 async function send(options: ApplyOptions, { force }: { readonly force: boolean }) {
@@ -126,19 +131,18 @@ function conflictError(path: string, conflicts: readonly FieldConflict[]): Coded
 type ManagedFields = NonNullable<LiveObject['metadata']['managedFields']>
 
 /**
- * Takes over the fields in `takes` that were added by hand, so that the next apply removes them: server-side apply only
+ * Takes over the fields in `takes` that the object lacks, so that the next apply removes them: server-side apply only
  * removes fields of its own manager. The object itself does not change.
  */
-export async function takeAddedFields(request: ApplyOptions): Promise<void> {
+export async function takeRemovedFields(request: ApplyOptions): Promise<void> {
   const { connection, path, object, takes = [], signal } = request
-  if (!takes.some(({ owner }) => editors.has(owner))) return
+  if (takes.length === 0) return
   for (;;) {
     const live = await readObject({ connection, path, signal })
-    const added =
-      live === undefined ? [] : addedFields(live, object).filter((field) => isIn(takes, ownerOfField(field)))
-    if (live === undefined || added.length === 0) return
+    const removed = live === undefined ? [] : removedFields(live, object, takes)
+    if (live === undefined || removed.length === 0) return
     const { managedFields = [], resourceVersion } = live.metadata
-    const content = { metadata: { resourceVersion, managedFields: withOwner(managedFields, added) } }
+    const content = { metadata: { resourceVersion, managedFields: withOwner(managedFields, removed) } }
     // With a conflict, the object has changed since it was read.
     if ((await patchObject(connection, path, content, { answers: [409], signal })).status !== 409) return
   }
@@ -151,8 +155,8 @@ function isIn(takes: readonly FieldOwner[], { owner, field }: FieldOwner): boole
 /** Holds what was added by hand before an adoption. Without any owner, an item would go with the last one of ours in its list. */
 const formerEditor = 'kubectl-before-adoption'
 
-/** Moves fields from the managers that added them to ours; in an object that is being adopted, to {@link formerEditor}. */
-function withOwner(managedFields: ManagedFields, added: readonly AddedField[]): ManagedFields {
+/** Moves fields from their managers to ours; in an object that is being adopted, to {@link formerEditor}. */
+function withOwner(managedFields: ManagedFields, added: readonly OwnedField[]): ManagedFields {
   const taken = added.map(({ path, below }) => path.reduceRight((set, key) => ({ [key]: set }), below))
   const edited = managedFields.find(({ manager }) => manager === added[0]?.owner)
   const heir =

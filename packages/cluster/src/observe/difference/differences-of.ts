@@ -3,12 +3,14 @@ import type { CodedError } from '@windlass/errors/coded-error'
 import type { Holder, ResourceDifference } from '@windlass/target/difference'
 import { isOfUserFiles } from '@windlass/target/object-traits'
 import type { Resource } from '@windlass/target/resource'
+import { objectBody } from '@windlass/target/resource-body'
 import type { ObserveOptions } from '@windlass/target/target'
 import type { INamespace } from 'kubernetes-models/v1'
 import { apiStatus } from '../../api/connection/refusal.ts'
 import { type FieldSet, sortAddedFields } from '../../api/live/added-fields.ts'
 import { isItem } from '../../api/live/applied-fields.ts'
 import { readIfAllowed, readObject } from '../../api/live/collection.ts'
+import { droppedFields } from '../../api/live/dropped-fields.ts'
 import { isTerminating, type Live, type LiveObject, parseResourceId, resourceIdOf } from '../../api/live/live-object.ts'
 import { objectPath, type ServedKinds } from '../../api/live/served-kinds.ts'
 import {
@@ -19,8 +21,9 @@ import {
   namespaceAnnotation,
   stackLabel,
 } from '../../api/ownership.ts'
+import { Autoscalers } from '../../change/apply/autoscaled-replicas.ts'
 import { tryApply } from '../../change/apply/server-side-apply.ts'
-import { wantedObject } from '../../change/apply/wanted-object.ts'
+import { type WantedObject, wantedObject } from '../../change/apply/wanted-object.ts'
 import { protectedLike } from '../../change/migrations/protect-job.ts'
 import { hasLeftovers } from '../../pods/held-rollout.ts'
 import { keepingStopped } from '../../pods/stopped-pods.ts'
@@ -50,7 +53,8 @@ export async function differencesOf(
     readonly wanted: readonly Resource[]
   },
 ): Promise<readonly ResourceDifference[]> {
-  const { seen, wanted, compare, signal } = options
+  const { seen, wanted, previous, compare, signal } = options
+  const autoscalers = new Autoscalers(scope, signal, wanted)
   const own = seen.applied.filter(({ object }) => isIn(scope, object))
   const applied = new Map(own.map((one) => [resourceIdOf({ ...one.kind, name: one.object.metadata.name }), one]))
   const isNew = ({ id }: Resource) => !applied.has(id)
@@ -65,34 +69,44 @@ export async function differencesOf(
     if (served === undefined) return undefined
     const present = applied.get(id)
     const desired = wantedObject(scope, resource, served.namespaced)
-    const object = keepingStopped(present?.object, protectedLike(present?.object, desired))
+    const scaledLike = (live: LiveObject | undefined) => autoscalers.withoutScaledReplicas(resource, desired, live)
+    const object = keepingStopped(present?.object, protectedLike(present?.object, await scaledLike(present?.object)))
     const path = objectPath(served, scope.namespace, name)
     const query = { id, path, object, isGuest, isOfUserFiles: isOfUserFiles(resource), signal }
-    if (present !== undefined) return appliedDifference(scope, query, present, resource.digest)
+    if (present !== undefined)
+      return appliedDifference(scope, query, present, {
+        digest: resource.digest,
+        previous: previous.filter((one) => one.id === id),
+      })
 
     const isOutside = !served.namespaced && !(kind === 'Namespace' && name === scope.namespace)
     if (!isOutside && !namespaceTakes) return undefined
     const former = kind === 'ConfigMap' ? own.find((one) => precedes(one, name, wanted)) : undefined
-    return (await guestDifference(scope, query)) ?? newDifference(scope, query, former?.object.metadata.name)
+    return (
+      (await guestDifference(scope, query, scaledLike)) ?? newDifference(scope, query, former?.object.metadata.name)
+    )
   })
   return (await Promise.all(found)).filter((difference) => difference !== undefined)
 }
 
 type DifferenceQuery = Omit<DifferenceOptions, 'holder' | 'live'>
 
-/** Compares an object that this release has applied before with its desired version, which has this digest. */
+/** Compares an object that this release has applied before with its desired version. */
 async function appliedDifference(
   scope: NamespaceScope,
   query: DifferenceQuery,
   present: AppliedObject,
-  digest: string,
+  { digest, previous }: { readonly digest: string; readonly previous: readonly Resource[] },
 ): Promise<ResourceDifference | undefined> {
   const { id, path, object, signal } = query
-  const isSame = present.object.metadata.annotations?.[digestAnnotation] === digest
+  const appliedDigest = present.object.metadata.annotations?.[digestAnnotation]
+  const isSame = appliedDigest === digest
+  const former = previous.find((one) => one.digest === appliedDigest) ?? previous[0]
   if (isSame && isAsApplied(scope, present.object, query)) return smallerVolumes(scope, { id, object, signal })
   const holder = { kind: 'this-release' } as const
   const compareWith = async (live: LiveObject) => {
-    const difference = await objectDifference(scope, { ...query, holder, live })
+    const dropped = isSame ? [] : droppedFields(live, former?.body, object)
+    const difference = await objectDifference(scope, { ...query, holder, live, dropped })
     return isSame && isUndoneEdit(difference) ? smallerVolumes(scope, { id, object, signal }) : difference
   }
   const isConverted = present.kind.storedAs !== undefined
@@ -109,16 +123,24 @@ async function appliedDifference(
 function isAsApplied(scope: NamespaceScope, live: LiveObject, { object, isOfUserFiles }: DifferenceQuery): boolean {
   const { removed } = sortAddedFields(live, object, isOfUserFiles)
   const needsRestoring = !scope.isWatcher && hasLeftovers(live, object)
+  // A number that was left to an autoscaler still counts as ours when that is gone.
+  const [present, wanted] = [live, object].map((one) => objectBody(one).spec?.replicas)
+  if (present !== undefined && wanted !== undefined && present !== wanted) return false
   return ownsAll(live, object) && removed.length === 0 && !needsRestoring
 }
 
 /** Compares an object of a user manifest with the one that exists. It usually does, so asking first saves a dry run. */
-async function guestDifference(scope: NamespaceScope, query: DifferenceQuery): Promise<ResourceDifference | undefined> {
+async function guestDifference(
+  scope: NamespaceScope,
+  query: DifferenceQuery,
+  scaledLike: (live: LiveObject) => Promise<WantedObject>,
+): Promise<ResourceDifference | undefined> {
   const { id, path, isGuest, signal } = query
   if (!isGuest) return undefined
   const live = await readIfAllowed({ connection: scope.connection, path, signal })
   if (typeof live !== 'object' || isTerminating(live)) return undefined
-  return objectDifference(scope, { ...query, holder: holderOf(scope, parseResourceId(id).kind, live), live })
+  const holder = holderOf(scope, parseResourceId(id).kind, live)
+  return objectDifference(scope, { ...query, object: await scaledLike(live), holder, live })
 }
 
 /** Whether another manager owns a field but has set it back to the desired value. Without a dry run, `owners` lists every writer. */

@@ -1,6 +1,6 @@
 import { isOfUserFiles } from '@windlass/target/object-traits'
 import type { Resource } from '@windlass/target/resource'
-import { type AddedField, type FieldSet, ownerOfField, sortAddedFields } from '../../api/live/added-fields.ts'
+import { type FieldSet, type OwnedField, ownerOfField, sortAddedFields } from '../../api/live/added-fields.ts'
 import { parseResourceId, resourceIdOf } from '../../api/live/live-object.ts'
 import type { AppliedObject } from '../../readiness/object-index.ts'
 
@@ -28,14 +28,14 @@ export function keptFieldNotes(
 }
 
 /** Splits a whole list or the data of a ConfigMap into its entries, because the files may add others to it. */
-function itemsOf(field: AddedField): readonly AddedField[] {
+function itemsOf(field: OwnedField): readonly OwnedField[] {
   const isData = field.path.join() === 'f:data'
   const keys = Object.keys(field.below).filter((key) => key.startsWith(isData ? 'f:' : 'k:'))
   if (keys.length === 0) return [field]
   return keys.map((key) => ({ ...field, path: [...field.path, key], below: field.below[key] as FieldSet }))
 }
 
-function removalOf(id: string, added: AddedField): { readonly what: string; readonly command: string } {
+function removalOf(id: string, added: OwnedField): { readonly what: string; readonly command: string } {
   const { apiVersion, kind, name } = parseResourceId(id)
   const object = `${kind.toLowerCase()}/${name}`
   const { field } = ownerOfField(added)

@@ -4,7 +4,13 @@ import { isRecord } from '@windlass/interfaces/json-text'
 import { quantityOf } from '@windlass/interfaces/quantities'
 import type { ChangeWay, FieldOwner, Holder, ResourceDifference } from '@windlass/target/difference'
 import type { IStorageClass } from 'kubernetes-models/storage.k8s.io/v1'
-import { ownerOfField, sortAddedFields, undescribedFields, withoutFields } from '../../api/live/added-fields.ts'
+import {
+  type OwnedField,
+  ownerOfField,
+  sortAddedFields,
+  undescribedFields,
+  withoutFields,
+} from '../../api/live/added-fields.ts'
 import { readIfAllowed } from '../../api/live/collection.ts'
 import type { Live, LiveObject } from '../../api/live/live-object.ts'
 import {
@@ -28,6 +34,8 @@ export interface DifferenceOptions {
   readonly path: string
   readonly live: LiveObject
   readonly object: WantedObject
+  /** The fields of other managers that the previous release had, and that `object` lacks. */
+  readonly dropped?: readonly OwnedField[]
   readonly isGuest?: boolean | undefined
   readonly isOfUserFiles: boolean
   readonly signal: AbortSignal
@@ -43,7 +51,8 @@ export async function objectDifference(scope: NamespaceScope, asked: DifferenceO
   const volumes = claims.some((claim) => lackingBytes(claim) > 0) ? 'grow' : 'same'
   const undescribed = options.isGuest && holder.kind === 'others' ? undescribedFields(live, object) : undefined
   const leftovers = live && restored !== asked.object ? leftoverFields(live, asked.object) : undefined
-  const plain = { ...noDifference, id, holder, volumes, undescribed, leftovers } as const
+  const dropped = options.dropped?.length ? options.dropped.map(ownerOfField) : undefined
+  const plain = { ...noDifference, id, holder, volumes, undescribed, leftovers, dropped } as const
   try {
     const { applied, ...tried } = await tryChange(scope, { ...options, object })
     const states = comparableStates(live, applied, object)
@@ -57,15 +66,17 @@ export async function objectDifference(scope: NamespaceScope, asked: DifferenceO
 /** Dry-runs an object. If the API server refuses it in the current state of the cluster, returns the wanted state. */
 async function tryChange(
   { connection, isWatcher }: NamespaceScope,
-  { holder, path, live, object, isOfUserFiles, signal }: DifferenceOptions,
+  { holder, path, live, object, dropped = [], isOfUserFiles, signal }: DifferenceOptions,
 ): Promise<
   { readonly applied: object } & Pick<ResourceDifference, 'replicas' | 'changedBy' | 'owners' | 'refused' | 'isInvalid'>
 > {
   const added = sortAddedFields(live, object, isOfUserFiles).removed
   try {
-    const tried = await tryApply({ connection, path, object, signal })
+    // A dry run keeps the dropped fields, and they may not go with the new ones, as a `value` beside a `valueFrom`.
+    const ifInvalid = dropped.length > 0 ? (overlaid(live, object) as LiveObject) : undefined
+    const tried = await tryApply({ connection, path, object, ifInvalid, signal })
     // An adopted object keeps the fields that were added by hand. They only get another owner, so that they are no drift.
-    const paths = holder.kind === 'this-release' ? added.map((field) => field.path) : []
+    const paths = holder.kind === 'this-release' ? [...added, ...dropped].map((field) => field.path) : []
     const applied = withoutFields(tried.applied, paths)
     const { changedBy, owners } = byHand(live, object, tried.conflicts)
     const replicas = restarts(live, applied) ? 'restart' : 'stay'

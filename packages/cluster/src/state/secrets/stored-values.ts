@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { FoundSecretKey, SecretQuery } from '@windlass/target/release-queries'
-import { type AppliedResource, storedValuesAnnotation } from '@windlass/target/resource'
+import { type AppliedResource, setValuesSuffix, storedValuesAnnotation } from '@windlass/target/resource'
 import type { ISecret } from 'kubernetes-models/v1'
 import { listObjects } from '../../api/live/collection.ts'
 import type { Live } from '../../api/live/live-object.ts'
@@ -23,8 +23,9 @@ const longestBaseName = 200
 export class StoredValues {
   readonly #scope: NamespaceScope
   #stored: Promise<Map<string, EncodedData>> | undefined
-  /** Those that are in no Secret yet. */
+  /** Those that were in no Secret when they got their name. */
   readonly #unwritten = new Map<string, EncodedData>()
+  readonly #written = new Set<string>()
 
   constructor(scope: NamespaceScope) {
     this.#scope = scope
@@ -71,8 +72,13 @@ export class StoredValues {
     return found
   }
 
-  /** Stores the values of a Secret that is about to be applied, and returns it with them. Throws `CLUSTER_SECRET_GONE`. */
+  /**
+   * Stores the values of a Secret that is about to be applied, and returns it with them. Those of `--set` are stored before any
+   * resource, because the next deploy needs them if this one is killed. Throws `CLUSTER_SECRET_GONE`.
+   */
   async write<One extends AppliedResource>(resource: One, signal: AbortSignal): Promise<One> {
+    const ofSet = [...this.#unwritten.keys()].filter((store) => store.includes(`${setValuesSuffix}-values-`))
+    for (const store of ofSet) if (!this.#written.has(store)) await this.#store(store, signal)
     const name = storeOf(resource.body)
     if (name === undefined) return resource
     const body = await this.filled(resource.body, signal)
@@ -81,13 +87,17 @@ export class StoredValues {
         hint: 'Deploy the stack file again, which reads the values from their files.',
         details: { secret: name },
       })
-    const data = this.#unwritten.get(name)
-    if (data !== undefined) {
-      const metadata = { name, labels: { [keptLabel]: this.#scope.stack } }
-      const content = { apiVersion: 'v1', kind: 'Secret', metadata, type: storeType, immutable: true, data }
-      await secretsApi(this.#scope).create(content, signal)
-    }
+    await this.#store(name, signal)
     return { ...resource, body }
+  }
+
+  async #store(name: string, signal: AbortSignal): Promise<void> {
+    const data = this.#unwritten.get(name)
+    if (data === undefined) return
+    const metadata = { name, labels: { [keptLabel]: this.#scope.stack } }
+    const content = { apiVersion: 'v1', kind: 'Secret', metadata, type: storeType, immutable: true, data }
+    await secretsApi(this.#scope).create(content, signal)
+    this.#written.add(name)
   }
 
   #read(signal: AbortSignal): Promise<Map<string, EncodedData>> {

@@ -1,6 +1,6 @@
 import { hasCondition } from '@windlass/target/condition'
 import type { Observation } from '@windlass/target/observation'
-import type { Resource } from '@windlass/target/resource'
+import { isSetValuesId, type Resource } from '@windlass/target/resource'
 import { type Changed, change } from '../../change/change.ts'
 import type { ChangeContext } from '../../change/change-context.ts'
 import { headingOf } from '../../change/hold-locks.ts'
@@ -38,7 +38,7 @@ import { settledObservation } from './settled-observation.ts'
 export interface RemoveOptions extends ChangeContext {
   readonly environment: string
   readonly volumes: 'keep' | 'delete'
-  /** Lets go of the resources instead of removing them: they keep running, and belong to no release. */
+  /** Lets go of the resources instead of removing them: they keep running, and belong to no release. The Secret of `--set` is removed. */
   readonly leaves?: boolean
   /** Resources to leave as they are because others manage them, and a warning that names them. */
   readonly findForeign?:
@@ -185,7 +185,9 @@ async function prepareRemoval(options: RemoveOptions, signal: AbortSignal): Prom
   const foreign = await options.findForeign?.([...meant.values()], signal)
   const { ids: left, warnings }: ForeignObjects = foreign ?? { ids: new Set(), warnings: [] }
   const ids = [...meant.keys()].filter((id) => !left.has(id))
-  const adopted = options.leaves ? new Set(ids) : adoptedResources(releases, observation)
+  const adopted = options.leaves
+    ? new Set(ids.filter((id) => !isSetValuesId(id)))
+    : adoptedResources(releases, observation)
   const plan = planRemoval({ ids, observation, known, volumes, adopted, leaves: options.leaves })
   const unread = damaged.map((record) => unreadWarning(record, volumes))
   return {

@@ -49,6 +49,8 @@ describe('deploying', () => {
       'This takes back what release 2 changed (deploy, by sam on ci): components.web.image.',
     ])
     expect(await warningsOf(web('web:3', 'blue'))).toEqual([])
+    const own = { description: web('web:1', 'blue'), holder: 'windlass plan by sam on ci (process 8)', isDryRun: true }
+    expect((await deploy(chainRelease({}), own)).plan.warnings).toEqual([])
   })
 
   it('names the object of a chart whose change is taken back', async () => {
@@ -58,7 +60,7 @@ describe('deploying', () => {
       return { description: { components: { shop: { objects } } } }
     }
     await deploy(chainRelease({}), scaled(1))
-    await deploy(chainRelease({}), scaled(2))
+    await deploy(chainRelease({}), { ...scaled(2), holder: 'a colleague' })
     const { plan } = await deploy(chainRelease({}), { ...scaled(1), isDryRun: true })
     expect(plan.warnings).toContainEqual(expect.stringContaining('): spec.replicas of the Deployment web.'))
   })
@@ -70,7 +72,7 @@ describe('deploying', () => {
       return { description: { components: { shop: { objects } } } }
     }
     await deploy(chainRelease({}), having('Service', 'Deployment'))
-    await deploy(chainRelease({}), having('Ingress', 'Service', 'Deployment'))
+    await deploy(chainRelease({}), { ...having('Ingress', 'Service', 'Deployment'), holder: 'a colleague' })
     const warningsWith = async (...kinds: string[]) =>
       (await deploy(chainRelease({}), { ...having(...kinds), isDryRun: true })).plan.warnings.join()
     expect(await warningsWith('Ingress', 'Deployment')).not.toContain('takes back')
@@ -81,7 +83,7 @@ describe('deploying', () => {
     const { deploy } = simulate()
     const mounting = (mount: object) => ({ description: { components: { db: { mounts: [mount] } } } })
     await deploy(chainRelease({}), mounting({ kind: 'volume', name: 'first' }))
-    await deploy(chainRelease({}), mounting({ kind: 'path', source: '/second' }))
+    await deploy(chainRelease({}), { ...mounting({ kind: 'path', source: '/second' }), holder: 'a colleague' })
     const warningsOf = async (name: string) =>
       (await deploy(chainRelease({}), { ...mounting({ kind: 'volume', name }), isDryRun: true })).plan.warnings
     expect(await warningsOf('third')).not.toContainEqual(expect.stringContaining('takes back'))

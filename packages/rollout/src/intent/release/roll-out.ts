@@ -248,16 +248,17 @@ async function planFromState(
   const { records } = target
   const history = await readUsableReleases({ records, signal })
   const { releases } = history
+  const current = expectedRelease(releases)
+  const unfinished = unfinishedReleases(releases)
+  const previous = [current ?? [], unfinished].flat().flatMap((release) => release.rendered.resources)
   const seen = options.resumes
     ? await settledObservation(context, rendered.resources)
-    : await target.observe({ wanted: rendered.resources, signal })
+    : await target.observe({ wanted: rendered.resources, previous, signal })
   const found = await recoverRelease(
     { ...context, environment: wanted.environment },
     { history, observation: seen, rendered, intent },
   )
   const recovered = found?.release
-  const current = expectedRelease(releases)
-  const unfinished = unfinishedReleases(releases)
   // Under `up --watch`, treat an unresponsive program as a bug in the last edit, not as a migration.
   const ignoresMigrations = context.observe?.cutShort !== undefined
   const asSeen = await readSituation(context, { wanted, releases, observation: seen, ignoresMigrations })
@@ -312,6 +313,7 @@ async function planFromState(
         running: replaced,
         description,
         intent,
+        holder: context.holder,
         kinds: wanted.followsRunning || current === undefined ? ['set'] : undefined,
       })
     : []

@@ -31,6 +31,8 @@ export async function takenBackWarnings(options: {
   readonly intent: ReleasePurpose
   /** Only releases of these kinds are named. */
   readonly kinds?: readonly ReleasePurpose['kind'][] | undefined
+  /** The holder of the lock. Deploys by the same person are not named, because that person's files contained them. */
+  readonly holder?: string | undefined
 }): Promise<readonly string[]> {
   const { running, description } = options
   const changes = new Map(settingChanges({ from: running.description, to: description }).map((one) => [one.path, one]))
@@ -56,10 +58,16 @@ export async function takenBackWarnings(options: {
     for (const path of fields) changes.delete(path)
     if (fields.length === 0 || options.kinds?.includes(release.intent.kind) === false) return []
     const more = fields.length > shownFields ? ` and ${fields.length - shownFields} more` : ''
-    const by = release.by.replace(/^windlass .+? by | \(process \d+\)$/g, '')
+    const by = authorOf(release.by)
+    if (release.intent.kind === 'deploy' && by === authorOf(options.holder ?? '')) return []
     const names = fields.slice(0, shownFields).map(fieldName)
     return `This takes back what release ${release.number} changed (${intentText(release)}, by ${by}): ${names.join(', ')}${more}.`
   })
+}
+
+/** Returns the user and the host in the name of a lock's holder. */
+function authorOf(holder: string): string {
+  return holder.replace(/^windlass .+? by | \(process \d+\)$/g, '')
 }
 
 /** Names a field of a chart or of manifests by its object, because the stack file has no list of these objects. */

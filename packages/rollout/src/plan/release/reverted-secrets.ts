@@ -1,5 +1,5 @@
 import { isSecretObject, secretNamesOf } from '@windlass/target/object-traits'
-import { type Rendered, type Resource, setValuesSuffix } from '@windlass/target/resource'
+import { isSetValuesId, type Rendered, type Resource } from '@windlass/target/resource'
 import type { AnyOperation } from '../action-operation.ts'
 import { changedKeys, changesValues } from '../changed-settings.ts'
 import { withoutContentHash } from '../secrets.ts'
@@ -29,7 +29,7 @@ export function returningSecretWarnings(
 /** Whether an operation changes the values of an adopted Secret, which keeps its name. */
 export function changesSecretValues(operation: AnyOperation): boolean {
   const { resource } = operation
-  return resource.startsWith('v1/Secret/') && !resource.endsWith(setValuesSuffix) && changesValues(operation)
+  return resource.startsWith('v1/Secret/') && !isSetValuesId(resource) && changesValues(operation)
 }
 
 /** Names the keys of adopted Secrets that the operations of a rollback to `release` revert. */

@@ -105,12 +105,9 @@ function userManifestRefusal(
       consent: 'conflicts',
     }
   if (!restarts && changes.every(({ from }) => from === undefined)) return undefined
-  const scaled = changes.some(({ path }) => path === objectFields.replicas)
-    ? ' If an autoscaler sets `replicas`, remove that from the files.'
-    : ''
   return {
     why: restarts ? `${differs}, so its pods would restart` : differs,
-    hint: `Make the files describe what runs, or apply them as they are with \`--force-conflicts\`.${scaled}`,
+    hint: 'Make the files describe what runs, or apply them as they are with `--force-conflicts`.',
     consent: 'conflicts',
   }
 }

@@ -1,6 +1,5 @@
 import type { ResourceDifference } from '@windlass/target/difference'
 import { isWindlassMark } from '@windlass/target/object-fields'
-import { isOfUserFiles } from '@windlass/target/object-traits'
 import type { Resource } from '@windlass/target/resource'
 import { fieldDifference } from '../field-difference.ts'
 import { appliedVersion, type PlanContext, subjectOf } from '../plan-context.ts'
@@ -13,12 +12,12 @@ export function overwriteWarnings(
   difference: ResourceDifference,
 ): readonly string[] {
   const subject = subjectOf(context, resource)
-  const overwritten = [...Map.groupBy(difference.changedBy, ({ owner }) => owner)].map(([owner, changes]) => {
-    const fields = changes.map(({ field }) => field.slice(1))
-    const isAutoscaled = owner === 'an autoscaler' && isOfUserFiles(resource)
-    const remedy = isAutoscaled ? ' To leave the number to it, remove `replicas` from your files.' : ''
-    return `${subject} loses what ${owner} has set: ${fields.join(', ')}.${remedy}`
-  })
+  // `kubectl rollout undo` also brings back the earlier marks of Windlass.
+  const changedBy = difference.changedBy.filter(({ field }) => !isWindlassMark(field.slice(1)))
+  const overwritten = [...Map.groupBy(changedBy, ({ owner }) => owner)].map(
+    ([owner, changes]) =>
+      `${subject} loses what ${owner} has set: ${changes.map(({ field }) => field.slice(1)).join(', ')}.`,
+  )
   const removed = removedByOthers(context, resource, difference)
   if (removed.length === 0) return overwritten
   return [...overwritten, `${subject} gets back what others have removed: ${firstOf(removed)}.`]

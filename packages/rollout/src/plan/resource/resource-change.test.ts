@@ -246,7 +246,7 @@ describe('a deploy says first', () => {
     ]
     expect(planned({ difference: { changedBy } }).warnings).toEqual([
       'node loses what kubectl-set has set: spec.image.',
-      'node loses what an autoscaler has set: spec.replicas. To leave the number to it, remove `replicas` from your files.',
+      'node loses what an autoscaler has set: spec.replicas.',
     ])
   })
 

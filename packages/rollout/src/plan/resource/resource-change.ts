@@ -31,11 +31,11 @@ export function resourceChange(
 ): ResourceChange {
   const difference = context.differences.get(resource.id)
   if (!difference) return unknownChange
-  const { holder, owners, changedBy, way, volumes, replicas } = difference
+  const { holder, owners, changedBy, dropped = [], way, volumes, replicas } = difference
   const subject = subjectOf(context, resource)
   const obstruct: Obstruct = (obstacle) => context.obstacles.push({ resource: resource.id, ...obstacle })
   const review = { context, resource, workload, difference, subject, obstruct }
-  const takes = [...changedBy, ...owners]
+  const takes = [...changedBy, ...owners, ...dropped]
   const growsVolumes = volumes === 'grow'
 
   if (workload === undefined) reviewHeldPods(context, resource, difference)

@@ -4,16 +4,21 @@ import type { SourceFindings } from '@windlass/render/source-findings'
 import { checkStack } from '@windlass/stack/load-stack'
 import { describeProblem, inFileOrder, isError } from '@windlass/stack/problem'
 import type { Stack } from '@windlass/stack/stack'
-import { type CommandContext, type CommandResult, exitCode } from '../../command.ts'
+import { type CommandContext, type CommandResult, exitCode, usageError } from '../../command.ts'
+import { checkSetArguments, type SetValueFlags } from '../../load/set-values.ts'
 import { requiredSource } from '../../load/stack-source.ts'
 import { stackFiles } from '../../load/text-file.ts'
 
+interface CheckFlags extends SetValueFlags {
+  readonly file?: string | undefined
+  readonly env?: string | undefined
+  readonly strict: boolean
+}
+
 /** Reports every problem of a description, in each of its environments or only the named one. */
-export async function check(
-  options: { readonly file?: string | undefined; readonly env?: string | undefined; readonly strict: boolean },
-  context: CommandContext,
-): Promise<CommandResult> {
-  const { env, strict } = options
+export async function check(options: CheckFlags, context: CommandContext): Promise<CommandResult> {
+  const { env, strict, set, setString } = options
+  checkSetArguments(options)
   const { name: file, ...source } = await requiredSource(options.file, context)
   const signal = context.interruption.drain
   const { environments, stacks, ...described } = await checkStack({
@@ -22,13 +27,19 @@ export async function check(
     signal,
     environment: env,
   })
+  const hasChart = ({ components }: Stack) => Object.values(components).some(({ kind }) => kind === 'chart')
+  if ((set ?? setString) && !described.problems.some(isError) && !stacks.some(hasChart))
+    throw usageError(`--set and --set-string are for a chart, and ${file} has none.`, 'Leave them out.')
   const sources: SourceFindings[] = []
   const needs: PlaceNeeds[] = []
   for (const stack of stacks) {
     const kinds = new Set(Object.values(stack.components).map(({ kind }) => kind))
     const read =
       kinds.has('manifests') || kinds.has('chart')
-        ? await (await import('../../adopt/check-sources.ts')).checkSources(stack, file, signal)
+        ? await (await import('../../adopt/check-sources.ts')).checkSources(stack, file, {
+            valueFlags: options,
+            signal,
+          })
         : { problems: [], notes: [], stack }
     sources.push(read)
     if (kinds.has('compose'))

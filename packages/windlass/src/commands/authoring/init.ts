@@ -7,6 +7,8 @@ import { stackJsonSchema } from '@windlass/stack/json-schema'
 import type { DescribedSource } from '../../adopt/describe-source.ts'
 import { type CommandContext, type CommandResult, done, usageError } from '../../command.ts'
 import { shellWord } from '../../load/command-words.ts'
+import { helmArguments } from '../../load/set-assignments.ts'
+import { checkSetArguments } from '../../load/set-values.ts'
 import { nextStep, readTemplate, type TemplateName, templateNames } from '../../load/stack-template.ts'
 import { describeDapp, findContractConfigs } from '../../project/describe-dapp.ts'
 import { describeProcfile, isProcfile, type ProjectPlace } from '../../project/describe-procfile.ts'
@@ -21,6 +23,8 @@ interface InitFlags {
   readonly namespace?: string | undefined
   readonly release?: string | undefined
   readonly values?: readonly string[] | undefined
+  readonly set?: readonly string[]
+  readonly setString?: readonly string[]
   readonly force: boolean
 }
 
@@ -29,6 +33,7 @@ const cosmosHint = 'For a Cosmos chain, start with the stack file in docs/chains
 /** Writes a description to start with and, beside it, the JSON Schema that gives editors completion. */
 export async function init(options: InitFlags, context: CommandContext): Promise<CommandResult> {
   const { file, from = ['local'] } = options
+  checkSetArguments(options)
   const path = resolve(context.directory, file)
   const schemaPath = join(dirname(path), 'windlass.schema.json')
   const name = templateNames.find((template) => from.length === 1 && template === from[0])
@@ -55,10 +60,10 @@ async function isUneditedExample(path: string, file: string): Promise<boolean> {
   return String(bytesOf(path)) === (await readTemplate({ name: 'local', file }))
 }
 
-function refuseClusterFlags({ namespace, release, values }: InitFlags): void {
-  if ((namespace ?? release ?? values) === undefined) return
+function refuseClusterFlags({ namespace, release, values, set, setString }: InitFlags): void {
+  if ((namespace ?? release ?? values ?? set ?? setString) === undefined) return
   throw usageError(
-    '--namespace, --release and --values describe your own files.',
+    '--namespace, --release, --values and --set describe your own files.',
     'Name your manifests or chart with --from PATH.',
   )
 }
@@ -158,6 +163,7 @@ async function describePaths(
     namespace,
     release,
     values: values.map((one) => resolve(directory, one)),
+    setArguments: helmArguments(options),
     signal: interruption.drain,
   }).catch((error: unknown) => {
     const isUnreadable = isCodedError(error) && error.code === 'STACK_INVALID'
