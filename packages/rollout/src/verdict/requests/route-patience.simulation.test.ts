@@ -23,7 +23,7 @@ describe.each([false, true])('in a cluster: %s', (isCluster) => {
     'a single replica that answers %j, with the timeouts %j, is undone after %i s',
     async (answer, timeouts, seconds) => {
       expect(await deployAnswering(answer, { isCluster, timeouts })).toMatchObject({
-        result: { state: 'rolled-back' },
+        result: { state: 'rolled-back', release: { paragraph: expect.stringContaining('timeouts.patienceSeconds') } },
         undoneAfterSeconds: within(seconds, seconds + 4),
       })
     },
