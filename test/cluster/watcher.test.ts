@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { describe, type ExpectStatic, test } from 'vitest'
 import { messageReceiver } from '../support/harness/message-receiver.ts'
 import { CommandPlace } from './harness/command-place.ts'
+import { goLiveChecks } from './harness/go-live-checks.ts'
 import { kubectl } from './harness/kubectl.ts'
 import { registryImage } from './harness/registry-image.ts'
 import { standInImages, standInService, standInStore } from './harness/stacks/stand-in-components.ts'
@@ -77,6 +78,15 @@ async function chain() {
 }
 
 describe('a watcher in a cluster', { tags: 'rare', timeout: 1_800_000 }, () => {
+  test('has its receivers tested by go-live', async ({ expect }) => {
+    await using it = await watched(expect, {})
+    await it.deploy()
+    const delivery = async () => (await goLiveChecks(it.place)).get('watcher-delivers/watcher')
+    expect(await delivery()).toMatchObject({ state: 'pass', detail: 'a test was accepted by webhook' })
+    it.receiver.state.isDown = true
+    expect(await delivery()).toMatchObject({ state: 'fail', detail: expect.stringContaining('webhook: ') })
+  })
+
   test('is no way in, and reports a deleted Service and a database scaled to zero once each', async ({ expect }) => {
     await using it = await watched(expect, shop)
     await it.deploy()
@@ -93,7 +103,6 @@ describe('a watcher in a cluster', { tags: 'rare', timeout: 1_800_000 }, () => {
     for (const words of refused) expect(await it.may(...words.split(' ')), words).toBe(false)
     expect(await it.may('list', 'deployments')).toBe(true)
     expect((await it.place.ends(0, 'events', '--send-test')).stdout).toContain('webhook: accepted')
-    expect((await it.place.run('go-live')).stdout).toContain('a test was accepted by webhook')
 
     const deploy = () => it.place.ends(0, 'deploy')
     const service = await it.play(() => it.kubectl('delete', 'service', 'tested-api'), deploy)
