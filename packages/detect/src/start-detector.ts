@@ -13,6 +13,7 @@ import { assetsByChain } from './analyse/history/assets.ts'
 import { ChainReadings } from './analyse/monitors/chain-readings.ts'
 import { MonitorSight } from './analyse/monitors/monitor-sight.ts'
 import { loadWatches } from './analyse/monitors/watches.ts'
+import { OwnAddresses } from './analyse/own-addresses.ts'
 import { ProfileExchange } from './analyse/profile-exchange.ts'
 import { RecordJudge } from './analyse/record-verdict.ts'
 import { rationedSuspects } from './analyse/suspects.ts'
@@ -96,8 +97,6 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
       secret: await readSecret(secretFile),
     })),
   )
-  const directory = join(config.dataDir, 'webhooks')
-  const webhooks = config.webhooks && (await Webhooks.open({ webhooks: targets, directory, logger, now }))
   const { name: clientName, callTraces } = config
   const cursors = join(config.dataDir, 'cursors')
   const readings: ChainReadings[] = []
@@ -124,6 +123,9 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
     now,
     events,
   })
+  const fileSources = new Set(sources.filter(({ kind }) => kind === 'blocks').map(({ name }) => name))
+  const directory = join(config.dataDir, 'webhooks')
+  const webhooks = config.webhooks && (await Webhooks.open({ webhooks: targets, directory, fileSources, logger, now }))
   const isRead = ({ kind }: Source) => config.role === 'all' || (config.role === 'consumer' && kind !== 'blocks')
   // Alone, the sample shows what alerts look like.
   const isForTraining = (source: Source) => source instanceof BlockFiles && source.isSample && sources.length > 1
@@ -140,11 +142,13 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
     explorer: config.explorer,
     addsFeatures: config.role === 'all',
     assetsOf,
+    own: new OwnAddresses(config.ownAddresses),
     droppedBlocks: stores.droppedBlocks,
     storeScores: async (scored) => scoreLog?.write?.(scored),
     async publish({ scored, alerts, isUndone }) {
       await webhooks?.withdraw(isUndone)
-      await webhooks?.add(alerts.filter(({ replay }) => replay !== 'repeated'))
+      const news = alerts.filter(({ replay, source }) => replay !== 'repeated' && !detector.seeder.isHistory(source))
+      await webhooks?.add(news)
       await scoreLog?.add(scored)
     },
     metrics,
@@ -176,7 +180,7 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
     }
     return new ChainAnalysis({ source: `${name}-gaps`, kind, pipeline, logger, snapshots: stores.snapshots[kind] })
   }
-  const detector = new Detector({
+  const detector: Detector = new Detector({
     sight,
     createGapAnalysis,
     hasOwnAddresses: Boolean(ownAddresses?.length),

@@ -1,9 +1,11 @@
 import { zeroAddress } from '../read/transactions/public-chains.ts'
 import type { AlertDetails } from '../store/scored-transaction.ts'
 import type { Evidence } from './detectors/detector.ts'
-import { addressZero, fullAddress, isSameAddress } from './history/address.ts'
+import { type Address, addressZero, fullAddress, isSameAddress } from './history/address.ts'
 import type { Amount, Assets } from './history/assets.ts'
-import type { Movement } from './history/movement.ts'
+import type { ChainEvent } from './history/chain-event.ts'
+import type { Payment } from './history/movement.ts'
+import { hidesRecipients, type PartyContext } from './losses/own-movements.ts'
 
 const maxRecipients = 20
 /** A smaller share of a loss may be a fee, so a label does not track its recipient. */
@@ -24,18 +26,38 @@ export function detailsOf(
   return movement === undefined ? { addresses } : { addresses, amounts: [amountJson(movement, assets)] }
 }
 
+/** Returns the payments that a label of a transaction covers. None names a contract through which anyone can be paid. */
+export function storedPayments(
+  payments: readonly Payment[],
+  event: ChainEvent,
+  { own, assets }: PartyContext,
+): AlertDetails['payments'] {
+  const isHidden = (one: Payment) => own.isListed(one.from) && hidesRecipients(one, event)
+  return paymentsJson(
+    payments.map((one) => (isHidden(one) ? { ...one, to: addressZero } : one)),
+    assets,
+  )
+}
+
 /** Returns the most valuable payments of a transaction as they are stored; `undefined` if there are none. */
-export function paymentsJson(payments: readonly Movement[], assets: Assets): AlertDetails['payments'] {
+export function paymentsJson(payments: readonly Payment[], assets: Assets): AlertDetails['payments'] {
   const stored = payments
     .filter(({ amount }) => amount > 0)
     .sort((one, other) => (assets.usdOf(other) ?? 0) - (assets.usdOf(one) ?? 0))
     .slice(0, maxRecipients)
     .map((one) => ({
       from: fullAddress(one.from),
-      to: isSameAddress(one.to, addressZero) ? zeroAddress : fullAddress(one.to),
+      to: addressJson(one.to),
       ...amountJson(one, assets),
+      kind: one.kind,
+      returns: one.returns?.slice(0, maxRecipients).map((returned) => amountJson(returned, assets)),
+      via: one.via && addressJson(one.via),
     }))
   return stored.length > 0 ? stored : undefined
+}
+
+function addressJson(address: Address): string {
+  return isSameAddress(address, addressZero) ? zeroAddress : fullAddress(address)
 }
 
 function amountJson(moved: Amount, assets: Assets) {

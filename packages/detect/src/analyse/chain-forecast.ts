@@ -48,8 +48,6 @@ interface ForecastOptions {
 /** An unusual value of a series of the whole chain. */
 export interface Deviation extends Evidence {
   readonly detector: Forecast['series']
-  /** Index of the series. */
-  readonly kind: number
 }
 
 /**
@@ -145,7 +143,6 @@ export class ChainForecast {
     const { value, expected, unusualSinceMs } = forecast
     return {
       detector: definition.name,
-      kind,
       // The episode takes the place of an address, so that it raises only one alert.
       actor: { head: unusualSinceMs, tail: kind },
       suspicion,

@@ -1,19 +1,20 @@
 import { contributionWords, explain, habitWords, isScoreOfHabit } from '../models/explain.ts'
 import type { Model, Scored } from '../models/model.ts'
 import { unusualScore } from '../models/payment-score.ts'
-import type { Payment } from '../read/features/payment.ts'
+import type { Payment as ScoredPayment } from '../read/features/payment.ts'
 import { isSystemType } from '../read/transactions/system-transactions.ts'
 import type { Evidence } from './detectors/detector.ts'
-import { detectors } from './detectors/detectors.ts'
+import { ruleNumbers } from './detectors/rule-numbers.ts'
 import { isSameAddress, parseAddress, shortAddress } from './history/address.ts'
 import type { ChainEvent } from './history/chain-event.ts'
 import type { History } from './history/history.ts'
-import type { Movement } from './history/movement.ts'
+import { isSameRoute, type Payment } from './history/movement.ts'
 import type { RankSketch } from './rank-sketch.ts'
 
 /** The strongest evidence for an alert in one transaction. */
 export interface Finding extends Evidence {
   readonly detector: string
+  /** The number of its rule; `undefined` for an outlier, which is no known attack. */
   readonly attackKind: number | undefined
   /** Whether the sender only repeats a call or pays as usual, which may be rare on the chain but is nothing new. */
   readonly isHabit?: boolean
@@ -24,7 +25,7 @@ export interface Finding extends Evidence {
   /** Whether a daily limit is crossed, which no label and no earlier alert excuses. */
   readonly isOverLimit?: boolean
   /** Who lost what to whom, if the finding is about a loss. */
-  readonly losses?: readonly Movement[]
+  readonly losses?: readonly Payment[]
   /** The finding that counts if this one is withheld. */
   readonly fallback?: Finding
 }
@@ -45,10 +46,21 @@ export function withAttackerPayment(found: Finding | undefined, payment: Finding
   }
 }
 
-/** Kinds of findings after those of the detectors: of models, three forecasts, and what labels taught. */
-export const modelKind = detectors.length
-export const forecastKind = modelKind + 1
-export const lessonKinds = { 'known-attacker': forecastKind + 3, 'similar-attack': forecastKind + 4 }
+/** Appends a fallback to those of a finding, unless its rule is among them. */
+export function withFallback(finding: Finding | undefined, last: Finding): Finding {
+  if (finding === undefined) return last
+  return finding.detector === last.detector ? finding : { ...finding, fallback: withFallback(finding.fallback, last) }
+}
+
+export function withFallbacks(finding: Finding): Finding[] {
+  return finding.fallback === undefined ? [finding] : [finding, ...withFallbacks(finding.fallback)]
+}
+
+/** Returns the losses of a finding and its fallbacks, each once. */
+export function allLossesOf({ losses = [], fallback }: Finding): readonly Payment[] {
+  if (fallback === undefined) return losses
+  return [...losses, ...allLossesOf(fallback).filter((other) => !losses.some((loss) => isSameRoute(loss, other)))]
+}
 
 export interface ScoredByModel extends Scored {
   readonly model: Model
@@ -63,7 +75,7 @@ export function modelFinding(
     scored,
     row,
     payment,
-  }: { readonly scored: readonly ScoredByModel[]; readonly row: number; readonly payment: Payment | undefined },
+  }: { readonly scored: readonly ScoredByModel[]; readonly row: number; readonly payment: ScoredPayment | undefined },
 ): Finding {
   let lowestTail = Number.POSITIVE_INFINITY
   let best = scored[0] as ScoredByModel
@@ -86,7 +98,7 @@ export function modelFinding(
     detector: model.id,
     actor: sender,
     suspicion: -Math.log10(lowestTail),
-    attackKind: isLearned ? modelKind : undefined,
+    attackKind: isLearned ? ruleNumbers.model : undefined,
     isHabit:
       isSystemType(subject.transaction.type) ||
       (ofHabit ? score < unusualScore : !isLearned && isCall && history.relationOf(sender, target) !== undefined),

@@ -7,7 +7,7 @@ import type { Assets } from './history/assets.ts'
 import { isTokenCall } from './history/calls.ts'
 import { type ChainEvent, isDust, mayTrade } from './history/chain-event.ts'
 import { largestOf, onlyGains, type Party, partyIn } from './history/ledger.ts'
-import type { Approval, Movement } from './history/movement.ts'
+import type { Approval, Movement, Payment } from './history/movement.ts'
 import { Allowances, allowanceFactor, hasUnknownRecipients, labelledPayments } from './losses/allowances.ts'
 import { LabelledDays } from './losses/labelled-days.ts'
 import { payerRoleOf } from './losses/payments.ts'
@@ -127,7 +127,7 @@ export class Lessons {
   }
 
   /** Returns how much of an asset benign labels let a payer send to a recipient in a day. An attacker gets nothing. */
-  allowanceOf(payment: Omit<Movement, 'amount'>, assets: Assets): number {
+  allowanceOf(payment: Omit<Payment, 'amount'>, assets: Assets): number {
     return this.tracks(payment.to) ? 0 : allowanceFactor * this.#allowances.largest(payment, assets)
   }
 
@@ -267,7 +267,9 @@ function dismissalText(transaction: Label['transaction']): string {
   if (first && (detector === undefined || detector === 'monitor' || isLimitedToLoss(transaction))) {
     const amount = (allowanceFactor * Number(first.amount)).toLocaleString('en', { maximumSignificantDigits: 6 })
     const more = others.length > 0 ? ` Its other payments are covered in the same way.` : ''
-    return `No rule reports a loss if ${first.from} pays ${first.to} up to ${amount} ${first.name ?? `units of ${first.token}`} a day.${more}`
+    const returned = first.returns?.map(({ name, token }) => name ?? token).join(' or ')
+    const terms = `${returned ? ` in exchange for ${returned}` : ''}${first.via ? ` through ${first.via}` : ''}`
+    return `No rule reports a loss if ${first.from} pays ${first.to} up to ${amount} ${first.name ?? `units of ${first.token}`} a day${terms}.${more}`
   }
   if (detector === undefined) return 'An example of an ordinary transaction for the next model.'
   if (detector === 'monitor') return 'Only this alert is dismissed.'

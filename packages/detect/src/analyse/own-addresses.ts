@@ -19,6 +19,9 @@ interface MonitoredAddress extends NamedAddress {
   readonly expectedRecipients?: readonly string[] | undefined
 }
 
+/** Stands for the owner in the records that all own addresses share. */
+export const allOwnAddresses: Address = { head: -2, tail: -2 }
+
 const exploitRules: ReadonlySet<string> = new Set(['flash-loan', 'drained-contract'])
 
 type AddressIndex = ReadonlyMap<number, readonly (Address & Omit<ListedAddress & MonitoredAddress, 'address'>)[]>

@@ -7,16 +7,19 @@ import { typedShare } from '../read/features/typed-payment.ts'
 import { isBookkeeping } from '../read/transactions/system-transactions.ts'
 import type { Transaction } from '../read/transactions/transaction.ts'
 import type { Label } from '../store/label.ts'
+import type { AlertDetails } from '../store/scored-transaction.ts'
 import { State } from '../store/state.ts'
 import type { Outcome } from './alert.ts'
+import { storedPayments } from './alert-details.ts'
 import { ChainForecast } from './chain-forecast.ts'
 import { isLarge } from './detectors/detector.ts'
-import { type Finding, forecastKind, modelFinding, type ScoredByModel } from './finding.ts'
+import { ruleNumbers } from './detectors/rule-numbers.ts'
+import { type Finding, modelFinding, type ScoredByModel } from './finding.ts'
 import { limitsInForce } from './habits/daily-limits.ts'
 import { migrateOutflows } from './habits/earlier-outflows.ts'
 import { Habits } from './habits/habits.ts'
 import { aboutRecipient, withLimit } from './habits/limit-alert.ts'
-import { allOwnAddresses, Outflows } from './habits/outflows.ts'
+import { Outflows } from './habits/outflows.ts'
 import { withPayment } from './habits/payments.ts'
 import { UnjudgedAssets } from './habits/unjudged-assets.ts'
 import { type Outflow, type OutflowContext, unusualOutflow } from './habits/unusual-outflow.ts'
@@ -29,15 +32,16 @@ import { ChainPrices } from './history/chain-prices.ts'
 import { History } from './history/history.ts'
 import { SeenTransactions } from './history/seen-transactions.ts'
 import { beneficiaryOf, Lessons } from './lessons.ts'
+import { ownPaymentsIn } from './losses/own-payments.ts'
 import { withMatches } from './monitors/monitor-alert.ts'
 import { type Match, Monitors, type Recovery } from './monitors/monitors.ts'
 import { controlWatches, type Watch } from './monitors/watches.ts'
-import { type ListedAddress, OwnAddresses } from './own-addresses.ts'
+import { allOwnAddresses, type ListedAddress, OwnAddresses } from './own-addresses.ts'
 import { RankSketch } from './rank-sketch.ts'
 import { Rules } from './rules.ts'
 import { CountedTransactions } from './seeding/counted-transactions.ts'
 
-export interface Analysis extends Outcome {
+export interface Analysis extends Outcome, Pick<AlertDetails, 'payments'> {
   /** The transaction with its payment, as the models saw it. */
   readonly subject: FeatureSubject
   /**
@@ -54,6 +58,8 @@ export interface Analysis extends Outcome {
 /** What a pipeline would make of a transaction. */
 export interface Preview extends Pick<Analysis, 'subject' | 'alert'> {
   readonly matches: readonly Match[]
+  /** Whether an own address pays that has neither a record nor a set limit. */
+  readonly lacksRecord?: boolean | undefined
 }
 
 /** A new transaction that the models have yet to score. */
@@ -212,11 +218,13 @@ export class Pipeline {
   ): Analysis {
     const { transaction, payment } = subject
     this.#useAssetsOf(transaction)
-    const { surroundings } = this.#rules
+    const { surroundings, party } = this.#rules
     const { model, scores } = scored[0] as ScoredByModel
     const unusual = this.#forecast.add(event)
-    const deviation = unusual && { ...unusual, attackKind: forecastKind + unusual.kind }
-    const addOutflows = () => this.#addOutflows(event, { onUnjudged: (loss) => this.unjudged.add(loss, this.#assets) })
+    const deviation = unusual && { ...unusual, attackKind: ruleNumbers[unusual.detector] }
+    const paid = ownPaymentsIn(event, party)
+    const addOutflows = () =>
+      this.#addOutflows(event, { onUnjudged: (loss) => this.unjudged.add(loss, this.#assets) }, paid)
     const outflow = teachesNothing ? this.#state.tentatively(addOutflows) : addOutflows()
     const attack = isBookkeeping(transaction)
       ? undefined
@@ -234,7 +242,9 @@ export class Pipeline {
       matches.length === 0 ? outcome : withMatches(outcome, matches, this.#assets)
     const rank = 1 - this.#scoreRanks.add(Math.max(finding.suspicion, suspicionOfTypedPayment * typed))
     const score = alert === undefined ? rank : Math.max(rank, 1 - outcome.tail)
-    return { subject, score, alert, modelScore, withheld, assumedNew, folded, beneficiary: beneficiaryOf(event) }
+    const beneficiary = beneficiaryOf(event)
+    const payments = storedPayments(paid.payments, event, party)
+    return { subject, score, alert, modelScore, withheld, assumedNew, folded, beneficiary, payments }
   }
 
   #withLimit(outcome: Outcome, { limit, notice, finding = notice }: Outflow, event: ChainEvent): Outcome {
@@ -268,7 +278,8 @@ export class Pipeline {
       const matches = this.#monitors?.inspect(event, this.#rules.surroundings) ?? []
       const isShown = attack !== undefined && this.#isWorthShowing(attack) && !this.#rules.isDismissed(attack, event)
       const found = { alert: isShown ? this.#rules.alertOf(attack, event) : undefined }
-      return { subject, alert: (outflow ? this.#withLimit(found, outflow, event) : found).alert, matches }
+      const { alert } = outflow ? this.#withLimit(found, outflow, event) : found
+      return { subject, alert, matches, lacksRecord: outflow?.isJudgedAlone }
     })
   }
 
@@ -293,10 +304,14 @@ export class Pipeline {
     })
   }
 
-  #addOutflows(event: ChainEvent, options?: Pick<OutflowContext, 'isPreview' | 'onUnjudged'>): Outflow | undefined {
+  #addOutflows(
+    event: ChainEvent,
+    options?: Pick<OutflowContext, 'isPreview' | 'onUnjudged'>,
+    paid = ownPaymentsIn(event, this.#rules.party),
+  ): Outflow | undefined {
     if (this.#outflows === undefined) return undefined
     const { lessons, party } = this.#rules
-    return unusualOutflow(event, { ...party, outflows: this.#outflows, lessons, ...options })
+    return unusualOutflow(paid, event, { ...party, outflows: this.#outflows, lessons, ...options })
   }
 
   /** Returns the daily limits of each own address at some time. */
@@ -371,6 +386,7 @@ export class Pipeline {
   restore(snapshot: Uint8Array): void {
     this.#state.restore(snapshot)
     this.prices.afterRestore(this.counted.chain?.id)
+    this.#rules.party.arrivals?.afterRestore()
   }
 }
 

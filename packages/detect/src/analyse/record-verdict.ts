@@ -106,6 +106,7 @@ const notes = {
   profiles: 'This replica knows only the history of own and monitored addresses.',
   incomplete: 'A file is still being added to the history.',
   unknownPayer: `The history has fewer than ${minPayments} such payments of the payer, so its habits are unknown.`,
+  noRecord: 'The wallet has no record yet, so each payment alone was compared with the floor.',
   earlierModel:
     'The active model is from an earlier version and ignores habits; `windlass models train` trains a new one.',
   noStatus: 'Without the `status` of its receipt, the transaction is assumed to succeed.',
@@ -161,9 +162,9 @@ export class RecordJudge {
         chainId === undefined && history.chainId !== undefined
           ? subjectOf({ ...request, chainId: history.chainId })
           : subject
-      const { subject: described, alert, matches } = history.pipeline.preview(onChain)
+      const { subject: described, alert, matches, lacksRecord } = history.pipeline.preview(onChain)
       if (best === undefined || paymentsKnown(described) > paymentsKnown(best.subject))
-        best = { subject: described, alert, matches, request, history }
+        best = { subject: described, alert, matches, lacksRecord, request, history }
     }
     return best ?? { request, history: undefined, ...this.#withoutHistory.preview(subject) }
   }
@@ -229,9 +230,9 @@ export class RecordJudge {
     }
   }
 
-  #limitsOf({ request, history, subject: { payment } }: InspectedRecord): string {
+  #limitsOf({ request, history, lacksRecord, subject: { payment } }: InspectedRecord): string {
     if (missingParties(request).length > 0) return notes.noParties
-    if (history === undefined) return notes.noHistory
+    if (history === undefined) return lacksRecord ? `${notes.noHistory} ${notes.noRecord}` : notes.noHistory
     const { kind, isIncomplete, staleSinceMs } = history
     const limits = [
       !payment && (request.input ?? '0x') !== '0x' && request.logs === undefined && notes.unreadCall,
@@ -239,6 +240,7 @@ export class RecordJudge {
       kind === 'profiles' && notes.profiles,
       staleSinceMs && `No consumer has updated it since ${new Date(staleSinceMs).toISOString()}.`,
       isIncomplete && notes.incomplete,
+      lacksRecord && notes.noRecord,
       payment && !payment.habit && notes.unknownPayer,
       payment?.habit && this.#options.models?.().some(scoresPayments) === false && notes.earlierModel,
     ]

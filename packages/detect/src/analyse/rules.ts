@@ -2,12 +2,13 @@ import { severities } from '../store/severity.ts'
 import type { State } from '../store/state.ts'
 import type { Outcome, Withheld } from './alert.ts'
 import { AlertBudget } from './alert-budget.ts'
-import { detailsOf, paymentsJson } from './alert-details.ts'
-import { type Evidence, isLarge, type Surroundings, weightOf } from './detectors/detector.ts'
+import { detailsOf, storedPayments } from './alert-details.ts'
+import { type Detector, type Evidence, isLarge, type Surroundings, weightOf } from './detectors/detector.ts'
 import { detectors } from './detectors/detectors.ts'
+import { ruleNumbers } from './detectors/rule-numbers.ts'
 import { amountText } from './detectors/words.ts'
-import { type Finding, lessonKinds, modelKind, withAttackerPayment } from './finding.ts'
-import { type Address, addressZero, fullAddress, isSameAddress } from './history/address.ts'
+import { allLossesOf, type Finding, withAttackerPayment, withFallback, withFallbacks } from './finding.ts'
+import { type Address, fullAddress } from './history/address.ts'
 import type { Assets } from './history/assets.ts'
 import { AttackerPayments } from './history/attacker-payments.ts'
 import type { ChainEvent } from './history/chain-event.ts'
@@ -15,18 +16,22 @@ import type { History } from './history/history.ts'
 import { Holdings } from './history/holdings.ts'
 import { Incidents } from './history/incidents.ts'
 import { largestOf } from './history/ledger.ts'
-import type { Movement } from './history/movement.ts'
+import { isSameRoute, type Movement } from './history/movement.ts'
 import { Repetitions } from './history/repetitions.ts'
 import { type Report, Reports } from './history/reports.ts'
 import { type Theft, Thefts } from './history/thefts.ts'
 import { isForgeable, Trust } from './history/trust.ts'
 import { Lessons } from './lessons.ts'
+import { addArrivals } from './losses/add-arrivals.ts'
+import { Arrivals } from './losses/arrivals.ts'
 import { lossesOf } from './losses/finding-losses.ts'
 import { isOwnLoss, type LossContext, LossGuard, type LossVerdict } from './losses/loss-guard.ts'
-import { hidesRecipients, ownPaymentsIn, type PartyContext } from './losses/own-payments.ts'
+import type { PartyContext } from './losses/own-movements.ts'
+import { ownPaymentsIn } from './losses/own-payments.ts'
 import { paymentsOf } from './losses/payments.ts'
 import { nextStepOf } from './next-steps.ts'
 import type { OwnAddresses } from './own-addresses.ts'
+import { needsRoom, rulingOn, type Standing } from './precedence.ts'
 
 /** If this many other addresses did the same, the alert says so. */
 const routineAddresses = 10
@@ -67,6 +72,8 @@ interface Candidate {
 export class Rules {
   lessons = Lessons.from([])
   readonly #own: OwnAddresses
+  /** Absent without listed addresses. */
+  readonly #arrivals: Arrivals | undefined
   readonly #budget: AlertBudget
   readonly #incidents: Incidents
   readonly #reports: Reports
@@ -79,6 +86,7 @@ export class Rules {
 
   constructor({ state, history, records, alertsPerDay, own, assets }: RulesOptions) {
     this.#own = own
+    this.#arrivals = own.listed.length > 0 ? new Arrivals(state, own) : undefined
     this.#budget = new AlertBudget({ state, alertsPerDay })
     this.#incidents = new Incidents({ state })
     this.#reports = new Reports({ state, name: 'reports' })
@@ -95,7 +103,7 @@ export class Rules {
       isOwn,
       isAttacker: (one) => this.lessons.tracks(one),
     })
-    this.#surroundings = detectors.map((_, topic) => ({
+    this.#surroundings = detectors.map(({ name }) => ({
       history,
       holdings,
       thefts,
@@ -105,7 +113,8 @@ export class Rules {
       isListed: (address) => own.isListed(address),
       hasOwnLoss: (event) => own.hasLoss(event),
       observedSeconds: () => this.#budget.observedSeconds,
-      repeat: (address, kind = 0) => repetitions.add({ address, topic, kind, atSeconds: this.#atSeconds }),
+      repeat: (address, kind = 0) =>
+        repetitions.add({ address, topic: ruleNumbers[name], kind, atSeconds: this.#atSeconds }),
     }))
   }
 
@@ -116,8 +125,8 @@ export class Rules {
 
   /** What decides which transfers of the own addresses are payments. */
   get party(): PartyContext {
-    const { assets, history, holdings } = this.surroundings
-    return { own: this.#own, assets, history, holdings }
+    const { assets, history } = this.surroundings
+    return { own: this.#own, assets, history, arrivals: this.#arrivals }
   }
 
   useAssets(assets: Assets): void {
@@ -130,9 +139,9 @@ export class Rules {
     this.#atSeconds = event.atSeconds
     const found: Finding[] = []
     for (let index = 0; index < detectors.length; index++) {
-      const evidence = detectors[index]?.inspect(event, this.#surroundings[index] as Surroundings)
-      const finding =
-        evidence && this.#withLosses({ ...evidence, detector: detectors[index]?.name ?? '', attackKind: index }, event)
+      const { name: detector, inspect } = detectors[index] as Detector
+      const evidence = inspect(event, this.#surroundings[index] as Surroundings)
+      const finding = evidence && this.#withLosses({ ...evidence, detector, attackKind: ruleNumbers[detector] }, event)
       if (finding !== undefined) found.push(finding)
     }
     for (const finding of ofHabits) {
@@ -160,7 +169,7 @@ export class Rules {
     if (known === undefined) return ofRule
     const { actor, harm = 0, movement } = known
     const { atSeconds } = event
-    const recognised = { ...known, attackKind: lessonKinds[known.detector] }
+    const recognised = { ...known, attackKind: ruleNumbers[known.detector] }
     // A confirmed attacker is reported even if a monitor still expects payments to it.
     const learned = this.#withLosses(recognised, event) ?? recognised
     if (movement !== undefined) {
@@ -188,6 +197,7 @@ export class Rules {
       (isOwn(one.from) && isForgeable(one, one.from, context)) || (isOwn(one.to) && isForgeable(one, one.to, context))
     const isTrusting = (one: Movement) =>
       !isAttack && !isForged(one) && !suspected.some((loss) => isSameRoute(loss, one))
+    addArrivals(event, this.party)
     trust.add(event.movements.filter(isTrusting), event, assets)
     history.add(event, { isAttack, isForged })
     holdings.add(event, isAttack)
@@ -200,15 +210,16 @@ export class Rules {
     const harm = Math.max(...withFallbacks(finding).map((one) => (one.losses && one.harm) ?? 0))
     const verdict = this.#guard.judgeLosses(losses, harm, this.#contextOf(event))
     const isOverLimit = withFallbacks(finding).some((one) => one.isOverLimit)
-    const decided = this.#decide(finding, event, isOverLimit ? { ...verdict, decision: 'raise' } : verdict)
+    const decided = this.#decide(finding, event, verdict, isOverLimit)
     if (decided.alert !== undefined) verdict.markReported?.()
     return decided
   }
 
-  /** Puts a finding before the budget. If it raises no alert, its fallback gets its turn. */
-  #decide(finding: Finding, event: ChainEvent, ofLosses?: LossVerdict): Decided {
+  /** Applies the table of precedence and the budget to a finding. If it raises no alert, its fallback gets its turn. */
+  #decide(finding: Finding, event: ChainEvent, ofLosses?: LossVerdict, isOverLimit = false): Decided {
     const candidate = this.#candidateOf(finding, event, ofLosses)
-    const { report, isUrgent, isLargeLoss, isOrdinary, verdict } = candidate
+    const { report, isUrgent, isLargeLoss, isOrdinary } = candidate
+    const standing = this.#standingOf(candidate, isOverLimit)
     const { suspicion, attackKind, fallback } = finding
     const isOfRule = attackKind !== undefined
     // Large losses do not compete, so they take no rank from others.
@@ -220,17 +231,18 @@ export class Rules {
       conclusiveRank: ranked?.conclusiveRank,
       isRoutine: ranked?.isRoutine ?? false,
       harm: isUrgent ? Math.max(report.harm, 2) : report.harm,
-      // What the guard raises is budgeted like a large loss.
-      isLargeLoss: isLargeLoss || verdict?.decision === 'raise',
-      isReported: () => this.#isKnownToUser(candidate),
+      isLargeLoss: isLargeLoss || needsRoom(standing),
+      isReported: () => rulingOn(standing).outcome === 'withhold',
       atSeconds: event.atSeconds,
     })
     if (isAlert) return { tail, ...this.#raise(candidate, ranked?.addresses) }
     // Every transaction has a finding of a model, and most of them mean nothing.
     if (!isOfRule) return { tail, alert: undefined }
-    const withheld = this.#withheld(candidate)
+    const withheld = this.#withheld(candidate, standing)
     if (isWeak) this.#reports.ignore(report)
-    return fallback === undefined ? { tail, alert: undefined, withheld } : this.#decide(fallback, event, ofLosses)
+    return fallback === undefined
+      ? { tail, alert: undefined, withheld }
+      : this.#decide(fallback, event, ofLosses, isOverLimit)
   }
 
   #candidateOf(finding: Finding, event: ChainEvent, ofLosses: LossVerdict | undefined): Candidate {
@@ -241,7 +253,7 @@ export class Rules {
     const { isConfirmed, isOrdinary } = this.lessons.verdictOn(detector, actor)
     const isOwn = this.#own.involvedNames(finding, event).length > 0
     const isTheftThroughOwn = (finding.harm ?? 0) >= 2 && this.#own.exploitedNames(finding, event).length > 0
-    const report = { actor, kind: attackKind ?? modelKind, harm: raisedHarm(finding, isOwn), atSeconds }
+    const report = { actor, kind: attackKind ?? ruleNumbers.model, harm: raisedHarm(finding, isOwn), atSeconds }
     const theft = theftOf(finding, atSeconds)
     const isFurtherTheft = theft !== undefined && this.surroundings.thefts.isFurther(theft)
     const isLargeLoss = isLarge(finding) || isFurtherTheft
@@ -259,16 +271,15 @@ export class Rules {
     }
   }
 
-  /** Returns whether an alert would say nothing new: a label covers it, it is a habit, or it repeats an earlier one. */
-  #isKnownToUser(candidate: Candidate): boolean {
-    const { finding, event, verdict, isFurtherTheft } = candidate
-    if (verdict?.decision === 'raise') return false
-    if (this.#isLabelled(finding, event, verdict) || finding.isHabit) return true
-    return !isFurtherTheft && this.#isRepeat(candidate)
-  }
-
-  #isRepeat({ finding, verdict, incident }: Candidate): boolean {
-    return finding.isRepeat ?? (verdict?.decision === 'repeat' || this.#reports.includes(incident))
+  #standingOf({ finding, event, verdict, incident, isFurtherTheft }: Candidate, isOverLimit: boolean): Standing {
+    return {
+      isOverLimit: isOverLimit && finding.losses !== undefined,
+      isGuarded: verdict?.decision === 'raise',
+      isFurtherTheft,
+      isHabit: finding.isHabit === true,
+      isLabelled: () => this.#isLabelled(finding, event, verdict),
+      isRepeat: () => finding.isRepeat ?? (verdict?.decision === 'repeat' || this.#reports.includes(incident)),
+    }
   }
 
   /** Returns whether a benign label covers a finding. The guard of the user's money has the first word. */
@@ -276,10 +287,9 @@ export class Rules {
     return verdict?.decision === undefined ? this.#isMuted(finding, event) : verdict.decision === 'label'
   }
 
-  #withheld(candidate: Candidate): Withheld {
-    const { finding, event, verdict, report, isOrdinary } = candidate
-    const isDismissed = this.#isLabelled(finding, event, verdict) || (isOrdinary && verdict?.decision === undefined)
-    const reason = isDismissed ? 'label' : this.#isRepeat(candidate) ? 'repeat' : 'budget'
+  #withheld({ finding, verdict, report, isOrdinary }: Candidate, standing: Standing): Withheld {
+    // Labels also take the rank of a kind whose alerts were mostly dismissed.
+    const reason = isOrdinary && verdict?.decision === undefined ? 'label' : rulingOn(standing).reason
     return { detector: finding.detector, severity: severities[report.harm] ?? 'low', reason }
   }
 
@@ -299,11 +309,11 @@ export class Rules {
   }
 
   /** Returns whether a label mutes this kind of alert for the actor. For the user's money, only an allowance does. */
-  #isMuted({ detector, actor, losses, attackKind = modelKind }: Finding, event: ChainEvent): boolean {
+  #isMuted({ detector, actor, losses, attackKind = ruleNumbers.model }: Finding, event: ChainEvent): boolean {
     const { isOwn, assets } = this.surroundings
     if (!this.lessons.verdictOn(detector, actor).isMuted) return false
     if (losses !== undefined) return !losses.some(({ from }) => isOwn(from))
-    if (attackKind !== modelKind || !isOwn(actor)) return true
+    if (attackKind !== ruleNumbers.model || !isOwn(actor)) return true
     return this.#paymentsOf(actor, event).every((one) => one.amount <= this.lessons.allowanceOf(one, assets))
   }
 
@@ -329,10 +339,7 @@ export class Rules {
     for (const name of concerned)
       facts.push(affected.includes(name) ? `this concerns your ${name}` : `your ${name} was involved`)
     const losses = allLossesOf(finding)
-    // A label covers the stored recipient, which must not be a contract that anyone can be paid through.
-    const payments = (losses.length > 0 ? losses : this.#paymentsOf(actor, event)).map((one) =>
-      this.#own.isListed(one.from) && hidesRecipients(one, event) ? { ...one, to: addressZero } : one,
-    )
+    const payments = losses.length > 0 ? losses : this.#paymentsOf(actor, event)
     return {
       severity: severities[raisedHarm(finding, own.length > 0)] ?? 'low',
       detector,
@@ -341,7 +348,7 @@ export class Rules {
       own: concerned.length > 0 ? concerned : undefined,
       isWorse: finding.isWorse || undefined,
       // A forecast has no roles, and is not about its transaction.
-      payments: roles && paymentsJson(payments, assets),
+      payments: roles && storedPayments(payments, event, this.party),
       ...detailsOf(finding, assets),
     }
   }
@@ -359,26 +366,6 @@ export class Rules {
 /** Returns the damage of a finding, one level higher if it concerns one of the user's listed addresses. */
 function raisedHarm({ harm = 0 }: Finding, isOwn: boolean): number {
   return Math.min(severities.length - 1, harm + Number(isOwn))
-}
-
-/** Appends a fallback to those of a finding, unless its rule is among them. */
-function withFallback(finding: Finding | undefined, last: Finding): Finding {
-  if (finding === undefined) return last
-  return finding.detector === last.detector ? finding : { ...finding, fallback: withFallback(finding.fallback, last) }
-}
-
-function withFallbacks(finding: Finding): Finding[] {
-  return finding.fallback === undefined ? [finding] : [finding, ...withFallbacks(finding.fallback)]
-}
-
-/** Returns the losses of a finding and its fallbacks, each once. */
-function allLossesOf({ losses = [], fallback }: Finding): readonly Movement[] {
-  if (fallback === undefined) return losses
-  return [...losses, ...allLossesOf(fallback).filter((other) => !losses.some((loss) => isSameRoute(loss, other)))]
-}
-
-function isSameRoute(one: Movement, other: Movement): boolean {
-  return isSameAddress(one.from, other.from) && isSameAddress(one.to, other.to) && isSameAddress(one.token, other.token)
 }
 
 /** A large loss only repeats an alert about the same actor and victim, and not if it is ten times as large. */

@@ -9,13 +9,16 @@ import type { Transaction } from '../read/transactions/transaction.ts'
 import type { Anomaly, ScoredTransaction } from '../store/scored-transaction.ts'
 import { severityOf } from '../store/severity.ts'
 import type { Outcome, Withheld } from './alert.ts'
+import { storedPayments } from './alert-details.ts'
 import type { ChainAnalysis } from './chain-analysis.ts'
 import { withPayment } from './habits/payments.ts'
 import { type AssetsOfChain, assetsByChain } from './history/assets.ts'
 import { chainEventOf } from './history/chain-event.ts'
 import { beneficiaryOf } from './lessons.ts'
+import { ownPaymentsIn } from './losses/own-payments.ts'
 import type { Recovery } from './monitors/monitors.ts'
 import { withSentCount } from './new-address.ts'
+import type { OwnAddresses } from './own-addresses.ts'
 import type { Analysis } from './pipeline.ts'
 
 export interface ScoreSettings {
@@ -27,6 +30,8 @@ export interface ScoreSettings {
   readonly explorer?: string | undefined
   /** The known tokens, for batches that are only scored. */
   readonly assetsOf?: AssetsOfChain
+  /** The user's addresses, whose payments are stored with batches that are only scored. */
+  readonly own?: OwnAddresses
   readonly now: () => number
 }
 
@@ -103,7 +108,7 @@ export async function scoreBatch(
 function addTransaction(results: Results, analysed: Analysis, row: number, scoring: Scoring): void {
   const { source, batch, model, settings, subjects, common } = scoring
   const { anomalyThreshold = Number.POSITIVE_INFINITY, addsFeatures, raisesAlerts } = settings
-  const { subject, beneficiary } = analysed
+  const { subject, beneficiary, payments } = analysed
   const { transaction } = subject
   const { alert: raised, folded, withheld } = raisesAlerts ? analysed : noOutcome
   if (withheld !== undefined) results.withheld.set(transaction.hash, withheld)
@@ -115,7 +120,7 @@ function addTransaction(results: Results, analysed: Analysis, row: number, scori
   const isListed = alert !== undefined || score >= anomalyThreshold
   const blockHash = subject.blockHash ?? batch.block?.hash ?? null
   const features = isListed || addsFeatures ? knownFeatures(subjects, row) : undefined
-  const plain = { ...common, blockHash, transaction, score, features, beneficiary }
+  const plain = { ...common, blockHash, transaction, score, features, beneficiary, payments }
   if (!isListed) results.scored.push(plain)
   else if (folded === undefined) {
     const contributions = explain({ model, rows: encodeRows([subject], model.features), row: 0 })
@@ -148,6 +153,7 @@ function anomalyOf(
     transaction,
     severity: severityOf(plain.score),
     ...alert,
+    payments: alert?.payments ?? plain.payments,
     ...placeOf(transaction, settings.explorer),
     isLive: (alert?.monitors !== undefined && source.kind !== 'blocks') || undefined,
     contributions: [],
@@ -209,20 +215,21 @@ function noticeOf(
 function modelScores(
   model: Model,
   { subjects }: SourcedBatch,
-  { assetsOf = assetsByChain(undefined) }: ScoreSettings,
+  { assetsOf = assetsByChain(undefined), own }: ScoreSettings,
 ): Analysis[] {
   const described = subjects.map((subject) => {
     const assets = assetsOf(subject.transaction.chainId)
     const event = chainEventOf(subject, assets)
-    return { subject: withPayment(event, assets), beneficiary: beneficiaryOf(event) }
+    const payments = own && storedPayments(ownPaymentsIn(event, { own, assets }).payments, event, { own, assets })
+    return { subject: withPayment(event, assets), beneficiary: beneficiaryOf(event), payments }
   })
   const { scores } = scoreTransactions(
     model,
     described.map(({ subject }) => subject),
   )
-  return described.map(({ subject, beneficiary }, row) => {
+  return described.map(({ subject, beneficiary, payments }, row) => {
     const score = scores[row] as number
-    return { subject, score, modelScore: score, alert: undefined, beneficiary }
+    return { subject, score, modelScore: score, alert: undefined, beneficiary, payments }
   })
 }
 

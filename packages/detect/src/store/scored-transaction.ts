@@ -20,6 +20,16 @@ export type Contribution = Readonly<z.output<typeof contributionSchema>>
 
 const amountSchema = z.object({ amount: z.string(), token: z.string().nullable(), name: z.string().nullable() })
 
+const paymentSchema = amountSchema.extend({
+  from: z.string(),
+  to: z.string(),
+  /** Absent for a plain payment. Both sides of a `swap` have a price, and its amount is their difference. */
+  kind: z.enum(['swap', 'exchange']).optional(),
+  returns: z.array(amountSchema).readonly().optional(),
+  /** The pool or vault that got the money, if the recipient got what that gave for it. */
+  via: z.string().optional(),
+})
+
 /** A scored transaction as the API returns it and stores keep it. */
 export const scoredTransactionSchema = z.object({
   hash: z.string(),
@@ -58,11 +68,11 @@ export const scoredTransactionSchema = z.object({
     .optional(),
   /** The amounts that were moved, as decimal numbers; `token` is `null` for the coin of the chain. */
   amounts: z.array(amountSchema).readonly().optional(),
-  /** Who paid what to whom in the end, which is what a benign label covers; absent up to 0.4.0. */
-  payments: z
-    .array(amountSchema.extend({ from: z.string(), to: z.string() }))
-    .readonly()
-    .optional(),
+  /**
+   * Who paid what to whom in the end, which is what a label covers. Without an alert, these are the payments of own addresses.
+   * Only alerts have them up to 0.6.0, and none up to 0.4.0.
+   */
+  payments: z.array(paymentSchema).readonly().optional(),
   /** The daily limit of the own address that pays. */
   limit: dailyLimitSchema.optional(),
   nextStep: z.string().optional(),
@@ -131,7 +141,7 @@ type AnomalyFields =
   | 'isLive'
   | 'isTest'
   | 'isBlock'
-type ScoreFields = 'blockHash' | 'source' | 'model' | 'score' | 'scoredAtMs' | 'features' | 'beneficiary'
+type ScoreFields = 'blockHash' | 'source' | 'model' | 'score' | 'scoredAtMs' | 'features' | 'beneficiary' | 'payments'
 
 /** A transaction of a source with its score. */
 export interface ScoredTransaction extends Readonly<Pick<ScoredTransactionJson, ScoreFields>> {
@@ -150,7 +160,7 @@ export function isAnomaly(scored: ScoredTransaction): scored is Anomaly {
 }
 
 export function jsonOf(scored: ScoredTransaction | Anomaly): ScoredTransactionJson {
-  const { transaction, source, model, score, scoredAtMs, blockHash, features, beneficiary } = scored
+  const { transaction, source, model, score, scoredAtMs, blockHash, features, beneficiary, payments } = scored
   const json: ScoredTransactionJson = {
     hash: transaction.hash,
     from: transaction.from,
@@ -167,6 +177,7 @@ export function jsonOf(scored: ScoredTransaction | Anomaly): ScoredTransactionJs
     scoredAtMs,
     features,
     beneficiary,
+    payments,
     severity: null,
     contributions: [],
   }

@@ -10,6 +10,7 @@ import { type TestOutcomes, toleratedRefusalMs } from '@windlass/interfaces/watc
 import type { Logger } from '@windlass/service/logger'
 import { writeAtomically } from '@windlass/service/write-atomically'
 import { z } from 'zod'
+import { FileAlerts } from './file-alerts.ts'
 import { type Anomaly, anomalyOf, jsonOf, scoredTransactionSchema } from './scored-transaction.ts'
 import { SentAlerts } from './sent-alerts.ts'
 import type { Severity } from './severity.ts'
@@ -57,6 +58,8 @@ export interface WebhooksOptions {
   readonly webhooks: readonly Webhook[]
   /** Stores undelivered alerts across restarts. */
   readonly directory: string
+  /** The names of the sources that each start reads again. A webhook gets one alert for each of their transactions, ever. */
+  readonly fileSources?: ReadonlySet<string>
   readonly logger: Logger
   readonly now: () => number
 }
@@ -69,6 +72,7 @@ export class Webhooks {
   readonly #options: WebhooksOptions
   readonly #deliveries = new Map<string, Delivery>()
   readonly #sent: SentAlerts
+  readonly #ofFiles: FileAlerts
   readonly #byTarget: ReadonlyMap<string, Webhook>
   #wakeUp = Promise.withResolvers<void>()
 
@@ -76,12 +80,14 @@ export class Webhooks {
     this.#options = options
     this.#byTarget = new Map(options.webhooks.toReversed().map((webhook) => [digestOf(webhook.url), webhook]))
     this.#sent = new SentAlerts(join(options.directory, 'sent-alerts'))
+    this.#ofFiles = new FileAlerts(join(options.directory, 'file-alerts-1'))
   }
 
   static async open(options: WebhooksOptions): Promise<Webhooks> {
     const webhooks = new Webhooks(options)
     await mkdir(options.directory, { recursive: true })
     await webhooks.#sent.load()
+    await webhooks.#ofFiles.load()
     for (const name of await readdir(options.directory)) {
       if (!/\.(json|withdrawal)$/.test(name)) continue
       const delivery = deliverySchema.parse(JSON.parse(await readFile(join(options.directory, name), 'utf8')))
@@ -139,13 +145,16 @@ export class Webhooks {
 
   /** Queues alerts. Returns once they are on disk, so that none is lost. */
   async add(alerts: readonly Anomaly[]): Promise<void> {
-    const { webhooks } = this.#options
+    const { webhooks, fileSources } = this.#options
     for (const alert of alerts)
       for (const { url, withdrawals } of webhooks.filter((webhook) => wants(webhook, alert))) {
         const target = digestOf(url)
+        const fileKey = fileSources?.has(alert.source) ? digestOf(`${target} ${alert.transaction.hash}`) : undefined
+        if (fileKey !== undefined && this.#ofFiles.has(fileKey)) continue
         const queued = { id: this.#idOf(target, alert), target, host: new URL(url).host, alert: jsonOf(alert) }
         if (withdrawals && alert.blockHash !== null) await this.#sent.set({ ...queued, isWithdrawn: false })
         if (!this.#deliveries.has(queued.id)) await this.#queue(queued)
+        if (fileKey !== undefined) await this.#ofFiles.add(fileKey)
       }
     this.#wake()
   }

@@ -9,6 +9,7 @@ import type { Recipient } from '../history/recipients.ts'
 import type { Repetition } from '../history/repetitions.ts'
 import type { Thefts } from '../history/thefts.ts'
 import type { Trust } from '../history/trust.ts'
+import type { RuleName } from './rule-numbers.ts'
 
 /** Evidence of an attack. */
 export interface Evidence {
@@ -56,7 +57,7 @@ export interface Surroundings {
 /** Detects one known kind of attack. */
 export interface Detector {
   /** Must not change, because users filter alerts by it. */
-  readonly name: string
+  readonly name: RuleName
   /** What to do about an alert, in one sentence. */
   readonly nextStep: string
   readonly inspect: (event: ChainEvent, surroundings: Surroundings) => Evidence | undefined

@@ -4,7 +4,7 @@ import { type Address, addressZero, fullAddress } from '../history/address.ts'
 import type { Assets } from '../history/assets.ts'
 import type { Lessons } from '../lessons.ts'
 import type { OwnAddresses } from '../own-addresses.ts'
-import { type Day, daySeconds, dollars, type OutflowKey, type Outflows } from './outflows.ts'
+import { type Day, daySeconds, dollars, type OutflowKey, type Outflows, pooledKey } from './outflows.ts'
 
 /** A recipient may get, and a wallet may pay new recipients, this many times its record. */
 export const recordFactor = 2
@@ -32,19 +32,27 @@ interface Limit extends Pick<DailyLimit, 'origin'> {
 /** A limit for the payments of one asset, with the size that it counts for each unit of that asset. */
 export type AppliedLimit = Limit & { readonly perUnit: number }
 
-/** Returns the limits for a payer's payments of one asset, the lowest first. There are none if nothing can judge it. */
-export function limitsOf(key: OutflowKey, balance: number | undefined, context: LimitContext): AppliedLimit[] {
+/** What a payer holds of an asset, and the dollars of one unit, where these are known. */
+interface Holding {
+  readonly balance: number | undefined
+  readonly unitUsd: number | undefined
+}
+
+/** Returns the limits for a payer's payments of one asset and kind, the lowest first. There are none if nothing can judge it. */
+export function limitsOf(key: OutflowKey, { balance, unitUsd }: Holding, context: LimitContext): AppliedLimit[] {
   const { outflows, own, assets } = context
   // What new recipients have got within the day must not lower the limits that it counts towards.
-  const held = balance ? balance + outflows.lastDay(key).toNew : 0
+  const held = balance ? balance + outflows.toNewOfAllKinds(key) : 0
   const token = tokenOf(key.asset)
-  const unitUsd = key.asset === dollars ? 1 : assets.usdOf({ token, amount: 1 })
-  const pooled = unitUsd === undefined ? key : { ...key, asset: dollars }
+  const pooled = pooledKey(key, unitUsd)
   const limits: Limit[] = []
   for (const [unit, size] of Object.entries(own.dailyLimitOf(key.payer))) {
-    if (unit === 'usd' && (unitUsd !== undefined || size === 0)) limits.push({ key: pooled, size, origin: 'set' })
-    else if (key.asset !== dollars && assets.isNamed(token, unit))
-      limits.push({ key, size: size / assets.named({ token, amount: 1 }).units, origin: 'set' })
+    if (unit === 'usd' && (unitUsd !== undefined || size === 0))
+      limits.push({ key: { ...pooled, kind: undefined }, size, origin: 'set' })
+    else if (key.asset !== dollars && assets.isNamed(token, unit)) {
+      const { units } = assets.named({ token, amount: 1 })
+      limits.push({ key: { ...key, kind: undefined }, size: size / units, origin: 'set' })
+    }
   }
   const floor = unitUsd === undefined ? floorShare * held : lossLevels.large
   const atLeast = (least: number, limit: Limit): Limit =>
@@ -58,11 +66,23 @@ export function limitsOf(key: OutflowKey, balance: number | undefined, context: 
   }
   if (held > 0) limits.push(atLeast(floor / (unitUsd ?? 1), { key, size: balanceShare * held, origin: 'balance' }))
   return limits
-    .map((limit) => ({ ...limit, perUnit: limit.key === key ? 1 : (unitUsd ?? 1) }))
+    .map((limit) => ({ ...limit, perUnit: limit.key.asset === key.asset ? 1 : (unitUsd ?? 1) }))
     .sort((one, other) => one.size / one.perUnit - other.size / other.perUnit)
 }
 
+export function hasRecord(key: OutflowKey, context: LimitContext): boolean {
+  return recordsOf(key, context).toAll > 0
+}
+
+/** Returns the records of a kind. What a wallet pays for nothing, it may also exchange, but not the other way round. */
 function recordsOf(key: OutflowKey, context: LimitContext): Omit<Day, 'day'> {
+  const ofKind = recordsOfKind(key, context)
+  if (key.kind === undefined) return ofKind
+  const plain = recordsOfKind({ ...key, kind: undefined }, context)
+  return { toAll: Math.max(ofKind.toAll, plain.toAll), toOne: Math.max(ofKind.toOne, plain.toOne) }
+}
+
+function recordsOfKind(key: OutflowKey, context: LimitContext): Omit<Day, 'day'> {
   const days = context.outflows
     .earlierDays(key)
     .filter(({ day }) => !context.lessons.labelledDays.hasAttack(key.payer, day))
@@ -76,9 +96,10 @@ function recordsOf(key: OutflowKey, context: LimitContext): Omit<Day, 'day'> {
 }
 
 /** Returns the size of the payments within a day from some time whose alerts are labelled benign. */
-export function dismissedSince(seconds: number, { payer, asset }: OutflowKey, context: LimitContext): number {
+export function dismissedSince(seconds: number, { payer, asset, kind }: OutflowKey, context: LimitContext): number {
   const { lessons, assets } = context
   return lessons.labelledDays.dismissed(payer, seconds, assets).reduce((sum, payment) => {
+    if (payment.kind !== kind) return sum
     if (asset === dollars) return sum + (assets.usdOf(payment) ?? 0)
     return sum + ((payment.token ?? addressZero).tail === asset.tail ? payment.amount : 0)
   }, 0)
@@ -96,7 +117,8 @@ export function limitsInForce(payer: Address, atSeconds: number, context: LimitC
   const { outflows, assets } = context
   const limits = [dollars, ...assets.addresses].flatMap((asset) => {
     const key = { payer, asset, atSeconds }
-    return limitsOf(key, outflows.balanceOf(key), context).filter(
+    const unitUsd = asset === dollars ? 1 : assets.usdOf({ token: tokenOf(asset), amount: 1 })
+    return limitsOf(key, { balance: outflows.balanceOf(key), unitUsd }, context).filter(
       (limit, rank) =>
         limit.key.asset === asset &&
         (rank === 0 || asset === dollars || limit.origin === 'set' || limit.origin === 'record'),

@@ -1,7 +1,8 @@
 import { ethereum } from '../../read/transactions/public-chains.ts'
 import type { State } from '../../store/state.ts'
 import { type Address, addressZero } from '../history/address.ts'
-import { allOwnAddresses, daySeconds, dollars, type Outflows } from './outflows.ts'
+import { allOwnAddresses } from '../own-addresses.ts'
+import { daySeconds, dollars, type Outflows } from './outflows.ts'
 
 /** The layouts of 0.5.0. A record begins with the four numbers of its key. */
 const payer = {
@@ -24,7 +25,7 @@ export function migrateOutflows(state: State, outflows: Outflows): void {
     for (const { asset, scale } of assetsOf(assetHead, assetKey)) {
       const key = { payer: { head, tail }, asset, atSeconds: read(payer.startedAt) }
       const totalsOf = (field: number) => ({ paid: scale * read(field), toNew: scale * read(field), traded: 0 })
-      outflows.addToHour(key, totalsOf(payer.total))
+      outflows.addPayments(key, totalsOf(payer.total))
       outflows.markPaged(key, totalsOf(payer.reportedTotal))
       const dayOf = (toAll: number, toOne: number) => ({ toAll: scale * read(toAll), toOne: scale * read(toOne) })
       outflows.addToDay(key, dayOf(payer.learnedTotal, payer.toOne))

@@ -1,6 +1,9 @@
 import type { State } from '../../store/state.ts'
 import type { Address } from '../history/address.ts'
+import type { Payment } from '../history/movement.ts'
 import { firstField, groupByLast, RecordTable, seenAtField } from '../history/record-table.ts'
+import { allOwnAddresses } from '../own-addresses.ts'
+import { UnpagedOutflows } from './unpaged-outflows.ts'
 
 export const hourSeconds = 3_600
 const dayHours = 24
@@ -10,12 +13,17 @@ const memoryDays = 365
 const keptDays = 16
 const payerRecords = { least: 2_048, perAddress: 16, most: 32_768 }
 
-/** The payer of the records that all own addresses share. */
-export const allOwnAddresses: Address = { head: -2, tail: -2 }
 /** Stands for all assets with a price, whose sizes are in dollars. */
 export const dollars: Address = { head: 0, tail: -1 }
 
-/** All payments to others; the part of them that went to new recipients; and the part that was traded. */
+/** Added to the key of an asset, beyond all addresses, so that each kind of payment has its own records. */
+const kindOffsets = { swap: 2 ** 48, exchange: 2 ** 49 }
+const kinds = [undefined, 'swap', 'exchange'] as const
+
+/**
+ * All payments to others; the part of them that went to new recipients; and the part that was traded. Only the second is kept
+ * for each kind; the record of plain payments has the other two for all kinds.
+ */
 const totals = ['paid', 'toNew', 'traded'] as const
 type Totals = Record<(typeof totals)[number], number>
 
@@ -44,6 +52,12 @@ export interface OutflowKey {
   readonly payer: Address
   readonly asset: Address
   readonly atSeconds: number
+  readonly kind?: Payment['kind']
+}
+
+/** Returns the key under which an asset is added up with others: that of dollars if it has a value, and otherwise its own. */
+export function pooledKey(key: OutflowKey, unitUsd: number | undefined): OutflowKey {
+  return unitUsd === undefined ? key : { ...key, asset: dollars }
 }
 
 /** What new recipients got on a UTC day, counted from 1970: all together, and the most that one of them got. */
@@ -55,15 +69,18 @@ export interface Day {
 
 /** Stores what each own address has paid in the last 24 hours and on its highest days, and what each recipient has got. */
 export class Outflows {
+  readonly unpaged: UnpagedOutflows
   readonly #payers: RecordTable
   readonly #recipients: RecordTable
 
   constructor(state: State, size: { readonly addresses: number; readonly recipients: number }) {
     const { least, perAddress, most } = payerRecords
+    const records = Math.min(most, Math.max(least, perAddress * size.addresses))
+    this.unpaged = new UnpagedOutflows(state, records)
     this.#payers = new RecordTable({
       state,
       name: 'outflows-2',
-      records: Math.min(most, Math.max(least, perAddress * size.addresses)),
+      records,
       fields: payerField.days + dayFields * keptDays,
       groupOfKey: groupByLast,
       importantFields: [payerField.days],
@@ -99,7 +116,12 @@ export class Outflows {
     }
   }
 
-  addToHour(key: OutflowKey, added: Totals): void {
+  addPayments(key: OutflowKey, { paid, toNew, traded }: Totals): void {
+    this.#addToHour({ ...key, kind: undefined }, { paid, toNew: key.kind ? 0 : toNew, traded })
+    if (key.kind && toNew > 0) this.#addToHour(key, { paid: 0, toNew, traded: 0 })
+  }
+
+  #addToHour(key: OutflowKey, added: Totals): void {
     const { numbers } = this.#payers
     const hour = hourOf(key)
     const at = this.#open(key) + payerField.hours + (hour % dayHours) * hourFields
@@ -131,6 +153,11 @@ export class Outflows {
     return this.#sumOfHours(key, payerField.hours, dayHours)
   }
 
+  /** Returns what new recipients have got in the same hours, in payments of all kinds. */
+  toNewOfAllKinds(key: OutflowKey): number {
+    return kinds.reduce((sum, kind) => sum + this.lastDay({ ...key, kind }).toNew, 0)
+  }
+
   /** Returns the totals at the latest page; they are 0 once it is a day old. */
   atLastPage(key: OutflowKey): Totals {
     return this.#sumOfHours(key, payerField.paged, 1)
@@ -142,7 +169,7 @@ export class Outflows {
 
   /** Returns the real balance after the latest transaction, if a node has reported it at a payment. */
   balanceOf(key: OutflowKey): number | undefined {
-    const stored = this.#read(key)[payerField.balance]
+    const stored = this.#read({ ...key, kind: undefined })[payerField.balance]
     return stored ? stored - 1 : undefined
   }
 
@@ -168,18 +195,23 @@ export class Outflows {
   }
 
   /** Returns the numbers of a record; none if it does not exist. */
-  #read({ payer, asset }: OutflowKey): Float64Array {
-    const key = [payer.head, payer.tail, asset.head, assetKey(asset)] as const
+  #read(outflow: OutflowKey): Float64Array {
+    const key = recordKey(outflow)
     const at = this.#payers.find(groupByLast(...key), ...key)
     return at < 0 ? new Float64Array() : this.#payers.numbers.subarray(at, at + payerField.days + dayFields * keptDays)
   }
 
-  #open({ payer, asset, atSeconds }: OutflowKey): number {
-    const key = [payer.head, payer.tail, asset.head, assetKey(asset)] as const
+  #open(outflow: OutflowKey): number {
+    const { atSeconds } = outflow
+    const key = recordKey(outflow)
     const at = this.#payers.open(groupByLast(...key), atSeconds, ...key)
     this.#payers.numbers[at + seenAtField] = Math.max(this.#payers.numbers[at + seenAtField] as number, atSeconds)
     return at
   }
+}
+
+function recordKey({ payer, asset, kind }: OutflowKey) {
+  return [payer.head, payer.tail, asset.head + (kind ? kindOffsets[kind] : 0), assetKey(asset)] as const
 }
 
 /** The key of dollars is 0 and those of single assets are negative, so that no fake token can reach the records of real money. */

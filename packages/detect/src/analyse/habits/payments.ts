@@ -10,7 +10,8 @@ import { netOf, partyIn } from '../history/ledger.ts'
 import type { Movement } from '../history/movement.ts'
 import { isForgeable } from '../history/trust.ts'
 import type { Lessons } from '../lessons.ts'
-import { ownPaymentsIn, type PartyContext } from '../losses/own-payments.ts'
+import type { PartyContext } from '../losses/own-movements.ts'
+import { ownPaymentsIn } from '../losses/own-payments.ts'
 import type { Habits } from './habits.ts'
 
 const weiPerCoin = 1e18

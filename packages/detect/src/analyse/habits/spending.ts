@@ -1,34 +1,40 @@
-import { addressZero, isSameAddress } from '../history/address.ts'
+import { type Address, addressKey, addressZero, isSameAddress, parseAddress } from '../history/address.ts'
+import { sumOf } from '../history/assets.ts'
 import type { ChainEvent } from '../history/chain-event.ts'
 import type { Movement } from '../history/movement.ts'
-import { hidesRecipients, ownBalanceOf, type PartyContext, sumOf } from '../losses/own-payments.ts'
-import { type AppliedLimit, type LimitContext, limitsOf, recordFactor } from './daily-limits.ts'
-import { dollars, type OutflowKey, type Outflows } from './outflows.ts'
-import { isExchange, type Trade } from './trades.ts'
+import { hidesRecipients, ownBalanceOf, type PartyContext } from '../losses/own-movements.ts'
+import type { OwnPayment, OwnPayments } from '../losses/own-payments.ts'
+import { type AppliedLimit, hasRecord, type LimitContext, limitsOf, recordFactor } from './daily-limits.ts'
+import { dollars, type OutflowKey, type Outflows, pooledKey } from './outflows.ts'
 
-/** Trades do not page while their day's total is below this share of the real balance. */
+/** Exchanges do not page while their day's total is below this share of the real balance. */
 const tradeShare = 0.05
+/** An exchange earns an allowance for this many of the assets that it returns. */
+const maxReturnedAssets = 4
+/** These lie beyond all addresses, so that the key of a pair is never that of a single recipient. */
+const pairOffsets = { returned: 2 ** 49, via: 2 ** 50 }
 
 export interface SpendingContext extends LimitContext, PartyContext {
   /** A preview has no node to ask for a balance, and no earlier page hides a payment above a limit from it. */
   readonly isPreview?: boolean
 }
 
-/** What one own address pays of one asset in a transaction. */
+/** What one own address pays of one asset in a transaction, in payments of one kind. */
 export interface Spending extends Omit<Movement, 'to'> {
   readonly key: OutflowKey
   readonly unitUsd: number | undefined
-  readonly payments: readonly Movement[]
-  readonly trade: Trade
+  readonly payments: readonly OwnPayment[]
   readonly traded: number
   readonly earlierTraded: number
-  /** Why it counts only towards a set limit: it is a sale or a small trade, or it moves non-fungible tokens. */
+  /** Why it counts only towards a set limit: it is a redemption or a small exchange, or it moves single units without a cost. */
   readonly exemption: 'trade' | 'single units' | undefined
   readonly limits: readonly AppliedLimit[]
+  /** Whether this is a preview for a payer with neither a record nor a set limit, whose day's total means nothing yet. */
+  readonly isJudgedAlone: boolean
 }
 
 /** A payment, compared with what its recipient may get in a day. */
-export interface Receipt extends Movement {
+export interface Receipt extends OwnPayment {
   readonly recipient: ReturnType<Outflows['addToRecipient']>
   /** Whether only a trace would show the real recipients. */
   readonly isUnknown: boolean
@@ -38,48 +44,111 @@ export interface Receipt extends Movement {
   readonly toNew: number
 }
 
-/** Reads the facts about the payments of one payer in one asset, and stores nothing. */
-export function spendingOf(payments: Movement[], trade: Trade, event: ChainEvent, context: SpendingContext): Spending {
-  const { outflows, assets, isPreview } = context
-  const { from, token } = payments[0] as Movement
-  const key = { payer: from, asset: token ?? addressZero, atSeconds: event.atSeconds }
-  const amount = sumOf(payments)
-  const unitUsd = assets.usdOf({ token, amount: 1 })
-  const balance = ownBalanceOf(event, from, token) ?? (isPreview ? outflows.balanceOf(key) : undefined)
-  const earlierTraded = outflows.lastDay(key).traded
-  const traded = isExchange(payments, trade, event, context) ? amount : 0
-  const isSmall = earlierTraded + traded < tradeShare * ((balance ?? 0) + earlierTraded)
-  const areSingleUnits = token !== undefined && unitUsd === undefined && payments.every((one) => one.amount === 1)
-  const exemption = traded > 0 && (isSmall || trade.isSale) ? 'trade' : areSingleUnits ? 'single units' : undefined
-  const limits = limitsOf(key, balance, context)
-  return { from, token, amount, key, unitUsd, payments, trade, traded, earlierTraded, exemption, limits }
+/** Reads the facts about the payments of a transaction, and stores nothing. */
+export function spendingsOf(
+  { payments, received }: OwnPayments,
+  event: ChainEvent,
+  context: SpendingContext,
+): Spending[] {
+  const { outflows, isPreview = false } = context
+  const groups = Map.groupBy(
+    payments,
+    ({ from, token, kind, unitUsd, isRedemption }) =>
+      `${addressKey(from)} ${addressKey(token)} ${kind} ${unitUsd} ${isRedemption}`,
+  )
+  return Array.from(groups.values(), (group): Spending => {
+    const { from, token, kind, unitUsd, isRedemption } = group[0] as OwnPayment
+    const key = { payer: from, asset: token ?? addressZero, atSeconds: event.atSeconds, kind }
+    const amount = sumOf(group)
+    const balance = ownBalanceOf(event, from, token) ?? (isPreview ? outflows.balanceOf(key) : undefined)
+    const earlierTraded = outflows.lastDay({ ...key, kind: undefined }).traded
+    const traded = kind !== undefined && isOwnAct({ from, token }, event, context) ? amount : 0
+    const isSmall = earlierTraded + traded < tradeShare * ((balance ?? 0) + earlierTraded)
+    const areSingleUnits = token !== undefined && unitUsd === undefined && group.every((one) => one.amount === 1)
+    const exemption = traded > 0 && (isSmall || isRedemption) ? 'trade' : areSingleUnits ? 'single units' : undefined
+    // What arrives in the same transaction counts as if it had arrived just before.
+    const arrived = sumOf(received.filter((one) => isSameAddress(one.token, token)))
+    const limits = limitsOf(key, { balance: balance === undefined ? undefined : balance + arrived, unitUsd }, context)
+    const isJudgedAlone =
+      isPreview && limits.every(({ origin }) => origin !== 'set') && !hasRecord(pooledKey(key, unitUsd), context)
+    return {
+      from,
+      token,
+      amount,
+      key,
+      unitUsd,
+      payments: group,
+      traded,
+      earlierTraded,
+      exemption,
+      limits,
+      isJudgedAlone,
+    }
+  })
+}
+
+/** Returns whether an own address takes part directly, so that no stranger has merely used an approval. */
+function isOwnAct(
+  { from, token }: Pick<Movement, 'from' | 'token'>,
+  event: ChainEvent,
+  { own }: PartyContext,
+): boolean {
+  const { sender, target, subject } = event
+  if (token === undefined || own.isListed(sender) || (target !== undefined && own.isListed(target))) return true
+  return subject.transaction.logs?.some(({ address }) => isSameAddress(parseAddress(address), from)) === true
 }
 
 /** Adds a spending to the totals of its recipients and of its payer. Returns its payments, those to new recipients first. */
 export function addSpending(spending: Spending, event: ChainEvent, context: SpendingContext): Receipt[] {
-  const { outflows, lessons, assets } = context
-  const { key, unitUsd, amount: paid, payments, traded, exemption, limits } = spending
-  const pooled = unitUsd === undefined ? key : { ...key, asset: dollars }
+  const { outflows, lessons } = context
+  const { key, unitUsd, amount: paid, payments, traded, limits } = spending
+  const pooled = pooledKey(key, unitUsd)
   const perUnit = unitUsd ?? 1
-  const receipts = payments.map((payment): Receipt => {
-    const { to, token, amount } = payment
-    const recipient = outflows.addToRecipient(pooled, to, exemption ? 0 : perUnit * amount)
-    const isDistrusted = lessons.tracks(to) || lessons.labelledDays.hasGainedInAttack(to)
-    const learned = isDistrusted ? 0 : (recordFactor * recipient.highest) / perUnit
-    const isUnknown = hidesRecipients(payment, event) || (token === undefined && isSameAddress(to, addressZero))
-    const allowance = isUnknown ? 0 : Math.max(learned, lessons.allowanceOf(payment, assets))
-    const excess = exemption ? 0 : Math.max(0, recipient.total / perUnit - allowance)
-    return { ...payment, recipient, isUnknown, excess, toNew: Math.min(amount, excess) }
-  })
+  const receipts = payments.map((payment) => addToRecipient(payment, spending, event, context))
   const toNew = receipts.reduce((sum, receipt) => sum + receipt.toNew, 0)
-  outflows.addToHour(key, { paid, toNew, traded })
+  outflows.addPayments(key, { paid, toNew, traded })
   // An asset with a limit of its own must not use up, or raise, the learned limit of the others.
-  const isSetApart = pooled !== key && limits.some((limit) => limit.origin === 'set' && limit.key === key)
+  const isSetApart = pooled !== key && limits.some((limit) => limit.origin === 'set' && limit.key.asset !== dollars)
   const toAll = isSetApart ? 0 : perUnit * toNew
-  if (pooled !== key) outflows.addToHour(pooled, { paid: perUnit * paid, toNew: toAll, traded: 0 })
-  if (toAll > 0 && !payments.some(({ to }) => lessons.tracks(to)))
-    outflows.addToDay(pooled, { toAll, toOne: perUnit * highestExcess(receipts) })
+  if (pooled !== key) outflows.addPayments(pooled, { paid: perUnit * paid, toNew: toAll, traded: 0 })
+  for (const limit of limits) if (limit.origin === 'set') outflows.unpaged.add(limit.key, limit.perUnit * paid)
+  // Any thief can return a token of its own, so an exchange of unknown value must raise no limit but that of its counterparty.
+  const setsRecord = key.kind !== 'exchange' && !payments.some(({ to }) => lessons.tracks(to))
+  if (toAll > 0 && setsRecord) outflows.addToDay(pooled, { toAll, toOne: perUnit * highestExcess(receipts) })
   return receipts.sort((one, other) => other.toNew - one.toNew || other.amount - one.amount)
+}
+
+function addToRecipient(payment: OwnPayment, spending: Spending, event: ChainEvent, context: SpendingContext): Receipt {
+  const { outflows, lessons, assets } = context
+  const { key, unitUsd, exemption } = spending
+  const { to, token, amount, via, returns } = payment
+  const pooled = pooledKey(key, unitUsd)
+  const perUnit = unitUsd ?? 1
+  const size = exemption ? 0 : perUnit * amount
+  const isDistrusted = [to, via].some(
+    (one) => one && (lessons.tracks(one) || lessons.labelledDays.hasGainedInAttack(one)),
+  )
+  const isUnknown = hidesRecipients(payment, event) || (token === undefined && isSameAddress(to, addressZero))
+  const earnedBy = ({ highest }: Receipt['recipient']) => (isDistrusted ? 0 : recordFactor * highest)
+  const labelled = isUnknown ? 0 : perUnit * lessons.allowanceOf(payment, assets)
+
+  // Anyone can log that proceeds went to a known recipient, so these have an allowance for each route.
+  const plain = outflows.addToRecipient(pooled, via ? pairOf(to, via, pairOffsets.via) : to, returns ? 0 : size)
+  const plainAllowance = isUnknown ? 0 : earnedBy(plain)
+  const ofExchanges = (returns ?? []).slice(0, maxReturnedAssets).map(({ token: returned = addressZero }) => {
+    const recipient = outflows.addToRecipient(pooled, pairOf(to, returned, pairOffsets.returned), size)
+    // What a recipient may get for nothing, it may also get in an exchange.
+    return { recipient, allowance: Math.max(earnedBy(recipient), plainAllowance - plain.total) }
+  })
+  const [best = { recipient: plain, allowance: plainAllowance }] = ofExchanges.sort(
+    (one, other) => other.allowance - other.recipient.total - (one.allowance - one.recipient.total),
+  )
+  const excess = exemption ? 0 : Math.max(0, best.recipient.total - Math.max(best.allowance, labelled)) / perUnit
+  return { ...payment, recipient: best.recipient, isUnknown, excess, toNew: Math.min(amount, excess) }
+}
+
+function pairOf(one: Address, other: Address, offset: number): Address {
+  return { head: one.head + other.head, tail: one.tail + other.tail + offset }
 }
 
 export function highestExcess(receipts: readonly Receipt[]): number {

@@ -1,13 +1,16 @@
 import type { DailyLimit } from '@windlass/interfaces/daily-limit'
 import { countedText, limitAmountText, limitText } from '@windlass/interfaces/limit-text'
 import { lossLevels } from '../detectors/detector.ts'
+import { ruleNumbers } from '../detectors/rule-numbers.ts'
 import { ownerAmountText, recipientsText } from '../detectors/words.ts'
-import { type Finding, modelKind } from '../finding.ts'
+import type { Finding } from '../finding.ts'
 import { addressZero, isSameAddress, shortAddress } from '../history/address.ts'
 import type { ChainEvent } from '../history/chain-event.ts'
-import { isVoid, largestOf } from '../history/ledger.ts'
+import { isVoid } from '../history/ledger.ts'
 import type { Movement } from '../history/movement.ts'
-import { hidesRecipients, ownBalanceOf, ownChangesIn, ownPaymentsIn } from '../losses/own-payments.ts'
+import { hidesRecipients, ownBalanceOf, ownChangesIn } from '../losses/own-movements.ts'
+import type { OwnPayments } from '../losses/own-payments.ts'
+import { dustShare } from '../losses/proceeds.ts'
 import { type AppliedLimit, dismissedSince, limitJson } from './daily-limits.ts'
 import { daySeconds, hourSeconds } from './outflows.ts'
 import {
@@ -16,14 +19,15 @@ import {
   type Receipt,
   type Spending,
   type SpendingContext,
-  spendingOf,
+  spendingsOf,
 } from './spending.ts'
-import { tradeOf } from './trades.ts'
 
 /** Below that of the other rules and the model, which explain the same loss better. */
 const suspicion = 1.5
 /** Sums of doubles miss a round limit by less than this share. */
 const rounding = 1e-9
+/** An alert explains this many of the limits that one transaction crosses. */
+const maxExplained = 3
 
 export interface OutflowContext extends SpendingContext {
   /** Receives each loss that nothing could judge. */
@@ -39,6 +43,8 @@ export interface Outflow {
   readonly notice: Finding | undefined
   /** Must be called if any rule pages for the payment, so that the same total does not page again. */
   readonly markPaged: () => void
+  /** Whether a preview has compared each payment alone with the limit, because the payer has no record yet. */
+  readonly isJudgedAlone: boolean
 }
 
 type Spent = Spending & { readonly receipts: readonly Receipt[] }
@@ -53,13 +59,10 @@ interface Crossing {
 }
 
 /** Adds what the own addresses pay in a transaction to their outflows, and compares those with their daily limits. */
-export function unusualOutflow(event: ChainEvent, context: OutflowContext): Outflow | undefined {
+export function unusualOutflow(paid: OwnPayments, event: ChainEvent, context: OutflowContext): Outflow | undefined {
   const { outflows, own, onUnjudged } = context
-  const { payments, returns, unconfirmed } = ownPaymentsIn(event, context)
-  const trade = tradeOf({ payments, returns }, event, context)
-  const groups = Map.groupBy(payments, ({ from, token }) => `${from.head} ${from.tail} ${token?.tail}`)
-  const judged = [...groups.values()].flatMap((group) => {
-    const spending = spendingOf(group, trade, event, context)
+  const { payments, unconfirmed } = paid
+  const judged = spendingsOf(paid, event, context).flatMap((spending) => {
     if (spending.limits.length === 0 && !spending.exemption) onUnjudged?.(spending)
     return judge({ ...spending, receipts: addSpending(spending, event, context) }, event, context) ?? []
   })
@@ -72,28 +75,65 @@ export function unusualOutflow(event: ChainEvent, context: OutflowContext): Outf
     const isKept = stored !== undefined || payments.some((one) => isSameAddress(one.token, token))
     if (isKept && before !== undefined) outflows.setBalance(key, before + amount)
   }
-  const worst = largestOf(judged, ({ finding, notice }) => (finding ? 3 + (finding.lossUsd ?? 0) : notice ? 2 : 1))
+  const [worst, ...others] = judged.sort((one, other) => weightOf(other) - weightOf(one))
   const markAll = () => {
     for (const { markPaged } of judged) markPaged()
   }
-  return worst && { ...worst, markPaged: markAll }
+  const further = others.flatMap(({ finding }) => finding ?? [])
+  return worst && { ...worst, finding: worst.finding && joined(worst.finding, further), markPaged: markAll }
+}
+
+/** Orders the results of one transaction. A plain payment comes before a larger exchange, whose counterparty is rarely the thief. */
+function weightOf({ finding, notice }: Outflow): number {
+  if (finding === undefined) return notice ? 1 : 0
+  const isPlain = finding.losses?.every(({ kind }) => kind === undefined)
+  return 2 + (finding.lossUsd ?? 0) * (isPlain ? 1 : dustShare)
+}
+
+/** Adds the other findings of a transaction to its worst, so that ordinary business in a batch keeps no payment out of the alert. */
+function joined(worst: Finding, further: readonly Finding[]): Finding {
+  const all = [worst, ...further]
+  return {
+    ...worst,
+    harm: Math.max(...all.map(({ harm = 0 }) => harm)),
+    losses: all.flatMap(({ losses = [] }) => losses),
+    explain: (amountText) =>
+      all
+        .slice(0, maxExplained)
+        .map((one) => one.explain(amountText))
+        .join(' '),
+  }
 }
 
 /** Pages for the lowest limit whose crossing is news. Otherwise, an exempt trade above a limit gets a notice. */
 function judge(spent: Spent, event: ChainEvent, context: OutflowContext): Outflow | undefined {
-  const crossed = spent.limits.flatMap((limit) => crossedByPayments(limit, spent.receipts, context) ?? [])
+  const crossed = spent.limits.flatMap(
+    (limit) =>
+      (spent.isJudgedAlone ? crossedAlone(limit, spent.receipts) : crossedByPayments(limit, spent.receipts, context)) ??
+      [],
+  )
   const page = crossed.find(({ isNews }) => isNews)
   const byTrades = crossedByTrades(spent)
   const limit = (page ?? byTrades ?? crossed[0])?.limit ?? spent.limits[0]
   const markPaged = () => {
     for (const { limit, alone } of crossed) {
       if (limit.origin !== 'recipient') context.outflows.markPaged(limit.key)
+      if (limit.origin === 'set') context.outflows.unpaged.markPaged(limit.key)
       for (const { recipient } of alone) recipient.markPaged()
     }
   }
   const finding = page && findingOf(page, spent, event, context)
   const notice = byTrades && findingOf(byTrades, spent, event, context)
-  return limit && { limit: limitJson(limit, context.assets), finding, notice, markPaged }
+  return (
+    limit && { limit: limitJson(limit, context.assets), finding, notice, markPaged, isJudgedAlone: spent.isJudgedAlone }
+  )
+}
+
+/** Returns the same as {@link crossedByPayments} for the largest single payment, whatever else the day has seen. */
+function crossedAlone(limit: AppliedLimit, receipts: readonly Receipt[]): ReturnType<typeof crossedByPayments> {
+  const total = limit.perUnit * (receipts[0]?.toNew ?? 0)
+  if (total <= limit.size * (1 - rounding)) return undefined
+  return { limit, total, cause: 'one recipient', isWorse: false, alone: [], isNews: true }
 }
 
 /** Returns how payments cross a limit, which of them do so alone, and whether that is news after the earlier pages. */
@@ -101,7 +141,9 @@ function crossedByPayments(limit: AppliedLimit, receipts: readonly Receipt[], co
   const isSet = limit.origin === 'set'
   if (!isSet && receipts.every(({ toNew }) => toNew === 0)) return undefined
   const reaches = (size: number) => size > limit.size * (isSet ? 1 + rounding : 1 - rounding)
-  const { total, pagedTotal } = usageOf(limit, receipts, context)
+  const { total: counted, pagedTotal } = usageOf(limit, receipts, context)
+  const unpaged = isSet ? context.outflows.unpaged.lastDay(limit.key) : 0
+  const total = Math.max(counted, unpaged)
   if (!reaches(total)) return undefined
   const alone = receipts.filter(({ amount, excess }) => reaches(limit.perUnit * (isSet ? amount : excess)))
   const hasDoubled = limit.origin !== 'recipient' && total >= 2 * pagedTotal * (1 - rounding)
@@ -109,7 +151,7 @@ function crossedByPayments(limit: AppliedLimit, receipts: readonly Receipt[], co
     ({ recipient, isUnknown, amount }) => !recipient.isPaged || (isUnknown && reaches(limit.perUnit * amount)),
   )
   const isHeldBack = context.isPreview && (isSet || alone.length > 0)
-  const isNews = hasDoubled || hasUnpagedRecipient || isHeldBack || limit.size === 0
+  const isNews = hasDoubled || hasUnpagedRecipient || isHeldBack || (isSet && reaches(unpaged))
   const cause: Crossing['cause'] = alone.length > 0 ? 'one recipient' : 'many payments'
   return { limit, total, cause, isWorse: pagedTotal > 0, alone, isNews }
 }
@@ -144,7 +186,7 @@ function findingOf(crossing: Crossing, spent: Spent, event: ChainEvent, context:
   const lossUsd = unitUsd && unitUsd * (isInParts ? total / limit.perUnit : amount)
   return {
     detector: 'unusual-outflow',
-    attackKind: modelKind,
+    attackKind: ruleNumbers.model,
     actor: from,
     suspicion,
     harm: cause === 'exempt trades' ? 0 : (lossUsd ?? 0) >= lossLevels.fortune ? 2 : 1,
@@ -164,12 +206,18 @@ function explain(
   event: ChainEvent,
   { assets }: OutflowContext,
 ): string {
-  const { from, token, receipts, trade, earlierTraded } = spent
+  const { from, token, receipts, earlierTraded, isJudgedAlone } = spent
   const isCounted = cause !== 'exempt trades'
   const nowhere = token === undefined ? 'recipients that only a trace shows' : 'the burn address'
-  const names = receipts.map(({ to }) => (isSameAddress(to, addressZero) ? nowhere : shortAddress(to)))
+  const names = receipts.map(({ to, via }) => {
+    const name = isSameAddress(to, addressZero) ? nowhere : shortAddress(to)
+    if (via === undefined) return name
+    return `${name} (as the proceeds of ${isVoid(via) ? 'a redemption or trade' : `a trade with ${shortAddress(via)}`})`
+  })
   const amount = ownerAmountText(spent, assets)
-  const got = recipientsText(trade.returns.map((one) => ownerAmountText(one, assets)))
+  const got = recipientsText([
+    ...new Set(receipts.flatMap(({ returns = [] }) => returns.map((one) => ownerAmountText(one, assets)))),
+  ])
   const isHidden = receipts.some((receipt) => hidesRecipients(receipt, event))
   const hidden = isHidden ? ', whose onward payments are unknown without callTraces' : ''
   const to = `${recipientsText(names)}${hidden}`
@@ -177,10 +225,13 @@ function explain(
     ? `lost ${amount} to ${to}${isHidden ? ',' : ''} in a trade that returned ${got}`
     : `sent ${amount} to ${to}`
   const counted = isHidden && limit.origin === 'recipient' ? 'through that contract' : `to ${countedText(limit)}`
-  const sum = `${limitAmountText(limitJson({ ...limit, size: total }, assets))} ${isCounted ? counted : 'in trades'}`
+  const sum = `${limitAmountText(limitJson({ ...limit, size: total }, assets))} ${isCounted && (limit.origin === 'set' || !got) ? counted : 'in trades'}`
+  const limitWords = limitText(limitJson(limit, assets))
+  if (isJudgedAlone && isCounted)
+    return `${shortAddress(from)} ${what}. It has no record yet, so each payment alone is compared with ${limitWords}.`
   const earlier =
     isCounted && earlierTraded > 0
       ? ` Its earlier trades within that day took ${ownerAmountText({ token, amount: earlierTraded }, assets)}.`
       : ''
-  return `${shortAddress(from)} ${what}. That makes ${sum} within a day, and its daily limit is ${limitText(limitJson(limit, assets))}.${earlier}`
+  return `${shortAddress(from)} ${what}. That makes ${sum} within a day, and its daily limit is ${limitWords}.${earlier}`
 }

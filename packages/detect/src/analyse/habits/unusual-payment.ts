@@ -5,7 +5,8 @@ import { paymentScore, unusualScore } from '../../models/payment-score.ts'
 import type { Payment } from '../../read/features/payment.ts'
 import { severityOf } from '../../store/severity.ts'
 import { lossLevels, type Surroundings } from '../detectors/detector.ts'
-import { type Finding, modelKind } from '../finding.ts'
+import { ruleNumbers } from '../detectors/rule-numbers.ts'
+import type { Finding } from '../finding.ts'
 import { parseAddress, shortAddress } from '../history/address.ts'
 import type { ChainEvent } from '../history/chain-event.ts'
 import { isVoid, partyIn } from '../history/ledger.ts'
@@ -31,7 +32,7 @@ export function unusualPayment(
   if (partyIn(event.ledger, from)?.changes.some((change) => change.amount > 0)) return undefined
   return {
     detector: model.id,
-    attackKind: modelKind,
+    attackKind: ruleNumbers.model,
     actor: from,
     suspicion,
     harm: Number(usd >= lossLevels.large && isAtLeast(severityOf(score), 'high')),

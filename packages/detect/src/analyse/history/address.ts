@@ -60,6 +60,11 @@ export function isSameAddress(one: Address | undefined, other: Address | undefin
   return one?.head === other?.head && one?.tail === other?.tail
 }
 
+/** Returns a text that identifies an address in a map; `undefined` stands for the coin among tokens. */
+export function addressKey(address: Address | undefined): string {
+  return `${address?.head} ${address?.tail}`
+}
+
 /** New tokens come from this address. */
 export const addressZero: Address = { head: 0, tail: 0 }
 

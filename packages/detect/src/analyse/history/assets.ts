@@ -19,6 +19,10 @@ export interface Token {
 
 export type Amount = Pick<Movement, 'amount' | 'token'>
 
+export function sumOf(amounts: readonly { readonly amount: number }[]): number {
+  return amounts.reduce((sum, { amount }) => sum + amount, 0)
+}
+
 /** The names and rough values of the tokens of one chain. */
 export class Assets {
   /** Address of the token that wraps the coin. */

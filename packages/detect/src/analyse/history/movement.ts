@@ -1,4 +1,4 @@
-import type { Address } from './address.ts'
+import { type Address, isSameAddress } from './address.ts'
 
 /** A transfer of coins or tokens. */
 export interface Movement {
@@ -8,6 +8,23 @@ export interface Movement {
   readonly token: Address | undefined
   /** Coins, or the smallest units of a token. */
   readonly amount: number
+}
+
+export function isSameRoute(one: Movement, other: Movement): boolean {
+  return isSameAddress(one.from, other.from) && isSameAddress(one.to, other.to) && isSameAddress(one.token, other.token)
+}
+
+/** What an address loses to its final recipient. Only the payments of own addresses have the optional fields. */
+export interface Payment extends Movement {
+  /**
+   * Absent for a plain payment. In a `swap`, both sides have a price, and the payment is their difference. The value of an
+   * `exchange` is unknown, because one side has none.
+   */
+  readonly kind?: 'swap' | 'exchange' | undefined
+  /** What a swap or an exchange has returned. */
+  readonly returns?: readonly Pick<Movement, 'token' | 'amount'>[] | undefined
+  /** The pool or vault that got the money, if the recipient got what that gave for it. */
+  readonly via?: Address | undefined
 }
 
 /** The right to transfer tokens of the owner. */

@@ -1,4 +1,4 @@
-import { type Address, isSameAddress } from './address.ts'
+import { type Address, addressKey, isSameAddress } from './address.ts'
 import type { ChainEvent } from './chain-event.ts'
 import { isVoid, netOf } from './ledger.ts'
 import type { Movement } from './movement.ts'
@@ -15,16 +15,12 @@ export function recipientsOf(
   { movements, ledger }: ChainEvent,
 ): Recipient[] {
   const transfers = movements.filter((one) => isSameAddress(one.token, token) && one.amount > 0 && !isVoid(one.to))
-  const byPayer = Map.groupBy(transfers, (one) => keyOf(one.from))
-  const reached = new Set([keyOf(from)])
+  const byPayer = Map.groupBy(transfers, (one) => addressKey(one.from))
+  const reached = new Set([addressKey(from)])
   // The loop also visits the addresses that it adds.
-  for (const payer of reached) for (const { to } of byPayer.get(payer) ?? []) reached.add(keyOf(to))
+  for (const payer of reached) for (const { to } of byPayer.get(payer) ?? []) reached.add(addressKey(to))
   return ledger
     .map((party) => ({ address: party.address, amount: netOf(party, token) }))
-    .filter(({ address, amount }) => amount > 0 && reached.has(keyOf(address)))
+    .filter(({ address, amount }) => amount > 0 && reached.has(addressKey(address)))
     .sort((one, other) => other.amount - one.amount)
-}
-
-function keyOf({ head, tail }: Address): string {
-  return `${head} ${tail}`
 }

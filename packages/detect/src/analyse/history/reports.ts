@@ -16,7 +16,7 @@ const mostHarm = 9
 
 export interface Report {
   readonly actor: Address
-  /** Index of the kind of attack. */
+  /** The number of the rule. */
   readonly kind: number
   /** Damage from 0 to 3, and up to 9 for ever larger losses. */
   readonly harm: number

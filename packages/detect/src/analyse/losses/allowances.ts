@@ -1,7 +1,7 @@
 import type { Label } from '../../store/label.ts'
 import { type Address, addressZero, isSameAddress, parseAddress } from '../history/address.ts'
 import type { Amount, Assets } from '../history/assets.ts'
-import type { Movement } from '../history/movement.ts'
+import type { Payment } from '../history/movement.ts'
 import { payerRoleOf } from './payments.ts'
 
 /** A benign label covers this many times its amount a day. */
@@ -23,10 +23,13 @@ export class Allowances {
   }
 
   /** Returns the largest labelled amount of a payer in an asset; to any recipient if `to` is left out. */
-  largest({ from, to, token }: Pick<Movement, 'from' | 'token'> & { readonly to?: Address }, assets: Assets): number {
+  largest(payment: Omit<Payment, 'to' | 'amount'> & { readonly to?: Address }, assets: Assets): number {
+    const { from, to, token } = payment
     // Every payment asks, and the key is slow to build.
     if (this.#byPair.size === 0) return 0
-    const amounts = (this.#byPair.get(keyOf(from, to)) ?? []).map((labelled) => labelledAmount(labelled, assets))
+    const amounts = (this.#byPair.get(keyOf(from, to)) ?? [])
+      .filter((labelled) => to === undefined || hasSameTerms(labelled, payment))
+      .map((labelled) => labelledAmount(labelled, assets))
     return amounts.reduce(
       (largest, one) => (isSameAddress(one.token, token) ? Math.max(largest, one.amount) : largest),
       0,
@@ -34,9 +37,23 @@ export class Allowances {
   }
 }
 
+/** Returns whether a payment takes the same route as a labelled one, and returns one of its assets if that was an exchange. */
+function hasSameTerms(labelled: LabelledPayment, { via, returns = [] }: Pick<Payment, 'via' | 'returns'>): boolean {
+  const isReturned = (address: string | null) =>
+    returns.some(({ token }) => isSameAddress(token, optionalAddress(address)))
+  return (
+    isSameAddress(optionalAddress(labelled.via), via) &&
+    (labelled.returns?.some(({ token }) => isReturned(token)) ?? true)
+  )
+}
+
+function optionalAddress(text: string | null | undefined): Address | undefined {
+  return typeof text === 'string' ? parseAddress(text) : undefined
+}
+
 /** Reads a stored amount. One without a name is in the smallest units; one with another name is of another chain, and 0. */
 export function labelledAmount({ token: address, name, amount }: LabelledPayment, assets: Assets): Amount {
-  const token = address === null ? undefined : parseAddress(address)
+  const token = optionalAddress(address)
   if (name === null) return { token, amount: Number(amount) }
   return { token, amount: assets.isNamed(token, name) ? Number(amount) / assets.named({ token, amount: 1 }).units : 0 }
 }

@@ -2,7 +2,8 @@ import type { Finding } from '../finding.ts'
 import { addressZero, isSameAddress } from '../history/address.ts'
 import type { ChainEvent } from '../history/chain-event.ts'
 import type { Movement } from '../history/movement.ts'
-import { ownPaymentsIn, type PartyContext } from './own-payments.ts'
+import type { PartyContext } from './own-movements.ts'
+import { ownPaymentsIn } from './own-payments.ts'
 import { payerRoleOf, paymentsOf } from './payments.ts'
 
 /** These rules judge what a wallet pays. The others also see transfers that are no payment, such as forged ones. */

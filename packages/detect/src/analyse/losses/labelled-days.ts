@@ -15,7 +15,10 @@ export class LabelledDays {
     const day = Math.floor(atSeconds / daySeconds)
     const payments = labelledPayments(transaction)
     if (label === 'attack') {
-      for (const { from } of [transaction, ...payments]) this.#attacks.add(keyOf(parseAddress(from), day))
+      // Up to 0.6.0, only alerts stored their payments. The payer may then be a wallet contract that the sender called.
+      const called = transaction.payments === undefined && transaction.value === '0' ? transaction.to : null
+      for (const payer of [transaction.from, called, ...payments.map(({ from }) => from)])
+        if (payer !== null) this.#attacks.add(keyOf(parseAddress(payer), day))
       for (const { to } of payments) this.#attackRecipients.add(keyOf(parseAddress(to)))
       return
     }
@@ -38,13 +41,13 @@ export class LabelledDays {
   }
 
   /** Returns the payments within a day from some time whose alerts are labelled benign. */
-  dismissed(payer: Address, sinceSeconds: number, assets: Assets): Amount[] {
+  dismissed(payer: Address, sinceSeconds: number, assets: Assets): (Amount & Pick<LabelledPayment, 'kind'>)[] {
     if (this.#dismissed.size === 0) return []
     const day = Math.floor(sinceSeconds / daySeconds)
     return [day, day + 1]
       .flatMap((one) => this.#dismissed.get(keyOf(payer, one)) ?? [])
       .filter(({ atSeconds }) => atSeconds >= sinceSeconds && atSeconds < sinceSeconds + daySeconds)
-      .map(({ payment }) => labelledAmount(payment, assets))
+      .map(({ payment }) => ({ ...labelledAmount(payment, assets), kind: payment.kind }))
   }
 }
 

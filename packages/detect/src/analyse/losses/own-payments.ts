@@ -1,131 +1,148 @@
-import { type Address, addressZero, isSameAddress, parseAddress } from '../history/address.ts'
-import type { Amount, Assets } from '../history/assets.ts'
-import { balanceKey, type ChainEvent } from '../history/chain-event.ts'
-import type { History } from '../history/history.ts'
-import type { Holdings } from '../history/holdings.ts'
-import { netOf, partyIn } from '../history/ledger.ts'
-import type { Movement } from '../history/movement.ts'
-import { isForgeable } from '../history/trust.ts'
+import { type Address, addressKey, isSameAddress } from '../history/address.ts'
+import { type Amount, type Assets, sumOf } from '../history/assets.ts'
+import type { ChainEvent } from '../history/chain-event.ts'
+import { isVoid } from '../history/ledger.ts'
+import type { Movement, Payment } from '../history/movement.ts'
 import type { OwnAddresses } from '../own-addresses.ts'
-import { paymentsOf } from './payments.ts'
+import { onwardIn } from './hidden-links.ts'
+import { isBurnt, type NetTransfer, netTransfersOf, roundingShare } from './net-transfers.ts'
+import { type OwnChange, ownMovementsIn, type PartyContext } from './own-movements.ts'
+import { creditsOf, dustShare, type Proceeds, proceedsBy } from './proceeds.ts'
 
-/** Amounts are doubles: a smaller share of what moved is an error of rounding. */
-const roundingShare = 1e-9
-
-export interface PartyContext {
-  readonly own: OwnAddresses
-  readonly assets: Assets
-  readonly history?: History | undefined
-  readonly holdings?: Holdings | undefined
+export interface OwnPayment extends Payment {
+  /** The dollars of a smallest unit or a coin: its price, or else what the party has paid for it, where that is known. */
+  readonly unitUsd: number | undefined
+  /** Whether a token without a price was burnt for assets that have one. */
+  readonly isRedemption?: boolean
 }
 
-/** A net change of the holding of an own address. */
-interface OwnChange extends Amount {
-  readonly owner: Address
-}
-
-interface OwnPayments {
+export interface OwnPayments {
   /** By payer, asset and final recipient. Address zero stands for a burn, and for coins whose recipient no trace shows. */
-  readonly payments: readonly Movement[]
-  /** What the own addresses got back. */
-  readonly returns: readonly Amount[]
+  readonly payments: readonly OwnPayment[]
+  /** All that others gave the own addresses in the same transaction. */
+  readonly received: readonly Amount[]
   /** The losses that anyone could have logged, and that no real balance confirms. */
   readonly unconfirmed: readonly OwnChange[]
 }
 
-const nothing: OwnPayments = { payments: [], returns: [], unconfirmed: [] }
+const nothing: OwnPayments = { payments: [], received: [], unconfirmed: [] }
 
 /**
- * Returns what the own addresses, taken as one party, pay to others in a transaction: their net loss of each asset, less
- * the value of what comes back with a price.
+ * Returns what the own addresses, taken as one party, pay in a transaction: what each recipient keeps of the money that left
+ * them, less the priced value that it gave them.
  */
 export function ownPaymentsIn(event: ChainEvent, context: PartyContext): OwnPayments {
-  const { own, assets } = context
-  const changes = ownChangesIn(event, own)
-  if (!changes.some(({ amount }) => amount < 0)) return nothing
-  const unconfirmed = changes.filter((change) => change.amount < 0 && isUnconfirmed(change, event, context))
-  const confirmed = changes.filter((change) => !unconfirmed.includes(change))
-  const nets = [...Map.groupBy(confirmed, ({ token }) => `${token?.head} ${token?.tail}`).values()].flatMap((parts) => {
-    const amount = sumOf(parts)
-    const losers = parts.filter((part) => part.amount < 0)
-    return Math.abs(amount) <= roundingShare * -sumOf(losers) ? [] : { token: parts[0]?.token, amount, losers }
+  const { own, assets, arrivals } = context
+  const moved = ownMovementsIn(event, context)
+  if (moved === undefined) return nothing
+  const transfers = netTransfersOf(moved.movements, own)
+  const onward = onwardIn(transfers, event, moved.lenders)
+  const paid = transfers
+    .filter(({ from }) => from.isOwn)
+    .map((transfer) => {
+      const { token, amount } = transfer
+      // A position is burnt once it is empty.
+      const cost = token && !isBurnt(transfer) ? arrivals?.costOfUnitsSent(token, event) : undefined
+      const unitUsd = assets.usdOf({ token, amount: 1 }) ?? cost ?? priceOfReissue(transfer, moved.movements, assets)
+      return { transfer, unitUsd, usd: (unitUsd ?? 0) * amount }
+    })
+  const valued = paid.filter(({ usd }) => usd > 0)
+  const credits = creditsOf(valued, onward, assets)
+  const proceedsOf = proceedsBy(onward, assets)
+  const payersOf = payersBy(moved.movements, own)
+  const payments = paid.flatMap(({ transfer, unitUsd }) => {
+    const parts = partsOf({ transfer, unitUsd, creditUsd: credits.get(transfer) ?? 0 }, proceedsOf(transfer), assets)
+    return payersOf(transfer).flatMap(({ from, share }) =>
+      parts.map((part) => ({ ...part, from, amount: share * part.amount })),
+    )
   })
-  const returns = nets.filter(({ amount }) => amount > 0).map(({ token, amount }) => ({ token, amount }))
-  const losses = nets.filter(({ amount }) => amount < 0)
-  const usdOf = (all: readonly Amount[]) => Math.abs(all.reduce((sum, one) => sum + (assets.usdOf(one) ?? 0), 0))
-  const unpaidShare = 1 - usdOf(returns) / usdOf(losses)
-  const payments = losses.flatMap((loss) => {
-    const share = assets.usdOf(loss) === undefined ? 1 : unpaidShare
-    if (share <= roundingShare) return []
-    return divide(loss, event, own).map((payment) => ({ ...payment, amount: share * payment.amount }))
-  })
-  return { payments: payments.filter((payment) => !own.isInternal(payment)), returns, unconfirmed }
-}
-
-/** Returns the net changes of all own addresses, with the coins that only their balances show. */
-export function ownChangesIn(event: ChainEvent, own: OwnAddresses): OwnChange[] {
-  const changes: OwnChange[] = []
-  if (own.listed.length === 0) return changes
-  const unseen = (event.subject.readings?.unseenOwnCoins ?? []).map((one) => ({
-    ...one,
-    owner: parseAddress(one.owner),
-  }))
-  const owners = event.ledger.map(({ address }) => address).filter((address) => own.isListed(address))
-  for (const { owner } of unseen) if (!owners.some((one) => isSameAddress(one, owner))) owners.push(owner)
-  for (const owner of owners) {
-    const seen = seenCoinsOf(owner, event)
-    const coins = seen + sumOf(unseen.filter((one) => isSameAddress(one.owner, owner)))
-    if (Math.abs(coins) > roundingShare * Math.abs(seen)) changes.push({ owner, token: undefined, amount: coins })
-    for (const { token, amount } of partyIn(event.ledger, owner)?.changes ?? [])
-      if (token !== undefined) changes.push({ owner, token, amount })
+  return {
+    payments: merged(payments.filter(({ from, to, via = to }) => !own.isInternal({ from, to: via }))),
+    received: transfers.filter(({ to }) => to.isOwn),
+    unconfirmed: moved.unconfirmed,
   }
-  return changes
 }
 
-/** Returns the net gain of coins that a transaction shows. Only a trace would show those that unwrapping returns. */
-export function seenCoinsOf(owner: Address, { ledger, wraps, subject }: ChainEvent): number {
-  const unwrapped = subject.transaction.internalTransfers ? [] : wraps.filter(({ from }) => isSameAddress(from, owner))
-  return netOf(partyIn(ledger, owner), undefined) + sumOf(unwrapped)
+/**
+ * Returns the price of shares that the party redeems while a deposit buys the same shares for another address. The money of
+ * the two cancels out, so only the shares show that payment.
+ */
+function priceOfReissue(transfer: NetTransfer, movements: readonly Movement[], assets: Assets): number | undefined {
+  if (!isVoid(transfer.firstRecipient)) return undefined
+  const index = movements.findIndex(
+    ({ from, to, token }) =>
+      isVoid(from) && isSameAddress(to, transfer.to.address) && isSameAddress(token, transfer.token),
+  )
+  const [deposit, mint] = [movements[index - 1], movements[index]]
+  const usd = deposit && assets.usdOf(deposit)
+  return usd && mint && usd / mint.amount
 }
 
-/** Returns what an own address held before a transaction, if a node has reported it. A token's balance must have fallen. */
-export function ownBalanceOf({ subject }: ChainEvent, owner: Address, token: Address | undefined): number | undefined {
-  return subject.readings?.ownBalances.get(balanceKey(owner, token))
+interface Paid {
+  readonly transfer: NetTransfer
+  readonly unitUsd: number | undefined
+  /** The priced value that its recipient gave. */
+  readonly creditUsd: number
 }
 
-/** Returns whether coins go to a contract that may pass them on to anyone, which only a trace would show. */
-export function hidesRecipients({ to, token }: Movement, { selector, target, subject }: ChainEvent): boolean {
-  const isCalled = selector !== '0x' && isSameAddress(to, target)
-  return token === undefined && isCalled && subject.transaction.internalTransfers === undefined
+/** Divides what is left of a transfer into an exchange, for the party's share of the proceeds, and a plain payment. */
+function partsOf(paid: Paid, proceeds: Proceeds, assets: Assets): Omit<OwnPayment, 'from'>[] {
+  const { transfer, unitUsd, creditUsd } = paid
+  const { token, amount } = transfer
+  const { ownShare, returns, diverted } = proceeds
+  const to = recipientOf(transfer, assets)
+  const unpaid = amount - (unitUsd === undefined ? 0 : creditUsd / unitUsd)
+  const givenAway = Math.min(unpaid, amount * (1 - ownShare))
+  const isDust = (usd: number | undefined, ofAmount: number) =>
+    usd !== undefined && usd < dustShare * ofAmount * (unitUsd ?? 0)
+
+  const gainer = diverted && !isDust(assets.usdOf(diverted), givenAway) ? recipientOf(diverted, assets) : to
+  const gift = { to: gainer, token, amount: givenAway, unitUsd, via: isSameAddress(gainer, to) ? undefined : to }
+  const rest = { to, token, amount: unpaid - givenAway, unitUsd }
+  const isReturnPriced = returns.every((one) => assets.usdOf(one) !== undefined)
+  const isSwap = unitUsd !== undefined && isReturnPriced
+  const exchange = {
+    ...rest,
+    kind: isSwap ? ('swap' as const) : ('exchange' as const),
+    returns: returns.map((one) => ({ token: one.token, amount: one.amount })),
+    isRedemption: unitUsd === undefined && isBurnt(transfer) && returns.some((one) => assets.usdOf(one)),
+  }
+  const parts = [gift, isSwap && isDust(creditUsd, amount * ownShare) ? rest : exchange]
+  return parts.filter((part) => part.amount > roundingShare * amount)
 }
 
-function isUnconfirmed({ owner, token }: OwnChange, event: ChainEvent, context: PartyContext): boolean {
-  const { own, assets, history, holdings } = context
-  const isSentByOwn = !event.subject.transaction.isSenderAssumed && own.isListed(event.sender)
-  if (token === undefined || isSentByOwn || !isForgeable({ token }, owner, { event, history, assets })) return false
-  // The sender of a spam token can also take it back. A balance that such transfers explain confirms nothing.
-  const arrived = holdings?.holdingOf(owner, token).balance ?? Infinity
-  return (ownBalanceOf(event, owner, token) ?? 0) <= (1 + roundingShare) * arrived
+/** Returns who keeps a transfer. If it was burnt or wrapped, that is the address to which it was sent. */
+function recipientOf(transfer: NetTransfer, { parsedWrapper }: Assets): Address {
+  const { to, firstRecipient } = transfer
+  return isBurnt(transfer) || isSameAddress(to.address, parsedWrapper) ? firstRecipient : to.address
 }
 
-/** Divides the party's net loss of an asset among the own addresses that lost, and the others who gained. */
-function divide(loss: Amount & { losers: readonly OwnChange[] }, event: ChainEvent, own: OwnAddresses): Movement[] {
-  const { token, losers } = loss
-  const seen = losers
-    .flatMap(({ owner }) => paymentsOf(owner, event))
-    .filter((one) => isSameAddress(one.token, token) && !own.isListed(one.to))
-  const rest = -loss.amount - sumOf(seen)
-  if (Math.abs(rest) <= roundingShare * -loss.amount) return seen
-  if (rest < 0) return seen.map((one) => ({ ...one, amount: (one.amount * -loss.amount) / sumOf(seen) }))
-  const unseen = losers.map(({ owner, amount }) => ({
-    from: owner,
-    to: addressZero,
-    token,
-    amount: (rest * amount) / sumOf(losers),
+/** Returns a function that divides a transfer among the own addresses whose money it was, since one may pass on that of another. */
+function payersBy(movements: readonly Movement[], own: OwnAddresses) {
+  const sent = movements.filter(({ from }) => own.isListed(from))
+  const internal = sent.filter(({ to }) => own.isListed(to))
+  return ({ from: { address: last }, token }: NetTransfer): { readonly from: Address; readonly share: number }[] => {
+    const arriving = (address: Address) =>
+      internal.filter((one) => isSameAddress(one.to, address) && isSameAddress(one.token, token))
+    const payers = new Map([[addressKey(last), last]])
+    // The loop also visits the addresses that it adds.
+    for (const payer of payers.values()) for (const { from } of arriving(payer)) payers.set(addressKey(from), from)
+    if (payers.size === 1) return [{ from: last, share: 1 }]
+    const supplies = [...payers.values()].flatMap((from) => {
+      const leaving = sent.filter((one) => isSameAddress(one.from, from) && isSameAddress(one.token, token))
+      const amount = sumOf(leaving) - sumOf(arriving(from))
+      return amount > roundingShare * sumOf(leaving) ? [{ from, amount }] : []
+    })
+    if (supplies.length === 0) return [{ from: last, share: 1 }]
+    return supplies.map(({ from, amount }) => ({ from, share: amount / sumOf(supplies) }))
+  }
+}
+
+/** Adds up the payments that differ only in their amounts. */
+function merged(payments: readonly OwnPayment[]): OwnPayment[] {
+  const keyOf = ({ from, to, token, via, kind }: OwnPayment) => `${[from, to, token, via].map(addressKey)} ${kind}`
+  return Array.from(Map.groupBy(payments, keyOf).values(), (same) => ({
+    ...(same[0] as OwnPayment),
+    amount: sumOf(same),
   }))
-  return [...seen, ...unseen]
-}
-
-export function sumOf(amounts: readonly { readonly amount: number }[]): number {
-  return amounts.reduce((sum, { amount }) => sum + amount, 0)
 }

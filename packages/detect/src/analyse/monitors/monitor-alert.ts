@@ -12,6 +12,8 @@ const nextSteps: Readonly<Record<string, string>> = {
   revert: 'Find out why the view reverts: the monitor cannot check its result until it works again.',
   silence: 'Check the keeper or service that should have acted.',
 }
+const expectedRecipientsStep =
+  "If the recipient is meant to get these funds, add it to the monitor's `expectedRecipients`."
 const maxSentences = 6
 
 /**
@@ -40,11 +42,13 @@ export function withMatches({ alert, withheld }: Outcome, all: readonly Match[],
     callers.size > 0 ? addresses.find(({ address, role }) => role === 'sender' && !callers.has(address)) : undefined
   const conditions = matches.flatMap(({ condition }) => condition ?? [])
   const isAttackWorse = found !== undefined && rankOf(found) > rankOf(worst)
+  const nextStep = isAttackWorse ? found.nextStep : nextStepOf(worst)
+  const isOutflow = matches.some((match) => match.details[0]?.kind === 'outflow')
   const joined = {
     severity: isAttackWorse ? found.severity : worst.severity,
     detector: isAttackWorse ? found.detector : detector,
     explanation: [...sentences, ...(found ? [found.explanation] : [])].join(' '),
-    nextStep: isAttackWorse ? found.nextStep : nextStepOf(worst),
+    nextStep: isOutflow ? `${nextStep} ${expectedRecipientsStep}` : nextStep,
     own: [...new Set([...monitors, ...(alert?.own ?? [])])],
     monitors,
     isWorse: matches.some((match) => match.isWorse) || found?.isWorse,

@@ -158,11 +158,16 @@ describe('a trade above the limit', () => {
   test.each([
     ['a swap', swap(pool), 'medium'],
     ['a deposit that a vault passes on', swap(addressFrom('strategy'), hot, zero), 'medium'],
-    ['a swap that pays a stranger', swap(thief), 'high'],
     ['a swap that a stranger pulls', swap(pool, thief), 'high'],
   ])('names its return without a price: %s', async (_, sent, severity) => {
     expect(await watch(undefined, 'medium').mine([sent], held)).toMatchObject([
       { severity, explanation: expect.stringContaining('returned 1 unit') },
+    ])
+  })
+
+  test('is a plain payment if a stranger gets the money', async () => {
+    expect(await watch().mine([swap(thief)], held)).toMatchObject([
+      { explanation: expect.stringContaining('sent 240,000 USDC to') },
     ])
   })
 
@@ -177,17 +182,20 @@ describe('a trade above the limit', () => {
   test.each([
     ['a redemption', zero, 200_000, 0, 0],
     ['a small redemption', zero, 50, 0, 0],
-    ['a sale', pool, 200_000, 0, 0],
+    ['a sale', pool, 200_000, 0, 1],
     ['a sale for dust', pool, 5, 0, 1],
     ['a redemption for a thief', zero, 2_000, 198_000, 1],
-  ])('of a token without a price pages only if no real value comes back: %s', async (_, to, back, stolen, pages) => {
-    const logs = [
-      transferLog(link, hot, to, 200_000),
-      transferLog(usdc, pool, hot, back * 1e6),
-      transferLog(usdc, pool, thief, stolen * 1e6),
-    ]
-    expect(await watch().mine([calling(pool, { logs })], { [`${hot} ${link}`]: [200_000n, 0n] })).toHaveLength(pages)
-  })
+  ])(
+    'of a whole token without a price pages unless it is redeemed for the party: %s',
+    async (_, to, back, stolen, pages) => {
+      const logs = [
+        transferLog(link, hot, to, 200_000),
+        transferLog(usdc, pool, hot, back * 1e6),
+        transferLog(usdc, pool, thief, stolen * 1e6),
+      ]
+      expect(await watch().mine([calling(pool, { logs })], { [`${hot} ${link}`]: [200_000n, 0n] })).toHaveLength(pages)
+    },
+  )
 })
 
 test('a new owner of a Safe pages once, also if a monitor watches it too', async () => {

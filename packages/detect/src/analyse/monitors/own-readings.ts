@@ -1,9 +1,10 @@
 import type { FeatureSubject } from '../../read/features/feature-subject.ts'
 import type { Transaction } from '../../read/transactions/transaction.ts'
-import { type Address, fullAddress, parseAddress } from '../history/address.ts'
+import { type Address, fullAddress, isSameAddress, parseAddress } from '../history/address.ts'
+import { sumOf } from '../history/assets.ts'
 import { balanceKey, type ChainEvent, chainEventOf, mayTrade } from '../history/chain-event.ts'
 import { largestOf, netOf, partyIn } from '../history/ledger.ts'
-import { seenCoinsOf, sumOf } from '../losses/own-payments.ts'
+import { seenCoinsOf } from '../losses/own-movements.ts'
 import { balanceQuery } from './contract-facts.ts'
 import { controlQuery } from './controls.ts'
 import type { Query } from './state-queries.ts'
@@ -77,9 +78,11 @@ export class OwnBalances {
     for (const [address, events] of touches)
       for (const event of events) {
         const owner = parseAddress(address)
-        for (const { token, amount } of partyIn(event.ledger, owner)?.changes ?? []) {
-          const rank = Number(assets.named({ token, amount }).name !== null) + Number(hasRun(event, address))
-          if (token !== undefined && amount < 0) lost.set(balanceKey(owner, token), { owner, token, rank })
+        const ownRank = Number(hasRun(event, address))
+        for (const { from, token, amount } of [...event.movements, ...event.wraps]) {
+          if (token === undefined || amount === 0 || !isSameAddress(from, owner)) continue
+          const rank = Number(assets.named({ token, amount }).name !== null) + ownRank
+          lost.set(balanceKey(owner, token), { owner, token, rank })
         }
       }
     const chosen = [...lost.values()].sort((one, other) => other.rank - one.rank).slice(0, maxOwnReads.tokens)
@@ -93,7 +96,11 @@ export class OwnBalances {
         const [before, after] = [height - 1, height].map((at) => state.numberOf(query, at))
         const events = touches.get(fullAddress(owner)) ?? []
         const changes = events.map(({ ledger }) => netOf(partyIn(ledger, owner), token))
-        const gained = changes.reduce((sum, change) => sum + Math.max(0, change), 0)
+        // A token that is no spam may arrive and leave in one transaction, so it only has to fall short of all arrivals.
+        const arrivals = events
+          .flatMap(({ movements, wraps }) => [...movements, ...wraps])
+          .filter((one) => isSameAddress(one.to, owner) && isSameAddress(one.token, token))
+        const gained = rank > 0 ? sumOf(arrivals) : changes.reduce((sum, change) => sum + Math.max(0, change), 0)
         // A token that forges its logs shows no fall, and nor does a node that answers from its latest state.
         if (before === undefined || after === undefined || Number(after - before) >= gained) return
         let balance = Number(before)

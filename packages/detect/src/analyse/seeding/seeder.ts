@@ -64,6 +64,13 @@ export class Seeder {
     })
   }
 
+  /** Returns whether a source is a file that supplies the history of a live source, or may do so once that names its chain. */
+  isHistory(name: string): boolean {
+    const file = this.#files.find(({ source }) => source.name === name)
+    const maySupply = (live: Source) => this.#chainOf(live) === undefined || this.#belongsTo(file?.known?.chainId, live)
+    return file !== undefined && this.#live.some(maySupply)
+  }
+
   /** Passes on the blocks of a source. If it is a file, adds them to the histories that lack it. */
   alongside(source: Source, blocks: AsyncIterable<SourcedBlock>, signal: AbortSignal): AsyncIterable<SourcedBlock> {
     const file = this.#files.find((one) => one.source === source)

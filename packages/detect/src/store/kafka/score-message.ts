@@ -12,20 +12,20 @@ const compression = { params: { [constants.ZSTD_c_compressionLevel]: 1 } }
 /** The fields of ordinary transactions. Serialising columns takes half the time of serialising each transaction. */
 type Columns = Readonly<Record<string, readonly unknown[]>> & { readonly hash: readonly unknown[] }
 
-/** Ordinary transactions have no severity, contributions or features. */
-const otherFields: ReadonlySet<string> = new Set(['severity', 'contributions', 'features'])
+/** Ordinary transactions have no severity, contributions, features or payments. */
+const otherFields: ReadonlySet<string> = new Set(['severity', 'contributions', 'features', 'payments'])
 
 /** Version 1 was a line of JSON for each transaction. */
 interface ScoreMessage {
   readonly version: 2
   readonly columns: Columns
-  /** Transactions with an alert or with features. */
+  /** Transactions with an alert, with features or with payments. */
   readonly others: readonly ScoredTransactionJson[]
 }
 
 /** Writes scored transactions as a message of the score topic. */
 export function encodeScores(scored: readonly ScoredTransaction[]): Buffer {
-  const isOther = (one: ScoredTransaction) => isAnomaly(one) || one.features !== undefined
+  const isOther = (one: ScoredTransaction) => isAnomaly(one) || one.features !== undefined || one.payments !== undefined
   const rows: readonly Row[] = scored.filter((one) => !isOther(one)).map(jsonOf)
   const names = Object.keys(rows[0] ?? {}).filter((name) => !otherFields.has(name))
   const columns = { hash: [], ...Object.fromEntries(names.map((name) => [name, rows.map((row) => row[name])])) }
