@@ -1,7 +1,9 @@
 import { readFileSync } from 'node:fs'
 import { expect, test, vi } from 'vitest'
 import { detectors } from '../../packages/detect/src/analyse/detectors/detectors.ts'
+import { ruleNumbers } from '../../packages/detect/src/analyse/detectors/rule-numbers.ts'
 import { Pipeline } from '../../packages/detect/src/analyse/pipeline.ts'
+import { precedence } from '../../packages/detect/src/analyse/precedence.ts'
 import { State } from '../../packages/detect/src/store/state.ts'
 import { alertKinds } from '../../packages/interfaces/src/alerts/alert-choice.ts'
 import { forecastSeriesSchema } from '../../packages/interfaces/src/stream-status.ts'
@@ -12,6 +14,24 @@ test('each kind of alert has one row in the runbook of the detector', () => {
   const kinds = [...detectors.map(({ name }) => name), ...forecastSeriesSchema.options]
   expect(rows.toSorted()).toEqual([...kinds, 'monitor', 'known-attacker', 'similar-attack', 'unusual-outflow'].sort())
   expect(alertKinds.toSorted(), 'receivers can choose each').toEqual([...rows, 'model'].sort())
+})
+
+test('the manual has the table of which rule wins, in its order', () => {
+  const page = readFileSync(new URL('../../docs/reference/detector.md', import.meta.url), 'utf8')
+  const outcomes = { raise: 'raises an alert', withhold: 'raises none', compete: 'competes for the budget' }
+  const rows = [...page.matchAll(/^\| \d \| (.+?) \| (.+?) \|/gm)].map(([, when, outcome]) => [when, outcome])
+  expect(rows).toEqual(precedence.map(({ when, outcome }) => [when, outcomes[outcome]]))
+})
+
+test('each rule keeps the number under which 0.6.0 stored it, and no number is used twice', () => {
+  const released =
+    `address-poisoning drained-wallet token-drain sweeper dusting fan-out mixer-deposit wash-trading sandwich
+    flash-loan poisoned-payment mixer-withdrawal drained-contract contract-takeover collector excess-mint excess-fee model
+    block-time volume fees known-attacker similar-attack`.split(/\s+/)
+  expect(ruleNumbers).toMatchObject(Object.fromEntries(released.map((name, number) => [name, number])))
+  const numbers = Object.values(ruleNumbers)
+  expect(new Set(numbers).size).toBe(numbers.length)
+  expect(Math.max(...numbers)).toBeLessThan(32)
 })
 
 test('the manual has the size of the history, by default and with ten times the accounts', () => {

@@ -1,5 +1,7 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { createHttpServer } from '@windlass/service/http-server'
+import { createLogger } from '@windlass/service/logger'
 import { expect, onTestFinished, test } from 'vitest'
 import { runDetector, type Settings } from '../testing/running-detector.ts'
 import { temporaryDirectory } from '../testing/temporary-directory.ts'
@@ -90,6 +92,29 @@ test('a month of a wallet screens its withdrawals', async () => {
   expect(await predict({ ...theft, chainId: 137 })).toMatchObject({ history: null })
   for (const typo of [{ amount: '5' }, { value: '0', calldta: theft.input }, {}])
     expect((await detector.send('POST', '/api/v1/predict', { from: hotWallet, to: usdc, ...typo })).status).toBe(400)
+})
+
+test('a webhook gets no alert of the history, and a label knows the payments of a quiet transaction', async () => {
+  const { path, start } = await walletSetup()
+  await using receiver = createHttpServer({
+    logger: createLogger({ name: 'test', level: 'error' }),
+    port: 0,
+    lingerMs: 0,
+  })
+  const received: string[] = []
+  receiver.app.post<{ Body: { data: { hash: string } } }>('/', ({ body }) => received.push(body.data.hash))
+  const { url } = await receiver.listen({ signal: new AbortController().signal })
+  const secretFile = `${path}.secret`
+  await writeFile(secretFile, 'a secret of the receiver')
+  await using detector = await start(undefined, { webhooks: [{ url, secretFile, only: [{ own: true }] }] })
+  expect((await detector.anomalies()).anomalies).toContainEqual(expect.objectContaining({ own: ['hot wallet'] }))
+  expect(await detector.deliver(sweep)).toBeUndefined()
+  await detector.deliver(theft)
+  await expect.poll(() => received, patience).toEqual([theft.hash])
+  await detector.send('POST', '/api/v1/labels', { hash: sweep.hash, label: 'attack' })
+  expect((await detector.get('/api/v1/labels')).body).toMatchObject({
+    labels: [{ transaction: { payments: [{ from: hotWallet, to: custodian, amount: '200000' }] } }],
+  })
 })
 
 test('the usual sweep raises no alert, and predictions follow blocks and labels', async () => {

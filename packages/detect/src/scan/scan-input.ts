@@ -7,6 +7,8 @@ import { isKnownColumn } from '../read/tables/columns.ts'
 import type { ExportOptions } from '../read/tables/export-context.ts'
 import { fieldsIn } from '../read/transactions/json-content.ts'
 import { chainText, findChainId, publicChains } from '../read/transactions/public-chains.ts'
+import { decimalMarks } from '../read/transactions/written-number.ts'
+import { dateOrders } from '../read/transactions/written-time.ts'
 
 /** The blocks or transactions that a scan reads from a node. */
 export type NodeInput =
@@ -17,15 +19,15 @@ export type NodeInput =
   | { readonly kind: 'follow'; readonly from: number }
 
 /** A file or a folder. */
-export interface FileInput extends Pick<ExportOptions, 'unit' | 'columns'> {
+export interface FileInput extends Pick<ExportOptions, 'unit' | 'columns' | 'dateOrder' | 'decimalMark'> {
   readonly kind: 'file'
   readonly path: string
   /** The name or the ID of the chain, for an export that names none. */
   readonly chain?: string | number | undefined
 }
 
-/** @throws CodedError `DETECT_SCAN_INPUT` if the chain, the unit or the meaning of a column is unknown. */
-export function exportOptionsOf({ chain, unit, columns }: FileInput): ExportOptions {
+/** @throws CodedError `DETECT_SCAN_INPUT` if an option has an unknown value. */
+export function exportOptionsOf({ chain, unit, columns, dateOrder, decimalMark }: FileInput): ExportOptions {
   const meanings = Object.values(columns ?? {}).filter((meaning) => meaning !== 'ignore')
   for (const [index, meaning] of meanings.entries()) {
     if (!isKnownColumn(meaning))
@@ -37,8 +39,12 @@ export function exportOptionsOf({ chain, unit, columns }: FileInput): ExportOpti
       throw scanInputError(`two columns would be read as ${meaning}`, 'Choose one of them.')
   }
   if (![undefined, 'whole', 'base'].includes(unit)) throw scanInputError(`${unit} is not a unit`, 'Pass whole or base.')
+  if (dateOrder !== undefined && !dateOrders.includes(dateOrder))
+    throw scanInputError(`${dateOrder} is not an order of dates`, 'Pass dmy or mdy.')
+  if (decimalMark !== undefined && !decimalMarks.includes(decimalMark))
+    throw scanInputError(`${decimalMark} is not a decimal mark`, 'Pass point or comma.')
   const chainId = findChainId(chain)
-  if (chain === undefined || chainId !== undefined) return { chainId, unit, columns }
+  if (chain === undefined || chainId !== undefined) return { chainId, unit, columns, dateOrder, decimalMark }
   const names = [...publicChains.values()].map(({ name }) => name)
   throw scanInputError(`${chain} is not a known chain`, `Pass its ID, or one of ${names.join(', ')}.`)
 }

@@ -195,3 +195,20 @@ test('a webhook that hangs delays no other', async () => {
   await whileRunning(webhooks, () => expect(requests).toHaveLength(6))
   expect(requests.slice(4)).toEqual(['/hangs', '/hangs'])
 })
+
+test('an alert of a file is sent once, also if a later start finds it more severe', async () => {
+  await using directory = await temporaryDirectory()
+  await using receiver = createHttpServer({ logger, port: 0, lingerMs: 0 })
+  const received: string[] = []
+  receiver.app.post<{ Body: { data: { hash: string } } }>('/', ({ body }) => received.push(body.data.hash))
+  const { url } = await receiver.listen({ signal: new AbortController().signal })
+  const options = { webhooks: [{ url, secret }], directory: directory.path, logger, now: () => 0 }
+  const open = () => Webhooks.open({ ...options, fileSources: new Set([anomaly(1, 0).source]) })
+
+  const first = await open()
+  await first.add([anomaly(1, 0)])
+  await whileRunning(first, () => expect(received).toEqual(['0x1']))
+  const second = await open()
+  await second.add([{ ...anomaly(1, 0), severity: 'critical' }, anomaly(2, 0)])
+  await whileRunning(second, () => expect(received).toEqual(['0x1', '0x2']))
+})

@@ -139,5 +139,17 @@ function describingFile(command: Command): Command {
         'base',
       ]),
     )
+    .addOption(
+      new Option('--date-order <order>', 'whether a date such as 03/04/2025 begins with its day').choices([
+        'dmy',
+        'mdy',
+      ]),
+    )
+    .addOption(
+      new Option('--decimal-mark <mark>', 'the mark before the decimals of an amount such as 1,250').choices([
+        'point',
+        'comma',
+      ]),
+    )
     .option('--column <name=meaning>', "what a file's column holds, such as Date=time; may be repeated", collect)
 }

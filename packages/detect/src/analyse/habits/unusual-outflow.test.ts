@@ -188,6 +188,14 @@ describe('the learned limit', () => {
     expect(watch().pages(later)).toEqual(expected)
   })
 
+  test('marks the page for a doubled total as worse', () => {
+    expect(
+      watch()
+        .pagesOf(split(24, 4_000))
+        .map(({ isWorse }) => isWorse),
+    ).toEqual([undefined, true])
+  })
+
   test('is not raised by one large sweep', () => {
     const withoutSweeps = past
       .filter((_, index) => index % 7 > 0)
@@ -244,7 +252,7 @@ describe('a set limit', () => {
     ],
     [{ ETH: 20 }, [pay('custodian', 200_000), payCoins('custodian', 20n), payCoins('custodian', 1n)], [2]],
     [{ usd: 1e6, EXT: 100 }, [{ ...pay('custodian', 101), to: unpriced }], [0]],
-  ])('of %j pages when it is crossed, and at each doubling (%#)', (dailyLimit, later, expected) => {
+  ])('of %j pages when it is crossed, and when it is crossed again (%#)', (dailyLimit, later, expected) => {
     expect(watch(past, dailyLimit).pages(later)).toEqual(expected)
   })
 

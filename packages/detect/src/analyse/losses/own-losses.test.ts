@@ -98,7 +98,9 @@ test('a theft after dismissed sweeps of coins states what the thief got', () => 
 test('funds that move between own addresses are no loss, unless they only pass through', async () => {
   const watches = await loadWatches([hot])
   const both = { ownAddresses: [hot, { address: cold, name: 'cold wallet' }], watches }
-  expect(indexesAfter([pay(cold, 8e6)], { watches })).toEqual([0])
+  expect(alertsAfter([pay(cold, 8e6)], { watches })).toMatchObject([
+    { index: 0, nextStep: expect.stringContaining('`expectedRecipients`') },
+  ])
   expect(indexesAfter([pay(cold, 8e6)], both)).toEqual([])
   expect(
     indexesAfter([pay(cold, 8e6)], { watches: await loadWatches([{ ...hot, expectedRecipients: [cold] }]) }),

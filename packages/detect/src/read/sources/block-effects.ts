@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { bloomSchema, hashSchema, logSchema } from '../transactions/hex.ts'
 import type { ChainBlock, InternalTransfer, TransactionLog } from '../transactions/transaction.ts'
-import { isFailure } from '../transactions/transaction-json.ts'
+import { isFailure } from '../transactions/written-status.ts'
 import { failureOf, frameSchema, innerCallsOf } from './inner-calls.ts'
 import { type BloomCheck, showsLogs } from './logs-bloom.ts'
 

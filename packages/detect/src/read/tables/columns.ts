@@ -1,21 +1,13 @@
+import { namesOf, statusNames } from '../transactions/field-names.ts'
 import { comparable, meaningOf } from '../transactions/known-fields.ts'
 
 export type Fields = Readonly<Record<string, unknown>>
 
 /** The names that exporters give each column, normalised by {@link comparable}. Earlier names take precedence. */
 const columnNames = {
-  hash: ['transactionhash', 'txhash', 'txnhash', 'evttxhash', 'parenttransactionhash', 'hash'],
-  height: ['blocknumber', 'blockno', 'evtblocknumber', 'blockheight', 'block', 'number'],
-  time: [
-    'unixtimestamp',
-    'timestamp',
-    'blocktimestamp',
-    'blocktime',
-    'evtblocktime',
-    'time',
-    'datetime(utc)',
-    'datetime',
-  ],
+  hash: namesOf('hash'),
+  height: namesOf('blockNumber'),
+  time: namesOf('timestamp'),
   chain: ['chainid', 'blockchain', 'chain'],
   /** This only shows whether an export mixes chains, because a name such as `mainnet` selects none. */
   network: ['network', 'networkname', 'chainname'],
@@ -24,8 +16,8 @@ const columnNames = {
   transferIndex: ['transferindex'],
   /** Dune numbers both transactions and logs under this name. */
   index: ['index'],
-  from: ['from', 'fromaddress', 'actionfrom', 'sender'],
-  to: ['to', 'toaddress', 'actionto', 'txto', 'recipient', 'receiver'],
+  from: namesOf('from'),
+  to: namesOf('to'),
   caller: ['txfrom', 'evttxfrom', 'parenttxfrom'],
   callee: ['parenttxto', 'evttxto', 'txto'],
   token: ['tokenaddress', 'tokencontractaddress', 'erc20', 'erc721'],
@@ -34,17 +26,17 @@ const columnNames = {
   tokenId: ['tokenid', 'tokenidstring'],
   tokenStandard: ['tokenstandard'],
   decimals: ['tokendecimal', 'tokendecimals', 'decimals'],
-  baseAmount: ['amountraw', 'rawamount', 'valuestring', 'valuelossless', 'actionvalue', 'valuewei'],
+  baseAmount: ['amountraw', 'rawamount', ...namesOf('value')],
   wholeAmount: ['tokenvalue'],
   value: ['value', 'quantity'],
   amount: ['amount'],
   /** Only the CSV downloads of explorers have these names. */
   explorerTime: ['unixtimestamp', 'datetime(utc)'],
-  gas: ['gas', 'gaslimit'],
+  gas: namesOf('gas'),
   ofTransaction: ['nonce', 'gasprice', 'maxfeepergas'],
-  input: ['input', 'data', 'actioninput'],
-  status: ['status', 'success'],
-  receiptStatus: ['receiptstatus', 'txreceiptstatus'],
+  input: namesOf('input'),
+  status: statusNames.own,
+  receiptStatus: statusNames.ofReceipt,
   error: ['error', 'errcode'],
   isError: ['iserror'],
   tracePath: ['traceaddress'],

@@ -11,6 +11,8 @@ import {
   unknownChain,
   zeroAddress,
 } from '../transactions/public-chains.ts'
+import type { DecimalMark } from '../transactions/written-number.ts'
+import type { DateOrder } from '../transactions/written-time.ts'
 import { Cells } from './cells.ts'
 import { type ColumnMapping, withNestedColumns } from './column-mapping.ts'
 import type { Fields } from './columns.ts'
@@ -36,6 +38,10 @@ export interface ExportOptions {
   /** The unit of amounts whose column names none: whole coins and tokens, or base units such as wei. */
   readonly unit?: 'whole' | 'base' | undefined
   readonly columns?: ColumnMapping | undefined
+  /** Whether dates such as 03/04/2025 begin with the day, if their column does not show it. */
+  readonly dateOrder?: DateOrder | undefined
+  /** The mark before the decimals of amounts such as 1,250, if their column does not show it. */
+  readonly decimalMark?: DecimalMark | undefined
   /** Tokens besides the common ones of the chain. */
   readonly assets?: readonly Asset[] | undefined
   /** Receives each assumption and omission once. `isIncomplete` is true if transfers were left out. */
@@ -55,6 +61,8 @@ export class ExportContext {
   readonly seenTables = { transactions: false, receiptsWithStatus: false }
   readonly unit: ExportOptions['unit']
   readonly columns: ExportOptions['columns']
+  readonly dateOrder: ExportOptions['dateOrder']
+  readonly decimalMark: ExportOptions['decimalMark']
   readonly #options: ExportOptions
   readonly #layouts = new Map<string, TableLayout>()
   /** The first chain in each column that names one. */
@@ -69,6 +77,8 @@ export class ExportContext {
     this.#options = options
     this.unit = options.unit
     this.columns = options.columns
+    this.dateOrder = options.dateOrder
+    this.decimalMark = options.decimalMark
     this.#useChain(options.chainId)
   }
 

@@ -1,8 +1,8 @@
 import { z } from 'zod'
-import { baseUnitsOf } from '../transactions/decimal-amount.ts'
 import { plainValue } from '../transactions/plain-value.ts'
 import { zeroAddress } from '../transactions/public-chains.ts'
 import { quantitySchema } from '../transactions/quantity.ts'
+import { baseUnitsOf, hasDoubtfulMark } from '../transactions/written-number.ts'
 import type { Cells } from './cells.ts'
 import { amountColumns, type Column } from './columns.ts'
 import type { ExportContext } from './export-context.ts'
@@ -12,6 +12,7 @@ const usualDecimals = 18
 const decimalsSchema = z.coerce.number().int().min(0).max(255)
 const unitHint =
   'Pass --unit whole or --unit base. Or name the column token_value for whole tokens, or amount_raw for base units such as wei.'
+const decimalMarkHint = 'Pass --decimal-mark point or --decimal-mark comma to a scan, or write amounts as 1250.5.'
 
 export interface AmountOptions {
   readonly context: ExportContext
@@ -41,19 +42,19 @@ export function parseAmount(cells: Cells, asset: string, options: AmountOptions)
         { topic: 'unknown decimals' },
       )
     const isCommaGrouping = cells.has('explorerTime') && !options.mayHaveDecimalComma
-    const mayBeGrouped = options.mayHaveDecimalComma && /^[1-9]\d{0,2}\.\d{3}$/.test(String(cell))
+    const mayBeGrouped = options.mayHaveDecimalComma && hasDoubtfulMark(String(cell))
     const amount = baseUnitsOf(String(cell), { decimals: decimals ?? usualDecimals, isCommaGrouping })
     if (amount !== undefined && !mayBeGrouped) return amount
     throw new RowProblem(
       `${name}: ${quoted(cell)} is not a clear amount`,
-      'Write it as 1250.5, in a table that is separated by commas.',
+      hasDoubtfulMark(String(cell)) ? decimalMarkHint : 'Write it as 1250.5.',
     )
   }
   const amount = quantitySchema.safeParse(plainValue('value', cell)).data
   if (amount === undefined)
     throw new RowProblem(
       `${name}: ${quoted(cell)} is not an exact number of base units`,
-      `Put large JSON numbers in quotes. ${unitHint}`,
+      `${hasDoubtfulMark(String(cell)) ? decimalMarkHint : 'Put large JSON numbers in quotes.'} ${unitHint}`,
     )
   if (known === undefined || stated === undefined || stated === known.decimals) return amount
   context.note(

@@ -1,10 +1,10 @@
 import type { z } from 'zod'
 import { addressSchema, hashSchema } from '../transactions/hex.ts'
-import { correctTimestamp } from '../transactions/plain-form.ts'
 import { plainValue } from '../transactions/plain-value.ts'
 import { findChainId } from '../transactions/public-chains.ts'
 import { counterSchema } from '../transactions/quantity.ts'
 import { transactionJsonSchema } from '../transactions/transaction-json.ts'
+import { correctTimestamp, isRoughTime, possibleOrders, timeHint } from '../transactions/written-time.ts'
 import type { Cells } from './cells.ts'
 import type { Column } from './columns.ts'
 import { type Detail, noHeight, noTime } from './row.ts'
@@ -48,12 +48,20 @@ export function parsePlace(cells: Cells): Pick<Detail, 'height' | 'timestampSeco
   if (height === undefined) throw new RowProblem(`${cells.names.height}: ${quoted(block)} is not a block number`)
   if (time === undefined) return { height, timestampSeconds: noTime }
   const seconds = transactionJsonSchema.shape.timestamp.safeParse(correctTimestamp(plainValue('timestamp', time), []))
-  if (seconds.success) return { height, timestampSeconds: seconds.data }
   // Logs, receipts and blocks can do with the time of their transactions.
-  if (!cells.has('from')) return { height, timestampSeconds: noTime }
+  if (!cells.has('from') && (!seconds.success || isRoughTime(time))) return { height, timestampSeconds: noTime }
+  if (seconds.success) return { height, timestampSeconds: seconds.data }
+  refuseDoubtfulDate(cells)
+  throw new RowProblem(`${cells.names.time}: ${quoted(time)} is not an exact time`, timeHint)
+}
+
+/** @throws RowProblem if the time of a row is a date whose column has not shown whether the day or the month comes first. */
+export function refuseDoubtfulDate(cells: Cells): void {
+  const time = cells.peek('time')
+  if (typeof time !== 'string' || possibleOrders(time)?.length !== 2) return
   throw new RowProblem(
-    `${cells.names.time}: ${quoted(time)} is not an exact time`,
-    'Write Unix seconds, or 2024-12-24 08:56:40 in UTC.',
+    `${cells.names.time}: ${quoted(time)} may begin with its day or with its month`,
+    'Pass --date-order dmy or --date-order mdy to a scan, or write dates as 2024-12-24.',
   )
 }
 

@@ -6,13 +6,14 @@ import { zeroAddress } from '../transactions/public-chains.ts'
 import { readBlock } from '../transactions/read-block.ts'
 import { issuesText, readTransaction } from '../transactions/read-transaction.ts'
 import type { TransactionLog } from '../transactions/transaction.ts'
-import { isFailure, transactionOf } from '../transactions/transaction-json.ts'
+import { transactionOf } from '../transactions/transaction-json.ts'
+import { isFailure } from '../transactions/written-status.ts'
 import type { Cells } from './cells.ts'
 import { amountColumns } from './columns.ts'
 import type { ExportContext } from './export-context.ts'
 import { refuseHiddenToken } from './hidden-tokens.ts'
 import { parseAmount } from './parse-amount.ts'
-import { indexIn, parseDetail, parsePlace, quoted, RowProblem } from './parse-cells.ts'
+import { indexIn, parseDetail, parsePlace, quoted, RowProblem, refuseDoubtfulDate } from './parse-cells.ts'
 import { hasFailed } from './parse-status.ts'
 import { isTraceTable, parseTransfer } from './parse-transfer.ts'
 import { noHeight, noTime, type Row } from './row.ts'
@@ -29,6 +30,15 @@ export function entityOf(cells: Cells, context: ExportContext): Entity {
   if (cells.has('ofOtherTable', 'tracePath') || 'transaction_traces' in cells.fields) return 'other'
   if (cells.has('to', ...amountColumns)) return 'transaction'
   return cells.has('height') && cells.has('time') ? 'header' : 'block'
+}
+
+/** A spreadsheet may have turned a hash or an address into a number, or dropped its prefix. */
+const mayBeHex = /0x|[0-9a-f]{16}|\de\+\d/i
+
+/** Returns whether a row of a table of payments has neither an address nor a hash, as a row of totals or units. */
+export function isAnnotation(cells: Cells): boolean {
+  const columns = ['hash', 'from', 'to'] as const
+  return cells.has('from') && columns.every((column) => !mayBeHex.test(String(cells.peek(column) ?? '')))
 }
 
 /** Returns whether a record has the fields that only a transaction has, whatever else a pipeline has added. */
@@ -119,6 +129,7 @@ function parseTransaction(cells: Cells, options: RowOptions): Row | undefined {
   if (mayHideToken && Number(cells.record[amountName]) !== 0)
     refuseHiddenToken(cells, context, { isWhole: isWholeTransaction(cells) })
   const json = isInWei || isOfExplorer ? fields : { ...fields, value: `${parseAmount(cells, zeroAddress, options)}` }
+  refuseDoubtfulDate(cells)
   const defaults = {
     hash: cells.get('hash'),
     from: cells.get('from'),

@@ -1,12 +1,10 @@
-import { isFailure } from '../transactions/transaction-json.ts'
+import { isFailure, statusOf } from '../transactions/written-status.ts'
 import type { Cells } from './cells.ts'
 import { isMissingValue } from './columns.ts'
 import type { ExportContext } from './export-context.ts'
 import { quoted } from './parse-cells.ts'
 
 const noError = /^(0|0\.0|0x0*|f|false|no|no[ _]?errors?|ok|success|\{\}|\[\])$/i
-const success = /^(1|1\.0|0x0?1|t|true|yes|ok|success(ful)?|succeeded|completed?|confirmed|executed|mined|settled)$/i
-const notPaid = /^(cancell?ed|rejected|declined|blocked|dropped|replaced|expired|pending|queued)($|[ _-])/i
 
 /** Returns whether a row's call has failed. If its cells contradict each other, the status decides, and a note says so. */
 export function hasFailed(cells: Cells, origin: string, context: ExportContext): boolean {
@@ -16,7 +14,7 @@ export function hasFailed(cells: Cells, origin: string, context: ExportContext):
   if (cells.has('explorerTime') && cells.has('internal'))
     return errorColumn !== undefined || /^(1$|error|fail)/i.test(String(status))
   if (errorColumn === undefined) return isFailure(status) || isUnpaid(cells, context)
-  if (!success.test(String(status))) return true
+  if (statusOf(status) !== 'succeeded') return true
   const { names } = cells
   context.note(
     `cells contradict each other, first in ${origin}: ${names.status ?? names.receiptStatus} is ${quoted(status)}, but ${names[errorColumn]} is ${quoted(cells.get(errorColumn))}; such rows count as successful`,
@@ -28,8 +26,8 @@ export function hasFailed(cells: Cells, origin: string, context: ExportContext):
 /** Reads a status that no receipt has, and says how. Beside gas, such a status belongs to a pipeline and not to the payment. */
 function isUnpaid(cells: Cells, context: ExportContext): boolean {
   const status = String(cells.get('status') ?? '')
-  if (cells.has('gas') || isMissingValue(status) || success.test(status)) return false
-  const isKnown = notPaid.test(status)
+  if (cells.has('gas') || isMissingValue(status) || statusOf(status) === 'succeeded') return false
+  const isKnown = statusOf(status) === 'unpaid'
   context.note(
     isKnown
       ? `rows with the status ${quoted(status.toLowerCase())} count as not paid`

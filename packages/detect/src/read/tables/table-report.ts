@@ -1,5 +1,5 @@
 import { explorerMeaningOf } from '../transactions/explorer-export.ts'
-import { comparable, meaningOf } from '../transactions/known-fields.ts'
+import { comparable, keysOfFields, meaningOf } from '../transactions/known-fields.ts'
 import type { Cells } from './cells.ts'
 import type { Entity } from './parse-row.ts'
 import type { TableLayout } from './table-layout.ts'
@@ -44,13 +44,14 @@ export class TableReport {
 
 /** Marks the columns that the parser of transactions reads, which gets the whole record instead of single cells. */
 function markTransactionFields({ layout, fields }: Cells): void {
+  const keys = keysOfFields(fields)
   for (const name of layout.header) {
     const known = layout.knownAs(name)
     if (known === undefined) continue
     const meaning = meaningOf(known)
     const ofExplorer = layout.isOfExplorer ? explorerMeaningOf(known) : undefined
     if (ofExplorer !== undefined) layout.readAs.set(name, ofExplorer)
-    else if (meaning.kind === 'field' && (known === meaning.field || !(meaning.field in fields)))
+    else if (meaning.kind === 'field' && known === (keys.get(meaning.field) ?? known))
       layout.readAs.set(name, meaning.field === 'value' ? 'amount in base units' : meaning.field)
     else if (['blockhash', 'receipt'].includes(comparable(known))) layout.readAs.set(name, known)
   }

@@ -1,5 +1,5 @@
-import { baseUnitsOf } from './decimal-amount.ts'
 import { chainOfCoin } from './public-chains.ts'
+import { baseUnitsOf } from './written-number.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 
@@ -56,6 +56,11 @@ export function isExplorerHeader(names: readonly string[]): boolean {
   return names.some((name) => feeName.test(name)) && names.some((name) => valueName.test(name))
 }
 
+/** Returns whether a column holds coins as an explorer writes them. */
+export function isExplorerAmount(name: string): boolean {
+  return [valueName, feeName, parentValueName].some((form) => form.test(name))
+}
+
 /** Says what a column is read as, if only explorers have it. */
 export function explorerMeaningOf(name: string): string | undefined {
   if (valueName.test(name)) return 'amount in whole units'
@@ -103,7 +108,7 @@ function sumOf(source: Fields, names: readonly string[]): ExplorerValue {
 }
 
 function unclearAmount(source: Fields, name: string): string {
-  return `${name}: ${source[name]} is no clear amount of coins; write it as 1250.5`
+  return `${name}: ${source[name]} is no clear amount of coins; write it as 1250.5, or pass --decimal-mark to a scan`
 }
 
 /** Converts coins to wei. A spreadsheet leaves a cell with a unit alone, so the comma of `1,250 ETH` groups thousands. */

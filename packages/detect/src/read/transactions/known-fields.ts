@@ -1,3 +1,4 @@
+import { fieldNames, statusNames } from './field-names.ts'
 import { type TransactionJson, transactionJsonSchema } from './transaction-json.ts'
 
 export type TransactionField = keyof TransactionJson
@@ -7,37 +8,32 @@ const ignoredFields = 'blockHash transactionIndex v r s yParity maxFeePerBlobGas
   ' ',
 )
 
-/** Names of the same fields in web3 libraries and exports, normalised by {@link comparable}. */
-const aliases: Readonly<Record<string, TransactionField>> = {
-  transactionhash: 'hash',
-  txhash: 'hash',
-  fromaddress: 'from',
-  toaddress: 'to',
-  gaslimit: 'gas',
-  blocktimestamp: 'timestamp',
-  blocktime: 'timestamp',
-  unixtimestamp: 'timestamp',
-  time: 'timestamp',
-  blockno: 'blockNumber',
-  valuestring: 'value',
-  valuelossless: 'value',
-  transactiontype: 'type',
-  data: 'input',
-  receiptstatus: 'status',
-  txreceiptstatus: 'status',
-  success: 'status',
+/** Of several keys for one field, that with the lowest rank counts. Its standard name has the rank 0. */
+const usualRank = 1
+
+/** The other names of the fields, normalised by {@link comparable}. */
+const aliases = new Map<string, KeyMeaning>([
+  ...Object.entries(fieldNames).flatMap(([field, { usual, rare }]) => [
+    ...usual.map((name) => aliasOf(name, field, usualRank)),
+    ...rare.map((name, index) => aliasOf(name, field, usualRank + 1 + index)),
+  ]),
+  ...[...statusNames.own, ...statusNames.ofReceipt].map((name) => aliasOf(name, 'status', usualRank)),
+])
+
+function aliasOf(name: string, field: string, rank: number): [string, KeyMeaning] {
+  return [name, { kind: 'field', field: field as TransactionField, rank }]
 }
 
 /** The meaning of a key in a message: a field, an ignored field, or a misspelt one. */
 export type KeyMeaning =
-  | { readonly kind: 'field'; readonly field: TransactionField }
+  | { readonly kind: 'field'; readonly field: TransactionField; readonly rank: number }
   | { readonly kind: 'ignored' }
   | { readonly kind: 'misspelt'; readonly field: TransactionField }
 
 const ignored: KeyMeaning = { kind: 'ignored' }
 const fields = Object.keys(transactionJsonSchema.shape) as TransactionField[]
 const meanings = new Map<string, KeyMeaning>([
-  ...fields.map((field): [string, KeyMeaning] => [field, { kind: 'field', field }]),
+  ...fields.map((field): [string, KeyMeaning] => [field, { kind: 'field', field, rank: 0 }]),
   ...ignoredFields.map((name): [string, KeyMeaning] => [name, ignored]),
 ])
 const exactKeys = meanings.size
@@ -68,19 +64,27 @@ export function standardFields(record: Fields): Fields | undefined {
   if (record.receipt !== undefined && record.logs === undefined) return undefined
   if (isStandard) return record
   const named: Partial<Record<TransactionField, unknown>> = {}
-  for (const key in record) {
-    const meaning = meaningOf(key)
-    const value = record[key]
-    if (meaning.kind !== 'field' || isAbsent(key, meaning.field, value)) continue
-    const { field } = meaning
-    // If a field occurs under two names, its standard name takes precedence.
-    if (key === field || named[field] === undefined) named[field] = value
-  }
+  for (const [field, key] of keysOfFields(record)) named[field] = record[key]
   return named
 }
 
+/** Returns the key that supplies each field of a record. */
+export function keysOfFields(record: Fields): Map<TransactionField, string> {
+  const keys = new Map<TransactionField, string>()
+  const ranks: Partial<Record<TransactionField, number>> = {}
+  for (const key in record) {
+    const meaning = meaningOf(key)
+    if (meaning.kind !== 'field' || isAbsent(key, meaning.field, record[key])) continue
+    const { field, rank } = meaning
+    if (rank >= (ranks[field] ?? Number.POSITIVE_INFINITY)) continue
+    ranks[field] = rank
+    keys.set(field, key)
+  }
+  return keys
+}
+
 /** Returns whether the value of a key means the same as a missing field. */
-export function isAbsent(key: string, field: string, value: unknown): boolean {
+function isAbsent(key: string, field: string, value: unknown): boolean {
   if (value === null) return field !== 'to' && field !== 'blockNumber'
   // ethereum-etl names the entity in `type`.
   return value === 'transaction' && key === 'type'
@@ -106,8 +110,10 @@ export function comparable(key: string): string {
 }
 
 function findMeaning(name: string): KeyMeaning {
-  const field = aliases[name] ?? fields.find((candidate) => comparable(candidate) === name)
-  if (field !== undefined) return { kind: 'field', field }
+  const field = fields.find((candidate) => comparable(candidate) === name)
+  if (field !== undefined) return { kind: 'field', field, rank: usualRank }
+  const alias = aliases.get(name)
+  if (alias !== undefined) return alias
   if (ignoredFields.some((candidate) => comparable(candidate) === name)) return ignored
   // Exports have other columns with a name like `status` or `chainId`.
   const intended = fields.find(

@@ -1,9 +1,10 @@
 import { readExplorerExport } from './explorer-export.ts'
 import { contentOf } from './json-content.ts'
-import { isAbsent, meaningOf, type TransactionField } from './known-fields.ts'
-import { isRounded, plainValue } from './plain-value.ts'
+import { keysOfFields, meaningOf, type TransactionField } from './known-fields.ts'
+import { plainValue } from './plain-value.ts'
 import { isSystemType } from './system-transactions.ts'
-import { timestampLimitSeconds } from './transaction-json.ts'
+import { isRounded } from './written-number.ts'
+import { correctTimestamp } from './written-time.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 
@@ -58,17 +59,13 @@ export function plainForm(json: unknown, options: PlainFormOptions): PlainForm {
   const corrections: string[] = []
   const problems = [...(explorer?.problems ?? [])]
   const fields: Partial<Record<TransactionField, unknown>> = {}
-  for (const [key, value] of Object.entries(source)) {
+  for (const key of Object.keys(source)) {
     const meaning = meaningOf(key)
-    if (meaning.kind === 'ignored') continue
-    if (meaning.kind === 'misspelt') {
-      if (source[meaning.field] === undefined) problems.push(`${key}: unknown field; did you mean ${meaning.field}?`)
-      continue
-    }
-    const { field } = meaning
-    // If a field occurs under two names, its standard name takes precedence.
-    if (key !== field && field in fields) continue
-    if (isAbsent(key, field, value)) continue
+    if (meaning.kind === 'misspelt' && source[meaning.field] === undefined)
+      problems.push(`${key}: unknown field; did you mean ${meaning.field}?`)
+  }
+  for (const [field, key] of keysOfFields(source)) {
+    const value = source[key]
     fields[field] = field === 'status' || field === 'chainId' ? value : plainValue(field, value)
     if (field !== 'chainId' && isRounded(fields[field]))
       problems.push(`${field}: ${value} lost its last digits, as when a spreadsheet saves a file; export it again`)
@@ -102,31 +99,4 @@ function otherEntityOf(source: Fields): string | undefined {
 
 function isNodeAnswer(source: Fields): boolean {
   return 'blockHash' in source || 'transactionIndex' in source
-}
-
-const units = ['milliseconds', 'microseconds', 'nanoseconds'] as const
-const dateTime = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d:\d\d)(?:\.\d+)?( ?UTC|Z|[+-]\d\d(?::?\d\d)?)?$/
-
-/** Converts timestamps in smaller units and ISO times to Unix time in seconds. Returns other values unchanged. */
-export function correctTimestamp(value: unknown, corrections: string[]): unknown {
-  const match = typeof value === 'string' ? dateTime.exec(value) : null
-  if (match !== null) {
-    const [, date, time, zone] = match
-    if (zone === undefined) corrections.push(`timestamp: ${value} was read as UTC`)
-    const offset = /^[+-]/.test(zone ?? '') ? `${zone?.slice(0, 3)}:${zone?.slice(3).replace(':', '') || '00'}` : 'Z'
-    const ms = Date.parse(`${date}T${time}${offset}`)
-    return Number.isNaN(ms) ? value : ms / 1000
-  }
-  const isWhole =
-    typeof value === 'number' ? Number.isSafeInteger(value) : /^(\d{1,20}|0x[0-9a-fA-F]{1,16})$/.test(String(value))
-  if (!isWhole || (typeof value !== 'number' && typeof value !== 'string')) return value
-  let seconds = BigInt(value)
-  let thousands = 0
-  while (seconds >= timestampLimitSeconds && thousands < units.length) {
-    seconds /= 1000n
-    thousands++
-  }
-  if (thousands === 0 || seconds >= timestampLimitSeconds) return value
-  corrections.push(`timestamp: ${value} was read as ${units[thousands - 1]}`)
-  return `${seconds}`
 }

@@ -124,3 +124,20 @@ test('ignores unknown fields with other names', () => {
   for (const key of ['colour', 'source', 'types_of_user', 'blockhash', 'l1Fee'])
     expect(read({ [key]: 1 })).toEqual(read({}))
 })
+
+test('a message may use the names and dates of a table, and the usual names take precedence', () => {
+  const [hash, from, to] = [`0x${'1'.repeat(64)}`, `0x${'2'.repeat(40)}`, `0x${'3'.repeat(40)}`]
+  const message = {
+    txn_hash: hash,
+    sender: from,
+    recipient: from,
+    to_address: to,
+    block_height: 7,
+    datetime: '21 Mar 2025',
+  }
+  expect(
+    readTransaction({ ...message, value: 1, gas: 1, gasPrice: 1 }, { what: 'the message', seenAtSeconds: 0 }),
+  ).toMatchObject({
+    transaction: { hash, from, to, blockNumber: 7n, timestamp: 1_742_515_200n },
+  })
+})

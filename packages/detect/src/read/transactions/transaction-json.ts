@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { addressSchema, dataSchema, hashSchema, logSchema } from './hex.ts'
 import { counterSchema, quantitySchema } from './quantity.ts'
 import type { Transaction } from './transaction.ts'
+import { isFailure } from './written-status.ts'
 
 /** Limit that separates seconds (up to the year 5138) from milliseconds (after 1973). */
 export const timestampLimitSeconds = 10n ** 11n
@@ -75,27 +76,4 @@ export function transactionOf(json: TransactionJson): Transaction {
 export function chainIdOf(value: unknown): number | undefined {
   const id = typeof value === 'object' || typeof value === 'boolean' ? 0 : Number(value)
   return Number.isSafeInteger(id) && id > 0 ? id : undefined
-}
-
-/** Clients and exporters write the status of a receipt in many forms. Any other value counts as success. */
-const failures: ReadonlySet<unknown> = new Set([
-  0,
-  0n,
-  false,
-  '0',
-  '0.0',
-  '0x0',
-  '0x00',
-  'f',
-  'false',
-  'error',
-  'revert',
-  'reverted',
-  'fail',
-  'failed',
-  'failure',
-])
-
-export function isFailure(status: unknown): boolean {
-  return failures.has(typeof status === 'string' ? status.toLowerCase() : status)
 }

@@ -2,26 +2,23 @@ import { resolve } from 'node:path'
 import { importedSchema, type PastCase } from '@windlass/detect/label-schemas'
 import { readPastCases } from '@windlass/detect/past-cases'
 import { type CommandContext, type CommandResult, done } from '../../command.ts'
-import { columnsOf } from '../../load/column-flags.ts'
+import { type FileFlags, fileOptionsOf } from '../../load/column-flags.ts'
 import { type DetectorFlags, explainOlder, withDetector } from '../../operate/call-detector.ts'
 
-interface ImportFlags extends DetectorFlags {
+interface ImportFlags extends DetectorFlags, FileFlags {
   readonly cases: string
   readonly label?: PastCase['label']
   readonly note?: string
   readonly author?: string
-  readonly chain?: string
-  readonly unit?: 'whole' | 'base'
-  readonly column?: readonly string[]
 }
 
 /** Stores the cases of a file as labels: all of them, or none. */
 export function importLabels(options: ImportFlags, context: CommandContext): Promise<CommandResult> {
-  const { cases: path, label, note, author, chain, unit, column, ...flags } = options
+  const { cases: path, label, note, author, ...flags } = options
   return withDetector(flags, context, async (ask, settings) => {
     const notes: string[] = []
     const cases = await readPastCases({
-      file: { kind: 'file', path: resolve(context.directory, path), chain, unit, columns: columnsOf(column) },
+      file: { kind: 'file', path: resolve(context.directory, path), ...fileOptionsOf(options) },
       label,
       assets: settings?.assets,
       onNote: (text) => notes.push(text),

@@ -12,17 +12,14 @@ import {
   type Progress,
   scan as scanAlerts,
 } from '../../library/detect.ts'
-import { columnsOf } from '../../load/column-flags.ts'
+import { type FileFlags, fileOptionsOf } from '../../load/column-flags.ts'
 import type { DetectorFlags } from '../../operate/call-detector.ts'
 import { nodeOfDetector, scannedDetector, withRunningOutputs } from '../../operate/scanned-detector.ts'
 import { ScanReporter, scanVerdict } from '../../reporters/scan-reporter.ts'
 
-interface ScanFlags extends DetectorFlags {
+interface ScanFlags extends DetectorFlags, FileFlags {
   readonly what: readonly string[]
   readonly node?: string
-  readonly chain?: string
-  readonly unit?: 'whole' | 'base'
-  readonly column?: readonly string[]
   readonly last?: number
   readonly follow: boolean
   readonly monitorsOnly?: boolean
@@ -128,11 +125,12 @@ function monitorAt(address: string): Monitor {
   throw usageError(`--address ${address} is not an address.`, 'Write 0x and 40 hex digits.')
 }
 
-function withFileFlags(input: ScanInput, { chain, unit, column }: ScanFlags): ScanInput {
-  if (input.kind === 'file') return { ...input, chain, unit, columns: columnsOf(column) }
-  if (chain === undefined && unit === undefined && column === undefined) return input
+function withFileFlags(input: ScanInput, flags: ScanFlags): ScanInput {
+  const options = fileOptionsOf(flags)
+  if (input.kind === 'file') return { ...input, ...options }
+  if (Object.values(options).every((value) => value === undefined)) return input
   throw usageError(
-    '--column, --chain and --unit describe a file.',
+    '--column, --chain, --unit, --date-order and --decimal-mark describe a file.',
     'Leave them out: a node reports its chain and exact amounts.',
   )
 }

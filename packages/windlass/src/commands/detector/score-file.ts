@@ -2,30 +2,24 @@ import { resolve } from 'node:path'
 import { modelFileSchema } from '@windlass/detect/model-schemas'
 import { type ScoredFile, scoreFile as score } from '@windlass/detect/score-file'
 import { type CommandContext, type CommandResult, exitCode } from '../../command.ts'
-import { columnsOf } from '../../load/column-flags.ts'
+import { type FileFlags, fileOptionsOf } from '../../load/column-flags.ts'
 import { type DetectorFlags, explainOlder, withDetector } from '../../operate/call-detector.ts'
 
-interface ScoreFlags extends DetectorFlags {
+interface ScoreFlags extends DetectorFlags, FileFlags {
   readonly export: string
   /** The ID of the model. */
   readonly model?: string
   readonly history?: string
-  readonly chain?: string
-  readonly unit?: 'whole' | 'base'
-  readonly column?: readonly string[]
 }
 
 const shownAnomalies = 20
 
 /** Scores the transactions of a file with a model of the running detector, which learns nothing from them. */
 export async function scoreFile(flags: ScoreFlags, context: CommandContext): Promise<CommandResult> {
-  const { chain, unit, column } = flags
   const input = {
     kind: 'file',
     path: resolve(context.directory, flags.export),
-    chain,
-    unit,
-    columns: columnsOf(column),
+    ...fileOptionsOf(flags),
   } as const
   const path = `/api/v1/models/${encodeURIComponent(flags.model ?? 'active')}/file`
   const model = await withDetector(flags, context, (ask) =>

@@ -1,6 +1,6 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { hashOf } from '../../../../testing/rpc-blocks.ts'
 import { coin, shop, token, transferLog, wallet } from '../../../../testing/small-chain.ts'
 import { temporaryDirectory } from '../../../../testing/temporary-directory.ts'
@@ -336,4 +336,73 @@ test('a skipped file makes the result incomplete only if it is a table', async (
   const files = { 'a.csv': csv(paid), 'b.csv.1': csv(paid), 'hashes.txt': hash }
   for (const [name, content] of Object.entries(files)) await writeFile(join(directory.path, name), content)
   expect((await readPath(directory.path)).notes.match(/incomplete: \S+/g)).toEqual(['incomplete: b.csv.1'])
+})
+
+describe('a ledger as people save it', () => {
+  const at = (iso: string) => BigInt(Date.parse(`${iso}Z`) / 1_000)
+  const ledger = (delimiter: string, ...rows: readonly (readonly [time: string, amount: string])[]) =>
+    [
+      ['hash', 'time', 'from', 'to', 'asset', 'token_value'],
+      ...rows.map(([date, amount], index) => [hashOf(`${index}`), date, wallet, shop, 'ETH', amount]),
+    ]
+      .map((cells) => `"${cells.join(`"${delimiter}"`)}"`)
+      .join('\n')
+  const ofDates = (...dates: string[]) => ledger(',', ...dates.map((date) => [date, '1'] as const))
+  const ofAmounts = (delimiter: string, ...amounts: string[]) =>
+    ledger(delimiter, ...amounts.map((amount) => [time, amount] as const))
+
+  test.each<[string[], string, ExportOptions?]>([
+    [['21.03.2025'], '2025-03-21T00:00'],
+    [['2025/03/21'], '2025-03-21T00:00'],
+    [['21 Mar 2025'], '2025-03-21T00:00'],
+    [['March 21, 2025 2:05 PM'], '2025-03-21T14:05'],
+    [['21/03/2025 14:05:07 UTC'], '2025-03-21T14:05:07'],
+    [['03.03.2025'], '2025-03-03T00:00'],
+    [['04/03/2025', '05/03/2025', '21/03/2025'], '2025-03-04T00:00'],
+    [['03/04/2025', '03/21/2025'], '2025-03-04T00:00'],
+    [['03/04/2025'], '2025-04-03T00:00', { dateOrder: 'dmy' }],
+  ])('has the dates %j', async (dates, first, options) => {
+    expect((await read([ofDates(...dates)], options)).transactions[0]?.timestampSeconds).toBe(at(first))
+  })
+
+  test.each<[string, string[], number, ExportOptions?]>([
+    [';', ['12.500,5'], 12_500.5],
+    [',', ['12 500,5'], 12_500.5],
+    [';', ['12\u202f500,500'], 12_500.5],
+    [';', ['12.500', '0,5'], 12_500],
+    [';', ['12.500', '0.5'], 12.5],
+    [',', ['12.500', '7', '1.250,5'], 12_500],
+    [',', ['12,500', '0.5'], 12_500],
+    [',', ['12.500'], 12.5],
+    [',', ['12.500', '0,5'], 12.5],
+    [',', ['12.500'], 12_500, { decimalMark: 'comma' }],
+    [';', ['12,500'], 12.5, { decimalMark: 'comma' }],
+  ])('with the delimiter %s has the amounts %j', async (delimiter, amounts, first, options) => {
+    const { transactions } = await read([ofAmounts(delimiter, ...amounts)], options)
+    expect(transactions[0]?.valueWei).toBe((BigInt(10 * first) * coin) / 10n)
+  })
+
+  test.each<[string, string, RegExp, ExportOptions?]>([
+    [ofDates('03/04/2025', '05/04/2025'), 'line 2', /--date-order dmy/],
+    [ofDates('31.02.2025'), 'line 2', /Write Unix seconds/],
+    [ofDates('04/03/2025', '21/03/2025', '03/22/2025'), 'line 4', /Write Unix seconds/],
+    [ofDates('21/03/2025'), 'line 2', /Write Unix seconds/, { dateOrder: 'mdy' }],
+    [ofAmounts(';', '12.500', '7'), 'line 2', /--decimal-mark comma/],
+    [ofAmounts(';', '0.5', '0,5', '12.500'), 'line 4', /in the same way/],
+    [csv({ ...plain, time: '03/04/2025', value: 1 }), 'line 2', /--date-order dmy/],
+  ])('is refused where it leaves a doubt (%#)', async (content, line, hint, options) => {
+    await expect(read([content], options)).rejects.toMatchObject({
+      message: expect.stringContaining(line),
+      hint: expect.stringMatching(hint),
+    })
+  })
+
+  test('may have rows of units and totals, but no row with a damaged address', async () => {
+    const [header, row] = ofAmounts(',', '5').split('\n')
+    const { transactions, notes } = await read([[header, ',UTC,,,,ETH', row, 'Total,,,,,5'].join('\n')])
+    expect(transactions).toHaveLength(1)
+    expect(notes).toMatch(/^rows without an address or a hash.*line 2$/m)
+    await expect(read([[header, row, `1.2E+76,${time},,,ETH,5`].join('\n')])).rejects.toThrow('line 3')
+    await expect(read([[header, `1,${time},Alice,Bob,ETH,5`].join('\n')])).rejects.toThrow('line 2')
+  })
 })

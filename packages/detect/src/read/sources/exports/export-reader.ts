@@ -5,10 +5,11 @@ import { describeError } from '@windlass/errors/describe-error'
 import type { FileRecord } from '../../files/file-record.ts'
 import type { Cells } from '../../tables/cells.ts'
 import { type ColumnMapping, usualMeanings } from '../../tables/column-mapping.ts'
+import { ColumnStyles } from '../../tables/column-styles.ts'
 import type { ExportContext } from '../../tables/export-context.ts'
 import { joinBlocks } from '../../tables/join-blocks.ts'
 import { RowProblem } from '../../tables/parse-cells.ts'
-import { type Entity, entityOf, hasStatus, parseRow } from '../../tables/parse-row.ts'
+import { type Entity, entityOf, hasStatus, isAnnotation, parseRow } from '../../tables/parse-row.ts'
 import type { Row } from '../../tables/row.ts'
 import { TableReport } from '../../tables/table-report.ts'
 import { contentOf, fieldsIn } from '../../transactions/json-content.ts'
@@ -18,6 +19,8 @@ import { hasKnownColumns, readRecords } from './read-records.ts'
 
 const mappingHint = `To tell a scan what a column holds, pass --column NAME=MEANING, with ${usualMeanings}.`
 const mainTable = 'transactions'
+/** More rows in a row without addresses are no totals, but a column that is misread. */
+const maxAnnotations = 5
 
 interface ExportReaderOptions {
   readonly context: ExportContext
@@ -56,7 +59,7 @@ export class ExportReader {
   async #tableOf(file: string): Promise<string> {
     const { context, signal } = this.#options
     try {
-      for await (const { json } of unwrappedRecords(file, context.columns, signal)) {
+      for await (const { json } of this.#records(file)) {
         const cells = context.cellsOf(fieldsIn(json))
         const entity = entityOf(cells, context)
         context.observe(cells)
@@ -70,13 +73,40 @@ export class ExportReader {
     return mainTable
   }
 
+  /** Yields the records of a file, except for the rows of totals or units beside the real rows of a table. */
+  async *#records(file: string): AsyncGenerator<FileRecord> {
+    const { context, signal } = this.#options
+    const annotations: FileRecord[] = []
+    const skip = () => {
+      for (const { origin } of annotations.splice(0))
+        context.note(
+          `rows without an address or a hash, such as totals or units, were skipped; the first is ${origin}`,
+          { topic: 'annotations' },
+        )
+    }
+    let hasRows = false
+    for await (const record of unwrappedRecords(file, context.columns, signal)) {
+      const isInTable = record.mayHaveDecimalComma !== undefined
+      if (isInTable && isAnnotation(context.cellsOf(fieldsIn(record.json)))) {
+        if (annotations.push(record) > maxAnnotations) yield* annotations.splice(0)
+        continue
+      }
+      hasRows = true
+      skip()
+      yield record
+    }
+    if (hasRows) skip()
+    yield* annotations
+  }
+
   async *#rows(files: readonly string[]): AsyncGenerator<Row> {
-    const { context, onSkipped, signal } = this.#options
+    const { context, onSkipped } = this.#options
     for (const file of files) {
+      const styles = new ColumnStyles(context)
       const report = new TableReport()
       let reason: string | undefined = 'empty'
-      for await (const record of unwrappedRecords(file, context.columns, signal)) {
-        const cells = context.cellsOf(fieldsIn(record.json))
+      for await (const record of styles.settled(this.#records(file))) {
+        const cells = context.cellsOf(fieldsIn(clearContentOf(record, styles)))
         const entity = entityOf(cells, context)
         if (reason !== undefined) reason = entity === 'other' ? 'it has no transactions, transfers or logs' : undefined
         report.add(cells, entity)
@@ -103,17 +133,27 @@ export class ExportReader {
       return parseRow(cells, entity, { file, origin, mayHaveDecimalComma, context })
     } catch (error) {
       if (!(error instanceof RowProblem)) throw error
-      const { message, hint } = error
-      if (!isSkippable)
-        throw new CodedError('DETECT_BLOCK_INVALID', `${origin} is not a valid ${entity}: ${message}`, {
-          hint: hint.includes('--column') ? hint : `${hint} ${mappingHint}`,
-          details: { origin },
-        })
-      if (!this.#hasInvalidLog) onSkipped({ file: origin, reason: `the first invalid log: ${message}` })
+      if (!isSkippable) throw invalidRow(origin, entity, error)
+      if (!this.#hasInvalidLog) onSkipped({ file: origin, reason: `the first invalid log: ${error.message}` })
       this.#hasInvalidLog = true
       return undefined
     }
   }
+}
+
+function clearContentOf(record: FileRecord, styles: ColumnStyles): unknown {
+  try {
+    return styles.read(record)
+  } catch (error) {
+    throw error instanceof RowProblem ? invalidRow(record.origin, 'row', error) : error
+  }
+}
+
+function invalidRow(origin: string, entity: Entity | 'row', { message, hint }: RowProblem): CodedError {
+  return new CodedError('DETECT_BLOCK_INVALID', `${origin} is not a valid ${entity}: ${message}`, {
+    hint: hint.includes('--column') ? hint : `${hint} ${mappingHint}`,
+    details: { origin },
+  })
 }
 
 /** Yields the records of a file without their envelopes, and the items of lists separately. */

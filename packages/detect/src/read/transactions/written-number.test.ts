@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { wholeDigits } from './plain-value.ts'
+import { wholeDigits } from './written-number.ts'
 
 test.each([
   ['1E+18', '1000000000000000000'],
