@@ -40,7 +40,7 @@ export function storedPayments(
 }
 
 /** Returns the most valuable payments of a transaction as they are stored; `undefined` if there are none. */
-export function paymentsJson(payments: readonly Payment[], assets: Assets): AlertDetails['payments'] {
+function paymentsJson(payments: readonly Payment[], assets: Assets): AlertDetails['payments'] {
   const stored = payments
     .filter(({ amount }) => amount > 0)
     .sort((one, other) => (assets.usdOf(other) ?? 0) - (assets.usdOf(one) ?? 0))

@@ -19,3 +19,11 @@ export const ruleNames: readonly string[] = Object.keys(nextSteps)
 export function nextStepOf(detector: string): string {
   return nextSteps[detector] ?? modelStep
 }
+
+const expectedRecipientsStep =
+  "If the recipient is meant to get these funds, add it to the monitor's `expectedRecipients`."
+
+/** Adds to the next step for an outflow of a monitored address how to end such alerts. */
+export function withExpectedRecipients(nextStep = ''): string {
+  return nextStep.endsWith(expectedRecipientsStep) ? nextStep : `${nextStep} ${expectedRecipientsStep}`
+}

@@ -29,7 +29,7 @@ import { isOwnLoss, type LossContext, LossGuard, type LossVerdict } from './loss
 import type { PartyContext } from './losses/own-movements.ts'
 import { ownPaymentsIn } from './losses/own-payments.ts'
 import { paymentsOf } from './losses/payments.ts'
-import { nextStepOf } from './next-steps.ts'
+import { nextStepOf, withExpectedRecipients } from './next-steps.ts'
 import type { OwnAddresses } from './own-addresses.ts'
 import { needsRoom, rulingOn, type Standing } from './precedence.ts'
 
@@ -340,11 +340,12 @@ export class Rules {
       facts.push(affected.includes(name) ? `this concerns your ${name}` : `your ${name} was involved`)
     const losses = allLossesOf(finding)
     const payments = losses.length > 0 ? losses : this.#paymentsOf(actor, event)
+    const isOfMonitor = detector === 'drained-contract' && own.length === 0 && affected.length > 0
     return {
       severity: severities[raisedHarm(finding, own.length > 0)] ?? 'low',
       detector,
       explanation: `${facts.join('; ')}.`,
-      nextStep: nextStepOf(detector),
+      nextStep: isOfMonitor ? withExpectedRecipients(nextStepOf(detector)) : nextStepOf(detector),
       own: concerned.length > 0 ? concerned : undefined,
       isWorse: finding.isWorse || undefined,
       // A forecast has no roles, and is not about its transaction.

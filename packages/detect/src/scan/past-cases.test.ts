@@ -1,7 +1,7 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { shop, wallet, word } from '../../testing/small-chain.ts'
+import { shop, stranger, wallet, word } from '../../testing/small-chain.ts'
 import { temporaryDirectory } from '../../testing/temporary-directory.ts'
 import { readPastCases } from './past-cases.ts'
 
@@ -9,11 +9,16 @@ const header = 'hash,time,from,to,asset,token_value,is_fraud'
 const hashOf = (id: number) => `0x${word(`0x${id}`)}`
 const row = (id: number, label: string) => `${hashOf(id)},${1_700_000_000 + id},${wallet},${shop},USDC,9500,${label}`
 
-async function read(lines: readonly string[], label?: 'attack') {
+async function read(lines: readonly string[], label?: 'attack', ownAddresses?: { name: string; address: string }[]) {
   await using directory = await temporaryDirectory()
   const path = join(directory.path, 'cases.csv')
   await writeFile(path, lines.join('\n'))
-  return await readPastCases({ file: { kind: 'file', path }, label, signal: new AbortController().signal })
+  return await readPastCases({
+    file: { kind: 'file', path },
+    label,
+    ownAddresses,
+    signal: new AbortController().signal,
+  })
 }
 
 test('reads who gained and what was paid in the labelled rows of a ledger', async () => {
@@ -23,6 +28,13 @@ test('reads who gained and what was paid in the labelled rows of a ledger', asyn
     { label: 'benign', transaction: { payments: [{ from: wallet, to: shop, amount: '9500', name: 'USDC' }] } },
   ])
   expect(await read(lines, 'attack')).toMatchObject([{ hash: hashOf(1) }])
+})
+
+test('money that an own address only forwards is its payment', async () => {
+  const arrival = `${hashOf(1)},1700000001,${stranger('5')},${wallet},USDC,9500,yes`
+  expect(await read([header, arrival, row(1, 'yes')], 'attack', [{ name: 'wallet', address: wallet }])).toMatchObject([
+    { transaction: { payments: [{ from: wallet, to: shop, amount: '9500' }] } },
+  ])
 })
 
 test('reads a list of hashes', async () => {

@@ -1,12 +1,14 @@
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
 import { z } from 'zod'
-import { paymentsJson } from '../analyse/alert-details.ts'
+import { storedPayments } from '../analyse/alert-details.ts'
 import { paymentDescriber } from '../analyse/habits/describe-payments.ts'
 import { assetsByChain, type Token } from '../analyse/history/assets.ts'
 import { chainEventOf } from '../analyse/history/chain-event.ts'
 import { beneficiaryOf } from '../analyse/lessons.ts'
+import { ownPaymentsIn } from '../analyse/losses/own-payments.ts'
 import { paymentsOf } from '../analyse/losses/payments.ts'
+import { type NamedAddress, OwnAddresses } from '../analyse/own-addresses.ts'
 import { knownFeatures } from '../read/features/encode-rows.ts'
 import { subjectsOf } from '../read/features/feature-subject.ts'
 import { BlockFiles } from '../read/sources/block-files.ts'
@@ -26,6 +28,7 @@ interface PastCasesOptions {
   /** The label of all rows. If the file has a label column, only the rows with this label are read. */
   readonly label?: PastCase['label'] | undefined
   readonly assets?: readonly Token[] | undefined
+  readonly ownAddresses?: readonly NamedAddress[] | undefined
   /** Receives each assumption about the file. */
   readonly onNote?: (text: string) => void
   readonly signal: AbortSignal
@@ -99,12 +102,13 @@ function labelIn(cell: unknown, origin: string): PastCase['label'] | undefined {
 /** Describes the labelled transactions as the detector stores them. No model has scored them. */
 async function readTransactions(
   labels: ReadonlyMap<string, unknown>,
-  { file, assets: tokens, onNote, signal }: PastCasesOptions,
+  { file, assets: tokens, ownAddresses, onNote, signal }: PastCasesOptions,
 ): Promise<ReadonlyMap<string, ScoredTransactionJson>> {
   const assetsOf = assetsByChain(tokens)
   const source = new BlockFiles({ ...exportOptionsOf(file), path: file.path, name: 'import', assets: tokens, onNote })
   const unscored = { source: source.name, model: 'none', score: 0, scoredAtMs: 0, blockHash: null }
   const describe = paymentDescriber({ assets: tokens })
+  const own = new OwnAddresses(ownAddresses)
   const found = new Map<string, ScoredTransactionJson>()
   for await (const { block } of source.blocks({ signal })) {
     const subjects = subjectsOf(block).map(describe)
@@ -113,14 +117,16 @@ async function readTransactions(
       if (!labels.has(transaction.hash)) continue
       const assets = assetsOf(transaction.chainId)
       const event = chainEventOf(subject, assets)
-      const payments = event.ledger.flatMap(({ address }) => paymentsOf(address, event))
+      const ofOwn = ownPaymentsIn(event, { own, assets }).payments
+      const others = event.ledger.filter(({ address }) => !own.isListed(address))
+      const payments = ofOwn.length > 0 ? ofOwn : others.flatMap(({ address }) => paymentsOf(address, event))
       const scored = {
         ...unscored,
         transaction,
         features: knownFeatures(subjects, row),
         beneficiary: beneficiaryOf(event),
       }
-      found.set(transaction.hash, { ...jsonOf(scored), payments: paymentsJson(payments, assets) })
+      found.set(transaction.hash, { ...jsonOf(scored), payments: storedPayments(payments, event, { own, assets }) })
     }
   }
   signal.throwIfAborted()

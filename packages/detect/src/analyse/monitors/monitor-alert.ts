@@ -2,6 +2,7 @@ import { severities } from '../../store/severity.ts'
 import type { Outcome } from '../alert.ts'
 import { detailsOf } from '../alert-details.ts'
 import type { Assets } from '../history/assets.ts'
+import { withExpectedRecipients } from '../next-steps.ts'
 import { limitMatches } from './match-details.ts'
 import type { Match } from './monitors.ts'
 
@@ -12,8 +13,6 @@ const nextSteps: Readonly<Record<string, string>> = {
   revert: 'Find out why the view reverts: the monitor cannot check its result until it works again.',
   silence: 'Check the keeper or service that should have acted.',
 }
-const expectedRecipientsStep =
-  "If the recipient is meant to get these funds, add it to the monitor's `expectedRecipients`."
 const maxSentences = 6
 
 /**
@@ -48,7 +47,7 @@ export function withMatches({ alert, withheld }: Outcome, all: readonly Match[],
     severity: isAttackWorse ? found.severity : worst.severity,
     detector: isAttackWorse ? found.detector : detector,
     explanation: [...sentences, ...(found ? [found.explanation] : [])].join(' '),
-    nextStep: isOutflow ? `${nextStep} ${expectedRecipientsStep}` : nextStep,
+    nextStep: isOutflow ? withExpectedRecipients(nextStep) : nextStep,
     own: [...new Set([...monitors, ...(alert?.own ?? [])])],
     monitors,
     isWorse: matches.some((match) => match.isWorse) || found?.isWorse,

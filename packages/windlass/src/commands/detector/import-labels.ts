@@ -21,6 +21,7 @@ export function importLabels(options: ImportFlags, context: CommandContext): Pro
       file: { kind: 'file', path: resolve(context.directory, path), ...fileOptionsOf(options) },
       label,
       assets: settings?.assets,
+      ownAddresses: settings?.ownAddresses,
       onNote: (text) => notes.push(text),
       signal: context.interruption.drain,
     })
