@@ -9,7 +9,7 @@ import { addressFrom, hashFrom } from './wallet-chain.ts'
 
 export const zero = `0x${'0'.repeat(40)}`
 export const safe = addressFrom('safe')
-export const signer = addressFrom('signer')
+const signer = addressFrom('signer')
 export const thief = addressFrom('thief')
 /** Amounts are whole tokens. The first three have prices, and the last is the protocol's own token. */
 export const [usd, dai, ether, gov] = ['USD', 'DAI', 'ETHER', 'GOV'].map(addressFrom) as [
