@@ -264,11 +264,11 @@ export const suites: readonly Suite[] = [
   },
   {
     name: 'ethereum-validator',
-    minutes: 10,
+    minutes: 18,
     waits: true,
     sources: ['packages/facts/src/keys', 'packages/render/src/**/*validator*'],
     project: 'chains',
-    tests: ['test/chains/validator-ethereum'],
+    tests: ['test/chains/validator-ethereum', 'test/chains/attestation-gate'],
     needs: ['lodestar', 'geth'],
     place: 'loopback',
   },

@@ -1,18 +1,13 @@
-import { execFile, spawn } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { globSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { promisify } from 'node:util'
 import { expect, test } from 'vitest'
 import { genesis, imports, networkConfig, printNetwork } from '../cluster/harness/stacks/ethereum-network.ts'
+import { bearEmptySlots, env, lodestar, lodestarHome, node, printed, runNode } from '../support/chains/lodestar.ts'
 import { healthText, outcomeOf } from '../support/chains/other-chains.ts'
 import { messageReceiver } from '../support/harness/message-receiver.ts'
 import { Place } from '../support/harness/place.ts'
 
-/** This folder has Lodestar 1.5.1 in node_modules, and the Node.js 20 that it needs as `node`. */
-const lodestarHome = process.env['LODESTAR_HOME'] ?? ''
-const node = join(lodestarHome, 'node')
-const lodestar = join(lodestarHome, 'node_modules/.bin/lodestar')
-const env = { LODESTAR_PRESET: 'minimal', NODE_BACKEND: 'js' }
 const slotSeconds = 4
 const slotsPerEpoch = 8
 /** The staker has these validators. A client outside Windlass has the others, which are enough for finality. */
@@ -22,19 +17,6 @@ const feeRecipient = `0x${'11'.repeat(20)}`
 const overEpochs = { timeout: 400_000, interval: 2_000 }
 /** A command takes CPU time from the clients, so it is repeated less often. */
 const overCommands = { ...overEpochs, interval: 10_000 }
-
-async function runNode(...words: string[]): Promise<string> {
-  return (await promisify(execFile)(node, words, { cwd: lodestarHome, env, maxBuffer: 2 ** 24 })).stdout
-}
-
-const printed = async (script: string) =>
-  (await runNode('--input-type=module', '--eval', script)).trim().split('\n').at(-1) ?? ''
-
-/**
- * After an epoch without blocks, as after a slow start, Lodestar waits for ever for a peer that is ahead. This version has no flag
- * for that limit, so its nodes load this script.
- */
-const bearEmptySlots = `Object.defineProperty(Object.prototype, 'slotImportTolerance', { get: () => 1000, set() {} })`
 
 /** Prints two headers of the same slot, both signed by the validator 15. */
 const printSlashing = (configFile: string, root: string) => `${imports}

@@ -15,6 +15,9 @@ export type GateSpec =
   /** The detector has scored transactions. */
   | { readonly kind: 'detector-scores'; readonly port: string; readonly minTransactions: number }
 
+/** How long a release waits for an attestation, unless the validator sets `dutySeconds`. */
+export const defaultDutySeconds = 360
+
 export interface DutiesGateSpec {
   readonly kind: 'validator-duties'
   /** The chain whose consensus clients are asked, and their number. */

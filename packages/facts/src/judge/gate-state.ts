@@ -27,8 +27,8 @@ export type GateFacts =
       /** Says what a pass does not include, in words: a long sync, or a reference node that could not be asked. */
       readonly remarks?: readonly string[] | undefined
     }
-  /** The attestations of a validator that were included, or why none was waited for. */
-  | { readonly kind: 'duties'; readonly summary: string }
+  /** The attestations of a validator that were included, or why none was waited for. The result repeats a `note`. */
+  | { readonly kind: 'duties'; readonly summary: string; readonly note?: string | undefined }
   | { readonly kind: 'detector'; readonly scoredTransactions: number; readonly wanted: number }
 
 export interface ReplicaFact {

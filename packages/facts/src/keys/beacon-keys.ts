@@ -34,6 +34,9 @@ export async function askRegistered(beacon: Beacon, ids: readonly string[]): Pro
 /** Attestations for an epoch may be included until the end of the next one. */
 export const settledEpochs = 2
 
+/** A validator that has started looks for a doppelganger for up to three epochs, and attests in the one after. */
+export const silentEpochs = 4
+
 export interface Attestations {
   readonly epoch: number
   /** These public keys had to attest in it. */

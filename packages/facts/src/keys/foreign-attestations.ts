@@ -50,7 +50,7 @@ async function askGenesisMs({ ask, presentSlot, epochMs, slotsPerEpoch }: Beacon
 const livenessSchema = z.array(z.object({ index: z.coerce.string(), is_live: z.boolean() })).min(1)
 
 /** Lists the keys that were seen in an epoch. Old versions of Lodestar have a route of their own. */
-async function askLiveKeys(
+export async function askLiveKeys(
   { ask }: Beacon,
   epoch: number,
   registered: readonly Registered[],

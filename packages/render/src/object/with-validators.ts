@@ -1,3 +1,4 @@
+import { defaultDutySeconds } from '@windlass/interfaces/gate-spec'
 import { omitEmpty } from '@windlass/interfaces/omit-empty'
 import { variableOfKey } from '@windlass/interfaces/process-environment'
 import type { Component, ComponentOf } from '@windlass/stack/component'
@@ -38,8 +39,6 @@ const described = Symbol('validator')
 export function validatorOf(component: Component): Validator | undefined {
   return (component as { [described]?: Validator })[described]
 }
-
-const defaultDutySeconds = 360
 
 /** The gates of a workload, and for a validator that signs the one for its duties. */
 export function withDuties<W extends Pick<Workload, 'gates'>>(workload: W, { components }: Stack, name: string): W {

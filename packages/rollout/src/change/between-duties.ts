@@ -19,6 +19,8 @@ interface Interruption {
   readonly isOwn: boolean
   /** Whether the replicas restart automatically. A permanent stop may be an emergency, so it never waits for a proposal. */
   readonly isBrief: boolean
+  /** Whether the node syncs again from nothing before it serves. */
+  readonly isResync: boolean
 }
 
 const mostWaitedEpochs = 2
@@ -55,9 +57,25 @@ export function interruptionsOf(
           spec,
           isOwn: stop.resource === workload.resource,
           isBrief: isBrief(stop),
+          isResync: resyncs(operations, stop.resource),
         })),
     )
   })
+}
+
+function resyncs(operations: RunnablePlan['operations'], resource: string): boolean {
+  return operations
+    .filter((one) => one.resource === resource)
+    .some((one) =>
+      one.kind === 'restart-replica'
+        ? one.task?.words[0] === 'resync'
+        : one.kind === 'reset-directory' && one.name === 'execution' && one.how !== 'undo',
+    )
+}
+
+function absenceInWords({ isBrief, isResync }: Interruption): string {
+  if (isResync) return ' and syncs again, which takes many hours on mainnet'
+  return isBrief ? ', usually for less than an epoch' : ''
 }
 
 /** Returns a warning for each interrupted validator, with the cost of the interruption and the upcoming duties. */
@@ -71,10 +89,10 @@ export function dutyWarnings(
     (one, other) => Number(one.isOwn) - Number(other.isOwn) || Number(one.isBrief) - Number(other.isBrief),
   )
   const warnings = [...new Map(ownLast.map((one) => [one.component, one])).values()].map(async (interruption) => {
-    const { component, spec, isOwn, isBrief } = interruption
+    const { component, spec, isOwn } = interruption
     const cost = isOwn
       ? `${component} stops signing. With doppelganger protection, it also misses two or three epochs after its start.`
-      : `${component} cannot sign while ${spec.chain} is away${isBrief ? ', usually for less than an epoch' : ''}.`
+      : `${component} cannot sign while ${spec.chain} is away${absenceInWords(interruption)}.`
     const ahead = await askProposals(context, spec)
     if (ahead === undefined) return `${cost} Its duties cannot be read, so nothing waits for them.`
     const { beacon, slots, lastEpoch } = ahead

@@ -175,10 +175,11 @@ async function conclude<Plan extends RunnablePlan, Result>(
   const applied = after?.resources.filter(({ id }) =>
     plan.operations.some(({ kind, resource }) => kind === 'apply' && resource === id),
   )
-  const notes =
+  const scheduled =
     after && applied && trace.ran.state === 'completed'
       ? scheduledNotes(plan.rendered, { ...after, resources: applied })
       : []
+  const notes = [...scheduled, ...gateNotes(trace)]
   const verdict = {
     ...judged,
     notes: notes.length > 0 ? notes : undefined,
@@ -188,6 +189,12 @@ async function conclude<Plan extends RunnablePlan, Result>(
   if (ending.entry)
     await writeVerdict({ records: target.records, signal }, ending.entry, verdict).catch(() => undefined)
   return verdict
+}
+
+function gateNotes({ events }: Trace): readonly string[] {
+  return events.flatMap(
+    (one) => (one.type === 'operation-finished' && one.facts?.kind === 'duties' && one.facts.note) || [],
+  )
 }
 
 async function nextSteps<Plan extends RunnablePlan, Result>(

@@ -18,7 +18,7 @@ export const baselineSchema = z.object({
   secondSigners: z.array(z.string()).optional(),
   undeclaredSigners: z.array(z.string()).optional(),
   /** The replicas that started without a conclusive check for a second signer, each with the reason. */
-  uncheckedKeys: z.array(z.object({ replica: z.string(), what: z.string() })).optional(),
+  uncheckedKeys: z.array(z.object({ replica: z.string(), what: z.string(), atMs: z.number().optional() })).optional(),
   /** The URLs of routes that have responded before. If one stops responding, that counts as a hang. */
   answeredRoutes: z.array(z.string()).optional(),
   /** The last good status of each test request, by its id. */

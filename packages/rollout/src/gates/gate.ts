@@ -19,6 +19,8 @@ export interface GateContext<Spec extends GateSpec = GateSpec> extends TargetCon
   readonly keySharers?: KeyedNode[] | undefined
   /** Ordinals of the replicas that a rollback replaces; omitted for other changes, and if it replaces all at once. */
   readonly restored?: readonly number[] | undefined
+  /** Whether the plan adds the resource, so that its rollback would remove it. */
+  readonly isAdded?: boolean | undefined
   /** Once these services are ready, a few equal exits fail a replica. If omitted, it gets its whole restart budget. */
   readonly awaitedByExits?: readonly Resource[] | undefined
   readonly operation: OperationOf<'gate'> & { readonly gate: Spec }

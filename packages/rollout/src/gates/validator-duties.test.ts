@@ -15,9 +15,13 @@ interface Network {
   readonly hasRewards: boolean
   readonly hasBalances?: boolean
   readonly activationEpoch?: number
+  /** The first key proposes the block of this slot. */
+  readonly proposedSlot?: number
+  readonly liveEpoch?: number
 }
 
-function contextOf({ slotSeconds, attests, hasRewards, hasBalances = !hasRewards, activationEpoch = 0 }: Network) {
+function contextOf(network: Network) {
+  const { slotSeconds, attests, hasRewards, hasBalances = !hasRewards, activationEpoch = 0 } = network
   const { clock, target } = simulate()
   const beganMs = clock.nowMs()
   const slot = () => 80 + Math.floor((clock.nowMs() - beganMs) / 1_000 / slotSeconds)
@@ -26,6 +30,9 @@ function contextOf({ slotSeconds, attests, hasRewards, hasBalances = !hasRewards
     const number = Number(/\/(\d+)(\/|$)/.exec(path)?.[1])
     if (path.endsWith('/spec')) return { SLOTS_PER_EPOCH: '8', SECONDS_PER_SLOT: `${slotSeconds}` }
     if (path.endsWith('/syncing')) return { head_slot: `${slot()}`, sync_distance: '0' }
+    if (path.includes('/headers/'))
+      return { header: { message: { proposer_index: number === network.proposedSlot ? '0' : '9' } } }
+    if (path.includes('/liveness/')) return [{ index: '0', is_live: number === network.liveEpoch }]
     const each = publicKeys.map((pubkey, index) => ({
       index: `${index}`,
       validator: { pubkey, activation_epoch: `${activationEpoch}`, exit_epoch: '18446744073709551615' },
@@ -51,14 +58,43 @@ function contextOf({ slotSeconds, attests, hasRewards, hasBalances = !hasRewards
   return { target: Object.assign(target, { call }), clock, signal, rendered: { resources: [], workloads: [workload] } }
 }
 
-async function verdictOf(network: Network): Promise<string | undefined> {
+async function reportOf(network: Network, { isAdded = false, waitMs = 360_000 } = {}) {
   const place = operationOn({ id: 'v', component: 'validators', phase: 'core' }, [])
-  const judged = { gate: spec, scope: { kind: 'component' }, stalledNetwork: 'fail' } as const
+  const judged = { gate: { ...spec, waitMs }, scope: { kind: 'component' }, stalledNetwork: 'fail' } as const
   const operation = { ...place, ...judged, id: 'gate', kind: 'gate', reason: '' } as const
-  for await (const { state, reason } of validatorDuties({ ...contextOf(network), operation }))
-    if (state !== 'waiting') return `${state}: ${reason}`
-  return undefined
+  for await (const report of validatorDuties({ ...contextOf(network), operation, isAdded }))
+    if (report.state !== 'waiting') return report
+  return expect.fail('the gate has ended without a verdict')
 }
+
+async function verdictOf(network: Network): Promise<string> {
+  const { state, reason } = await reportOf(network)
+  return `${state}: ${reason}`
+}
+
+const silent = { slotSeconds: 3, attests: (_: number, epoch: number) => epoch <= 10, hasRewards: true }
+
+it.each([
+  ['has proposed a block', { proposedSlot: 115 }, false, 'has signed the block of slot 115'],
+  ['attests in an epoch that is not settled', { liveEpoch: 15 }, false, 'has signed an attestation in epoch 15'],
+  ['is new', {}, true, 'has not been seen to sign'],
+])('does not fail a validator that %s', async (_, signs, isAdded, words) => {
+  expect(await reportOf({ ...silent, ...signs }, { isAdded })).toMatchObject({
+    state: 'pass',
+    unverified: [{ kind: 'attestation', what: expect.stringContaining(words) }],
+  })
+})
+
+it('does not count a block of the earlier process', async () => {
+  expect(await verdictOf({ ...silent, proposedSlot: 80 })).toMatch(/^fail/)
+})
+
+it('leaves a note on a chain with long epochs, and an open check if the user has shortened the wait', async () => {
+  const long = await reportOf({ ...silent, slotSeconds: 48 })
+  expect(long.facts).toMatchObject({ note: expect.stringContaining('no attestation of validators was awaited') })
+  expect(long.unverified).toBeUndefined()
+  expect((await reportOf(silent, { waitMs: 0 })).unverified).toMatchObject([{ kind: 'attestation' }])
+})
 
 it.each([true, false])('reports attestations of the new process only, with the rewards API: %s', async (hasRewards) => {
   const attests = (_: number, epoch: number) => epoch <= 10 || epoch >= 14

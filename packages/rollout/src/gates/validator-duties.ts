@@ -1,25 +1,31 @@
 import { type Beacon, findBeacon } from '@windlass/facts/beacon'
-import { type Attestations, askAttestations, askRegistered, settledEpochs } from '@windlass/facts/beacon-keys'
+import {
+  type Attestations,
+  askAttestations,
+  askRegistered,
+  type Registered,
+  settledEpochs,
+  silentEpochs,
+} from '@windlass/facts/beacon-keys'
 import type { GateReport } from '@windlass/facts/gate-state'
-import type { DutiesGateSpec } from '@windlass/interfaces/gate-spec'
+import { findRecentSignature } from '@windlass/facts/recent-signatures'
+import { type DutiesGateSpec, defaultDutySeconds } from '@windlass/interfaces/gate-spec'
 import { hasDoppelganger } from '@windlass/target/condition'
 import type { Gate, GateContext } from './gate.ts'
 
-/** A validator that has started looks for a doppelganger for up to three epochs, and attests in the one after. */
-const silentEpochs = 4
-/** The most epochs that pass between the start of a validator and the settlement of its first attestation. */
+/** The most epochs that pass between the readiness of a validator and the settlement of its first attestation. */
 const waitedEpochs = silentEpochs + settledEpochs + 1
 /** Time in which the nodes of a first release start. */
 const nodeStartMs = 60_000
 const lookMs = 3_000
 
-function reportOf(state: GateReport['state'], reason: string): GateReport {
-  return { state, reason, facts: { kind: 'duties', summary: reason } }
+function reportOf(state: GateReport['state'], reason: string, note?: string): GateReport {
+  return { state, reason, facts: { kind: 'duties', summary: reason, note } }
 }
 
 /**
- * Passes once an attestation that was made after the gate began is in a block. If that cannot be waited for, it passes and
- * says so.
+ * Passes once an attestation that was made after the gate began is in a block. It begins when the validator is ready. If
+ * no attestation can be waited for, it passes and says so.
  */
 export const validatorDuties: Gate<DutiesGateSpec> = async function* (context) {
   const { clock, signal, operation } = context
@@ -37,7 +43,7 @@ export const validatorDuties: Gate<DutiesGateSpec> = async function* (context) {
 class AttestationWait {
   readonly #context: GateContext<DutiesGateSpec>
   readonly #startedMs: number
-  #period: { readonly firstEpoch: number; readonly endMs: number } | undefined
+  #period: { readonly firstSlot: number; readonly endMs: number } | undefined
 
   constructor(context: GateContext<DutiesGateSpec>) {
     this.#context = context
@@ -58,13 +64,9 @@ class AttestationWait {
     return typeof beacon === 'string' ? this.#withoutBeacon(beacon === 'silent') : this.#withBeacon(beacon)
   }
 
-  /** Passes the gate, and leaves the attestation as an open check. */
+  /** Ends the wait without a result. */
   giveUp(why: string): GateReport {
-    const what = `no attestation of ${this.#context.operation.component} was awaited: ${why}`
-    return {
-      ...reportOf('pass', `could not wait for an attestation: ${why}`),
-      unverified: [{ what, command: 'windlass verify', kind: 'attestation' }],
-    }
+    return leftOpen(this.#notAwaited(why), `could not wait for an attestation: ${why}`)
   }
 
   #withoutBeacon(isSilent: boolean): GateReport {
@@ -78,30 +80,59 @@ class AttestationWait {
     const { clock, operation } = this.#context
     const { gate: spec, component } = operation
     const neededMs = waitedEpochs * beacon.epochMs
-    if (neededMs > spec.waitMs)
-      return this.giveUp(
-        `that takes up to ${Math.ceil(neededMs / 60_000)} minutes; \`windlass health\` reports missed ones`,
-      )
+    if (neededMs > spec.waitMs) return this.#skip(neededMs)
     if (this.#period === undefined && beacon.presentEpoch - beacon.headEpoch > 1)
       return this.giveUp(`${spec.chain} is not in sync`)
-    this.#period ??= { firstEpoch: beacon.presentEpoch, endMs: clock.nowMs() + neededMs }
+    this.#period ??= { firstSlot: beacon.presentSlot, endMs: clock.nowMs() + neededMs }
 
     const registered = await askRegistered(beacon, spec.publicKeys)
     const attestations = registered && (await askAttestations(beacon, registered))
     if (attestations?.due.size === 0) return this.giveUp('none of its keys is active')
-    const decision = attestations && judgeAttestations(attestations, this.#period.firstEpoch)
+    const { firstSlot } = this.#period
+    const decision = attestations && (await this.#judge(attestations, { beacon, registered, firstSlot }))
     if (decision) return decision
     if (clock.nowMs() >= this.#period.endMs)
       return this.giveUp(`${spec.chain} ${attestations ? 'adds too few blocks' : 'does not say what was included'}`)
     return reportOf('waiting', `${component} has no attestation in a block yet, at epoch ${beacon.presentEpoch}`)
   }
+
+  /** A chain whose epochs are too long for the default wait leaves no open check, because every change would leave it. */
+  #skip(neededMs: number): GateReport {
+    const why = `that takes up to ${Math.ceil(neededMs / 60_000)} minutes; \`windlass health\` reports missed ones`
+    if (neededMs <= defaultDutySeconds * 1_000) return this.giveUp(why)
+    return reportOf('pass', `could not wait for an attestation: ${why}`, this.#notAwaited(why))
+  }
+
+  #notAwaited(why: string): string {
+    return `no attestation of ${this.#context.operation.component} was awaited: ${why}`
+  }
+
+  /** Decides the gate by the attestations of a settled epoch. Returns undefined if that epoch is too early to tell. */
+  async #judge({ epoch, due, missed }: Attestations, watched: WatchedKeys): Promise<GateReport | undefined> {
+    const { beacon, registered, firstSlot } = watched
+    const { operation, isAdded } = this.#context
+    const firstEpoch = Math.floor(firstSlot / beacon.slotsPerEpoch)
+    if (epoch <= firstEpoch) return undefined
+    const included = due.size - missed.size
+    const counted = `${included} of ${due.size} attestations of epoch ${epoch} were included`
+    if (included > 0) return reportOf('pass', counted)
+    if (epoch < firstEpoch + silentEpochs) return undefined
+    const signature = await findRecentSignature(beacon, registered, firstSlot)
+    if (signature) return leftOpen(`${operation.component} has signed ${signature}, but ${counted}`)
+    // A rollback would remove it, so that its keys would sign nowhere.
+    if (isAdded) return leftOpen(`${operation.component} runs, but has not been seen to sign: ${counted}`)
+    return reportOf('fail', `it runs, but signs nothing: ${counted}`)
+  }
 }
 
-/** Decides the gate by the attestations of a settled epoch. Returns undefined if that epoch is too early to tell. */
-function judgeAttestations({ epoch, due, missed }: Attestations, firstEpoch: number): GateReport | undefined {
-  if (epoch <= firstEpoch) return undefined
-  const included = due.size - missed.size
-  const counted = `${included} of ${due.size} attestations of epoch ${epoch} were included`
-  if (included > 0) return reportOf('pass', counted)
-  return epoch >= firstEpoch + silentEpochs ? reportOf('fail', `it runs, but signs nothing: ${counted}`) : undefined
+interface WatchedKeys {
+  readonly beacon: Beacon
+  readonly registered: readonly Registered[]
+  /** The slot in which the wait began. */
+  readonly firstSlot: number
+}
+
+/** Passes the gate, and leaves the attestation as an open check. */
+function leftOpen(what: string, reason = what): GateReport {
+  return { ...reportOf('pass', reason), unverified: [{ what, command: 'windlass verify', kind: 'attestation' }] }
 }

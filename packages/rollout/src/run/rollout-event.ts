@@ -53,6 +53,8 @@ export type RolloutEvent =
   | (OperationEvent & {
       readonly type: 'operation-progress'
       readonly verdict: GateState
+      /** The operation has waited for the right moment, and only begins now. */
+      readonly endsDelay?: true | undefined
       readonly facts?: GateFacts | undefined
     })
   | (OperationEvent & {

@@ -309,6 +309,14 @@ async function undoneReplacement(
     .find((other) => other.resource === resource && other.ordinal === replica?.ordinal)
 }
 
+/** Whether a plan creates a resource that takes the place of none. */
+function adds({ operations }: OperationContext['plan'], resource: string): boolean {
+  const own = operations.filter((one) => one.resource === resource)
+  return (
+    own.some((one) => one.kind === 'apply' && one.effect === 'create') && !own.some(({ kind }) => kind === 'remove')
+  )
+}
+
 /** Waits for a gate. `repeats` limits how often an undone replacement is retried. */
 async function passGate(
   operation: OperationOf<'gate'>,
@@ -322,7 +330,7 @@ async function passGate(
   const hasOwnTime = context.deadlines?.gateMs !== undefined || wait?.migrations.isExpected(operation)
   const restored = restoredOrdinals(plan, operation.resource)
   const awaited = hasOwnTime ? undefined : awaitedByExits(plan, operation.resource)
-  const judged = runAnyGate({ ...gate, restored, awaitedByExits: awaited })
+  const judged = runAnyGate({ ...gate, restored, awaitedByExits: awaited, isAdded: adds(plan, operation.resource) })
   const reports = wait?.migrations.concerns(operation) ? awaitingMigrations(judged, { ...wait, operation }) : judged
   for await (const report of reports) {
     if (report.state === 'pass') {

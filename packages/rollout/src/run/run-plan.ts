@@ -11,6 +11,7 @@ import type { CheckedPlan } from '../plan/clearance.ts'
 import { strategyOf } from '../plan/plan-strategy.ts'
 import { bystanderTrouble } from '../plan/release/bystanders.ts'
 import type { ReleaseNumbers } from '../traffic/canary-gates.ts'
+import { type AwaitMoment, awaitAndReport } from './await-moment.ts'
 import { ClearedRun } from './cleared-run.ts'
 import { componentChanges } from './component-changes.ts'
 import { deadlineMs, defaultDeadlines, limitHint, stopDeadlineMs } from './deadlines.ts'
@@ -60,10 +61,8 @@ export interface RunPlanOptions {
   readonly backUp?: BackUpStep | undefined
   /** Delays an operation. Its time limit starts afterwards. */
   readonly delay?: (operation: AnyOperation, signal: AbortSignal) => Promise<void>
-  /** Waits until an operation is least disruptive, and reports why it is waiting. Runs after `delay`. */
-  readonly awaitMoment?:
-    | ((operation: AnyOperation, report: (reason: string) => void, signal: AbortSignal) => Promise<void>)
-    | undefined
+  /** Runs after `delay`. */
+  readonly awaitMoment?: AwaitMoment | undefined
   readonly onUnverified?: (unverified: Unverified, operation: AnyOperation) => void
 }
 
@@ -227,11 +226,12 @@ class PlanRun {
   }
 
   async #doWithinTime(operation: AnyOperation, halted: AbortSignal): Promise<OperationOutcome> {
-    const { plan, clock, emit, deadlines, lost = this.#never } = this.#options
+    const { plan, clock, emit, deadlines, awaitMoment, lost = this.#never } = this.#options
     if (this.#options.delay) await this.#options.delay(operation, halted)
-    const waiting = (reason: string) =>
-      emit({ type: 'operation-progress', ...this.#event(operation), verdict: { state: 'waiting', reason } })
-    if (this.#options.awaitMoment) await this.#options.awaitMoment(operation, waiting, halted)
+    if (awaitMoment)
+      await awaitAndReport(operation, { awaitMoment, signal: halted }, (progress) =>
+        emit({ type: 'operation-progress', ...this.#event(operation), ...progress }),
+      )
     const covered = this.#coveredLater(operation)
     if (covered) return { state: 'skipped', reason: covered }
 

@@ -1,12 +1,15 @@
-import { dutiesGateOf, findSyncedBeacon } from '@windlass/facts/beacon'
+import { dutiesGateOf, findBeacon } from '@windlass/facts/beacon'
+import { silentEpochs } from '@windlass/facts/beacon-keys'
 import { canTestify } from '@windlass/facts/foreign-votes'
 import type { Unverified } from '@windlass/facts/gate-state'
+import type { DutiesGateSpec } from '@windlass/interfaces/gate-spec'
 import type { Holder } from '@windlass/target/claim'
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
 import { readBaseline, updateBaseline } from '../../gates/baseline-record.ts'
 import { witnessesOf } from '../../gates/voter-witnesses.ts'
 import { chainGateOf } from '../../plan/chain-gate.ts'
+import { serves } from '../../plan/replica-state.ts'
 import type { Release } from '../../records/release.ts'
 import type { TargetContext } from '../../store/target-context.ts'
 import type { RuleReport } from '../apply-rules.ts'
@@ -15,10 +18,11 @@ import { mayHaveVoted, replicasOf } from '../situation.ts'
 
 /** Records the replicas that start unchecked, and forgets those that were checked. The caller holds the lock. */
 export function recordKeyChecks(
-  { target, signal }: TargetContext,
+  { target, clock, signal }: TargetContext,
   { unverified, checkedReplicas = [] }: RuleReport,
 ): Promise<void> {
-  const added = unverified.flatMap(({ replica, what }) => (replica === undefined ? [] : { replica, what }))
+  const atMs = clock.nowMs()
+  const added = unverified.flatMap(({ replica, what }) => (replica === undefined ? [] : { replica, what, atMs }))
   const outdated = [...checkedReplicas, ...added.map(({ replica }) => replica)]
   return updateBaseline(target.records, signal, ({ uncheckedKeys = [] }) => {
     const entries = [...uncheckedKeys.filter(({ replica }) => !outdated.includes(replica)), ...added]
@@ -41,11 +45,20 @@ export async function uncheckedKeys(
   if (recorded.length === 0) return []
   const situation = await readSituation(context, { wanted: release, releases: [release], observation })
   const signers = situation.wanted.filter(mayHaveVoted)
-  const entries = recorded.map(async ({ replica, what }): Promise<readonly Unverified[]> => {
+  const entries = recorded.map(async ({ replica, what, atMs = 0 }): Promise<readonly Unverified[]> => {
     const holder = signers.find((one) =>
       replicasOf(situation, one).some(({ name }) => [name, one.name].includes(replica)),
     )
     if (holder === undefined) return []
+    const check = { kind: 'unchecked-key', subject: holder.component, replica } as const
+    const [duties] = release.rendered.workloads.flatMap(
+      (one) => (one.resource === holder.resource && dutiesGateOf(one)) || [],
+    )
+    if (duties) {
+      if (replicasOf(situation, holder).some(serves) && (await hadTimeToCheck(context, duties, atMs))) return []
+      const advice = `Its client checks that itself before it signs, which takes up to ${silentEpochs} epochs`
+      return [{ ...check, what: `${what}. ${advice}`, command: 'windlass verify' }]
+    }
     const signer = { rendered: release.rendered, observation, holder, replica, network: nodes[replica]?.network }
     const [advice, command] = (await hasWitnessNow(context, signer))
       ? [
@@ -56,9 +69,18 @@ export async function uncheckedKeys(
           'Make sure that no other machine runs this key. Do not stop it until a witness answers, because `start` may be refused',
           `windlass verify --checked ${holder.component}`,
         ]
-    return [{ what: `${what}. ${advice}`, command, kind: 'unchecked-key', subject: holder.component, replica }]
+    return [{ ...check, what: `${what}. ${advice}`, command }]
   })
   return (await Promise.all(entries)).flat()
+}
+
+const mainnetEpochMs = 384_000
+
+/** Whether the doppelganger check of an Ethereum validator has ended. Had it failed, the validator would be stopped. */
+async function hadTimeToCheck(context: TargetContext, spec: DutiesGateSpec, startedAtMs: number): Promise<boolean> {
+  const beacon = await findBeacon({ ...context, spec })
+  const epochMs = typeof beacon === 'string' ? mainnetEpochMs : beacon.epochMs
+  return context.clock.nowMs() - startedAtMs >= silentEpochs * epochMs
 }
 
 interface RunningSigner {
@@ -72,8 +94,6 @@ interface RunningSigner {
 async function hasWitnessNow(context: TargetContext, signer: RunningSigner): Promise<boolean> {
   const { rendered, holder, replica, network } = signer
   const workload = rendered.workloads.find(({ resource }) => resource === holder.resource)
-  const duties = workload && dutiesGateOf(workload)
-  if (duties) return (await findSyncedBeacon({ ...context, spec: duties })) !== undefined
   const spec = chainGateOf(workload)
   if (spec === undefined) return false
   const stopping = replica === holder.name ? replicasOf(signer, holder).map(({ name }) => name) : []

@@ -13,7 +13,8 @@ import {
 import { isAllStopped, unstoppedOrdinals } from '../replica-state.ts'
 
 /**
- * The gates of one resource: readiness, and the gates that its workload declares. They run in parallel.
+ * The gates of one resource: readiness, and the gates that its workload declares. They run in parallel, except that
+ * a validator's silent epochs count from its readiness.
  *
  * Before the first node of a network is replaced only the chain gate runs: no other gate tells whether the network
  * produces blocks.
@@ -37,7 +38,10 @@ export function gateOperations(options: ResourceStep, wholeScope: GateScope): Op
     return {
       id: `gate:${resource.id}:${spec.kind}${occurrence === 0 ? '' : occurrence + 1}${step}`,
       kind: 'gate',
-      ...operationOn(resource, after),
+      ...operationOn(
+        resource,
+        spec.kind === 'validator-duties' ? [`gate:${resource.id}:replicas-ready${step}`] : after,
+      ),
       reason: gateReason(spec, scope, options),
       gate: withEarlierUpgrades(context, spec, resource.component),
       scope,

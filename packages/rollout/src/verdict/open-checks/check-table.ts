@@ -19,6 +19,7 @@ import {
   canBackUp,
   diagnoseUntilReady,
   hasCurrentSettings,
+  hasNoDuties,
   hasPassed,
   hasPodRun,
   hasRecovered,
@@ -134,7 +135,7 @@ export const checkTable: Readonly<Record<UnverifiedKind, CheckRow>> = {
     lifetime: 'state',
     subject: 'replica',
     meaning: 'A key started although no witness could say whether it signs elsewhere',
-    next: '`windlass stop` and `start`, once a witness answers',
+    next: '`windlass stop` and `start`, once a witness answers; for Ethereum, `windlass verify` after four epochs',
     find: (now) => uncheckedKeys(now, now.release, now.observation),
     concernsAction: ({ found }) => found.some(({ kind }) => kind === 'unchecked-key'),
     forget: (now, checks) =>
@@ -152,9 +153,9 @@ export const checkTable: Readonly<Record<UnverifiedKind, CheckRow>> = {
   attestation: {
     lifetime: 'event',
     subject: 'component',
-    meaning: 'The change did not wait for a validator to attest',
+    meaning: 'The change has not seen an attestation of a validator in a block',
     next: '`windlass verify`, later',
-    isSettled: hasPassed('validator-duties'),
+    isSettled: (check, now) => hasPassed('validator-duties')(check, now) || hasNoDuties(check, now),
   },
   bystander: {
     lifetime: 'event',

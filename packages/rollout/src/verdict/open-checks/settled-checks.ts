@@ -1,3 +1,4 @@
+import { dutiesGateOf } from '@windlass/facts/beacon'
 import type { Unverified } from '@windlass/facts/gate-state'
 import type { GateSpec } from '@windlass/interfaces/gate-spec'
 import type { ObservedResource } from '@windlass/target/observation'
@@ -25,6 +26,13 @@ export function hasPassed(gate: GateSpec['kind']): EventLifetime['isSettled'] {
     if (run === undefined || (run.stage === 'action' && gate === 'chain')) return false
     return run.operations.some((one) => one.kind === 'gate' && one.gate.kind === gate && one.component === subject)
   }
+}
+
+/** Whether a validator is not meant to attest any more, as with `signing: false`. */
+export function hasNoDuties({ subject }: Unverified, { release }: CheckContext): boolean {
+  return (
+    subject !== undefined && !release.rendered.workloads.some((one) => one.component === subject && dutiesGateOf(one))
+  )
 }
 
 function isReady(check: Unverified, now: CheckContext): boolean {

@@ -41,6 +41,18 @@ test.each([
   expect(stderr()).toContain(line)
 })
 
+test('the downtime begins after the wait for a proposal', () => {
+  const { terminal, stderr } = recordedTerminal()
+  using reporter = briefReporter(terminal)
+  const components = [{ component: 'node', effect: 'updated', operations: 1, hasOutage: true }] as const
+  const verdict = { state: 'waiting', reason: 'node changes' } as const
+  reporter.emit({ type: 'plan-started', stage: 'release', operations: 1, components, warnings: [], atMs: 0 })
+  reporter.emit({ type: 'operation-started', ...ofNode, kind: 'apply', reason: 'node changes', atMs: 0 })
+  reporter.emit({ type: 'operation-progress', ...ofNode, verdict, endsDelay: true, atMs: 60_000 })
+  reporter.emit({ type: 'operation-finished', ...ofNode, tookMs: 100_000, atMs: 100_000 })
+  expect(stderr()).toContain('down for up to 40 s')
+})
+
 test('a terminal gets one line, which makes room for a warning', () => {
   const { terminal, stderr } = recordedTerminal()
   using reporter = briefReporter({ ...terminal, stderr: { ...terminal.stderr, isTerminal: true } })

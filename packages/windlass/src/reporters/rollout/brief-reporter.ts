@@ -51,6 +51,8 @@ export function briefReporter(terminal: Terminal): BriefReporter {
       case 'operation-finished':
         return [...components.finish(event), ...warningLines(event.left)]
       case 'operation-progress':
+        components.progress(event)
+        return []
       case 'operation-failed':
         return []
       default:
@@ -119,16 +121,26 @@ class ComponentLines {
   #open = new Map<string, ComponentChange & { readonly finished: Set<string> }>()
   /** The outage of a component that has not become ready counts from the start of the release until the end of its rollback. */
   readonly #startedAtMs = new Map<string, number>()
+  readonly #firstOperations = new Map<string, string>()
   #width = 0
 
   expect({ components = [] }: EventOf<'plan-started'>): void {
+    this.#firstOperations.clear()
     this.#open = new Map(components.map((change) => [change.component, { ...change, finished: new Set() }]))
     for (const { component, hasOutage } of components) if (!hasOutage) this.#startedAtMs.delete(component)
     this.#width = Math.max(this.#width, ...components.map((change) => nameOf(change).length))
   }
 
-  start({ component, kind, atMs }: EventOf<'operation-started'>): void {
-    if (kind !== 'gate' && !this.#startedAtMs.has(component)) this.#startedAtMs.set(component, atMs)
+  start({ component, operation, kind, atMs }: EventOf<'operation-started'>): void {
+    if (kind === 'gate' || this.#startedAtMs.has(component)) return
+    this.#startedAtMs.set(component, atMs)
+    this.#firstOperations.set(component, operation)
+  }
+
+  /** A component still serves while its first operation waits for the right moment. */
+  progress({ component, operation, endsDelay, atMs }: EventOf<'operation-progress'>): void {
+    if (!endsDelay || this.#firstOperations.get(component) !== operation) return
+    if (this.#open.get(component)?.hasOutage) this.#startedAtMs.set(component, atMs)
   }
 
   finish({ component, operation, stage, atMs }: EventOf<'operation-finished'>): readonly string[] {
