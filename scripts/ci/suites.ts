@@ -263,6 +263,14 @@ export const suites: readonly Suite[] = [
     tests: ['test/chains/stall-advice'],
   },
   {
+    name: 'confirmed-blocks',
+    minutes: 15,
+    waits: true,
+    sources: ['packages/chain/src/{ledger,node}', 'packages/rollout/src/**/{resync-*,genesis-rule,passed-forks}*'],
+    project: 'chains',
+    tests: ['test/chains/confirmed-blocks'],
+  },
+  {
     name: 'ethereum-validator',
     minutes: 18,
     waits: true,

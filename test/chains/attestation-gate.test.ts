@@ -74,8 +74,8 @@ test.skipIf(lodestarHome === '')(
     await expect.poll(headSlot, { timeout: 400_000, interval: 2_000 }).toBeGreaterThan(8)
 
     describe({ node: chain, validators })
-    const [exitCode, added] = await outcomeOf(place, ['deploy'])
-    expect(exitCode, added).toBe(0)
+    const { stdout, stderr } = await place.done(['deploy'], { maxRunMs: 900_000 })
+    const added = stderr + stdout
     expect.soft(added).toMatch(/[1-3] of 3 attestations of epoch \d+ were included/)
     expect.soft(added).not.toContain('not verified')
     expect.soft((await place.done(['status'])).stdout).not.toContain('windlass stop')

@@ -63,6 +63,7 @@ test('a member that has missed a fork says so, and returns with a consent for th
     await using member = await start('member', withFork, peers)
     expect((await member.until(({ height }) => height === 9)).rewind).toMatchObject({ from: 5, to: 3 })
     await expect.poll(removedData).toEqual([])
+    expect((await member.status()).details?.removals).toEqual([expect.not.objectContaining({ lostFrom: 4 })])
   }
   await expect(start('member', withoutFork, peers)).rejects.toThrow('6 stored blocks contradict')
 })
@@ -71,9 +72,12 @@ test('a rewind for a mistyped fork is undone by the old genesis', async () => {
   const { dataDir, start, removedData } = await consortium()
   const genesisFile = join(dataDir, 'genesis.json')
   await writeFile(genesisFile, JSON.stringify(withFork))
-  expect(await rewindChain({ dataDir, genesisFile })).toEqual({ removedBlocks: 2, height: 3 })
-  await (await start('member', withFork))[Symbol.asyncDispose]()
-  expect(await removedData()).toHaveLength(1)
+  expect(await rewindChain({ dataDir, genesisFile })).toMatchObject({ removedBlocks: 2, height: 3 })
+  {
+    await using member = await start('member', withFork)
+    const [copy] = await removedData()
+    expect((await member.status()).details?.removals).toMatchObject([{ from: 4, lostFrom: 4, to: 5, copy }])
+  }
 
   await using member = await start('member', withoutFork)
   expect(await member.status()).toMatchObject({ height: 5 })
@@ -87,7 +91,11 @@ test.each([
   const { dataDir, start, startPartner, removedData } = await consortium()
   await rename(join(dataDir, 'ledger'), join(dataDir, `ledger.replaced-${resyncMs.toString(36)}`))
   await mkdir(join(dataDir, 'ledger'))
-  await (await start('member', withFork))[Symbol.asyncDispose]()
+  {
+    // Its head is no block of today's chain, so it awaits only the one before the fork.
+    await using member = await start('member', withFork)
+    expect((await member.status()).details?.awaitedHeight).toBe(3)
+  }
   expect(await removedData()).toHaveLength(1)
   {
     await using member = await start('member', withFork, await startPartner())

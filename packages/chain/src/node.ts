@@ -21,10 +21,11 @@ import {
 } from './node/feed-metrics.ts'
 import { startMining } from './node/mining.ts'
 import { createNodeHealth, lastRefusalOf } from './node/node-health.ts'
-import { openNodeLedger } from './node/node-ledger.ts'
+import { genesisTextOf, openNodeLedger } from './node/node-ledger.ts'
 import type { ProgramSettings } from './node/program-settings.ts'
 import { createProductionReader } from './node/recent-blocks.ts'
-import { openRemovedData, type RemovedData } from './node/removed-data.ts'
+import { openRemovedData } from './node/removed-data.ts'
+import { addHandoverRoutes, type HandoverParts } from './node/serve-handover.ts'
 import { serveJsonRpc } from './node/serve-json-rpc.ts'
 import { addSnapshotRoute } from './node/serve-snapshot.ts'
 import { openPoolJournal } from './pool/journal.ts'
@@ -72,12 +73,12 @@ export async function startNode(options: {
   )
   let streamSnapshot: (() => AsyncGenerator<Uint8Array>) | undefined
   addSnapshotRoute(metricsServer, () => streamSnapshot?.())
+  let handover: HandoverParts | undefined
+  addHandoverRoutes(metricsServer, () => handover)
   const metricsAddress = await metricsServer.listen({ signal })
 
-  let removedData: RemovedData | undefined
   const observer: ImportObserver = {
     onImport(source, result) {
-      if (source !== 'mined' && result.state === 'imported') removedData?.onPeerBlock()
       health.wrote(undefined)
       countImport(metrics, source, result)
     },
@@ -92,7 +93,10 @@ export async function startNode(options: {
   signal.throwIfAborted()
   for (const warning of ledger.genesisWarnings) logger.warn(warning)
   if (ledger.rewind !== undefined) logger.warn({ rewind: ledger.rewind }, 'removed blocks at startup')
-  removedData = opened.use(await openRemovedData({ dataDir, ledger, logger, signal }))
+  const removedData = opened.use(
+    await openRemovedData({ dataDir, genesisText: () => genesisTextOf(config), ledger, logger, clock, signal }),
+  )
+  const { awaited } = removedData
   streamSnapshot = () => ledger.snapshot()
   const checkpoints = await openCheckpoints(ledger)
   const unsubscribe = ledger.onHead((change) => {
@@ -163,7 +167,9 @@ export async function startNode(options: {
     }),
   )
 
-  const mining = opened.use(await startMining({ config, ledger, pool, network, logger, clock }))
+  const awaitsHead = () => awaited.height !== undefined
+  const mining = opened.use(await startMining({ config, ledger, pool, network, awaitsHead, logger, clock }))
+  handover = { ledger, network, mining, awaited }
   const { maxLagBlocks } = config.readiness
   const hashes = () => mining.hashes
   readAtScrape({ metrics, ledger, pool, network, checkpoints, dataDir, clock, maxLagBlocks, hashes })
@@ -171,12 +177,13 @@ export async function startNode(options: {
   const readProduction = createProductionReader(ledger)
   describe = async (hasDetails) => {
     if (!hasDetails) return status()
-    const [basics, production] = await Promise.all([status(), readProduction()])
+    const [basics, production, removals] = await Promise.all([status(), readProduction(), removedData.removals()])
+    const history = { removals: removals.length > 0 ? removals : undefined, awaitedHeight: awaited.height }
     const otherChains = [...network.otherChains]
     const signing = { signer: mining.signer, targetGasLimit: config.targetGasLimit }
-    return { ...basics, details: { ...production, ...signing, omitted: pool.mostOmitted(), otherChains } }
+    return { ...basics, details: { ...production, ...signing, ...history, omitted: pool.mostOmitted(), otherChains } }
   }
-  opened.use(health.watch({ ledger, network, listeners: rpc.checks }))
+  opened.use(health.watch({ ledger, network, listeners: rpc.checks, awaited }))
   const urls = { rpc: rpc.http.url, webSocket: rpc.webSocket.url, metrics: metricsAddress.url }
   logger.info({ ...urls, height: Number(ledger.head.header.number) }, 'started')
 

@@ -134,7 +134,7 @@ export interface ProductionOptions {
 }
 
 /** The settings with which a node produces blocks; each engine uses its own. */
-export interface ProducerOptions extends ProductionOptions {
+export interface ProducerOptions extends Omit<ProductionOptions, 'signal'> {
   /** Receives the rewards of proof of work. */
   readonly coinbase: Uint8Array
   readonly maxHashesPerSecond: number
@@ -152,7 +152,7 @@ export interface BlockProducer {
 }
 
 export interface StartProducer {
-  (): BlockProducer
+  (signal: AbortSignal): BlockProducer
   /** The address that signs the blocks, if they are signed. */
   readonly signer?: string
 }

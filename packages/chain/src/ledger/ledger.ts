@@ -146,10 +146,9 @@ export interface OpenLedgerOptions {
   readonly stateWindowBlocks?: number | undefined
   /** The engine that executes contracts; by default the node's own interpreter. */
   readonly evm?: EvmImplementation | undefined
-  /**
-   * Saves the blocks that contradict the genesis file, before they are removed. Without this consent, a ledger with such
-   * blocks is not opened.
-   */
+  /** The consent to remove the blocks that contradict the genesis file. Without it, a ledger with such blocks is not opened. */
+  readonly mayRewind?: boolean | undefined
+  /** Saves the blocks that contradict the genesis file or the rules, before they are removed. */
   readonly keepRemoved?: ((blocks: RemovedBlocks) => Promise<void>) | undefined
   /** Path of the genesis file, for error messages. */
   readonly genesisFile?: string | undefined

@@ -25,7 +25,7 @@ import type { Ledger, OpenLedgerOptions, Rewind } from './ledger.ts'
 import { LogIndex } from './log-index.ts'
 import { newLogIndexRecord } from './log-index-records.ts'
 import { openReportedHead } from './reported-head.ts'
-import { damaged, lastWholeBlock, removeFrom, storedHead } from './rewind.ts'
+import { damaged, lastWholeBlock, removeFrom, setAsideFrom, storedHead } from './rewind.ts'
 import { Senders } from './senders.ts'
 import { writeGenesisState } from './state/genesis-state.ts'
 import { openKeptStates } from './state/kept-states.ts'
@@ -89,7 +89,7 @@ export async function openStoredChain(options: Omit<OpenLedgerOptions, 'clock'>)
 /**
  * Opens the ledger in a directory, created if it is missing, with genesis as its first block.
  *
- * Blocks that the rules no longer allow, because an upgrade at or below the head is new or changed, are removed first.
+ * Blocks that the rules no longer allow, because an upgrade at or below the head is new or changed, are set aside first.
  * {@link Ledger.rewind} reports them, and those that the directory has lost; the node fetches them from its peers.
  *
  * @throws CodedError `CHAIN_DATA_LOCKED` if another process has it open, `CHAIN_GENESIS_DIFFERS` if it holds another
@@ -113,7 +113,7 @@ export async function openLedger(options: OpenLedgerOptions): Promise<Ledger & A
   })
   await writeGenesisIfMissing(storedChain, database)
   const replaced = await reconcileGenesisFile({ ...options, store, genesisText: storedChain.genesisText })
-  const reconciled = (await reconcile(store, dataDir, rules)) ?? replaced
+  const reconciled = (await reconcile(store, rules, options)) ?? replaced
   await refuseHoles(store, dataDir)
   const genesis = await store.canonicalBlock(0n)
   if (!genesis) throw damaged(dataDir)
@@ -161,7 +161,11 @@ async function writeGenesisIfMissing(storedChain: StoredChain, database: StateDa
 }
 
 /** Removes stored blocks that contradict the rules or lack their state. Returns what was removed. */
-async function reconcile(store: ChainStore, dataDir: string, rules: ConsensusRules): Promise<Rewind | undefined> {
+async function reconcile(
+  store: ChainStore,
+  rules: ConsensusRules,
+  { dataDir, keepRemoved }: OpenLedgerOptions,
+): Promise<Rewind | undefined> {
   const { rules: stored } = await store.definition()
   if (!stored) throw damaged(dataDir)
   const differences = genesisDifferences(stored, rules)
@@ -169,7 +173,9 @@ async function reconcile(store: ChainStore, dataDir: string, rules: ConsensusRul
 
   const before = await storedHead(store, dataDir)
   const changed = firstUpgradeDifference(stored, rules)
-  const allowed = changed ? await removeFrom(store, before, BigInt(changed.height)) : before
+  const allowed = changed
+    ? await setAsideFrom(store, { head: before, height: BigInt(changed.height), keepRemoved })
+    : before
   await store.write([rulesRecord(rules)])
   const whole = await lastWholeBlock(store, allowed)
   if (whole !== allowed) await removeFrom(store, allowed, whole.header.number + 1n)

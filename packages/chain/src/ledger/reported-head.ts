@@ -1,6 +1,7 @@
 import { constants, open, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Block } from '@ethereumjs/block'
+import { reportedHeadFile } from '@windlass/interfaces/block-removal'
 import { bytesToHex } from '../crypto/bytes-to-hex.ts'
 import type { ChainStore } from './chain-store.ts'
 import type { Rewind } from './ledger.ts'
@@ -18,16 +19,15 @@ export interface ReportedHead extends AsyncDisposable {
 const heightBytes = 8
 const recordBytes = heightBytes + 32
 
-const fileName = 'reported-head'
-
-/** Returns the height of a ledger without opening it; `undefined` if it has reported none. */
-export async function reportedHeightIn(directory: string): Promise<bigint | undefined> {
-  const record = await readFile(join(directory, fileName)).catch(() => undefined)
-  return record?.length === recordBytes ? record.readBigUInt64BE() : undefined
+/** Returns the head of a ledger without opening it; `undefined` if it has reported none. */
+export async function reportedHeadIn(directory: string) {
+  const record = await readFile(join(directory, reportedHeadFile)).catch(() => undefined)
+  if (record?.length !== recordBytes) return undefined
+  return { height: record.readBigUInt64BE(), hash: Uint8Array.from(record.subarray(heightBytes)) }
 }
 
 export async function openReportedHead(directory: string): Promise<ReportedHead> {
-  const file = await open(join(directory, fileName), constants.O_RDWR | constants.O_CREAT)
+  const file = await open(join(directory, reportedHeadFile), constants.O_RDWR | constants.O_CREAT)
   return {
     async write(head) {
       const record = Buffer.alloc(recordBytes)

@@ -3,9 +3,28 @@ import { CodedError } from '@windlass/errors/coded-error'
 import { blockRemoval, canonicalRemoval, headRecord } from './chain-records.ts'
 import type { ChainStore } from './chain-store.ts'
 import type { RecordWrite } from './database.ts'
+import type { OpenLedgerOptions } from './ledger.ts'
 
 /** Heights removed per write, which limits the memory of a long rewind. */
 const heightsPerBatch = 1000n
+
+/** Saves the canonical blocks from `height` on, and removes them with all other branches there. Returns the remaining head. */
+export async function setAsideFrom(
+  store: ChainStore,
+  {
+    head,
+    height,
+    keepRemoved,
+  }: Pick<OpenLedgerOptions, 'keepRemoved'> & { readonly head: Block; readonly height: bigint },
+): Promise<Block> {
+  const to = head.header.number
+  if (keepRemoved !== undefined && height <= to) {
+    // Without the state at that height, the node has to begin further down.
+    const from = (await lastWholeBlock(store, await requireBlock(store, height - 1n))).header.number + 1n
+    await keepRemoved({ from, to, blockByNumber: (number) => store.canonicalBlock(number) })
+  }
+  return removeFrom(store, head, height)
+}
 
 /**
  * Removes every block from `height` on, on every branch, and returns the remaining head: `before` if it is lower,

@@ -12,6 +12,7 @@ import { startBlockExchange } from './block-exchange.ts'
 import { startSyncLoop } from './block-sync.ts'
 import { startClockWatch } from './clock-watch.ts'
 import { createGossip } from './gossip.ts'
+import { highestHeldHeight } from './held-blocks.ts'
 import type { NetworkLedger, NetworkPool } from './network-ledger.ts'
 import type { NetworkParts } from './network-parts.ts'
 import { pause } from './pause.ts'
@@ -174,6 +175,8 @@ export async function joinNetwork(options: NetworkOptions) {
     get clockAheadMs(): number {
       return clockWatch.aheadMs
     },
+    /** Asks the peers for the highest block of our chain that one of them has. */
+    highestHeldHeight: (limit: AbortSignal) => highestHeldHeight({ ledger, peers, exchange }, limit),
     /** Announces a block that this node mined. */
     announceBlock: gossip.announceBlock,
     [Symbol.asyncDispose](): Promise<void> {

@@ -69,12 +69,14 @@ export async function exportChain(options: {
   return { from, to }
 }
 
-/** Gives a data directory a genesis file, and moves the blocks that contradict it to a chain file. Returns how many those are. */
+/** Gives a data directory a genesis file, and moves the blocks that contradict it to a chain file. Returns their number and its path. */
 export async function rewindChain(options: { readonly dataDir: string; readonly genesisFile: string }) {
   if (!(await hasLedger(options.dataDir))) throw noChain(options.dataDir)
-  await using ledger = await openNodeLedger({ ...options, mayRewind: true, clock: Date.now })
+  const copies: string[] = []
+  const onCopy = (path: string) => void copies.push(path)
+  await using ledger = await openNodeLedger({ ...options, mayRewind: true, onCopy, clock: Date.now })
   const { from = 0n, to = 0n } = ledger.rewind ?? {}
-  return { removedBlocks: Number(from - to), height: Number(ledger.head.header.number) }
+  return { removedBlocks: Number(from - to), height: Number(ledger.head.header.number), copy: copies[0] }
 }
 
 interface DirectoryCheck extends ChainCheck {

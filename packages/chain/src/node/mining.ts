@@ -21,6 +21,8 @@ interface MiningOptions {
   readonly ledger: Ledger
   readonly pool: TransactionPool
   readonly network: Network
+  /** Whether the node still lacks its chain from before a resync. A block of its own would replace that history. */
+  readonly awaitsHead: () => boolean
   readonly logger: Logger
   /** Returns the time in milliseconds since the epoch. */
   readonly clock: () => number
@@ -33,6 +35,8 @@ const pollMs = 100
 const maxAheadSeconds = 15
 /** Wait after a failure, such as a full disk. */
 const retryMs = 5_000
+
+export type Mining = Awaited<ReturnType<typeof startMining>>
 
 /**
  * Starts mining, if it is enabled, once the node has a peer and is synced. Blocks mined earlier would be orphaned.
@@ -54,7 +58,6 @@ export async function startMining(options: MiningOptions) {
         pool,
         onBlock,
         clock,
-        signal,
         logger,
         ...sealing,
         coinbase: coinbaseOf(config),
@@ -62,11 +65,17 @@ export async function startMining(options: MiningOptions) {
     : undefined
   if (producer) warnOfFutureHead(options)
   let earlierHashes = 0
+  let interruption = new AbortController()
+  let pausedUntilMs = 0
 
   const mine = async (create: StartProducer): Promise<void> => {
+    while (options.awaitsHead()) await delay(pollMs, undefined, { signal })
     await waitUntilSynced(options, signal)
     while (!signal.aborted) {
-      miner = create()
+      while (performance.now() < pausedUntilMs) await delay(pollMs, undefined, { signal })
+      interruption = new AbortController()
+      const running = AbortSignal.any([signal, interruption.signal])
+      miner = create(running)
       logger.info({ height: Number(ledger.head.header.number) }, 'mining')
       try {
         await miner.stopped
@@ -75,7 +84,7 @@ export async function startMining(options: MiningOptions) {
       }
       earlierHashes += miner.hashes
       miner = undefined
-      if (!signal.aborted) await delay(retryMs, undefined, { signal })
+      if (!running.aborted) await delay(retryMs, undefined, { signal })
     }
   }
   const ended =
@@ -92,6 +101,15 @@ export async function startMining(options: MiningOptions) {
     /** Proof-of-work hashes so far. */
     get hashes(): number {
       return earlierHashes + (miner?.hashes ?? 0)
+    },
+    /** Produces no block for this time. Resolves once a block that was under way is imported or dropped. */
+    async pause(ms: number): Promise<void> {
+      pausedUntilMs = performance.now() + ms
+      interruption.abort()
+      await Promise.allSettled([miner?.stopped])
+    },
+    resume(): void {
+      pausedUntilMs = 0
     },
     async [Symbol.asyncDispose](): Promise<void> {
       stop.abort()

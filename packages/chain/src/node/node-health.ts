@@ -125,6 +125,11 @@ function clock({ clockAheadMs }: ReadinessFacts): HealthCheck {
   return check('clock', problem === undefined, problem ?? 'the clock does not differ from those of most peers')
 }
 
+function history(awaitedHeight: number | undefined): HealthCheck[] {
+  if (awaitedHeight === undefined) return []
+  return [check('history', false, `it waits for a peer to supply block ${awaitedHeight}, its head before the resync`)]
+}
+
 function check(name: string, pass: boolean, reason: string): HealthCheck {
   return { name, state: pass ? 'pass' : 'fail', reason }
 }
@@ -142,6 +147,8 @@ interface WatchedParts {
   readonly network: Network
   /** Returns the checks of the JSON-RPC ports. */
   readonly listeners: () => readonly HealthCheck[]
+  /** The head from before a resync, while no peer has supplied it. */
+  readonly awaited: { readonly height: number | undefined }
 }
 
 /** Returns the block that the node refused last, whether or not it could decode it. */
@@ -202,7 +209,7 @@ export function createNodeHealth(config: ProgramSettings, clock: () => number) {
         clockAheadMs: network.clockAheadMs,
         lastRefusal: lastRefusalOf(watched),
       })
-      return [...live(), ...watched.listeners(), ...checks]
+      return [...live(), ...watched.listeners(), ...history(watched.awaited.height), ...checks]
     },
   }
 }

@@ -20,6 +20,11 @@ export async function hasLedger(dataDir: string): Promise<boolean> {
   )
 }
 
+/** Returns the genesis file that the settings of a node contain or name. */
+export async function genesisTextOf({ genesis, genesisFile }: Pick<NodeConfig, 'genesis' | 'genesisFile'>) {
+  return genesisFile === undefined ? genesis && JSON.stringify(genesis) : readGenesisText(genesisFile)
+}
+
 /** Opens the ledger in the data directory of a node. */
 export async function openNodeLedger(
   options: Pick<NodeConfig, 'dataDir' | 'genesisFile' | 'stateWindowBlocks' | 'evm' | 'targetGasLimit'> & {
@@ -34,18 +39,21 @@ export async function openNodeLedger(
     readonly signsAlone?: boolean
     /** Whether to remove the blocks that contradict the genesis file, even without the consent of a deploy. */
     readonly mayRewind?: boolean
+    /** Receives the path of the file that keeps removed blocks. */
+    readonly onCopy?: (path: string) => void
   },
 ): Promise<Ledger & AsyncDisposable> {
   const { dataDir, consensus: rules, genesis, genesisFile, signerVotes: votes } = options
-  const genesisText =
-    genesisFile === undefined ? genesis && JSON.stringify(genesis) : await readGenesisText(genesisFile)
+  const genesisText = await genesisTextOf(options)
   if (options.signsAlone && genesisText !== undefined && !(await hasLedger(dataDir)))
     refuseGap(parseGenesisFile(genesisText, genesisFile ?? dataDir).config)
   const consentFile = join(dataDir, rewindConsentFile)
   const consent = await readFile(consentFile, 'utf8').then(jsonIn, () => undefined)
   const mayRewind = options.mayRewind || (consent !== undefined && isDeepStrictEqual(consent, genesis?.['config']))
-  const keep = (blocks: RemovedBlocks) => keepRemovedBlocks(dataDir, blocks, options.clock())
-  const keepRemoved = mayRewind ? keep : undefined
+  const keepRemoved = async (blocks: RemovedBlocks) => {
+    const copy = await keepRemovedBlocks(dataDir, blocks, options.clock())
+    options.onCopy?.(copy)
+  }
   const before = process.memoryUsage.rss()
   const ledger = await openLedger({
     ...options,
@@ -53,6 +61,7 @@ export async function openNodeLedger(
     rules,
     genesisText,
     votes,
+    mayRewind,
     keepRemoved,
   })
   deleteOwn(consentFile)

@@ -1,82 +1,147 @@
 import { readdir } from 'node:fs/promises'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
+import { RLP } from '@ethereumjs/rlp'
+import { bigIntMax, bigIntMin, bytesToBigInt, equalsBytes } from '@ethereumjs/util'
 import { deleteOwn } from '@windlass/data/own-files'
 import { describeError } from '@windlass/errors/describe-error'
+import type { Removal } from '@windlass/interfaces/block-removal'
 import type { Logger } from '@windlass/service/logger'
+import { keccak256 } from '../crypto/keccak256.ts'
+import { headerOfSerialized } from '../ledger/encoding/block-encoding.ts'
 import type { Ledger, RemovedBlocks } from '../ledger/ledger.ts'
-import { reportedHeightIn } from '../ledger/reported-head.ts'
+import { reportedHeadIn } from '../ledger/reported-head.ts'
 import { WorkQueue } from '../ledger/work-queue.ts'
-import { exportChainFile, importChainFile } from './chain-file.ts'
+import { firstHeight } from '../schemas/fork-changes.ts'
+import { openAwaitedHead } from './awaited-head.ts'
+import { exportChainFile, importChainFile, readRlpFile } from './chain-file.ts'
 
-/** What a rewind or a resync has taken from a node. It stays in the data directory until the peers have replaced it. */
-interface Removed {
+/** The blocks that a rewind or a resync has taken from a node. They stay in the data directory until the peers have replaced them. */
+interface Copy {
   readonly path: string
   readonly removedAtMs: number
+  readonly from: bigint
   readonly height: bigint
+  /** A chain file has the time of its first block that the rules refuse. */
+  readonly firstSeconds?: bigint
+  /** A whole ledger has the hash of its head. */
+  readonly hash?: Uint8Array
 }
 
 /** A rewind leaves a chain file, and a resync the whole ledger. Both names have the time of the removal, in base 36. */
 const chainFileName = /^removed-(?<time>[0-9a-z]+)-to-(?<height>\d+)\.rlp$/
 const ledgerName = /^ledger\.replaced-(?<time>[0-9a-z]+)$/
 
-/** Writes the blocks that a rewind is about to remove to a chain file in the data directory. */
-export async function keepRemovedBlocks(dataDir: string, blocks: RemovedBlocks, nowMs: number): Promise<void> {
-  const file = join(dataDir, `removed-${nowMs.toString(36)}-to-${blocks.to}.rlp`)
+/** Writes the blocks that a rewind is about to remove to a chain file in the data directory, and returns its path. */
+export async function keepRemovedBlocks(dataDir: string, blocks: RemovedBlocks, nowMs: number): Promise<string> {
+  const file = join(dataDir, `removed-${Math.floor(nowMs).toString(36)}-to-${blocks.to}.rlp`)
   await exportChainFile({ ...blocks, ledger: blocks, file, signal: new AbortController().signal })
+  return file
 }
 
 interface RemovedDataOptions {
   readonly dataDir: string
+  readonly genesisText: () => Promise<string | undefined>
   readonly ledger: Ledger
   readonly logger: Logger
+  readonly clock: () => number
   readonly signal: AbortSignal
 }
 
 export type RemovedData = Awaited<ReturnType<typeof openRemovedData>>
 
-/** Takes back the removed blocks that fit the genesis file again, and deletes the other removed data once it is replaced. */
+/**
+ * Takes back the removed blocks that fit the genesis file again, follows the wait for the head from before a resync, and
+ * deletes each copy once the network has replaced it.
+ */
 export async function openRemovedData(options: RemovedDataOptions) {
-  const { dataDir, ledger, logger } = options
-  const kept = new Set<Removed>()
-  for (const removed of await removedIn(dataDir)) {
-    if (removed.path.endsWith('.rlp') && (await takeBack(removed, options))) deleteOwn(removed.path)
-    else kept.add(removed)
-  }
+  const { ledger, logger, clock } = options
+  const copies = await copiesAfterTakingBack(options)
+  const kept = new Set(copies)
+  const ledgers = copies.filter(({ hash }) => hash !== undefined)
+  const awaited = await openAwaitedHead(options, ledgers)
   const queue = new WorkQueue()
-  const deleteReplaced = async (): Promise<void> => {
-    for (const removed of [...kept].filter(({ height }) => height < ledger.head.header.number)) {
-      kept.delete(removed)
-      // Signers that were all rewound by the same mistake soon have a longer chain too, but one of new blocks.
-      const block = await ledger.blockByNumber(removed.height)
-      if (block === undefined || Number(block.header.timestamp) * 1_000 > removed.removedAtMs) continue
-      deleteOwn(removed.path)
-      logger.info({ path: removed.path }, 'deleted removed data: a peer has supplied a longer chain')
+  const update = async (): Promise<void> => {
+    await awaited.update()
+    if (awaited.height !== undefined) return
+    for (const copy of kept) {
+      if (!(await isReplaced(copy, ledger))) continue
+      kept.delete(copy)
+      deleteOwn(copy.path)
+      logger.info({ path: copy.path }, 'deleted removed data: the peers have supplied a chain in its place')
     }
   }
+  const updateInTurn = () =>
+    queue.run(update).catch((error: unknown) => logger.warn({ err: error }, 'cannot check the removed data'))
+  await updateInTurn()
+  const unsubscribe = ledger.onHead(() => {
+    if (kept.size > 0) void updateInTurn()
+  })
+  const describe = async (copy: Copy): Promise<Removal> => ({
+    from: Number(copy.from),
+    to: Number(copy.height),
+    copy: basename(copy.path),
+    ageMs: clock() - copy.removedAtMs,
+    lostFrom: kept.has(copy) ? Number(await firstLostHeight(copy, ledger)) : undefined,
+  })
   return {
-    /** Must be called after each imported block of a peer. */
-    onPeerBlock(): void {
-      if (kept.size === 0) return
-      queue.run(deleteReplaced).catch((error: unknown) => logger.warn({ err: error }, 'cannot delete removed data'))
+    awaited,
+    /** Describes the copies that the node had at its start. */
+    removals: (): Promise<Removal[]> => queue.run(() => Promise.all(copies.map(describe))),
+    async [Symbol.asyncDispose](): Promise<void> {
+      unsubscribe()
+      await queue.close()
     },
-    [Symbol.asyncDispose]: () => queue.close(),
   }
 }
 
-async function removedIn(dataDir: string): Promise<readonly Removed[]> {
-  const found: Removed[] = []
-  for (const name of (await readdir(dataDir)).toSorted()) {
-    const { time, height: named } = (chainFileName.exec(name) ?? ledgerName.exec(name))?.groups ?? {}
+/** Whether the network already had the present chain when the blocks were removed. */
+async function isReplaced(copy: Copy, ledger: Ledger): Promise<boolean> {
+  const block = await ledger.blockByNumber(copy.height)
+  if (block === undefined) return false
+  if (copy.hash !== undefined && equalsBytes(block.hash(), copy.hash)) return true
+  // Signers that were all rewound by the same mistake soon have a longer chain too, but one of new blocks.
+  if (!predates(block.header.timestamp, copy)) return false
+  // A chain that was taken back from an earlier copy is old too, but had ended before these blocks began.
+  const newest = await ledger.blockByNumber((await firstHeightSince(copy, ledger)) - 1n)
+  return newest !== undefined && newest.header.timestamp >= (copy.firstSeconds ?? 0n)
+}
+
+async function firstLostHeight(copy: Copy, ledger: Ledger): Promise<bigint> {
+  if (copy.hash === undefined) return copy.from
+  return bigIntMin(bigIntMax(1n, await firstHeightSince(copy, ledger)), copy.height)
+}
+
+/** Returns the height of the first block of the present chain that was made after the removal, or will be. */
+function firstHeightSince(copy: Copy, ledger: Ledger): Promise<bigint> {
+  return firstHeight(ledger.head.header.number, async (height) => {
+    const block = await ledger.blockByNumber(height)
+    return block === undefined || !predates(block.header.timestamp, copy)
+  })
+}
+
+/** The time of a block is rounded down to a second. */
+function predates(timestampSeconds: bigint, { removedAtMs }: Copy): boolean {
+  return Number(timestampSeconds + 1n) * 1_000 <= removedAtMs
+}
+
+/** Lists the copies in the data directory, the oldest of each kind first, without the chain files that fit the rules again. */
+async function copiesAfterTakingBack(options: RemovedDataOptions): Promise<readonly Copy[]> {
+  const copies: Copy[] = []
+  for (const name of (await readdir(options.dataDir)).toSorted()) {
+    const { time, height } = (chainFileName.exec(name) ?? ledgerName.exec(name))?.groups ?? {}
     if (time === undefined) continue
-    const path = join(dataDir, name)
-    const height = named === undefined ? await reportedHeightIn(path) : BigInt(named)
-    if (height !== undefined) found.push({ path, removedAtMs: Number.parseInt(time, 36), height })
+    const copy = { path: join(options.dataDir, name), removedAtMs: Number.parseInt(time, 36), from: 1n }
+    if (height === undefined) {
+      const head = await reportedHeadIn(copy.path)
+      if (head !== undefined) copies.push({ ...copy, ...head })
+    } else if (await takeBack(copy.path, options)) deleteOwn(copy.path)
+    else copies.push({ ...copy, height: BigInt(height), ...(await firstMissingBlock(copy.path, options.ledger)) })
   }
-  return found
+  return copies
 }
 
 /** Imports removed blocks as far as the present rules allow. Returns whether the ledger has them all again. */
-async function takeBack({ path }: Removed, { ledger, logger, signal }: RemovedDataOptions): Promise<boolean> {
+async function takeBack(path: string, { ledger, logger, signal }: RemovedDataOptions): Promise<boolean> {
   try {
     const { imported } = await importChainFile({ ledger, file: path, signal })
     logger.info({ path, imported }, 'took removed blocks back: they fit the genesis file')
@@ -84,7 +149,29 @@ async function takeBack({ path }: Removed, { ledger, logger, signal }: RemovedDa
   } catch (error) {
     signal.throwIfAborted()
     const reason = describeError(error).message
-    logger.info({ path, reason }, 'keeping removed blocks until a peer has supplied a longer chain')
+    logger.info({ path, reason }, 'keeping removed blocks until the peers have supplied a chain in their place')
     return false
   }
+}
+
+/** The positions of two fields in every header, whatever its forks. */
+const headerFields = { number: 8, timestamp: 11 } as const
+
+/** Finds the first block of a chain file that the ledger lacks. A damaged file must not keep the node from starting. */
+async function firstMissingBlock(
+  path: string,
+  ledger: Ledger,
+): Promise<Pick<Copy, 'from' | 'firstSeconds'> | undefined> {
+  try {
+    for await (const { encoded } of readRlpFile(path)) {
+      const header = headerOfSerialized(encoded)
+      if ((await ledger.totalDifficulty(keccak256(header))) !== undefined) continue
+      const fields = RLP.decode(header) as Uint8Array[]
+      const numberAt = (position: number) => bytesToBigInt(fields[position] ?? new Uint8Array())
+      return { from: numberAt(headerFields.number), firstSeconds: numberAt(headerFields.timestamp) }
+    }
+  } catch {
+    // The attempt to take its blocks back has logged the reason.
+  }
+  return undefined
 }

@@ -1,14 +1,22 @@
-import { existsSync, lstatSync, mkdirSync, readdirSync, renameSync, statfsSync } from 'node:fs'
+import { existsSync, lstatSync, mkdirSync, readdirSync, readFileSync, renameSync, statfsSync } from 'node:fs'
 import { join } from 'node:path'
 import { carry } from './carry.ts'
 import { deleteStaged, filesBelow, ownFileTest } from './node-files.ts'
 import { DataProblem, type DataResult, type DataTask, type NodeFiles } from './task.ts'
 
 /** Measures one directory of a node, which may run meanwhile. */
-export function measure({ directory, name }: Extract<DataTask, { kind: 'measure' }>): DataResult {
+export function measure({ directory, name, heightFile }: Extract<DataTask, { kind: 'measure' }>): DataResult {
   const { bavail, bsize } = statfsSync(directory)
   const bytes = filesBelow(join(directory, name)).reduce((sum, { stats }) => sum + stats.blocks * 512, 0)
-  return { measure: { bytes, freeBytes: bavail * bsize, hasKept: newestKept(directory, name) !== undefined } }
+  const kept = keptVersions(directory, name)
+  const heightOf = (version: string) => (heightFile ? heightIn(join(directory, version, heightFile)) : undefined)
+  const keptHeight = kept.flatMap((version) => heightOf(version) ?? []).toSorted((a, b) => b - a)[0]
+  return { measure: { bytes, freeBytes: bavail * bsize, hasKept: kept.length > 0, height: heightOf(name), keptHeight } }
+}
+
+function heightIn(file: string): number | undefined {
+  const record = existsSync(file) ? readFileSync(file) : undefined
+  return record && record.length >= 8 ? Number(record.readBigUInt64BE()) : undefined
 }
 
 /** Takes the database in one directory away from a stopped node, or gives it back. If that is cut short, it can be repeated. */
@@ -18,7 +26,7 @@ export function reset({ directory, name, how, files }: Extract<DataTask, { kind:
   // Nothing is deleted through a link, which may lead to more than the database.
   const isLink = lstatSync(present, { throwIfNoEntry: false })?.isSymbolicLink()
   if (how === 'undo') {
-    const kept = newestKept(directory, name)
+    const kept = keptVersions(directory, name).at(-1)
     if (kept === undefined) throw new DataProblem(`The old data of ${name} was deleted.`, 'Run `windlass start`.')
     if (existsSync(present)) renameSync(present, `${present}.rejected-${id}`)
     renameSync(join(directory, kept), present)
@@ -56,8 +64,9 @@ function databaseIn(root: string, files: NodeFiles): readonly string[] {
   return all.map(({ path }) => path).filter((path) => !own.some((kept) => kept.startsWith(`${path}/`)))
 }
 
-function newestKept(directory: string, name: string): string | undefined {
+/** Lists the versions of a directory that resets have set aside, oldest first. */
+function keptVersions(directory: string, name: string): readonly string[] {
   return readdirSync(directory)
     .toSorted()
-    .findLast((other) => other.startsWith(`${name}.replaced-`))
+    .filter((other) => other.startsWith(`${name}.replaced-`))
 }

@@ -1,5 +1,5 @@
-import { statSync, writeFileSync, writeSync } from 'node:fs'
-import { join } from 'node:path'
+import { mkdirSync, statSync, writeFileSync, writeSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { carry, setOwnership } from './carry.ts'
 import { copyData, serveData } from './donor.ts'
 import { fingerprint } from './fingerprint.ts'
@@ -54,6 +54,7 @@ async function perform(task: DataTask, report: Report): Promise<DataResult> {
     case 'measure':
       return measure(task)
     case 'write':
+      mkdirSync(dirname(join(task.directory, task.name)), { recursive: true })
       writeFileSync(join(task.directory, task.name), task.text, { flush: true })
       return {}
     case 'reset':

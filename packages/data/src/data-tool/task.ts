@@ -67,7 +67,8 @@ export interface CarryTask extends Carried {
 /** These tasks work on the present data of one node. The target adds where that is. */
 export type NodeDataTask =
   | { readonly kind: 'survey'; readonly files: NodeFiles }
-  | { readonly kind: 'measure'; readonly name: string }
+  /** `heightFile` is a file of that directory which begins with a height in eight bytes. */
+  | { readonly kind: 'measure'; readonly name: string; readonly heightFile?: string | undefined }
   /** Leaves a small file for the node. */
   | { readonly kind: 'write'; readonly name: string; readonly text: string }
   | {
@@ -120,7 +121,14 @@ export interface DataResult {
   /** The digest of the archive that has arrived. */
   readonly sha256?: string
   /** The size of a directory, the free space beside it, and whether a reset has kept an earlier version of it. */
-  readonly measure?: { readonly bytes: number; readonly freeBytes: number; readonly hasKept: boolean }
+  readonly measure?: {
+    readonly bytes: number
+    readonly freeBytes: number
+    readonly hasKept: boolean
+    /** The height in its `heightFile`, and the highest of its earlier versions. */
+    readonly height?: number | undefined
+    readonly keptHeight?: number | undefined
+  }
   readonly fingerprint?: Fingerprint
   readonly ownerships?: readonly Ownership[]
 }

@@ -53,8 +53,8 @@ export const chainErrors = {
     'The configured rules differ from the stored chain in a value that determines the genesis block (chain ID, genesis',
     'time, balances, initial difficulty), so they describe another chain. The node does not start and nothing is',
     'changed. Start with the old rules, or with an empty directory; to change the rules of a running chain, use',
-    '`upgrades`. If the message counts stored blocks, the genesis file changes a fork that they have passed: see',
-    '[a missed fork](chains/clique.md#return-after-a-missed-fork).',
+    '`upgrades`. If the message counts stored blocks, the genesis file changes a fork or a transition that they have',
+    'passed: see [Removed blocks](reference/node.md#removed-blocks).',
   ],
   CHAIN_GENESIS_INVALID: [
     'The genesis file cannot be read, lacks a field, or schedules a fork that this version does not support. The',

@@ -11,7 +11,8 @@ export const rolloutErrors = {
   ROLLOUT_CANNOT_RESYNC: [
     'A name is not that of one node, the donor is not ready, or a node may sign and has no list of',
     '[its own files](reference/data.md#what-a-node-keeps). A validator that runs without a vote in its data directory',
-    'has its home elsewhere, and is refused too. Nothing was changed.',
+    "has its home elsewhere, and is refused too. So is a resync of Windlass's own node that would",
+    '[lose blocks](operate/resync.md#from-the-network) which no peer has. Nothing was changed.',
   ],
   ROLLOUT_CODE_DAMAGED: [
     'A rollback needs the stored copy of a file that you have changed since, and that copy is damaged or missing.',

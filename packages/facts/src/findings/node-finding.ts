@@ -39,6 +39,7 @@ export type Detected<Found extends FindingOf<string>> = Omit<Found, 'state'> & {
 export type NodeFinding = Detected<FindingOf<NodeCause>>
 
 type NodeCause =
+  | 'awaits-head'
   | 'behind'
   | 'blocks-missed'
   | 'cannot-peer'

@@ -2,13 +2,21 @@ import { answeringNodes, isOutvoted } from '../judge/chain-facts.ts'
 import { majorityOf, signerName, signersOf } from '../judge/clique-signers.ts'
 import { spanText } from '../judge/node-phase.ts'
 import { describeOtherChains, whyNotJoined } from '../judge/outside-peers.ts'
+import { whyAwaitsHead } from '../judge/stall-cause.ts'
 import type { ObservedChain } from './ask-chains.ts'
 import { stallFindings } from './chain-findings.ts'
 import { listed, type NodeFinding } from './node-finding.ts'
 
-/** Finds the problems that only Windlass's own node reports: with outside peers, Clique signers and pending transactions. */
+/** Finds the problems that only Windlass's own node reports: with its history, outside peers, Clique signers and pending transactions. */
 export function ownNodeFindings(chain: ObservedChain): readonly NodeFinding[] {
-  return [...peerFindings(chain), ...signerFindings(chain), ...poolFindings(chain)]
+  return [...awaitedHeads(chain), ...peerFindings(chain), ...signerFindings(chain), ...poolFindings(chain)]
+}
+
+function awaitedHeads({ component, facts: answers }: ObservedChain): readonly NodeFinding[] {
+  return answeringNodes(answers).flatMap((node): readonly NodeFinding[] => {
+    const facts = whyAwaitsHead(node)
+    return facts === undefined ? [] : [{ cause: 'awaits-head', component, replica: node.name, facts, suspects: [] }]
+  })
 }
 
 function peerFindings(chain: ObservedChain): readonly NodeFinding[] {

@@ -100,6 +100,7 @@ export const unverifiedKinds = [
   'killed-without-data',
   'left-stopped',
   'load-balancer',
+  'lost-blocks',
   'lost-contract',
   'lost-setup',
   'missing-setting',

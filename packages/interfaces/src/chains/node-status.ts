@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { removalSchema } from './block-removal.ts'
 import { consensusRulesSchema } from './consensus-rules.ts'
 
 /** Path on a node's metrics port that serves a {@link NodeStatus}. */
@@ -51,6 +52,10 @@ const nodeDetailsSchema = z.object({
       }),
     )
     .optional(),
+  /** The removed blocks of which the node had a copy at its start; omitted if there were none. */
+  removals: z.array(removalSchema).optional(),
+  /** The head from before a resync, while the node waits for a peer to supply it. */
+  awaitedHeight: z.int().optional(),
   /** The Clique votes in the chain that have no majority yet. */
   votes: z.array(z.object({ candidate: z.string(), authorize: z.boolean() })).optional(),
 })

@@ -26,6 +26,7 @@ import { holdLocks } from './hold-locks.ts'
 import type { Ending, Intent } from './intent.ts'
 import { planAndCheck } from './plan-and-check.ts'
 import { overriddenStopWarnings, recordStopsAfter, recordStopsBefore } from './record-stops.ts'
+import { withRemovedBlocks } from './removed-blocks.ts'
 import { type KeySharingChange, secondSignersIntent, stopByHand } from './second-signers.ts'
 import { traceRun } from './trace-run.ts'
 
@@ -115,6 +116,7 @@ export async function change<Plan extends RunnablePlan, Result>(
     const checked = { stage, release, plan, previous, stored: await readStoredChecks(locked, previous) }
     const onSharedKey = (sharers: readonly KeyedNode[]) =>
       stopSecondSigners(held, { rendered: plan.rendered, release, before, sharers })
+    const startedAtMs = changeContext.clock.nowMs()
     const traced = await traceRun(held, {
       plan,
       before,
@@ -132,11 +134,18 @@ export async function change<Plan extends RunnablePlan, Result>(
       traced.ran.state === 'completed'
         ? await checksOfChange(planning, checked, { ...traced, unverified: found })
         : found
-    const trace = { ...traced, unverified }
+    const withRemovals = (seen: Trace) => withRemovedBlocks(locked, seen, { plan, consents, startedAtMs })
+    const isCompleted = traced.ran.state === 'completed'
+    const trace = isCompleted ? await withRemovals({ ...traced, unverified }) : { ...traced, unverified }
     const passes = { rendered: plan.rendered, names: passedNames(trace.results) }
     if (!intent.lock) await recordPasses(locked, passes).catch(() => hold.lost.throwIfAborted())
     const ending = await begun.end(trace)
-    const verdict = await conclude(held, intent, { plan, trace, ending })
+    // The rollback of a failure may have taken removed blocks back.
+    const verdict = await conclude(held, intent, {
+      plan,
+      trace: isCompleted ? trace : await withRemovals(trace),
+      ending,
+    })
     // A change with a lock of its own, such as a drill, leaves the running release alone.
     if (!intent.lock) await updateRunningChecks(locked, checked, verdict).catch(() => undefined)
     const retry = intent.retry?.(held, ending.result)
@@ -179,7 +188,7 @@ async function conclude<Plan extends RunnablePlan, Result>(
     after && applied && trace.ran.state === 'completed'
       ? scheduledNotes(plan.rendered, { ...after, resources: applied })
       : []
-  const notes = [...scheduled, ...gateNotes(trace)]
+  const notes = [...scheduled, ...gateNotes(trace), ...(trace.notes ?? [])]
   const verdict = {
     ...judged,
     notes: notes.length > 0 ? notes : undefined,

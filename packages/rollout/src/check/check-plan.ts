@@ -1,3 +1,4 @@
+import { copyNames } from '@windlass/interfaces/block-removal'
 import { maySign } from '@windlass/interfaces/signing'
 import { claimsExcept, type Holder, secretIdsOf } from '@windlass/target/claim'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
@@ -64,8 +65,7 @@ export function checkPlan<Plan extends RunnablePlan & Partial<Pick<Checked, 'obs
       }),
     )
     .concat(refusedStops)
-  // An automatic rollback has the consents of its deploy, which were given for another genesis.
-  const rewinds = consents.has('consensus-risk') && !effects.revivesRelease ? disputedForks(situation) : undefined
+  const rewinds = consents.has('consensus-risk') ? disputedForks(situation) : undefined
   const rewound = situation.wanted.filter((holder) => rewinds?.has(holder.resource) && effects.starts(holder))
   return {
     ...plan,
@@ -76,7 +76,10 @@ export function checkPlan<Plan extends RunnablePlan & Partial<Pick<Checked, 'obs
       ...sentencesOf(warned),
       ...ofStops.filter(isTaken).map(({ warning }) => warning),
       ...unavoidablePauses(effects, situation),
-      ...rewound.map(({ name }) => `You have accepted that ${name} sets aside any blocks that contradict its genesis.`),
+      ...rewound.map(
+        ({ name }) =>
+          `You have accepted that ${name} moves any blocks that contradict its genesis to ${copyNames.rewind} in its data directory.`,
+      ),
       ...deletedVotes(plan, situation),
       ...keptKeys(plan, situation),
       ...unguardedHistories(effects, situation),

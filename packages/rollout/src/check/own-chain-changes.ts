@@ -11,18 +11,20 @@ export interface OwnChainChange {
   readonly newVotesAgainst: readonly string[]
 }
 
-/** Compares the wanted chains with those of the last good release. Returns the changes by resource id. Pure. */
+/** Compares the wanted chains with those of the last good release, and of the `later` ones. Returns the changes by resource id. Pure. */
 export function ownChainChanges(
   wanted: DescribedRelease,
-  deployed: DescribedRelease | undefined,
+  { deployed, later }: { readonly deployed: DescribedRelease | undefined; readonly later: readonly DescribedRelease[] },
   observation: Observation,
 ): ReadonlyMap<string, OwnChainChange> {
   const changes = wanted.rendered.workloads.flatMap(({ resource, component }) => {
-    const [now, before] = [wanted, deployed].map((release) => storedStack(release?.description).components[component])
+    const [now, before, ...tried] = [wanted, deployed, ...later].map(
+      (release) => storedStack(release?.description).components[component],
+    )
     if (now?.kind !== 'chain' || now.genesis === undefined) return []
     const replicas = observation.resources.find(({ id }) => id === resource)?.replicas ?? []
     const isReady = replicas.length > 0 && replicas.every(({ readiness }) => readiness.state === 'ready')
-    const isDisputed = !isReady || !isDeepStrictEqual(now.genesis, before?.genesis)
+    const isDisputed = !isReady || [before, ...tried].some((one) => !isDeepStrictEqual(now.genesis, one?.genesis))
     const earlier = before?.kind === 'chain' ? opposedBy(before.config.signerVotes) : []
     const change: OwnChainChange = {
       disputedForks: isDisputed ? JSON.stringify(now.genesis['config']) : undefined,

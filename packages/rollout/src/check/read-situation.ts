@@ -51,6 +51,7 @@ export async function readSituation(
   const stored = await readSigners({ records: target.records, signal })
   const recorded = stored ?? []
   const good = lastDeployed(releases)
+  const later = releases.filter(({ number }) => number > (good?.number ?? 0))
   const asItRan = (holder: Holder) => withKnown(withKeyFiles(target, holder, recorded), recorded)
   const deployed = (good ? holdersOf(good) : []).map(asItRan)
   const found = (await presentHolders(context, known)).map(asItRan)
@@ -94,7 +95,7 @@ export async function readSituation(
     wantsNothing: described.rendered.resources.length === 0,
     deployed,
     chains,
-    ownChains: ownChainChanges(described, good, observation),
+    ownChains: ownChainChanges(described, { deployed: good, later }, observation),
     present,
     absent,
     latest: latest ? holdersOf(latest) : [],

@@ -56,6 +56,21 @@ export const chainCauses = {
     task('Have its node started, or vote it out with `config.signerVotes` on more than half of the signers.'),
     run('See who signs.', 'status'),
   ),
+  'awaits-head': row(
+    {
+      severity: 'degraded',
+      notify: 'if-lasting',
+      runbook: 'chain-node-behind',
+      topic: 'running-replica',
+      traits: ['explains-lag', 'not-serving'],
+    },
+    'It still syncs, or no peer that has these blocks is connected.',
+    task('Start a peer that has them. The node then continues by itself.'),
+    run('Or return to its chain from before the resync.', 'resync', replica, '--undo'),
+    task(
+      (it) => `Only if they exist nowhere, give them up: \`windlass resync ${it.replica} --accept-consensus-risk\`.`,
+    ),
+  ),
   'not-joined': row(
     { severity: 'degraded', notify: 'if-lasting', runbook: 'chain-peers-low', topic: 'separate' },
     'The outside peers are down, their addresses are wrong, or their peer ports are closed.',

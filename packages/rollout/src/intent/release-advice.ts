@@ -10,6 +10,7 @@ import type { Verdict } from '../records/verdict-schema.ts'
 import { commandOf, commandText } from '../store/command.ts'
 import { flagOf } from '../store/consent.ts'
 import { type Advice, advise } from '../verdict/decision/advise.ts'
+import { refusedStartAdvice } from './refused-start.ts'
 import type { ReleaseEnd, ReleaseIntent, WantedRelease } from './release/release-context.ts'
 import { type AdvisedRelease, readOutcome } from './release/release-outcome.ts'
 import { describedNow, type RollOutOptions } from './release/roll-out.ts'
@@ -90,6 +91,7 @@ async function repairsOf(
   const rollback = before && { destination: before, current: describedNow(wanted, releases) }
   const task = hasOldFailed && rollback && skippedBuildAdvice(rollback, releases)
   return [
+    ...refusedStartAdvice(evidence, intent.command),
     ...(options.resumes ? await startsByName(context, intent) : []),
     ...(task ? [{ kind: 'person', task, afterwards: commandOf('rollback', before?.number) } as const] : []),
     ...(state === 'rollback-failed' ? await resyncAdvice(context, wanted.rendered) : []),

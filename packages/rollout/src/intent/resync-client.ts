@@ -1,5 +1,6 @@
 import { type DataResult, sizeText } from '@windlass/data/data-task'
 import { CodedError } from '@windlass/errors/coded-error'
+import { ledgerDirectory, reportedHeadFile } from '@windlass/interfaces/block-removal'
 import { storedStack } from '@windlass/stack/stored-stack'
 import type { Rendered } from '@windlass/target/resource'
 import type { BackedUpComponent } from '@windlass/target/volumes'
@@ -20,18 +21,18 @@ import { findNode } from './find-node.ts'
 import { inSequence, operationOnVolumes } from './plan-restore.ts'
 import { cannotResync, type DataNode, gatesOf, stateOf } from './plan-resync.ts'
 import type { FilesOf } from './release/release-context.ts'
+import { handOver, resyncTerms, undoTerms } from './resync-handover.ts'
 
 /** The new database grows to about the size of the old one, and the other client keeps growing meanwhile. */
 const roomFactor = 1.25
-
-/** Windlass's own node keeps its chain in this directory of its data. */
-const ledgerDirectory = 'ledger'
 
 export interface ClientResync extends Pick<WantedAction, 'agrees'> {
   readonly node: string
   /** Each client of an Ethereum node has a directory of this name. If omitted, the node is Windlass's own, with its ledger. */
   readonly client?: 'execution' | 'consensus' | undefined
   readonly isUndo: boolean
+  /** Whether Windlass's own node may lose blocks that no peer has. */
+  readonly acceptConsensusRisk?: boolean | undefined
   readonly toolImage?: string | undefined
   /** Reads the files of the nodes that can sync again in this way from a stored stack. */
   readonly filesIn: (description: unknown) => FilesOf
@@ -48,6 +49,9 @@ export function clientResyncIntent(context: ChangeContext, request: ClientResync
     ...(isUndo ? ['--undo'] : []),
   )
 
+  /** The last word with Windlass's own node, after the user has agreed to the plan. */
+  let beforeFirstStep: (() => Promise<void>) | undefined
+
   async function plan(facts: ActionFacts): Promise<RunnablePlan> {
     const { observation, signal } = facts
     const rendered = appliedRendered(facts)
@@ -62,41 +66,57 @@ export function clientResyncIntent(context: ChangeContext, request: ClientResync
     const work = { rendered, component: backedUp.component, replica: name, toolImage, report() {}, signal }
     const mayMeasure = !facts.isDryRun || volumes.listsWithoutPod
     const measured = mayMeasure
-      ? await volumes.workOnData?.({ ...work, task: { kind: 'measure', name: directory } })
+      ? await volumes.workOnData?.({
+          ...work,
+          task: { kind: 'measure', name: directory, heightFile: client ? undefined : reportedHeadFile },
+        })
       : undefined
-    const { how, reason } = resetOf(
-      `the ${client ? `${client} database` : 'chain'} of ${name}`,
-      measured?.measure,
-      isUndo,
-    )
+    const measure = measured?.measure
+    const isStopped = stateOf(observation, node) === 'stopped'
+    const own = client ? undefined : ownNodeOf({ ...context, signal }, rendered, node)
+    const acceptsLoss = request.acceptConsensusRisk === true
+    const terms = own && (await (isUndo ? undoTerms : resyncTerms)({ ...own, isStopped, measure, acceptsLoss }))
+    beforeFirstStep = terms && (() => handOver(own, terms))
+    const { blocks, warnings = [], awaitedHeight, givenUpHeight, unverified } = terms ?? {}
+    const gates = gatesOf({ rendered, observation }, node)
+    if (givenUpHeight !== undefined) return { rendered, operations: gates, warnings, givenUpHeight }
+    const database = `the ${client ? `${client} database` : 'chain'} of ${name}`
+    const { how, reason } = resetOf({ database, blocks, copy: `${directory}.replaced-…` }, measure, isUndo)
     if (client === undefined && how === 'delete')
       throw cannotResync(
         `The disk of ${name} has no room for its chain and a new one.`,
         'Free space, or grow the volume.',
       )
-    if (client === undefined && !isUndo) requirePeers(rendered, node)
     const fields = <Kind extends AnyOperation['kind']>(kind: Kind) => operationOnVolumes(rendered, backedUp, kind)
-    const own = [...(filesOf(backedUp.component)?.own ?? [])]
-    const reset = { ...fields('reset-directory'), reason, replica: name, name: directory, how, own, toolImage }
-    if (stateOf(observation, node) === 'stopped') return { rendered, operations: [reset], warnings: [] }
+    const ownFiles = [...(filesOf(backedUp.component)?.own ?? [])]
+    const reset = {
+      ...fields('reset-directory'),
+      reason,
+      replica: name,
+      name: directory,
+      how,
+      own: ownFiles,
+      toolImage,
+    }
+    if (isStopped) return { rendered, operations: [reset], warnings, awaitedHeight }
     const replicas = [{ name, ordinal }]
     const operations = inSequence([
       { ...fields('stop-replicas'), reason: `stopping ${name}`, replicas },
       reset,
       { ...fields('start-replicas'), reason: `starting ${name}`, replicas },
-      ...gatesOf({ rendered, observation }, node),
+      ...gates,
     ])
-    return { rendered, operations, warnings: [] }
+    return { rendered, operations, warnings, awaitedHeight, unverified }
   }
 
-  const isStopped = {
+  const leftStopped = {
     what: `${request.node} is stopped`,
     command: `windlass start ${request.node}`,
     kind: 'left-stopped',
   } as const
   const unverifiedChecks = async (_: unknown, { operations }: RunnablePlan) =>
-    operations.length > 1 ? [] : [isStopped]
-  const intent = actionIntent({ ...heading, plan, agrees, unverifiedChecks })
+    operations.every(({ kind }) => kind === 'reset-directory') ? [leftStopped] : []
+  const intent = actionIntent({ ...heading, plan, agrees, before: async () => beforeFirstStep?.(), unverifiedChecks })
   return {
     ...intent,
     advise: async (changeContext, ending, verdict) =>
@@ -106,14 +126,18 @@ export function clientResyncIntent(context: ChangeContext, request: ClientResync
   }
 }
 
-/** Refuses to empty a node that has no peer to sync from. It would begin a new chain. */
-function requirePeers(rendered: Rendered, { backedUp, replica }: DataNode): void {
-  const workload = rendered.workloads.find(({ resource }) => resource === backedUp.resource)
-  if (workload === undefined || workload.replicas > 1 || chainGateOf(workload)?.outsidePeers?.length) return
-  throw cannotResync(
-    `${replica.name} has neither siblings nor \`peers\` to sync from, so it would begin a new chain.`,
-    'List another node of the chain under `peers` and deploy, or restore a backup.',
-  )
+/** Describes how Windlass's own node is asked, and whether its settings name another node. */
+function ownNodeOf(
+  context: ChangeContext,
+  rendered: Rendered,
+  { backedUp: { resource, component }, replica }: DataNode,
+) {
+  const workload = rendered.workloads.find((one) => one.resource === resource)
+  const spec = chainGateOf(workload)
+  if (workload === undefined || spec === undefined) return undefined
+  const { target, clock, signal } = context
+  const hasPeers = workload.replicas > 1 || Boolean(spec.outsidePeers?.length)
+  return { target, clock, signal, component, spec, name: replica.name, ordinal: replica.ordinal, hasPeers }
 }
 
 /**
@@ -172,15 +196,16 @@ export async function undoNeedsClient(
 }
 
 function resetOf(
-  database: string,
+  { database, blocks, copy }: { readonly database: string; readonly blocks: string | undefined; readonly copy: string },
   measure: DataResult['measure'],
   isUndo: boolean,
 ): Pick<AnyOperationOf<'reset-directory'>, 'how' | 'reason'> {
   if (isUndo && measure?.hasKept === false)
     throw cannotResync(`No earlier version of ${database} is kept.`, 'It was deleted, or there was no resync to undo.')
-  if (isUndo) return { how: 'undo', reason: `${database} is exchanged for the one from before its resync` }
+  const counted = blocks ? `${database}, with ${blocks},` : database
+  if (isUndo) return { how: 'undo', reason: `${counted} is exchanged for the one from before its resync` }
   if (measure === undefined || measure.bytes * roomFactor <= measure.freeBytes)
-    return { how: 'keep', reason: `${database} is set aside, so that --undo can bring it back` }
+    return { how: 'keep', reason: `${counted} is set aside as ${copy}, so that --undo can bring it back` }
   const room = `it has ${sizeText(measure.bytes)}, and only ${sizeText(measure.freeBytes)} are free`
   return { how: 'delete', reason: `${database} is deleted, and no --undo can bring it back: ${room}` }
 }

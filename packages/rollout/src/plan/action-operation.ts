@@ -109,6 +109,10 @@ export interface RunnablePlan
   readonly unverified?: readonly Unverified[] | undefined
   /** The field is set if the backups of the plan precede a release, which waits for them. */
   readonly beforeRelease?: { readonly isHalted: boolean } | undefined
+  /** The user has given up the blocks above this height, so that Windlass's own node does not await them after its resync. */
+  readonly awaitedHeight?: number | undefined
+  /** The plan only ends the wait of such a node for the head at this height. */
+  readonly givenUpHeight?: number | undefined
   /** A resync needs this to fetch its source. It is no part of the operations, because they are stored. */
   readonly fetching?: Fetching | undefined
 }

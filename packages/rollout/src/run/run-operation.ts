@@ -22,6 +22,7 @@ import { awaitController, awaitDrainedPods } from './network-waits.ts'
 import type { OperationContext, OperationResult } from './operation-context.ts'
 import { type ChangeOperation, changeWaits } from './operation-waits.ts'
 import { awaitQuorum, replacementDecisions } from './replacement-decision.ts'
+import { resetDirectory } from './reset-directory.ts'
 import { discardVolumes, exchangeVolumes, fillVolumes } from './volume-operations.ts'
 
 /** Runs one operation. Throws what the target throws, and the reason of a signal that aborted. */
@@ -81,11 +82,8 @@ async function runOnVolumes(operation: VolumeOperation, context: OperationContex
       if (operation.keepsQuorum) await untilSpared(operation, context)
       if (operation.keeps && operation.direction === 'restore') await rememberIdentities(operation, context)
       return exchangeVolumes(operation, { ...work, signal: abandonSignal })
-    case 'reset-directory': {
-      const { replica, name, how, own = [], toolImage } = operation
-      const task = { kind: 'reset', name, how, files: { own, votes: [] } } as const
-      return volumesOf(target).workOnData?.({ ...work, replica, task, toolImage, signal: abandonSignal })
-    }
+    case 'reset-directory':
+      return resetDirectory(operation, { ...work, signal: abandonSignal }, plan.awaitedHeight)
     case 'mark-copies':
       return volumesOf(target).markActive({ ...work, cluster: operation.cluster })
     case 'drill':

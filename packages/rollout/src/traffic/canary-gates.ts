@@ -35,7 +35,7 @@ const longestUseMs = 40_000
  */
 export function runAnyGate(
   context: Context &
-    Pick<GateContext, 'awaitedByExits' | 'restored'> & {
+    Pick<GateContext, 'awaitedByExits' | 'restored' | 'isAdded'> & {
       readonly operation: AnyGate
       readonly numbers?: ReleaseNumbers | undefined
     },

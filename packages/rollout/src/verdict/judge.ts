@@ -19,6 +19,8 @@ import { lastLinesIn, shortenedLog } from './last-lines.ts'
 export interface Trace {
   readonly ran: RunResult
   readonly unverified: readonly Unverified[]
+  /** Remarks for the result that do not affect its outcome. */
+  readonly notes?: readonly string[] | undefined
   /** The results of a completed plan's final checks. Failures listed here do not cause a rollback. */
   readonly results?: readonly CheckResult[] | undefined
   /** The decision on the failure that has stopped the run, or else on the first one among the `results`. */

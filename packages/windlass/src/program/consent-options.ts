@@ -10,7 +10,7 @@ export const consentOptions: Readonly<Record<Consent, readonly [flag: string, de
   'abandon-migration': ['--abandon-migration', 'stop a replica that may be migrating, which can ruin its data'],
   'consensus-risk': [
     '--accept-consensus-risk',
-    'go on although nodes may follow other consensus rules than the network',
+    'go on although nodes may follow other rules than the network, or lose blocks',
   ],
   'stalled-network': ['--accept-stalled-network', 'allow changes to nodes while the chain produces no blocks'],
   'reference-mismatch': ['--accept-reference-mismatch', 'allow changes to nodes that disagree with their reference'],
@@ -44,7 +44,7 @@ const consentsByCommand: Readonly<Record<string, readonly Consent[]>> = {
   abort: ofRollbacks,
   failover: ofReleases,
   restart: ofRestarts,
-  resync: ofRestarts,
+  resync: [...ofRestarts, 'consensus-risk'],
   prune: ofRestarts,
   restore: ['double-signing', 'quorum-loss', 'abandon-migration'],
   backup: ['double-signing', 'abandon-migration', 'missed-proposal'],

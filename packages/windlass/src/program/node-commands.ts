@@ -96,7 +96,7 @@ export function addNodeCommands(program: Command, run: Run): void {
     .command('rewind')
     .requiredOption('--data-dir <directory>', 'data directory of the node')
     .requiredOption('--genesis <file>', 'genesis.json with the forks that the network follows')
-    .description('set the blocks aside that contradict a genesis file, after a missed fork')
+    .description('set the blocks aside that contradict a genesis file, and keep a copy')
     .action(run(async () => (await import('../commands/nodes/node.ts')).nodeRewind))
 
   node

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { blockBy, cliqueGenesis, cliqueSigners } from '../../../testing/clique-chain.ts'
 import { temporaryDirectory } from '../../../testing/start-test-node.ts'
 import type { DevelopmentAccount } from '../../development-account.ts'
-import type { ImportResult, Ledger } from '../../ledger/ledger.ts'
+import type { ImportResult, Ledger, RemovedBlocks } from '../../ledger/ledger.ts'
 import { openLedger } from '../../ledger/open-ledger.ts'
 import { isClique, type Snapshot } from '../clique-engine.ts'
 
@@ -104,23 +104,22 @@ test('nodes with other agreed signers reject the first block and report the diff
   }
 })
 
-test('a node removes blocks of other signers from the agreed height on, unless they are final', async () => {
+test('a node removes blocks of other signers from the agreed height on only with consent, and saves them first', async () => {
   await using directory = await temporaryDirectory()
   const dataDir = directory.path
   {
     await using ledger = await open(dataDir, genesisText())
     await extend(ledger, second, third, fourth)
   }
-  {
-    await using ledger = await open(dataDir, genesisText({ block: 2, signers: [first] }))
-    expect(ledger.rewind).toEqual({
-      ...{ from: 3n, to: 1n, reason: 'rules-changed' },
-      detail: 'the genesis file names other signers from block 2',
-    })
-    for (let height = 2; height <= 66; height++) await extend(ledger, first)
-    expect(ledger.head.header.number).toBe(66n)
-  }
-  await expect(open(dataDir, genesisText({ block: 2, signers: [second] }))).rejects.toThrow(
-    'holds a chain with another genesis: it differs in config.transitions',
-  )
+  const agreed = genesisText({ block: 2, signers: [first] })
+  await expect(open(dataDir, agreed)).rejects.toMatchObject({
+    message: expect.stringMatching(/2 stored blocks contradict .* config.transitions/),
+    hint: expect.stringContaining('2 confirmed blocks (2 to 3) would be lost'),
+  })
+  const saved: bigint[] = []
+  const keepRemoved = async ({ from, to }: RemovedBlocks) => void saved.push(from, to)
+  await using ledger = await openLedger({ dataDir, genesisText: agreed, clock: Date.now, mayRewind: true, keepRemoved })
+  expect(ledger.rewind).toMatchObject({ from: 3n, to: 1n, reason: 'rules-changed' })
+  expect(saved).toEqual([2n, 3n])
+  expect(await extend(ledger, first)).toMatchObject({ state: 'imported' })
 })

@@ -35,7 +35,10 @@ export async function startSigning(engine: CliqueEngine, options: ProducerOption
     logger.warn({ signer, signers }, 'this account may not sign blocks until more than half of the signers vote for it')
   const onOverdue = (signers: readonly string[]) =>
     logger.warn({ height: Number(ledger.head.header.number), signers }, 'no new block: one of these signers must run')
-  const start = () => ({ hashes: 0, stopped: signBlocks({ ...options, engine, key, onOverdue }) })
+  const start = (signal: AbortSignal) => ({
+    hashes: 0,
+    stopped: signBlocks({ ...options, engine, key, onOverdue, signal }),
+  })
   return Object.assign(start, { signer })
 }
 

@@ -36,7 +36,7 @@ export function createProofOfWorkEngine(rules: ConsensusRules): ConsensusEngine 
     ],
     prefers: (candidate, current) => candidate.totalDifficulty > current.totalDifficulty,
     nextGasLimit,
-    producer: async (options) => () => createMiner(options),
+    producer: async (options) => (signal) => createMiner({ ...options, signal }),
     async prepare({ parent, block, coinbase, timestampSeconds }) {
       const grandparent = await block(parent.header.parentHash)
       const number = parent.header.number + 1n

@@ -5,7 +5,7 @@ import { equalsBytes } from '@ethereumjs/util'
 import { CodedError } from '@windlass/errors/coded-error'
 import { rulesAt } from '@windlass/interfaces/consensus-rules'
 import { assemblyTimer } from '../assembly-time.ts'
-import type { BlockProducer, ProducerOptions } from '../engine.ts'
+import type { BlockProducer, ProducerOptions, ProductionOptions } from '../engine.ts'
 import { withHeaderFields } from '../header-fields.ts'
 import { sealHash, searchNonce } from './seal.ts'
 
@@ -25,7 +25,7 @@ const rebuildFactor = 20
  * Starts mining on the head of a ledger, in short turns on the main thread. A separate thread would cost each node 30 MB;
  * with a limited hash rate, the turns use a few percent of one core.
  */
-export function createMiner(options: Omit<ProducerOptions, 'logger'>): BlockProducer {
+export function createMiner(options: ProductionOptions & Omit<ProducerOptions, 'logger'>): BlockProducer {
   const { ledger, pool, coinbase, clock, onBlock, signal } = options
   const budget = new HashBudget({ maxHashesPerSecond: options.maxHashesPerSecond, nowMs: performance.now() })
   let hashes = 0

@@ -1,8 +1,9 @@
-import { dutiesGateOf, findBeacon } from '@windlass/facts/beacon'
+import { dutiesGateOf, findBeacon, findSyncedBeacon } from '@windlass/facts/beacon'
 import { silentEpochs } from '@windlass/facts/beacon-keys'
 import { canTestify } from '@windlass/facts/foreign-votes'
 import type { Unverified } from '@windlass/facts/gate-state'
 import type { DutiesGateSpec } from '@windlass/interfaces/gate-spec'
+import { storedStack } from '@windlass/stack/stored-stack'
 import type { Holder } from '@windlass/target/claim'
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
@@ -54,7 +55,7 @@ export async function uncheckedKeys(
     const [duties] = release.rendered.workloads.flatMap(
       (one) => (one.resource === holder.resource && dutiesGateOf(one)) || [],
     )
-    if (duties) {
+    if (duties && checksItself(release, holder.component)) {
       if (replicasOf(situation, holder).some(serves) && (await hadTimeToCheck(context, duties, atMs))) return []
       const advice = `Its client checks that itself before it signs, which takes up to ${silentEpochs} epochs`
       return [{ ...check, what: `${what}. ${advice}`, command: 'windlass verify' }]
@@ -72,6 +73,11 @@ export async function uncheckedKeys(
     return [{ ...check, what: `${what}. ${advice}`, command }]
   })
   return (await Promise.all(entries)).flat()
+}
+
+/** Only its `args` can turn the doppelganger protection of an Ethereum validator off. */
+function checksItself({ description }: Release, component: string): boolean {
+  return !/doppelganger/i.test(JSON.stringify(storedStack(description).components[component]?.args ?? []))
 }
 
 const mainnetEpochMs = 384_000
@@ -94,6 +100,8 @@ interface RunningSigner {
 async function hasWitnessNow(context: TargetContext, signer: RunningSigner): Promise<boolean> {
   const { rendered, holder, replica, network } = signer
   const workload = rendered.workloads.find(({ resource }) => resource === holder.resource)
+  const duties = workload && dutiesGateOf(workload)
+  if (duties) return (await findSyncedBeacon({ ...context, spec: duties })) !== undefined
   const spec = chainGateOf(workload)
   if (spec === undefined) return false
   const stopping = replica === holder.name ? replicasOf(signer, holder).map(({ name }) => name) : []

@@ -1,4 +1,5 @@
 import { CodedError } from '@windlass/errors/coded-error'
+import { blocksInWords, copyNames } from '@windlass/interfaces/block-removal'
 import { upgradeKeyFor } from '@windlass/stack/change'
 import { type ConsensusDifference, consensusDifference } from '@windlass/stack/consensus-difference'
 import { parseStack, type Stack } from '@windlass/stack/stack'
@@ -12,6 +13,7 @@ import { slowChainHint } from './upgrade-guard.ts'
  */
 export const consensusRule: StackRule = {
   consent: 'consensus-risk',
+  warnsIfAccepted: true,
   async riskOf(facts) {
     const found = await retroactiveChange(facts, ({ description }) =>
       consensusDifference(parseStack(description), facts.stack),
@@ -30,9 +32,12 @@ function consensusChange(
   stack: Stack,
 ): CodedError {
   const upgradeKey = upgradeKeyFor(key)
+  const loss =
+    upgradeKey &&
+    ` It would remove ${blocksInWords(Math.max(1, fromHeight), head)}, of which each node keeps a copy as ${copyNames.rewind}.`
   return new CodedError(
     'WINDLASS_CONSENSUS_CHANGE',
-    `${component}.consensus.${key} would change at height ${fromHeight}, but the chain is already at ${head}: nodes with the old and the new rule would fork.`,
+    `${component}.consensus.${key} would change at height ${fromHeight}, but the chain is already at ${head}: nodes with the old and the new rule would fork.${loss ?? ''}`,
     {
       hint:
         upgradeKey === undefined

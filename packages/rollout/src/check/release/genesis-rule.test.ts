@@ -1,3 +1,5 @@
+import { systemClock } from '@windlass/facts/clock'
+import type { CallOptions } from '@windlass/interfaces/caller'
 import { loadStack } from '@windlass/stack/load-stack'
 import { expect, test } from 'vitest'
 import { applyRule } from '../../../testing/apply-rule.ts'
@@ -28,16 +30,37 @@ async function releaseOf({ settings, config, mountedMap = 'network', halt }: Ver
   }
 }
 
+/** A node at height 100, with a block every five seconds. */
+function nodeWith(status: object) {
+  return { state: 'answers', status: { height: 100, headTimestampSeconds: nowSeconds, peers: [], ...status } }
+}
+
+const nowSeconds = 1_800_000_000
+
+async function call({ request }: CallOptions) {
+  const [{ id, params }] = JSON.parse(request.body ?? '')
+  const timestamp = `0x${(nowSeconds - 5 * (100 - Number(params[0]))).toString(16)}`
+  return { status: 200, body: JSON.stringify([{ id, result: { timestamp } }]) }
+}
+
 async function deploy(
   from: Version,
   to: Version,
-  nodes: readonly object[] = [{ state: 'answers', status: { height: 100 } }],
+  nodes: readonly object[] = [nodeWith({})],
+  outsidePeers: readonly string[] = [],
 ) {
   const { description, rendered } = await releaseOf(to)
-  const chains = async () => [{ resource: 'nodes', facts: { nodes } }]
+  const spec = { blockTimeSeconds: 5, outsidePeers }
+  const chains = async () => [{ resource: 'nodes', spec, facts: { nodes, atMs: nowSeconds * 1_000 } }]
   return applyRule(genesisRule, {
     stack: description,
-    changeContext: { clock: { nowMs: Date.now } },
+    changeContext: {
+      clock: { ...systemClock, nowMs: () => nowSeconds * 1_000 },
+      target: { call },
+      signal: new AbortController().signal,
+    },
+    plan: { intent: { kind: 'deploy' } },
+    releases: [],
     current: await releaseOf(from),
     rendered,
     chains,
@@ -106,8 +129,50 @@ test('the refusal of a setting that the own node cannot change advises neither a
   })
 })
 
-test('the refusal of a passed fork of the own node advises a later fork, but no stop', async () => {
-  await expect(deploy(ownNode({}), ownNode({ homesteadBlock: 50 }))).rejects.toMatchObject({
-    hint: expect.stringMatching(/Schedule a fork .* --accept-consensus-risk\.$/),
+const transitionAt = (block: number) =>
+  ownNode({ transitions: { clique: [{ block, validators: [`0x${'22'.repeat(20)}`] }] } })
+const upToLondon = Object.fromEntries(
+  'homestead eip150 eip155 eip158 byzantium constantinople petersburg istanbul berlin london'
+    .split(' ')
+    .map((fork) => [`${fork}Block`, 0]),
+)
+
+test.each([
+  ['a fork by height', ownNode({}), ownNode({ homesteadBlock: 50 }), '51 confirmed blocks (50 to 100)'],
+  [
+    'a fork by time',
+    ownNode(upToLondon),
+    ownNode({ ...upToLondon, shanghaiTime: nowSeconds - 12 }),
+    '3 confirmed blocks (98 to 100)',
+  ],
+  ['a transition', ownNode({}), transitionAt(100), '1 confirmed block (100)'],
+])(
+  'the refusal of %s in the past counts the blocks, and advises a later one but no consent',
+  async (_, from, to, blocks) => {
+    await expect(deploy(from, to)).rejects.toMatchObject({
+      message: expect.stringContaining(`${blocks} would be lost for everybody`),
+      hint: expect.stringMatching(/^Nothing was changed. Schedule a fork well after height \d+ or Unix time \d+\.$/),
+    })
+  },
+)
+
+test('the consent is named where the network has the other chain, or cannot be asked', async () => {
+  const change = [ownNode({}), ownNode({ homesteadBlock: 50 })] as const
+  await expect(deploy(...change, [nodeWith({ outvoted: true })])).rejects.toMatchObject({
+    message: expect.stringContaining('its peers would replace 51 confirmed blocks'),
+    hint: expect.stringContaining('pass --accept-consensus-risk'),
   })
+  await expect(deploy(...change, [nodeWith({})], ['/ip4/127.0.0.1/tcp/1'])).rejects.toMatchObject({
+    message: expect.stringContaining('No peer can be asked'),
+    hint: expect.stringMatching(/Schedule a fork.*Only if .* --accept-consensus-risk/),
+  })
+})
+
+test('a halted chain gets the height after that of its highest member, which then passes', async () => {
+  const halted = [nodeWith({ headTimestampSeconds: nowSeconds - 600, peers: [{ height: 101 }] })]
+  await expect(deploy(ownNode({}), transitionAt(101), halted)).rejects.toMatchObject({
+    hint: expect.stringContaining('at height 102'),
+  })
+  await expect(deploy(ownNode({}), transitionAt(102), halted)).resolves.toBeUndefined()
+  await expect(deploy(ownNode({}), transitionAt(102))).rejects.toThrow('would fork')
 })

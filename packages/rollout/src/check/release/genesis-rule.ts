@@ -1,5 +1,6 @@
 import { CodedError } from '@windlass/errors/coded-error'
-import { isOutvoted } from '@windlass/facts/chain-facts'
+import { answeringNodes } from '@windlass/facts/chain-facts'
+import { ownForkChanges } from '@windlass/stack/fork-changes'
 import {
   describedGenesis,
   fixedChange,
@@ -9,18 +10,20 @@ import {
   type RolloutEnd,
   unscheduledChanges,
 } from '@windlass/stack/genesis-difference'
+import { valueAt } from '@windlass/stack/path'
 import { parseStack, type Stack } from '@windlass/stack/stack'
 import { configMapEntriesOf } from '@windlass/target/pod-traits'
 import type { Rendered, Workload } from '@windlass/target/resource'
 import { chainGateOf, haltUpgradeOf } from '../../plan/chain-gate.ts'
+import { lastDeployed } from '../../records/history.ts'
 import { newChainHint } from './consensus-rule.ts'
+import { contradictionInWords, firstContradicted, heightAfterHalt, stoppedNodeWarnings } from './passed-forks.ts'
 import type { ReleaseFacts, StackRule } from './release-facts.ts'
 import { rolloutEndOf } from './rule-changes.ts'
 
 const never: RolloutEnd = { height: Number.POSITIVE_INFINITY, timeSeconds: Number.POSITIVE_INFINITY }
 
-const returnHint =
-  'Its peers follow other rules. If this is their genesis, pass --accept-consensus-risk: the nodes then set their blocks since the fork aside, and sync again.'
+type Facts = Parameters<StackRule['riskOf']>[0]
 
 /**
  * Refuses to change the genesis or the network of a running chain node by node, whatever its client. Forks that lie far enough
@@ -28,34 +31,75 @@ const returnHint =
  */
 export const genesisRule: StackRule = {
   consent: 'consensus-risk',
-  async riskOf({ stack, changeContext, current, rendered, chains }) {
-    if (current === undefined) return undefined
-    for (const workload of rendered.workloads) {
-      if (chainGateOf(workload) === undefined || haltUpgradeOf(workload, current.rendered) !== undefined) continue
-      const previous = current.description === null ? undefined : parseStack(current.description)
-      const [before, after] = [genesisOf(workload, previous, current.rendered), genesisOf(workload, stack, rendered)]
-      const changesBefore = (end: RolloutEnd) => unscheduledChanges(before, after, end)
-      if (changesBefore(never).length === 0) continue
-      const end = await rolloutEndOf(workload, chains, changeContext.clock.nowMs())
-      if (end === undefined) continue
-      const [key] = changesBefore(end)
-      if (key === undefined) continue
-      const { component } = workload
-      // Only Windlass's own node has the setting `genesis`, and it does not start on stored blocks that contradict it.
-      const fixed = fixedChange(before['genesis'], after['genesis'])
-      if (fixed !== undefined) return fixedSettingError(stack, component, fixed, end.head)
-      const mayStopFirst = !key.startsWith('genesis (') || key === 'genesis (config.transitions)'
-      const together = mayStopFirst ? ' To change all nodes together, run `windlass down` first.' : ''
-      const remedy = `Schedule a fork well after height ${end.height} or Unix time ${end.timeSeconds}, or pass --accept-consensus-risk.${together}`
-      const hasLeftNetwork = (await chains()).some((chain) => chain.component === component && isOutvoted(chain.facts))
-      const message = `The ${key} of ${component} would change, but the chain is already at ${end.head}: nodes with the old and the new rules would fork.`
-      return new CodedError('WINDLASS_CONSENSUS_CHANGE', message, {
-        hint: `Nothing was changed. ${hasLeftNetwork ? returnHint : remedy}`,
-        details: { component, key, head: end.head },
-      })
+  warnsIfAccepted: true,
+  async riskOf(facts) {
+    const warnings: string[] = []
+    for (const workload of facts.rendered.workloads.filter((one) => chainGateOf(one))) {
+      const risk = await riskOfRunningChain(workload, facts)
+      if (risk !== undefined) return risk
+      warnings.push(...(await warningsOfStoppedChain(workload, facts)))
     }
-    return undefined
+    return { unverified: [], warnings }
   },
+}
+
+async function riskOfRunningChain(workload: Workload, facts: Facts): Promise<CodedError | undefined> {
+  const { stack, changeContext, current, rendered, chains } = facts
+  const { component, resource } = workload
+  if (current === undefined || haltUpgradeOf(workload, current.rendered) !== undefined) return undefined
+  const previous = current.description === null ? undefined : parseStack(current.description)
+  const [before, after] = [genesisOf(workload, previous, current.rendered), genesisOf(workload, stack, rendered)]
+  const changesBefore = (end: RolloutEnd) => unscheduledChanges(before, after, end)
+  if (changesBefore(never).length === 0) return undefined
+  const end = await rolloutEndOf(workload, chains, changeContext.clock.nowMs())
+  const chain = (await chains()).find((one) => one.resource === resource)
+  if (end === undefined || chain === undefined) return undefined
+  // Only Windlass's own node has the setting `genesis`, and it does not start on stored blocks that contradict it.
+  const ownChanges = ownForkChanges(component, previous, stack)
+  // With a period of 0, a chain also rests while it has no transactions.
+  const isPeriodic = valueAt(after['genesis'], ['config', 'clique', 'period']) !== 0
+  const freeHeight = ownChanges && isPeriodic ? heightAfterHalt(chain) : undefined
+  const [key] = changesBefore({ ...end, height: freeHeight ?? end.height })
+  if (key === undefined) return undefined
+  const fixed = fixedChange(before['genesis'], after['genesis'])
+  if (fixed !== undefined) return fixedSettingError(stack, component, fixed, end.head)
+
+  const later = `Schedule a fork well after height ${end.height} or Unix time ${end.timeSeconds}`
+  const from = ownChanges && (await firstContradicted(changeContext, chain, ownChanges))
+  const schedule = scheduleHint(facts, { later, freeHeight })
+  const { effect, hint } = ownChanges
+    ? contradictionInWords(chain, { from, head: end.head, schedule })
+    : {
+        effect: undefined,
+        hint: `${later}, or pass --accept-consensus-risk. To change all nodes together, run \`windlass down\` first.`,
+      }
+  const change = `The ${key} of ${component} would change, but the chain is already at ${end.head}`
+  const message = effect ? `${change}. ${effect}` : `${change}: nodes with the old and the new rules would fork.`
+  return new CodedError('WINDLASS_CONSENSUS_CHANGE', message, {
+    hint: `Nothing was changed. ${hint}`,
+    details: { component, key, head: end.head, blocks: from === undefined ? undefined : end.head - from + 1 },
+  })
+}
+
+function scheduleHint(
+  { plan }: Facts,
+  { later, freeHeight }: { readonly later: string; readonly freeHeight: number | undefined },
+): string {
+  const back =
+    plan.intent.kind === 'rollback' ? 'Keep the present genesis, and deploy the other settings of that release. ' : ''
+  if (freeHeight === undefined) return `${back}${later}.`
+  return `${back}The chain has halted, so schedule the change at height ${freeHeight}, the highest member's head plus one, and deploy with --accept-stalled-network. A member that is away may have a higher head.`
+}
+
+async function warningsOfStoppedChain({ component, resource }: Workload, facts: Facts): Promise<readonly string[]> {
+  const changes = ownForkChanges(
+    component,
+    lastDeployed(facts.releases.filter(({ intent }) => intent.kind !== 'remove'))?.description,
+    facts.stack,
+  )
+  if (!changes?.length) return []
+  const chain = (await facts.chains()).find((one) => one.resource === resource)
+  return chain && answeringNodes(chain.facts).length > 0 ? [] : stoppedNodeWarnings(facts, component, changes)
 }
 
 function fixedSettingError(stack: Stack, component: string, setting: string, head: number): CodedError {

@@ -81,7 +81,7 @@ export async function rollBack(run: FailedRun): Promise<FailureEnd> {
 /** `isErroneous`: the target reported a possibly transient error. `missedJobs`: skipped jobs that the old version may need. */
 type Attempt = FailureEnd & { readonly isErroneous?: boolean; readonly missedJobs?: readonly string[] }
 
-/** The fixed consents of an automatic rollback. It does not inherit the release's, because signers may have voted since. */
+/** The fixed consents of an automatic rollback. It does not inherit the release's, because signers may have voted since, and chains may have new blocks. */
 const consents: Consents = new Set(['quorum-loss', 'stalled-network', 'reference-mismatch', 'missed-proposal'])
 
 async function tryRollBack(run: FailedRun): Promise<Attempt> {

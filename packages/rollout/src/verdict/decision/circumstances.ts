@@ -7,6 +7,7 @@ import type { BrokenRequest } from '../../records/known-facts.ts'
 import { descriptionOf, isDeploy, reachOf, type VerifiedRun } from '../verified-run.ts'
 import { type Circumstances, type Decision, decide } from './decide.ts'
 import type { Fault } from './fault.ts'
+import { chainPastNewFork } from './new-fork.ts'
 import { undoRisks } from './undo-risks.ts'
 
 export interface DecidedFault {
@@ -32,6 +33,7 @@ async function circumstancesOf(run: VerifiedRun, fault: Fault): Promise<Circumst
     breakingMigration: breaking.find(({ job }) => operations.some(({ resource }) => resource === job))?.component,
     replacesWorkingService: await replacesWorkingService(run, fault),
     lateMigration: lateMigrationBefore(run, fault),
+    chainPastNewFork: await chainPastNewFork(run),
   }
 }
 

@@ -63,6 +63,13 @@ export const remarkRows = {
     meaning: '`start` or `resync` has left a replica stopped',
     next: '`windlass start REPLICA`',
   },
+  'lost-blocks': {
+    lifetime: 'remark',
+    subject: 'replica',
+    meaning:
+      "Windlass's own node has [removed confirmed blocks](node.md#removed-blocks), and no peer had a chain in their place",
+    next: 'send their transactions again, or return to the copy',
+  },
   outage: {
     lifetime: 'remark',
     subject: 'route',

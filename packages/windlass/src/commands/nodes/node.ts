@@ -2,6 +2,7 @@ import { resolve } from 'node:path'
 import { backUpNode } from '@windlass/chain/back-up'
 import { checkDataDirectory, exportChain, importChain, rewindChain } from '@windlass/chain/data-directory'
 import { restoreSnapshot } from '@windlass/chain/restore-snapshot'
+import { blocksInWords } from '@windlass/interfaces/block-removal'
 import { type CommandContext, type CommandResult, done, exitCode } from '../../command.ts'
 
 interface NodeImportFlags {
@@ -77,9 +78,9 @@ export async function nodeRewind(
 ): Promise<CommandResult> {
   const dataDir = resolve(context.directory, flags.dataDir)
   const result = await rewindChain({ dataDir, genesisFile: resolve(context.directory, flags.genesis) })
-  const { removedBlocks, height } = result
+  const { removedBlocks, height, copy = dataDir } = result
   const lines = [
-    `removed the blocks ${height + 1} to ${height + removedBlocks}; they stay in ${flags.dataDir} until a peer has supplied a longer chain`,
+    `removed ${blocksInWords(height + 1, height + removedBlocks)}; the copy ${copy} stays until the peers have supplied a chain in their place`,
     `start the node with ${flags.genesis}: it syncs from there`,
   ]
   return done({ dataDir, ...result }, removedBlocks === 0 ? [`no block contradicts ${flags.genesis}`] : lines)

@@ -1,0 +1,62 @@
+import { answeringNodes, askStatuses } from '@windlass/facts/chain-facts'
+import type { Unverified } from '@windlass/facts/gate-state'
+import { blocksInWords, ledgerDirectory, type Removal } from '@windlass/interfaces/block-removal'
+import { chainsOf } from '../findings/observe-chains.ts'
+import type { RunnablePlan } from '../plan/action-operation.ts'
+import type { Consents } from '../store/consent.ts'
+import type { TargetContext } from '../store/target-context.ts'
+import type { Trace } from '../verdict/judge.ts'
+
+interface EndedChange {
+  readonly plan: RunnablePlan
+  readonly consents: Consents
+  readonly startedAtMs: number
+}
+
+/**
+ * Asks Windlass's own nodes which blocks they have removed during a change, and adds that to its trace. Blocks in whose place the network had a chain get
+ * a note, and lost ones leave the change not verified.
+ */
+export async function withRemovedBlocks(
+  context: TargetContext,
+  trace: Trace,
+  { plan, consents, startedAtMs }: EndedChange,
+): Promise<Trace> {
+  const notes: string[] = []
+  const unverified: Unverified[] = []
+  const resyncs = plan.operations.some((one) => one.kind === 'reset-directory' && one.name === ledgerDirectory)
+  if (!resyncs && !consents.has('consensus-risk')) return trace
+  const { target, clock, signal } = context
+  const observation = await target.observe({ isQuick: true, signal }).catch(() => ({ resources: [] }))
+  for (const { component, spec, nodes: replicas } of chainsOf({ rendered: plan.rendered, observation })) {
+    const nodes = await askStatuses({ target, clock, signal, component, spec, replicas })
+    for (const { name, status } of answeringNodes({ nodes })) {
+      const { removals = [], awaitedHeight } = status.details ?? {}
+      const isPending = awaitedHeight !== undefined || status.syncing
+      const isOfChange = ({ ageMs, to }: Removal) => ageMs <= clock.nowMs() - startedAtMs || to === plan.givenUpHeight
+      for (const removal of removals.filter(isOfChange)) {
+        if (removal.lostFrom === undefined) notes.push(replacedInWords(name, removal))
+        else
+          unverified.push({
+            ...lossOf(name, removal, isPending),
+            kind: 'lost-blocks',
+            subject: component,
+            replica: name,
+          })
+      }
+    }
+  }
+  return { ...trace, notes, unverified: [...trace.unverified, ...unverified] }
+}
+
+function replacedInWords(name: string, { from, to, copy }: Removal): string {
+  return `${name} has set ${blocksInWords(from, to)} aside, and has the chain of its peers in their place, so it has deleted the copy ${copy}`
+}
+
+function lossOf(name: string, { from, lostFrom = from, to, copy }: Removal, isPending: boolean) {
+  const [blocks, kept] = [blocksInWords(lostFrom, to), `the copy is ${copy} in its data directory`]
+  const what = isPending
+    ? `${name} still lacks ${blocks}; ${kept}`
+    : `${name} has lost ${blocks} with their transactions, because no peer had a chain in their place; ${kept}`
+  return { what, command: 'windlass status' }
+}
