@@ -264,7 +264,7 @@ export const suites: readonly Suite[] = [
   },
   {
     name: 'confirmed-blocks',
-    minutes: 15,
+    minutes: 8,
     waits: true,
     sources: ['packages/chain/src/{ledger,node}', 'packages/rollout/src/**/{resync-*,genesis-rule,passed-forks}*'],
     project: 'chains',

@@ -159,7 +159,7 @@ export const parts: readonly Part[] = [
   {
     name: "[Windlass's node](node.md)",
     status: 'tested',
-    suites: ['conformance', 'load', 'five-nodes', 'clique-guide'],
+    suites: ['conformance', 'load', 'five-nodes', 'confirmed-blocks', 'clique-guide'],
     runsAgainst:
       "Ethereum's state tests and JSON-RPC conformance cases, go-ethereum as a reference, viem, ethers, web3.py",
     hasNeverRunAgainst: 'an open network; outside peers from within a cluster',

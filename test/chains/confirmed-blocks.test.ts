@@ -94,7 +94,6 @@ class Operator {
 
   async finish(): Promise<void> {
     await this.#setPartner(false)
-    await this.#expectNoLoss()
     await Promise.all([this.#signer.place.untilHealthy(), this.#follower.place.untilHealthy()])
   }
 
@@ -135,6 +134,7 @@ class Operator {
     if (isAway) return void (await this.#follower.done('stop', 'node', '--yes'))
     await this.#follower.run('start', 'node')
     await this.#alignPartner()
+    await this.#expectNoLoss()
   }
 
   /** Gives the follower the genesis of the signer, and waits until it has the same chain. */
@@ -210,7 +210,7 @@ class Operator {
     const { isDone, text } = await signer.run(...(isDown ? ['up', '--detach'] : ['deploy']))
     expect([isDone, text]).toEqual([false, expect.stringContaining('lost for everybody')])
     expect(text.includes(consent), text).toBe(isDown || this.#isPartnerAway)
-    this.#earlier.push({ release, forks })
+    if (insists) this.#earlier.push({ release, forks })
     if (insists)
       return this.#insist(
         text,
@@ -221,9 +221,12 @@ class Operator {
     await signer.done('deploy')
   }
 
-  async #rollBack({ insists }: Move): Promise<void> {
-    const earlier = this.#earlier.at(-1)
-    if (earlier === undefined) return
+  async #rollBack(move: Move): Promise<void> {
+    const { insists } = move
+    if (this.#earlier.length === 0) await this.#changeGenesis({ ...move, kind: 'fork', insists: true })
+    if (!this.#isPartnerAway) await this.#alignPartner()
+    this.#running = this.#signer.forks
+    const earlier = this.#earlier.at(-1) ?? expect.fail('the genesis has not changed')
     const rollback = ['rollback', earlier.release, '--yes']
     const { isDone, text } = await this.#signer.run(...rollback)
     if (!isDone && !insists) return expect(text).toContain('Nothing was changed')

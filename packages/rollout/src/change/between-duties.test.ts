@@ -11,7 +11,7 @@ const { signal } = new AbortController()
 async function restart(
   id: string,
   proposals: readonly number[],
-  { nodes = ['ready'], emptySlots = 0, misnumbersSlots = false, laterSlots = 0 } = {},
+  { nodes = ['ready'], emptySlots = 0, misnumbersSlots = false, laterSlots = 0, words = [] as string[] } = {},
 ) {
   const clock = new SimulatedClock()
   const beacon = Object.assign(new SimulatedBeacon(clock, 1), {
@@ -27,7 +27,17 @@ async function restart(
     replicas: states.map((state, ordinal) => ({ ordinal, readiness: { state, condition: { kind: 'other' } } })),
   }))
   const place = operationOn({ id, component: id, phase: 'core' }, [])
-  const operation = { ...place, id, kind: 'restart-replica', ordinal: 0, name: id, quorum: 0, reason: '' } as const
+  const task = words.length > 0 ? { id: 'task', words } : undefined
+  const operation = {
+    ...place,
+    id,
+    kind: 'restart-replica',
+    ordinal: 0,
+    name: id,
+    quorum: 0,
+    reason: '',
+    task,
+  } as const
   const plan = { rendered: { resources: [], workloads }, operations: [operation], warnings: [] }
   const interruptions = interruptionsOf(plan, { resources } as unknown as Observation)
   const context = { target: beacon, clock, signal }
@@ -71,4 +81,11 @@ test.each([
 test('the plan names the cost, the proposal, what is unknown, and the sync committee', async () => {
   const { warnings } = await restart('validators', [325])
   expect(warnings.join()).toMatch(/two or three epochs.*slot 325, in 60 s; those after epoch 11 cannot.*sync committee/)
+})
+
+test('a full resync of the only node is not called brief', async () => {
+  expect((await restart('node', [])).warnings.join()).toContain('less than an epoch')
+  expect((await restart('node', [], { words: ['resync'] })).warnings.join()).toMatch(
+    /syncs again, which takes many hours on mainnet\./,
+  )
 })

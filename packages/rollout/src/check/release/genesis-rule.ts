@@ -86,7 +86,9 @@ function scheduleHint(
   { later, freeHeight }: { readonly later: string; readonly freeHeight: number | undefined },
 ): string {
   const back =
-    plan.intent.kind === 'rollback' ? 'Keep the present genesis, and deploy the other settings of that release. ' : ''
+    plan.intent.kind === 'rollback'
+      ? 'To return only to the other settings of that release, deploy them with the present genesis. '
+      : ''
   if (freeHeight === undefined) return `${back}${later}.`
   return `${back}The chain has halted, so schedule the change at height ${freeHeight}, the highest member's head plus one, and deploy with --accept-stalled-network. A member that is away may have a higher head.`
 }

@@ -1,6 +1,7 @@
-import { dutiesGateOf } from '@windlass/facts/beacon'
 import type { Unverified } from '@windlass/facts/gate-state'
 import type { GateSpec } from '@windlass/interfaces/gate-spec'
+import { valueAt } from '@windlass/stack/path'
+import { storedStack } from '@windlass/stack/stored-stack'
 import type { ObservedResource } from '@windlass/target/observation'
 import { isAllStopped } from '../../plan/replica-state.ts'
 import { isResolvedByRestart } from '../../plan/unverified.ts'
@@ -28,11 +29,9 @@ export function hasPassed(gate: GateSpec['kind']): EventLifetime['isSettled'] {
   }
 }
 
-/** Whether a validator is not meant to attest any more, as with `signing: false`. */
-export function hasNoDuties({ subject }: Unverified, { release }: CheckContext): boolean {
-  return (
-    subject !== undefined && !release.rendered.workloads.some((one) => one.component === subject && dutiesGateOf(one))
-  )
+/** Whether a validator has `signing: false`, so that no attestation is wanted any more. */
+export function hasNoDuties({ subject = '' }: Unverified, { release }: CheckContext): boolean {
+  return valueAt(storedStack(release.description).components[subject], ['signing']) === false
 }
 
 function isReady(check: Unverified, now: CheckContext): boolean {
