@@ -223,8 +223,12 @@ class Operator {
 
   async #rollBack(move: Move): Promise<void> {
     const { insists } = move
-    if (this.#earlier.length === 0) await this.#changeGenesis({ ...move, kind: 'fork', insists: true })
-    if (!this.#isPartnerAway) await this.#alignPartner()
+    // A fork is sure to stay only while no partner can outvote it.
+    if (isDeepStrictEqual(this.#earlier.at(-1)?.forks ?? this.#signer.forks, this.#signer.forks)) {
+      await this.#setPartner(true)
+      await this.#changeGenesis({ ...move, kind: 'fork', insists: true, isDown: false })
+      await this.#setPartner(move.isPartnerAway)
+    }
     this.#running = this.#signer.forks
     const earlier = this.#earlier.at(-1) ?? expect.fail('the genesis has not changed')
     const rollback = ['rollback', earlier.release, '--yes']
