@@ -68,7 +68,7 @@ const actElsewhere: readonly (readonly [RegExp, string])[] = [
   [/ownFiles/, '`resync` and `restore`'],
   [/^loadTest/, '`load-test`'],
   [/^routes\.stripPrefix$/, 'a route with another path than /'],
-  [/^checks/, 'test requests'],
+  [/^checks|^testPod$/, 'test requests'],
 ]
 
 /** These settings are rendered, but a container does not use the first two, and only a Clique chain uses the others. */

@@ -38,6 +38,7 @@ import { removeResource } from './change/remove/remove-resource.ts'
 import { replacePod, restartPod, Turns } from './change/replace/replace-replica.ts'
 import { isCronJob, runCronJob } from './change/replace/scheduled-runs.ts'
 import { startPods, stopPods } from './change/stop/stop-replicas.ts'
+import { ClusterTestPods } from './observe/cluster-test-pods.ts'
 import { Mirror } from './observe/mirror.ts'
 import { appliedObjects, observeNamespace, readObjects } from './observe/observe-namespace.ts'
 import { PodCaller } from './pods/call/pod-caller.ts'
@@ -174,6 +175,7 @@ export function createClusterTarget(options: ClusterTargetOptions): ClusterTarge
     shared,
     lock,
     probation,
+    testPods: isWatcher ? undefined : new ClusterTestPods(scope, informers),
     existing: existingObjects(scope, context.kinds),
     storedValues,
     findSecretKeys: async (query) =>

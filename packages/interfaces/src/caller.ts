@@ -15,6 +15,8 @@ export interface Caller {
 export interface CallOptions {
   readonly component: string
   readonly replica: number
+  /** The name of that replica. A cluster prefers it, because the pods of a Deployment are numbered by age, and a test pod not at all. */
+  readonly name?: string | undefined
   /** Named port of the component: `rpc`, `metrics`, `api`. In a cluster also `STATEFULSET/PORT`, by name or number. */
   readonly port: string
   readonly request: CallRequest

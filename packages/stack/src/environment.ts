@@ -80,7 +80,7 @@ export const timeoutsSchema = z
       .optional()
       .describe('How long a new replica must stay up before a release counts as verified; 20'),
     patienceSeconds: secondsSchema.describe(
-      'How long a new version that has clients may answer with 500 or a wrong body before its release fails; 30',
+      'How long a new version may answer with 500 or a wrong body before its release fails; 30',
     ),
     applySeconds: secondsSchema.describe(
       'How long applying one object may take; 100 on Kubernetes, 60 on this machine',

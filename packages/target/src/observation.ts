@@ -54,6 +54,8 @@ export interface ObservedResource {
   readonly isOnProbation?: true | undefined
   readonly readiness: Readiness
   readonly replicas: readonly ObservedReplica[]
+  /** The pod that tests its next version without clients. It is no replica, and counts as ready once its containers are. */
+  readonly testPod?: ObservedReplica | undefined
   /** How many replicas its controller aims at now, without stopped ones. Only a cluster tells. */
   readonly desiredReplicas?: number | undefined
   /** Whether it still has the mark of a stop, although others have scaled it up since. */

@@ -58,6 +58,13 @@ export function containerCountOf({ body }: Resource): number {
   return (containers?.length ?? 0) + (initContainers?.length ?? 0)
 }
 
+/** Whether the pods of a workload listen on ports of their machines. */
+export function usesHostPort(body: unknown): boolean {
+  const { hostNetwork, containers, initContainers } = objectBody(body).spec?.template?.spec ?? {}
+  const ports = [...(containers ?? []), ...(initContainers ?? [])].flatMap((container) => container.ports ?? [])
+  return hostNetwork === true || ports.some(({ hostPort }) => hostPort)
+}
+
 /** Returns for each container of a workload how long its probes may fail before Kubernetes kills it. */
 export function probeLimitsOf({ body }: Resource) {
   const containers = objectBody(body).spec?.template?.spec?.containers ?? []

@@ -20,7 +20,7 @@ interface Container {
   readonly image?: string
   readonly command?: readonly string[]
   readonly args?: readonly string[]
-  readonly ports?: readonly { readonly name?: string; readonly containerPort: number }[]
+  readonly ports?: readonly { readonly name?: string; readonly containerPort: number; readonly hostPort?: number }[]
   readonly readinessProbe?: object
   readonly startupProbe?: Probe
   readonly livenessProbe?: Probe
@@ -41,6 +41,7 @@ interface PodTemplate {
     readonly containers?: readonly Container[]
     readonly initContainers?: readonly Container[]
     readonly volumes?: readonly object[]
+    readonly hostNetwork?: boolean
   }
 }
 
@@ -68,6 +69,7 @@ interface ObjectBody {
     readonly weighted?: { readonly services?: readonly { readonly nativeLB?: boolean }[] }
     readonly type?: string
     readonly clusterIP?: string
+    readonly publishNotReadyAddresses?: boolean
     readonly ports?: readonly ServicePort[]
     readonly selector?: object
     readonly ingressClassName?: string

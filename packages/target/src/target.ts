@@ -11,6 +11,7 @@ import type { RecordStore } from './records/record-store.ts'
 import type { ReleaseQueries } from './release-queries.ts'
 import type { AppliedResource, PodChoice, Resource } from './resource.ts'
 import type { Survey, SurveyPart } from './survey.ts'
+import type { TestPods } from './test-pods.ts'
 import type { VolumeOperations } from './volumes.ts'
 import type { VoterFile } from './voter-file.ts'
 
@@ -42,6 +43,7 @@ export interface Target extends Caller, ReleaseQueries {
   /** Targets that keep no backups omit the volumes. */
   readonly volumes?: Volumes | undefined
   readonly probation?: Probation | undefined
+  readonly testPods?: TestPods | undefined
   /** Only the local target builds release directories. */
   readonly builds?: Builds | undefined
 

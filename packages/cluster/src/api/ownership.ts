@@ -29,6 +29,10 @@ export const strategyAnnotation = 'windlass.dev/update-strategy'
 export const restartBudgetAnnotation = 'windlass.dev/restart-budget'
 /** Label on probe pods, which test the connections of a component in its place and are not among its replicas. */
 export const probeLabel = 'windlass.dev/probe'
+/** Label on the pods that test the next version of a Deployment, beside {@link probeLabel}: their stack. */
+export const testPodLabel = 'windlass.dev/test-pod'
+/** A readiness gate that nothing ever sets, so that no Service sends clients to its pod. */
+export const neverServesGate = 'windlass.dev/never-serves'
 /** Label on a pod that runs without the objects of its release, and on what it needs: the name of the run. */
 export const temporaryLabel = 'windlass.dev/temporary'
 /** Label on volume claims: the StatefulSet whose template they were created from, which may no longer exist. */

@@ -9,6 +9,7 @@ export interface Judgement {
   readonly desiredReplicas?: number
   readonly isStartedOutside?: true | undefined
   readonly stopped?: readonly ObservedReplica[] | undefined
+  readonly testPod?: ObservedReplica | undefined
 }
 
 /** Judges objects of one kind, based on observed objects alone. */

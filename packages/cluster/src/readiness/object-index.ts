@@ -13,6 +13,7 @@ import {
 } from '../api/live/live-object.ts'
 import type { ServedKind } from '../api/live/served-kinds.ts'
 import { isDetached, setNameOf } from '../pods/stateful-set.ts'
+import { isTestPod } from '../pods/test-pod.ts'
 
 /** A kind, and whether its objects have no field in which a controller must report their state. */
 export type ObservedKind = Pick<ServedKind, 'apiVersion' | 'kind'> &
@@ -111,10 +112,16 @@ export class ObjectIndex {
     return this.#jobsByOwner.get(metadata.uid) ?? []
   }
 
-  /** The pods that an object created, directly or through its ReplicaSets. */
+  /** The pods that an object created, directly or through its ReplicaSets. Test pods are not among them. */
   podsOf(object: LiveObject): readonly Live<IPod>[] {
     const makers = [object, ...this.revisionsOf(object)]
-    return makers.flatMap(({ metadata }) => this.#byOwner.get(metadata.uid) ?? [])
+    return makers.flatMap(({ metadata }) => this.#byOwner.get(metadata.uid) ?? []).filter((pod) => !isTestPod(pod))
+  }
+
+  /** Returns the test pod of a Deployment. One that is being deleted counts only if there is no other. */
+  testPodOf({ metadata }: LiveObject): Live<IPod> | undefined {
+    const pods = this.#byOwner.get(metadata.uid)?.filter(isTestPod)
+    return pods?.find((pod) => !isTerminating(pod)) ?? pods?.[0]
   }
 
   /** Returns the ready pods with all these labels; none without labels. */

@@ -5,6 +5,7 @@ import type { IJob } from 'kubernetes-models/batch/v1'
 import type { IPod } from 'kubernetes-models/v1'
 import {
   firstSeenMs,
+  hasEnded,
   isObserved,
   type Live,
   type LiveEvent,
@@ -26,6 +27,7 @@ import {
   isStoppedPod,
   stoppedCount,
 } from '../pods/stopped-pods.ts'
+import { withoutReadinessGate } from '../pods/test-pod.ts'
 import { failed, progressing, ready, type WorkloadJudge, worst } from './judge.ts'
 import { refusalIn, unreachableHostsIn } from './messages.ts'
 import type { ObjectIndex } from './object-index.ts'
@@ -54,11 +56,22 @@ export const judgeDeployment: WorkloadJudge<Live<IDeployment>> = (deployment, in
   return {
     replicas,
     stopped: scaledToZero(deployment, index),
+    testPod: observedTestPod(deployment, index, replicas.length),
     ...judgeCount(deployment, index, {
       wanted: deployment.spec?.replicas ?? 1,
       replicas: moves ? replacing(deployment, replicas) : replicas,
     }),
   }
+}
+
+function observedTestPod(deployment: LiveObject, index: ObjectIndex, ordinal: number): ObservedReplica | undefined {
+  const pod = index.testPodOf(deployment)
+  if (pod === undefined) return undefined
+  const replica = observedReplica(deployment, index, { pod: withoutReadinessGate(pod), ordinal })
+  const { detail, sinceMs } = replica.readiness
+  // No controller replaces it once it has ended, as at its deadline.
+  const readiness = hasEnded(pod) ? progressing('Stopped', detail, sinceMs) : replica.readiness
+  return { ...replica, readiness, digest: pod.metadata.annotations?.[digestAnnotation] ?? '' }
 }
 
 /** Ready if every node that should run a pod has a ready pod of the current template. */

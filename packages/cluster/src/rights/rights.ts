@@ -78,6 +78,9 @@ export async function neededRights(options: {
     add(isUnchanged ? rights.map((right) => ({ ...right, optional: true })) : rights)
   }
   add(ownRights)
+  // Without a test pod, the rollout of a Deployment is held at its first pod.
+  if (rendered.resources.some(({ id }) => id.startsWith('apps/v1/Deployment/')))
+    add(rightsTo('', 'pods', ['create'], { optional: true }))
   // A disruption budget keeps evictions away from a migration.
   if (rendered.resources.some(({ id }) => id.startsWith('batch/v1/Job/')))
     add(rightsTo('policy', 'poddisruptionbudgets', ['create', 'delete'], { optional: true }))

@@ -32,7 +32,12 @@ export interface NodeContext {
 export type ReplicaReply =
   | { readonly state: 'answered'; readonly reply: CallReply }
   /** No answer, or not in time. `isUnseen`: the request did not reach the replica, so that it may well serve. */
-  | { readonly state: 'silent'; readonly reason: string; readonly isUnseen?: true }
+  | {
+      readonly state: 'silent'
+      readonly reason: string
+      readonly isUnseen?: true
+      readonly isTimeout?: true | undefined
+    }
 
 /**
  * Sends a request to a replica. Throws only if `signal` aborts: a replica that does not answer is a finding, not an
@@ -42,6 +47,7 @@ export async function callReplica(
   options: NodeContext & {
     readonly component: string
     readonly ordinal: number
+    readonly name?: string | undefined
     readonly port: string
     readonly request: CallRequest
     /** Calls this node of another operator instead. */
@@ -51,7 +57,7 @@ export async function callReplica(
     readonly callMs?: number | undefined
   },
 ): Promise<ReplicaReply> {
-  const { target, clock, signal, component, ordinal, port, request, callMs: ms = callTimeoutMs } = options
+  const { target, clock, signal, component, ordinal, name, port, request, callMs: ms = callTimeoutMs } = options
   const external = options.spec?.kind === 'chain' ? options.spec.external : undefined
   const address = options.reference ?? external?.[ordinal]?.addresses[port]
   let isConnecting = false
@@ -67,11 +73,12 @@ export async function callReplica(
       signal,
       task: (callSignal) =>
         address === undefined
-          ? target.call({ component, replica: ordinal, port, request, onConnecting, signal: callSignal })
+          ? target.call({ component, replica: ordinal, name, port, request, onConnecting, signal: callSignal })
           : (target.callReference?.(address, request, callSignal) ?? Promise.reject('this target cannot call it')),
     })
+    if (result.state === 'expired' && isConnecting) return silent(`no connection within ${ms / 1000} s`, true)
     if (result.state === 'expired')
-      return silent(`no ${isConnecting ? 'connection' : 'response'} within ${ms / 1000} s`, isConnecting)
+      return { state: 'silent', reason: `no response within ${ms / 1000} s`, isTimeout: true }
     return { state: 'answered', reply: result.value }
   } catch (error) {
     signal.throwIfAborted()

@@ -47,7 +47,7 @@ interface Locked {
 async function whileRecorded<Result>(locked: Locked, task: (hold: Hold) => Promise<Result>): Promise<Result> {
   const { changeContexts, heading, lost } = locked
   const { what, command, isIndivisible = false } = heading
-  const places = await placesOfRecord(locked)
+  const [places] = await Promise.all([placesOfRecord(locked), removeLeftTestPods(locked)])
   const continued = places.find(
     ({ earlier }) => earlier?.what === what && earlier.command?.arguments.join() === command?.arguments.join(),
   )?.earlier
@@ -81,6 +81,13 @@ async function whileRecorded<Result>(locked: Locked, task: (hold: Hold) => Promi
     // If the change was refused, keep any earlier change's record. A failure to delete must not hide the result.
     if (!isIndivisible && (isOpen || hasEnded) && !lost.aborted) await close().catch(() => undefined)
   }
+}
+
+/** Deletes the test pods of a killed command. They end by themselves, so an error does not stop the change. */
+async function removeLeftTestPods({ changeContexts, heading, lost }: Locked): Promise<void> {
+  // A separate lock does not exclude a deploy.
+  if (heading.lock) return
+  await Promise.allSettled(changeContexts.map(({ target }) => target.testPods?.removeAll(lost)))
 }
 
 /**

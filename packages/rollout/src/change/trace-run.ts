@@ -37,6 +37,15 @@ interface TracedRun extends RunSettings, Pick<VerifiedRun, 'awaitMoment' | 'acce
 
 /** Runs a checked plan, observes and confirms its result, and saves the evidence of a failure before anything else changes. */
 export async function traceRun(changeContext: HeldChangeContext, run: TracedRun): Promise<Trace> {
+  const { target, lost } = changeContext
+  const trace = await traceWithEvidence(changeContext, run)
+  // A test pod stays until its log has been read. If it cannot be deleted now, it ends at its deadline.
+  if (run.stage === 'release' && trace.ran.state !== 'completed')
+    await target.testPods?.removeAll(lost).catch(() => lost.throwIfAborted())
+  return trace
+}
+
+async function traceWithEvidence(changeContext: HeldChangeContext, run: TracedRun): Promise<Trace> {
   const { clock, lost } = changeContext
   const { postponed = [], confirms, timeoutMs, disputed } = run
   const events: RolloutEvent[] = []

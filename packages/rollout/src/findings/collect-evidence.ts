@@ -2,6 +2,7 @@ import { describeError } from '@windlass/errors/describe-error'
 import type { ObservedChain } from '@windlass/facts/ask-chains'
 import { withDeadline } from '@windlass/facts/clock'
 import { errorLines } from '@windlass/interfaces/log-text'
+import { hasCondition } from '@windlass/target/condition'
 import { type Observation, type ObservedReplica, withoutCondition } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
 import type { RunnablePlan } from '../plan/action-operation.ts'
@@ -46,7 +47,8 @@ export async function collectEvidence(
     return undefined
   }
 
-  const observation = await attempt('observation', (look) => target.observe({ signal: look }))
+  const seen = await attempt('observation', (look) => target.observe({ signal: look }))
+  const observation = seen && withFailedTestPod(seen, failure)
   const { rendered } = plan
   const chains =
     observation &&
@@ -83,6 +85,16 @@ export async function collectEvidence(
     gaps,
   }
   return { evidence, input }
+}
+
+/** Lists the test pod that has failed among the replicas of its Deployment, so that it is diagnosed like one. */
+function withFailedTestPod(observation: Observation, failure: Failure): Observation {
+  const resources = observation.resources.map(({ testPod, ...resource }) =>
+    testPod && resource.id === failure.resource && !hasCondition(testPod, 'terminating', 'down')
+      ? { ...resource, replicas: [...resource.replicas, testPod] }
+      : resource,
+  )
+  return { ...observation, resources }
 }
 
 /** Returns evidence in its stored form, which leaves out the parts of an observation that serve only for decisions. */

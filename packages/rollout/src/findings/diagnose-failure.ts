@@ -7,6 +7,7 @@ import { decodeReason } from '@windlass/target/condition'
 import type { Observation, ObservedReplica, ObservedResource } from '@windlass/target/observation'
 import { isJobWorkload, type Rendered } from '@windlass/target/resource'
 import { harmCondition } from '../gates/earlier-nodes.ts'
+import { undoneCondition } from '../gates/replicas-ready.ts'
 import { serves } from '../plan/replica-state.ts'
 import { drifted } from '../plan/resource/resource-change.ts'
 import { cutOffCondition } from '../run/migration-attempts.ts'
@@ -43,16 +44,27 @@ export interface Diagnosis extends Pick<Finding, 'parts'> {
 
 type Explanation = Pick<Finding, 'cause' | 'facts' | 'replica' | 'parts'>
 
+/** The condition of a failure in which a new replica runs, and fails a request that the old version passes. */
+export const failedRequestCondition = 'FailsRequest'
+
 /**
  * Names the finding that explains a failure best; if there is none, returns the detail of the failed operation.
  */
 export function diagnoseFailure(input: DiagnosisInput): Diagnosis {
   const { failure } = input
   const found = refusal(failure) ?? stall(input) ?? explanationIn(input)
-  if (found === undefined)
-    return { cause: failure.cause, finding: `${failure.component ?? 'The release'}: ${failure.detail}.` }
+  if (found === undefined) {
+    const finding = `${failure.component ?? 'The release'}: ${failure.detail}.`
+    return { cause: failure.cause, replica: replicaOfFailedRequest(input), finding }
+  }
   const { cause, replica, facts, parts } = found
   return { cause, replica, finding: facts, parts, runbook: runbookOf(cause) }
+}
+
+function replicaOfFailedRequest({ failure, observation }: DiagnosisInput): string | undefined {
+  if (failure.condition !== failedRequestCondition) return undefined
+  const replicas = observation?.resources.find(({ id }) => id === failure.resource)?.replicas
+  return replicas?.find(({ ordinal }) => failure.ordinals.includes(ordinal))?.name
 }
 
 /** Causes for which a cluster could not apply an object, by error code. */
@@ -98,7 +110,7 @@ function explanationIn(input: DiagnosisInput): Explanation | undefined {
   const { failure, rendered, observation, chains } = input
   // The node has only just started, so it may also lack peers or blocks.
   if (failure.condition === harmCondition) return undefined
-  if (failure.condition === cutOffCondition) return undefined
+  if ([cutOffCondition, failedRequestCondition, undoneCondition].includes(failure.condition ?? '')) return undefined
   if (failure.condition === sharedKeyCondition) return { cause: 'key-shared', facts: failure.detail }
   const observed = observation?.resources.find(({ id }) => id === failure.resource)
   const chain = chains.find(({ resource }) => resource === failure.resource)

@@ -43,3 +43,40 @@ export function withPredecessors<One extends Step>(
     if (ids.has(operation.id) || isChosen(operation)) for (const id of [operation.id, ...operation.after]) ids.add(id)
   return operations.filter(({ id }) => ids.has(id))
 }
+
+/** Returns the operations that wait for a chosen one, directly or not. */
+export function successorsOf<One extends Step>(
+  operations: readonly One[],
+  isChosen: (operation: One) => boolean,
+): readonly One[] {
+  const awaited = new Set<string>()
+  return operations.filter((operation) => {
+    const waits = operation.after.some((id) => awaited.has(id))
+    if (waits || isChosen(operation)) awaited.add(operation.id)
+    return waits
+  })
+}
+
+/**
+ * Lets the operations that follow a postponed one go ahead of it, except for those that `mustWait`. All others keep their order.
+ */
+export function goingAhead<One extends Step>(
+  operations: readonly One[],
+  postponed: string,
+  mustWait: (operation: One) => boolean,
+): readonly One[] {
+  const waiting = new Set([postponed])
+  /** Maps the id of an operation to the waiting ones that precede it, directly or not. */
+  const ancestors = new Map<string, ReadonlySet<string>>()
+  for (const operation of operations) {
+    const found = operation.after.flatMap((id) => [...(ancestors.get(id) ?? []), ...(waiting.has(id) ? [id] : [])])
+    ancestors.set(operation.id, new Set(found))
+    if (found.length > 0 && mustWait(operation)) waiting.add(operation.id)
+  }
+  const passing = bypassing(operations, ({ id }) => waiting.has(id))
+  return operations.map((one) =>
+    waiting.has(one.id)
+      ? { ...one, after: [...new Set([...one.after, ...(ancestors.get(one.id) ?? [])])] }
+      : passing(one),
+  )
+}

@@ -99,7 +99,7 @@ async function judgeReplica(
 ): Promise<Judgement> {
   const { name, backend } = test
   if (result.kind === 'response') return judgeResponse(result.sent ?? test, result.response)
-  if (result.kind === 'silent') return { state: 'silent', facts: `${name} gives ${result.detail}` }
+  if (result.kind === 'silent') return { state: 'silent', isTimeout: true, facts: `${name} gives ${result.detail}` }
   const unseen = { state: 'unseen', facts: `no replica could be queried for ${name}: ${result.detail}` } as const
   if (result.kind === 'unreachable') return unseen
   const lost = { state: 'fails', facts: `${name} has no backend, because ${result.detail}` } as const

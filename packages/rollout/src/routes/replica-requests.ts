@@ -13,7 +13,7 @@ import { hasSameBackend, mostRedirects, redirected } from './follow-redirects.ts
 import { type Judgement, judgeResponse } from './judge-response.ts'
 import { withScripts } from './page-scripts.ts'
 import { defaultCallMs, type RouteContext } from './route-context.ts'
-import { type DirectRequest, isSameRoute, listTestRequests, type TestSubject } from './test-request.ts'
+import { type DirectRequest, isSameRoute, listTestRequests, serviceRequests, type TestSubject } from './test-request.ts'
 
 interface ServiceAddress {
   readonly service: string
@@ -33,7 +33,10 @@ export interface ReplicaRequest extends DirectRequest {
   readonly keepsHost: boolean
 }
 
-/** Lists the requests that both versions must pass: the user's checks and the default requests whose address a release leaves unchanged. */
+/**
+ * Lists the requests that both versions must pass: the user's checks and the default requests whose address a release leaves
+ * unchanged, also those of services without a route.
+ */
 export async function unchangedRequests(
   context: RouteContext,
   observation: Observation,
@@ -41,10 +44,9 @@ export async function unchangedRequests(
 ): Promise<readonly ReplicaRequest[]> {
   const [old, next] = [releases.old, releases.next].map((one) => stackSchema.safeParse(one.description).data)
   if (old === undefined || next === undefined) return []
-  const [earlier, tests] = await Promise.all([
-    listTestRequests(context, observation, releases.old.description),
-    listTestRequests(context, observation, releases.next.description),
-  ])
+  const listAll = ({ description }: DescribedRelease) =>
+    listTestRequests(context, observation, description, serviceRequests(description))
+  const [earlier, tests] = await Promise.all([listAll(releases.old), listAll(releases.next)])
   return tests.flatMap(({ request, ...test }) => {
     const {
       name,
@@ -53,7 +55,7 @@ export async function unchangedRequests(
       backends: [backend],
     } = test
     const described = route && describedRoute(next, route)
-    const ownPort = route ? described?.port : check?.port
+    const ownPort = route ? described?.port : (test.probePort ?? check?.port)
     const port = typeof ownPort === 'string' ? ownPort : unchangedServicePort(test, releases)
     const isUnchanged =
       earlier.some((one) => one.name === name) && isDeepStrictEqual(described, route && describedRoute(old, route))
@@ -118,8 +120,10 @@ async function followAtReplica(
     const headers = { 'user-agent': 'windlass', ...ingressHeaders(sent.route, keepsHost), ...sent.request.headers }
     const request = { ...sent.request, path: withoutPrefix(prefix, sent.request.path), headers }
     const answer = await sendTo(context, { ...test, request }, replica)
-    if (answer.state === 'silent')
-      return { state: answer.isUnseen ? 'unseen' : 'hangs', facts: `${name} gets no response: ${answer.reason}` }
+    if (answer.state === 'silent') {
+      const { isUnseen, isTimeout, reason } = answer
+      return { state: isUnseen ? 'unseen' : 'hangs', isTimeout, facts: `${name} gets no response: ${reason}` }
+    }
     const next: DirectRequest | undefined = redirects < mostRedirects ? nextRequest(sent, answer.reply) : undefined
     if (next === undefined) return judgeResponse(sent, answer.reply)
     sent = next
@@ -132,12 +136,12 @@ async function sendTo(
   { ordinal, name }: ObservedReplica,
 ): Promise<ReplicaReply> {
   if (typeof port === 'string')
-    return callReplica({ ...context, component, ordinal, port, request, callMs: 2 * defaultCallMs })
+    return callReplica({ ...context, component, ordinal, name, port, request, callMs: 2 * defaultCallMs })
   const backend = context.target.serviceBackend?.(port.service, port.port, name)
   if (backend === undefined) return { state: 'silent', reason: 'this target has no Services', isUnseen: true }
   const result = await queryOnce(context, backend, request)
   if (result.kind === 'response') return { state: 'answered', reply: result.response }
-  const silent = { state: 'silent', reason: result.detail } as const
+  const silent = { state: 'silent', reason: result.detail, isTimeout: result.kind === 'silent' || undefined } as const
   // A pod joins the endpoints of its Service a moment after it starts, so an absent one is queried again.
   return result.kind === 'unreachable' && !result.isRefused ? { ...silent, isUnseen: true } : silent
 }

@@ -52,7 +52,7 @@ export class Samples {
       if (isFailure(sample.asked)) failures.push(sample)
       if (isFailure(sample.asked) && sample !== samples.at(-1)) continue
       const ms = sample.sentAtMs - (failures[0] ?? sample).sentAtMs
-      if (failures.length >= leastOutage.failures && ms >= leastOutage.ms) downMs += ms
+      if (weightOf(failures) >= leastOutage.failures && ms >= leastOutage.ms) downMs += ms
       failures = []
     }
     return Math.round(downMs / 1_000)
@@ -93,6 +93,11 @@ export class Samples {
     if (probePort !== undefined) return this.since(id, 0).some(isFailure)
     return state !== 'unserved' && (route !== undefined || !check?.isBuiltIn)
   }
+}
+
+/** Counts failures, and each time-out twice: its request was not repeated meanwhile. A single one may still be chance. */
+function weightOf(failures: readonly Sample[]): number {
+  return failures.length + failures.filter(({ asked }) => asked.isTimeout).length
 }
 
 /** Selects the routes whose responses show nothing, unless their service has passed a check. */

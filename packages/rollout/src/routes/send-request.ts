@@ -61,7 +61,7 @@ async function judgeReplicas(
       // Only a user's check fails here, because the probes already report that a replica is unresponsive.
       return answer.isUnseen || check?.isBuiltIn !== false
         ? { state: 'unseen', facts: `${name} cannot be reached from here: ${answer.reason}` }
-        : { state: 'check-fails', facts: `${name} fails its check: ${answer.reason}` }
+        : { state: 'check-fails', isTimeout: answer.isTimeout, facts: `${name} fails its check: ${answer.reason}` }
     })
   const all = await Promise.all(queried)
   return (
@@ -70,7 +70,7 @@ async function judgeReplicas(
 }
 
 async function judgeRoute(context: RouteContext, test: RoutedRequest, { resources }: Observation): Promise<Judgement> {
-  const { route, name, check } = test
+  const { route, name } = test
   const { address, absentClass, whyUnseen, host } = route
   const bypassed = (state: 'unseen' | 'untaken', facts: string) =>
     judgeBehindIngress(context, test, { reason: facts, atIngress: { state, facts } })
@@ -94,22 +94,25 @@ async function judgeRoute(context: RouteContext, test: RoutedRequest, { resource
       return route.isLocal
         ? { state: 'fails', facts: `${name} cannot be reached: ${reply.detail}` }
         : bypassed('unseen', `${host} cannot be reached from here: ${reply.detail}`)
-    case 'silent': {
-      // The application may keep such a request open.
-      const facts = `${name} gives ${reply.detail}`
-      const direct = await queryReplicas(context, last)
-      // The network path to a cluster may be slow, so this does not fail the release.
-      if (!route.isLocal && direct?.length)
-        return { state: 'hangs', isHeldByEntry: true, facts: `${facts}, although its replicas answer directly` }
-      if (!route.isLocal) return { state: 'silent', facts }
-      if (direct !== undefined) return { state: 'fails', facts }
-      return { state: check ? 'check-fails' : 'silent', facts }
-    }
+    case 'silent':
+      return { ...(await judgeSilence(context, last, `${name} gives ${reply.detail}`)), isTimeout: true }
     case 'answer': {
       const isRedirected = last.request.path !== test.request.path || last.route.host !== host
       return { ...(await judgeLastAnswer(context, test, { last, answer: reply })), isRedirected }
     }
   }
+}
+
+/** Judges a request that has timed out at the ingress. The application may keep such a request open. */
+async function judgeSilence(context: RouteContext, test: RoutedRequest, facts: string): Promise<Judgement> {
+  const { route, check } = test
+  const direct = await queryReplicas(context, test)
+  // The network path to a cluster may be slow, so this does not fail the release.
+  if (!route.isLocal && direct?.length)
+    return { state: 'hangs', isHeldByEntry: true, facts: `${facts}, although its replicas answer directly` }
+  if (!route.isLocal) return { state: 'silent', facts }
+  if (direct !== undefined) return { state: 'fails', facts }
+  return { state: check ? 'check-fails' : 'silent', facts }
 }
 
 /**

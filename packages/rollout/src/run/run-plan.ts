@@ -18,6 +18,7 @@ import { deadlineMs, defaultDeadlines, limitHint, stopDeadlineMs } from './deadl
 import type { Migrations } from './migrations.ts'
 import type { BackUpStep, OperationProgress } from './operation-context.ts'
 import { blamedIn, endOf, type OperationFault, type OperationOutcome, readyNow } from './operation-outcome.ts'
+import { OperationQueue, type Postponement } from './operation-queue.ts'
 import { PhaseTracker } from './phase-tracker.ts'
 import type { Emit, Failure, Stage } from './rollout-event.ts'
 import { runOperation } from './run-operation.ts'
@@ -29,6 +30,13 @@ export interface OperationJournal {
     readonly operation: string
     readonly state: 'started' | 'finished'
   }): Promise<void>
+}
+
+/** The moment at which an operation is about to run. */
+export interface OperationTurn {
+  readonly signal: AbortSignal
+  /** Lets later operations go ahead, and resolves once nothing else can run. */
+  postpone(postponement: Postponement): Promise<void>
 }
 
 export interface RunPlanOptions {
@@ -60,7 +68,7 @@ export interface RunPlanOptions {
   readonly journal?: OperationJournal
   readonly backUp?: BackUpStep | undefined
   /** Delays an operation. Its time limit starts afterwards. */
-  readonly delay?: (operation: AnyOperation, signal: AbortSignal) => Promise<void>
+  readonly delay?: (operation: AnyOperation, turn: OperationTurn) => Promise<void>
   /** Runs after `delay`. */
   readonly awaitMoment?: AwaitMoment | undefined
   readonly onUnverified?: (unverified: Unverified, operation: AnyOperation) => void
@@ -94,13 +102,11 @@ class PlanRun {
   readonly #options: RunPlanOptions
   readonly #phases: PhaseTracker
   readonly #cleared: ClearedRun
-  readonly #finished = new Set<string>()
-  /** Operations that have not started, in order. */
-  readonly #pending: Set<AnyOperation>
+  readonly #queue: OperationQueue
   readonly #running = new Set<string>()
   /**
-   * Resolves when any running operation ends. One promise for all: a new `Promise.race` each time would keep every race
-   * in memory.
+   * Resolves when any running operation ends or is postponed. One promise for all: a new `Promise.race` each time would keep
+   * every race in memory.
    */
   #nextEnd = Promise.withResolvers<void>()
   /** Replicas that needed no replacement after all, as `resource:ordinal`. */
@@ -121,8 +127,8 @@ class PlanRun {
 
   constructor(options: RunPlanOptions) {
     this.#options = options
-    this.#pending = new Set(options.plan.operations)
     this.#cleared = new ClearedRun(options.plan)
+    this.#queue = new OperationQueue(options.plan.operations, this.#cleared)
     this.#phases = new PhaseTracker(options)
     // A rollback may have to undo a change of keys or blocks.
     const isDeploy = options.stage === 'release' && strategyOf(options.plan.intent).trustsRunningVersion
@@ -132,14 +138,15 @@ class PlanRun {
   }
 
   async run(): Promise<RunResult> {
-    const { plan, signal, lost = this.#never } = this.#options
+    const { signal, lost = this.#never } = this.#options
     const ended = new AbortController()
     this.#watchTime(ended.signal)
     const halted = AbortSignal.any([signal, lost, this.#stop.signal])
     try {
       for (;;) {
-        if (!halted.aborted) for (const operation of this.#ready()) this.#begin(operation, halted)
+        if (!halted.aborted) for (const operation of this.#queue.takeReady()) this.#begin(operation, halted)
         if (this.#running.size === 0) break
+        this.#queue.resumeIfIdle(this.#running.size)
         await this.#nextEnd.promise
         this.#nextEnd = Promise.withResolvers()
       }
@@ -148,18 +155,11 @@ class PlanRun {
     }
     await this.#endWritten
     if (this.#failure) return { state: 'failed', failure: this.#failure }
-    if (this.#finished.size < plan.operations.length) return { state: 'interrupted' }
+    if (this.#queue.unfinished.length > 0) return { state: 'interrupted' }
     return this.#left.size === 0 ? { state: 'completed' } : { state: 'completed', left: this.#left }
   }
 
-  #ready(): AnyOperation[] {
-    return [...this.#pending].filter((operation) =>
-      this.#cleared.predecessorsOf(operation).every((before) => this.#finished.has(before)),
-    )
-  }
-
   #begin(operation: AnyOperation, halted: AbortSignal): void {
-    this.#pending.delete(operation)
     this.#running.add(operation.id)
     this.#perform(operation, halted)
       .finally(() => this.#running.delete(operation.id))
@@ -181,7 +181,7 @@ class PlanRun {
         const { state: _, ...found } = outcome
         return this.#fail(operation, tookMs(), found)
       }
-      this.#finished.add(operation.id)
+      this.#queue.finish(operation)
       emit({ type: 'operation-finished', ...this.#event(operation), tookMs: tookMs(), ...endOf(outcome) })
       this.#phases.finished(operation)
     } catch (error) {
@@ -201,7 +201,7 @@ class PlanRun {
     const isExcused = this.#isOfBystander(operation) && found.condition !== sharedKeyCondition
     if (isExcused) this.#options.onUnverified?.(bystanderTrouble(operation.component, found.detail), operation)
     else this.#failure ??= failure
-    if (isExcused || this.#options.onFailure === 'go-on') this.#giveUp(operation)
+    if (isExcused || this.#options.onFailure === 'go-on') this.#queue.giveUp(operation)
     else this.#stop.abort()
     this.#options.emit({
       type: 'operation-failed',
@@ -216,18 +216,17 @@ class PlanRun {
     return this.#options.plan.bystanders?.has(resource) ?? false
   }
 
-  /** Drops what is left to do for the resource of a failed operation; other resources do not wait for it any more. */
-  #giveUp(failed: AnyOperation): void {
-    const dropped = [...this.#pending].filter(({ resource }) => resource === failed.resource)
-    for (const operation of [failed, ...dropped]) {
-      this.#pending.delete(operation)
-      this.#finished.add(operation.id)
+  #turnOf(operation: AnyOperation, signal: AbortSignal): OperationTurn {
+    const postpone = (postponement: Postponement) => {
+      this.#nextEnd.resolve()
+      return this.#queue.postpone(operation, postponement, signal)
     }
+    return { signal, postpone }
   }
 
   async #doWithinTime(operation: AnyOperation, halted: AbortSignal): Promise<OperationOutcome> {
     const { plan, clock, emit, deadlines, awaitMoment, lost = this.#never } = this.#options
-    if (this.#options.delay) await this.#options.delay(operation, halted)
+    if (this.#options.delay) await this.#options.delay(operation, this.#turnOf(operation, halted))
     if (awaitMoment)
       await awaitAndReport(operation, { awaitMoment, signal: halted }, (progress) =>
         emit({ type: 'operation-progress', ...this.#event(operation), ...progress }),
@@ -362,7 +361,7 @@ class PlanRun {
   }
 
   #expire(timeoutMs: number): void {
-    const open = this.#options.plan.operations.filter(({ id }) => !this.#finished.has(id))
+    const open = this.#queue.unfinished
     if (open.every((one) => this.#isOfBystander(one))) {
       const detail = `it was not ready within ${timeoutMs / 1000} s`
       for (const one of open) this.#fail(one, timeoutMs, { cause: 'deadline', detail })

@@ -1,5 +1,6 @@
 import { crashLines } from '@windlass/interfaces/log-text'
 import type { Observation, ObservedReplica, ObservedResource } from '@windlass/target/observation'
+import { failedRequestCondition } from '../findings/diagnose-failure.ts'
 import { serves } from '../plan/replica-state.ts'
 import type { Verdict } from '../records/verdict-schema.ts'
 import { logIn, readMaskedLogs } from '../run/replica-log.ts'
@@ -11,15 +12,19 @@ const keptLineLength = 400
 
 /**
  * Returns the end of the log of the replica at fault, from the evidence of its component. Even without an error it may show why:
- * "listening on 3000". A replica that does not serve comes first, then one that the failure names, then one of the new version.
+ * "listening on 3000". The replica that has failed a request comes first, then one that does not serve, one that the failure names, and
+ * one of the new version.
  */
 export function lastLinesIn(
   files: Readonly<Record<string, string>>,
-  { component, resource, ordinals = [] }: Partial<Failure>,
+  { component, resource, ordinals = [], condition }: Partial<Failure>,
   observation: Observation | undefined,
 ): readonly string[] {
-  const rankOf = (replica: ObservedReplica, { digest }: ObservedResource) =>
-    [!serves(replica), ordinals.includes(replica.ordinal), replica.digest === digest, true].indexOf(true)
+  const rankOf = (replica: ObservedReplica, { digest }: ObservedResource) => {
+    const isNamed = ordinals.includes(replica.ordinal)
+    const hasFailedRequest = isNamed && condition === failedRequestCondition
+    return [hasFailedRequest, !serves(replica), isNamed, replica.digest === digest, true].indexOf(true)
+  }
   const logs = (observation?.resources ?? [])
     .filter((one) => (resource === undefined ? one.component === component : one.id === resource))
     .flatMap((one) =>

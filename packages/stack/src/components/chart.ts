@@ -4,7 +4,7 @@ import { kubernetesObjectSchema } from './manifests.ts'
 import { dnsLabelSchema } from './name.ts'
 import { statefulSetBackupsSchema } from './settings/backup.ts'
 import { placementFields } from './settings/placement.ts'
-import { adoptedChecksSchema } from './settings/request-check.ts'
+import { adoptedChecksSchema, testPodSchema } from './settings/request-check.ts'
 
 /** helm would parse a leading dash as an option. */
 const chartReferenceSchema = z
@@ -37,6 +37,7 @@ export const chartSchema = z
     migrates: adoptedMigratesSchema,
     chains: statefulSetChainsSchema,
     checks: adoptedChecksSchema,
+    testPod: testPodSchema,
     backups: statefulSetBackupsSchema,
     isGuest: z.boolean().optional().describe('Set by Windlass: whether its objects are applied without added labels'),
     objects: z

@@ -16,7 +16,7 @@ import { secretNameSchema } from './name.ts'
 import { detectorAutoscalingSchema } from './settings/autoscaling.ts'
 import { backupSchema } from './settings/backup.ts'
 import { placementFields } from './settings/placement.ts'
-import { checksSchema } from './settings/request-check.ts'
+import { checksSchema, testPodSchema } from './settings/request-check.ts'
 import { strategySchema } from './settings/strategy.ts'
 import {
   frontSchema,
@@ -141,6 +141,7 @@ export const detectorSchema = z
     rollout: strategySchema.optional(),
     ...workloadFields,
     checks: checksSchema,
+    testPod: testPodSchema,
     resources: resourcesDefault({ cpu: '250m', memory: '512Mi' }, { cpu: '1', memory: '2Gi' }),
     storage: storageSchema.optional(),
     backup: backupSchema.optional(),

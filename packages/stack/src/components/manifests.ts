@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { adoptedMigratesSchema, adoptedSignsSchema, statefulSetChainsSchema } from './adopted-chain.ts'
 import { statefulSetBackupsSchema } from './settings/backup.ts'
 import { placementFields } from './settings/placement.ts'
-import { adoptedChecksSchema } from './settings/request-check.ts'
+import { adoptedChecksSchema, testPodSchema } from './settings/request-check.ts'
 
 /** One Kubernetes object, with whatever fields its kind has. */
 export const kubernetesObjectSchema = z.looseObject({
@@ -23,6 +23,7 @@ export const manifestsSchema = z
     migrates: adoptedMigratesSchema,
     chains: statefulSetChainsSchema,
     checks: adoptedChecksSchema,
+    testPod: testPodSchema,
     backups: statefulSetBackupsSchema,
     objects: z
       .array(kubernetesObjectSchema)

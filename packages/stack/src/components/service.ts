@@ -7,7 +7,7 @@ import { backupSchema } from './settings/backup.ts'
 import { servingProgramFields } from './settings/container.ts'
 import { placementFields } from './settings/placement.ts'
 import { releaseDirectoryFields } from './settings/release-directory.ts'
-import { checksSchema } from './settings/request-check.ts'
+import { checksSchema, testPodSchema } from './settings/request-check.ts'
 import { strategySchema } from './settings/strategy.ts'
 import {
   frontSchema,
@@ -46,6 +46,7 @@ export const serviceSchema = z
     rollout: strategySchema.optional(),
     ...workloadFields,
     checks: checksSchema,
+    testPod: testPodSchema,
     ...servingProgramFields,
     resources: resourcesDefault({ cpu: '100m', memory: '128Mi' }, { cpu: '500m', memory: '512Mi' }),
     storage: storageSchema.optional(),

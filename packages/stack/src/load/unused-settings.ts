@@ -12,7 +12,7 @@ const ofClusters = paths(
   `metadata patches egress resources storage autoscaling loadBalancers servicePrefix front metrics rollout pod.priority
   pod.writable pod.preStopSeconds pod.spread pod.nodeSelector pod.tolerations pod.affinity pod.spot
   pod.rights pod.sidecars pod.labels pod.annotations pod.pullSecrets beacon.image beacon.command beacon.resources
-  volumeUsage withdraw repairs.grow repairs.revert network.configMap form class controller connectionsPerClient`,
+  volumeUsage withdraw repairs.grow repairs.revert network.configMap form class controller connectionsPerClient testPod`,
 )
 const ofThisMachine = paths(
   'run directory files prepare shared rerunOn replace stopSignal publish listen p2pHost healthChecks graceful backup.stop backup.offlineLoad beacon.run network.files',

@@ -18,6 +18,7 @@ import { claimsPath } from '../../change/apply/claim-sizes.ts'
 import { type ObserveContext, observeNamespace } from '../../observe/observe-namespace.ts'
 import { listReplicaPods, type ReplicaPod, readLog, withPanic } from '../../pods/component-pods.ts'
 import { claimsOfPods, nodesOfPods, secretsOfPods } from '../../pods/referenced.ts'
+import { listTestPods } from '../../pods/test-pod.ts'
 import type { SecretValues } from '../../state/secrets/secret-values.ts'
 import { containerRuns } from '../logs/container-runs.ts'
 
@@ -56,16 +57,17 @@ export async function evidenceOf(
     }
   }
 
-  const [observed, pods, objects] = await Promise.all([
+  const [observed, replicas, testPods, objects] = await Promise.all([
     attempt('observation', {}, observation),
     attempt('pods', [], ({ signal }) => listReplicaPods(context.scope, { component, foreign: true, signal })),
+    attempt('test pods', [], testPodsOf),
     attempt('objects', [], appliedObjects),
   ])
-  const live = pods.map(({ pod }) => pod)
+  const live = [...replicas.map(({ pod }) => pod), ...testPods]
   const [claims, nodes, logs, secrets] = await Promise.all([
     attempt('claims', [], (look) => claimsOf(look, live, objects)),
     attempt('machines', [], (look) => nodesOf(look, nodesOfPods(live))),
-    logsOf(attempt, pods),
+    logsOf(attempt, live),
     attempt(
       'logs, events and termination messages, because the secrets that they may contain are unknown',
       undefined,
@@ -93,8 +95,13 @@ async function observation({ context, component, signal }: Look): Promise<Files>
   return { 'observation.json': `${JSON.stringify({ ...seen, resources }, null, 2)}\n` }
 }
 
-async function logsOf(attempt: Attempt, pods: readonly ReplicaPod[]): Promise<Files> {
-  const runs = pods.flatMap(({ pod }) => containerRuns(pod, 'all').map((run) => ({ pod: pod.metadata.name, run })))
+async function testPodsOf({ context, component, signal }: Look): Promise<readonly ReplicaPod['pod'][]> {
+  const pods = await listTestPods(context.scope, signal)
+  return pods.filter(({ metadata }) => metadata.annotations?.[componentAnnotation] === component)
+}
+
+async function logsOf(attempt: Attempt, pods: readonly ReplicaPod['pod'][]): Promise<Files> {
+  const runs = pods.flatMap((pod) => containerRuns(pod, 'all').map((run) => ({ pod: pod.metadata.name, run })))
   const logs = await Promise.all(
     runs.flatMap(({ pod, run }) => {
       const { container, hasPrevious, state } = run

@@ -4,7 +4,7 @@ import type { IPod } from 'kubernetes-models/v1'
 import { createObject, requestDeletion } from '../../api/live/collection.ts'
 import { untilObject } from '../../api/live/informer.ts'
 import type { Live } from '../../api/live/live-object.ts'
-import { type NamespaceScope, probeLabel } from '../../api/ownership.ts'
+import { type NamespaceScope, neverServesGate, probeLabel } from '../../api/ownership.ts'
 import type { ReplicaPod } from '../../pods/component-pods.ts'
 
 /** The address that a probe connects to. */
@@ -101,8 +101,7 @@ function podLike(name: string, { like, image, targets }: Parameters<typeof probe
       terminationGracePeriodSeconds: 0,
       automountServiceAccountToken: false,
       enableServiceLinks: false,
-      // This condition is never set, so the pod never becomes ready.
-      readinessGates: [{ conditionType: 'windlass.dev/never-serves' }],
+      readinessGates: [{ conditionType: neverServesGate }],
       imagePullSecrets: like.pod.spec?.imagePullSecrets,
       securityContext: {
         runAsNonRoot: true,

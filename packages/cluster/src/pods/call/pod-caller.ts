@@ -43,9 +43,8 @@ export class PodCaller implements Disposable {
     const { component, replica, request, onConnecting, signal } = options
     onConnecting?.(true)
     const [portName = '', setName] = options.port.split('/').toReversed()
-    const pod = setName
-      ? await this.#named(`${setName}-${replica}`, signal)
-      : (await this.#find(component, replica, signal)).pod
+    const podName = setName ? `${setName}-${replica}` : options.name
+    const pod = podName ? await this.#named(podName, signal) : (await this.#find(component, replica, signal)).pod
     const { name, uid } = pod.metadata
     const { phase, podIP: ip } = pod.status ?? {}
     const { port } = knownPort(pod, portName)
@@ -66,7 +65,7 @@ export class PodCaller implements Disposable {
     }
   }
 
-  /** A pod of a StatefulSet, whatever its labels are. */
+  /** Finds a pod by its name, whatever its labels are. */
   async #named(name: string, signal: AbortSignal): Promise<LivePod> {
     const path = podsPath(this.#scope)
     const known = (await this.#informers.list({ path, detail: 'whole' }, signal)).get(name) as LivePod | undefined

@@ -26,7 +26,7 @@ import { planRelease } from '../../plan/release/plan-release.ts'
 import { removalPhase } from '../../plan/release/plan-removal.ts'
 import { failedBefore } from '../../plan/replica-state.ts'
 import { withResumed } from '../../plan/resource/outside-stops.ts'
-import { unheldWarnings } from '../../plan/resource/rollout-hold.ts'
+import { untestedPodWarnings } from '../../plan/resource/test-pod-rules.ts'
 import { isFormerPolicy } from '../../plan/transition/former-policies.ts'
 import { FactRecorder, readEarlierFacts } from '../../records/fact-recorder.ts'
 import {
@@ -329,7 +329,7 @@ async function planFromState(
       ...kept.warnings,
       ...warningsFor(kept),
       ...(options.isDryRun || options.recreate ? outageWarnings(kept, description, observation) : []),
-      ...(options.isDryRun ? unheldWarnings(kept, observation) : []),
+      ...(options.isDryRun ? untestedPodWarnings(kept, description, observation) : []),
       ...unstrippedRouteWarnings(storedStack(description).components),
       ...revertedCalleeWarnings(kept, description),
       ...changedKeyWarnings(situation),

@@ -1,8 +1,7 @@
 import type { Observation } from '@windlass/target/observation'
 import { expect, test } from 'vitest'
 import { goodBody, simulatedResource } from '../../../testing/simulated-body.ts'
-import type { Plan } from '../plan.ts'
-import { unheldWarnings, whyNotHeld } from './rollout-hold.ts'
+import { whyNotHeld } from './rollout-hold.ts'
 
 const id = 'apps/v1/Deployment/api'
 const rolling = (rollingUpdate: object) => ({ strategy: { rollingUpdate } })
@@ -19,18 +18,4 @@ test.each([
   const resource = { ...simulatedResource({ id, body: goodBody }), body: { spec } }
   const observation = { resources: [], differences: [{ id, to: { spec: { ...spec, ...added } } }] }
   expect(whyNotHeld(resource, observation as unknown as Observation)).toBe(reason)
-})
-
-test('a plan names a Deployment that cannot be held, if it has clients', () => {
-  const labels = { app: 'api' }
-  const api = { id, body: { spec: { strategy: { type: 'Recreate' }, template: { metadata: { labels } } } } }
-  const service = { id: 'v1/Service/api', body: { spec: { selector: labels } } }
-  const observation = { resources: [{ id, replicas: [{ readiness: { state: 'ready' } }] }] } as unknown as Observation
-  const warningsOf = (...resources: readonly object[]) => {
-    const operations = [{ kind: 'apply', resource: id }]
-    const plan = { intent: { kind: 'deploy' }, rendered: { resources, workloads: [] }, operations }
-    return unheldWarnings(plan as unknown as Plan, observation)
-  }
-  expect(warningsOf(api, service)).toEqual([expect.stringMatching(/^No old pod of .*api stays .* Recreate\.$/)])
-  expect(warningsOf(api)).toEqual([])
 })

@@ -2,19 +2,22 @@ import { describeError } from '@windlass/errors/describe-error'
 import type { Unverified } from '@windlass/facts/gate-state'
 import type { AnyOperation } from '../../plan/action-operation.ts'
 import { isServedBy, type ReplicaRequest, unchangedRequests } from '../../routes/replica-requests.ts'
-import { hasTestRequests } from '../../routes/test-request.ts'
+import { hasTestRequests, serviceRequests } from '../../routes/test-request.ts'
 import type { RolloutEvent } from '../../run/rollout-event.ts'
+import type { OperationTurn } from '../../run/run-plan.ts'
 import type { FailedResult } from '../final-checks/final-check.ts'
 import { descriptionOf, isDeploy, type VerifiedRun } from '../verified-run.ts'
+import type { CourseContext } from './course-context.ts'
 import { DataContinuity } from './data-continuity.ts'
 import { FirstPodErrors } from './first-pod-errors.ts'
-import { type CourseContext, FirstReplica } from './first-replica.ts'
+import { FirstReplica } from './first-replica.ts'
 import { OldVersionChecks } from './old-version.ts'
 import { isReadinessGate, PendingChanges } from './pending-changes.ts'
+import { StageChecks } from './stage-checks.ts'
 
 /**
- * Checks a deploy while its old replicas still exist: the data of each database, the old version after each migration, and the first new replica of
- * each workload before another old one goes. These checks can only stop a release. The final ones decide whether it is verified.
+ * Checks a deploy while its plan runs: the data of each database, the old version after each migration, and the new version of each workload
+ * before its old replicas go, or else before the next phase. These checks can only stop a release. The final ones decide whether it is verified.
  */
 export class EarlyChecks implements AsyncDisposable {
   readonly oldVersion: OldVersionChecks | undefined
@@ -28,18 +31,23 @@ export class EarlyChecks implements AsyncDisposable {
   readonly #run: VerifiedRun
   readonly #stop = new AbortController()
   readonly #pending: PendingChanges
+  readonly #stages: StageChecks
+  /** Whether the run replaces a version with which the new one can be compared. */
+  readonly #compares: boolean
   /** The first replicas of the workloads that the plan has reached, by the id of the workload. */
   readonly #firstReplicas = new Map<string, FirstReplica>()
   #requests: Promise<readonly ReplicaRequest[]> | undefined
 
   constructor(run: VerifiedRun) {
     const { plan, previous, signal, lost = signal } = run
-    const applies =
-      isDeploy(run) && previous && plan.ends !== 'applied' && hasTestRequests(plan.rendered, descriptionOf(run))
+    const isUpdate = isDeploy(run) && previous !== undefined && plan.ends !== 'applied'
+    const hasRequests = isUpdate && hasTestRequests(plan.rendered, descriptionOf(run))
+    this.#compares = hasRequests || (isUpdate && serviceRequests(descriptionOf(run)).length > 0)
     this.#run = { ...run, signal: AbortSignal.any([signal, lost, this.#stop.signal]) }
     this.#pending = new PendingChanges(run)
     this.data = new DataContinuity(this.#run)
-    this.oldVersion = applies ? new OldVersionChecks(run) : undefined
+    this.oldVersion = hasRequests ? new OldVersionChecks(run) : undefined
+    this.#stages = new StageChecks(this.#courseContext(), (id) => this.#firstReplicas.get(id)?.hasPassed === true)
   }
 
   /** Aborts once a check has failed. */
@@ -48,6 +56,7 @@ export class EarlyChecks implements AsyncDisposable {
   }
 
   follow(event: RolloutEvent): void {
+    if (event.type === 'operation-started') this.#pending.start(event.operation)
     const operation = event.type === 'operation-finished' ? this.#pending.finish(event.operation) : undefined
     if (operation && isReadinessGate(operation) && this.data.covers(operation.resource)) this.#compareData(operation)
   }
@@ -66,14 +75,18 @@ export class EarlyChecks implements AsyncDisposable {
   }
 
   /** Delays an operation until the checks that must precede it have passed. */
-  async before(operation: AnyOperation, signal: AbortSignal): Promise<void> {
+  async before(operation: AnyOperation, turn: OperationTurn): Promise<void> {
+    const { signal } = turn
+    const isChange = operation.kind !== 'gate'
     await this.dataCompared
+    if (isChange) await this.#stages.awaitEarlierPhases(operation, signal)
     signal.throwIfAborted()
     await this.data.before(operation)
     const hasFinished = (job: string) => this.#pending.hasFinished(job)
-    if (operation.kind !== 'gate') await this.oldVersion?.before(operation, hasFinished, signal)
-    await this.#firstReplicaOf(operation)?.before(operation, signal)
+    if (isChange) await this.oldVersion?.before(operation, hasFinished, signal)
+    await this.#firstReplicaOf(operation)?.before(operation, turn)
     signal.throwIfAborted()
+    if (isChange && this.#compares) await this.#stages.askOldVersion(operation, signal)
   }
 
   /** Repeats the comparison of a workload on one machine while its first new replica has clients. */
@@ -121,7 +134,7 @@ export class EarlyChecks implements AsyncDisposable {
 
   async #allRequests(): Promise<readonly ReplicaRequest[]> {
     const run = this.#run
-    if (this.oldVersion === undefined || run.previous === undefined) return []
+    if (!this.#compares || run.previous === undefined) return []
     const { rendered } = run.plan
     const releases = { old: run.previous, next: { rendered, description: descriptionOf(run) } }
     // Routes that cannot be read must not hold up a release. The final checks report them.

@@ -1,32 +1,18 @@
 import { describeError } from '@windlass/errors/describe-error'
-import type { Unverified } from '@windlass/facts/gate-state'
 import { givenNameOf } from '@windlass/target/object-traits'
 import type { Resource } from '@windlass/target/resource'
 import type { AnyOperation } from '../../plan/action-operation.ts'
 import { serves } from '../../plan/replica-state.ts'
-import { replacesServingPods, whyNotHeld } from '../../plan/resource/rollout-hold.ts'
-import type { ReplicaRequest } from '../../routes/replica-requests.ts'
+import { hasCanary, replacesServingPods, whyNotHeld } from '../../plan/resource/rollout-hold.ts'
+import type { OperationTurn } from '../../run/run-plan.ts'
 import type { FailedResult } from '../final-checks/final-check.ts'
 import type { VerifiedRun } from '../verified-run.ts'
 import { awaitCatchUp, mustCatchUp } from './catch-up.ts'
-import { type Comparison, compareReplicas } from './compare-replicas.ts'
-import type { FirstPodErrors } from './first-pod-errors.ts'
-import type { PendingChanges } from './pending-changes.ts'
+import { type Comparison, type ComparisonResult, compareReplicas } from './compare-replicas.ts'
+import type { CourseContext } from './course-context.ts'
+import { testFirst } from './test-first.ts'
 import { checkUnderTraffic } from './under-traffic.ts'
-
-/** What the first replicas of all workloads of a plan share. */
-export interface CourseContext {
-  readonly run: VerifiedRun
-  readonly pending: PendingChanges
-  readonly errors: FirstPodErrors
-  /** Lists the requests that both versions of a workload must pass. */
-  requestsFor(workload: Resource): Promise<readonly ReplicaRequest[]>
-  /** Whether the old version is broken already, so that the release must go forward at once. */
-  hasOldVersionFailed(): boolean
-  onStale(stale: Unverified): void
-  /** Ends the plan. */
-  fail(failed: FailedResult): void
-}
+import { findReplicaPair } from './version-pair.ts'
 
 /** The plan is about to run an `operation` on the workload, or begins the `observation` of its first new replica. */
 type Moment = 'operation' | 'observation'
@@ -47,6 +33,8 @@ export class FirstReplica {
   #paused: Promise<IteratorResult<Moment, void>>
   /** Whether it is a Deployment that keeps its old pods for now. */
   #keepsOldPods = false
+  /** Whether the new version has passed beside the old one, as a test pod or as a replica. */
+  hasPassed = false
 
   constructor(context: CourseContext, workload: Resource) {
     this.#context = context
@@ -68,11 +56,11 @@ export class FirstReplica {
     const comparison = await this.#comparison()
 
     // Catch up, and compare: the new replica must reach the height of an old one, and pass the same requests.
-    const failed = await pending.whileHeld(workload, async () => {
+    const result = await pending.whileHeld(workload, async () => {
       const stalled = mustCatchUp(run, workload) ? await awaitCatchUp(run, workload, this.#context.onStale) : undefined
       return stalled ?? (comparison && compareReplicas(run, workload, comparison))
     })
-    if (failed) return fail(withHookAdvice(failed, pending.laterParts(workload)))
+    if (result && !this.#accepts(result)) return
 
     // Admit: on one machine, it gets clients. A Deployment goes on to replace its pods.
     await this.#admit(turn.signal)
@@ -84,8 +72,9 @@ export class FirstReplica {
   }
 
   /** Delays an operation on the workload until the course lets it run. */
-  async before({ kind }: AnyOperation, signal: AbortSignal): Promise<void> {
-    if (this.#isDeployment) return this.#beforeDeploymentStep(kind)
+  async before({ kind }: AnyOperation, turn: OperationTurn): Promise<void> {
+    const { signal } = turn
+    if (this.#isDeployment) return this.#beforeDeploymentStep(kind, turn)
     if (kind === 'apply' || kind === 'replace-replica') await this.#reach('operation', { kind, signal })
   }
 
@@ -110,12 +99,28 @@ export class FirstReplica {
     return this.#paused
   }
 
+  /** Takes the result of a test or a comparison. Returns false after a failure, which ends the plan. */
+  #accepts(result: ComparisonResult): boolean {
+    const { pending, fail } = this.#context
+    this.hasPassed = result.state === 'passed'
+    if (result.state === 'failed') fail(withHookAdvice(result, pending.laterParts(this.#workload)))
+    return result.state !== 'failed'
+  }
+
+  /** Tests a Deployment before it is applied. If that decides nothing, holds its rollout instead. */
+  async #testOrHold(turn: OperationTurn): Promise<void> {
+    const result = await testFirst(this.#context, this.#workload, turn)
+    this.#accepts(result)
+    if (result.state === 'undecided')
+      await this.#reach('operation', { kind: 'apply', signal: this.#context.run.signal })
+  }
+
   /** The controller of a Deployment replaces the pods, so the course runs beside the gate that waits for them. */
-  async #beforeDeploymentStep(kind: Turn['kind']): Promise<void> {
+  async #beforeDeploymentStep(kind: Turn['kind'], turn: OperationTurn): Promise<void> {
     const { run, fail } = this.#context
     const { target, before, signal } = run
     const workload = this.#workload
-    if (kind === 'apply') await this.#reach('operation', { kind, signal })
+    if (kind === 'apply') await this.#testOrHold(turn)
     else if (this.#keepsOldPods && kind === 'gate')
       this.#reach('operation', { kind, signal }).catch((error: unknown) => {
         if (!signal.aborted) fail(resultOfTargetError(run, workload, error))
@@ -170,7 +175,8 @@ export class FirstReplica {
     const workload = this.#workload
     const tests = await requestsFor(workload)
     if (tests.length === 0 || hasOldVersionFailed() || pending.awaitsCallee(workload)) return undefined
-    return { tests, errors, awaitsOthers: () => pending.mayAwaitOtherUpdate(workload) }
+    const findPair = (run: VerifiedRun) => findReplicaPair(run, workload)
+    return { tests, findPair, errors, awaitsOthers: () => pending.mayAwaitOtherUpdate(workload) }
   }
 
   async #admit(signal: AbortSignal): Promise<void> {
@@ -180,9 +186,8 @@ export class FirstReplica {
 }
 
 function canHold({ plan, before }: VerifiedRun, deployment: Resource): boolean {
-  // A canary has compared the versions already.
-  const hasCanary = plan.rendered.workloads.some(({ resource, trial }) => resource === deployment.id && trial)
-  return !hasCanary && replacesServingPods(deployment, before) && whyNotHeld(deployment, before) === undefined
+  const isCompared = hasCanary(plan.rendered, deployment)
+  return !isCompared && replacesServingPods(deployment, before) && whyNotHeld(deployment, before) === undefined
 }
 
 /** Waits until a new pod serves, or no old one does. */
@@ -206,7 +211,7 @@ function resultOfTargetError({ clock }: VerifiedRun, { id, component }: Resource
 
 /** Says that a hook has not run, because Windlass cannot recognize every migration that a new pod may need. */
 function withHookAdvice(result: FailedResult, hooks: readonly Resource[]): FailedResult {
-  if (hooks.length === 0) return result
+  if (hooks.length === 0 || result.fault.kind === 'gate') return result
   const { failure } = result
   const advice = `${hooks.map(givenNameOf).join(', ')} did not run; a post-upgrade hook that migrates data needs the setting \`migrates\``
   return { ...result, failure: { ...failure, detail: `${failure.detail} (${advice})` } }

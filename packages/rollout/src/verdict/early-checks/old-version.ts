@@ -81,8 +81,10 @@ export class OldVersionChecks {
       ...(this.#workingAtStart.get(job.resource) ?? routesBeforeChange),
       ...(ranEarlier ? routesBeforeChange : []),
     ]
-    const broken = failures.filter(({ id }) => workedBefore.includes(id))
-    this.#hasFailed ||= broken.length > 0 || failures.some(({ id }) => routesBeforeChange.includes(id))
+    // A program that is only busy has not failed on the data. It has not passed either.
+    const errors = failures.filter(({ isTimeout }) => !isTimeout)
+    const broken = errors.filter(({ id }) => workedBefore.includes(id))
+    this.#hasFailed ||= broken.length > 0 || errors.some(({ id }) => routesBeforeChange.includes(id))
     const proofs = failures.length > 0 || !isComplete ? [] : asked.filter(provesWork)
     const migrator = this.#migrators.get(job.resource)
     if (facts === undefined || previous === undefined || migrator === undefined) return
@@ -138,13 +140,17 @@ async function askOldReplicas(
   if (previous === undefined) return []
   const { rendered } = previous
   const tests = await unchangedRequests(run, before, { old: previous, next: previous })
-  const asking = tests.filter(isChosen).flatMap((test) => {
-    const [replica] = rendered.resources
-      .filter((one) => isServedBy(test, one, rendered))
-      .flatMap((one) => oldReplicaOf(one, before) ?? [])
-    if (replica === undefined) return []
-    return retryOnErrors(run, async () => withHistory({ ...test, ...(await askReplica(run, test, replica)) }, history))
-  })
+  const asking = tests
+    .filter((test) => test.probePort === undefined && isChosen(test))
+    .flatMap((test) => {
+      const [replica] = rendered.resources
+        .filter((one) => isServedBy(test, one, rendered))
+        .flatMap((one) => oldReplicaOf(one, before) ?? [])
+      if (replica === undefined) return []
+      return retryOnErrors(run, async () =>
+        withHistory({ ...test, ...(await askReplica(run, test, replica)) }, history),
+      )
+    })
   return Promise.all(asking)
 }
 

@@ -11,6 +11,14 @@ interface Period {
   readonly isOver: boolean
 }
 
+/** Returns how long a new replica may fail in a way that can be a slow start. */
+export function slowStartMsOf(run: VerifiedRun, tests: readonly TestSubject[]): number {
+  const reach = reachOf(run)
+  const isUnprobed = tests.some((test) => reach.unprobed(test).length > 0)
+  const startMs = observeMsOf(run) + patienceMsOf(run, startingMs[isUnprobed ? 'unprobed' : 'probed'])
+  return Math.max(wrongResponsesMsOf(run), startMs)
+}
+
 /** Decides how long the first new replica may fail requests that an old one passes. */
 export class ReplicaPatience {
   readonly #clock: Clock
@@ -20,12 +28,9 @@ export class ReplicaPatience {
   #firstWrongMs: number | undefined
 
   constructor(run: VerifiedRun, tests: readonly TestSubject[]) {
-    const reach = reachOf(run)
-    const isUnprobed = tests.some((test) => reach.unprobed(test).length > 0)
-    const startMs = observeMsOf(run) + patienceMsOf(run, startingMs[isUnprobed ? 'unprobed' : 'probed'])
     this.#clock = run.clock
     this.#wrongResponsesMs = wrongResponsesMsOf(run)
-    this.#slowStartMs = Math.max(this.#wrongResponsesMs, startMs)
+    this.#slowStartMs = slowStartMsOf(run, tests)
     this.#startedMs = run.clock.nowMs()
   }
 
@@ -35,7 +40,7 @@ export class ReplicaPatience {
     this.#firstWrongMs = undefined
   }
 
-  /** Returns the period for a wrong response that clients get too. It begins with the first one. */
+  /** Returns the period for a wrong response of a replica that has started. It begins with the first one. */
   forWrongResponse(): Period {
     this.#firstWrongMs ??= this.#clock.nowMs()
     return this.#period(this.#firstWrongMs, this.#wrongResponsesMs)

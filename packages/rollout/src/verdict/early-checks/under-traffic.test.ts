@@ -3,6 +3,7 @@ import { simulate } from '../../../testing/simulation.ts'
 import type { VerifiedRun } from '../verified-run.ts'
 import type { Comparison } from './compare-replicas.ts'
 import { checkUnderTraffic } from './under-traffic.ts'
+import { findReplicaPair } from './version-pair.ts'
 
 const workload = {
   id: 'processes/api',
@@ -68,7 +69,8 @@ test.each<[string, (call: Call) => boolean, object]>([
     plan: { rendered: { resources: [workload], workloads: [] }, operations: [] },
     observe: { defaultMs: 20_000 },
   } as unknown as VerifiedRun
-  const failed = await checkUnderTraffic(run, workload, { tests, awaitsOthers: () => false } as unknown as Comparison)
+  const comparison = { tests, findPair: () => findReplicaPair(run, workload), awaitsOthers: () => false }
+  const failed = await checkUnderTraffic(run, workload, comparison as unknown as Comparison)
   expect({ hasFailed: failed !== undefined, withdrawals, seconds: second() }).toMatchObject(expected)
   expect(hasClients).toBe(failed === undefined)
 })

@@ -6,7 +6,6 @@ import { descriptionOf, mayWait, observeMsOf, type VerifiedRun } from '../verifi
 import {
   type Comparison,
   compareReplicas,
-  findPair,
   isConclusive,
   type Regression,
   resultOfRegression,
@@ -27,31 +26,27 @@ export async function checkUnderTraffic(
 ): Promise<FailedResult | undefined> {
   const { target, signal } = run
   for (let attempt = 1; ; attempt++) {
-    const regression = await awaitRegression(run, workload, comparison)
+    const regression = await awaitRegression(run, comparison)
     if (regression === undefined) return undefined
     await target.probation?.begin(workload, signal)
     if (attempt === mostAttempts) return resultOfRegression(run, workload, regression)
-    const failed = await compareReplicas(run, workload, comparison)
-    if (failed) return failed
+    const result = await compareReplicas(run, workload, comparison)
+    if (result.state === 'failed') return result
     await target.probation?.end(workload, signal)
   }
 }
 
 /** Returns a regression that begins within the observation period, and lasts for several rounds. */
-async function awaitRegression(
-  run: VerifiedRun,
-  workload: Resource,
-  { tests }: Comparison,
-): Promise<Regression | undefined> {
+async function awaitRegression(run: VerifiedRun, { tests, findPair }: Comparison): Promise<Regression | undefined> {
   const { clock, signal } = run
   const endMs = clock.nowMs() + observeMsOf(run)
   const pauseMs = Math.max(roundMs, leastRoundMs(tests, descriptionOf(run)))
   let failedRounds = 0
   while (mayWait(run) && (failedRounds > 0 || clock.nowMs() < endMs)) {
     await clock.sleep({ ms: failedRounds > 0 ? pauseMs : Math.min(pauseMs, endMs - clock.nowMs()), signal })
-    const pair = await findPair(run, workload)
+    const pair = await findPair(run)
     if (pair === undefined) return undefined
-    const regression = await worstRegression(run, tests, pair)
+    const regression = await worstRegression(tests, pair)
     failedRounds = regression && isConclusive(regression) ? failedRounds + 1 : 0
     if (failedRounds === leastOutage.failures) return regression
   }

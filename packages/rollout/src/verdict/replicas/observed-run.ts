@@ -9,7 +9,7 @@ import { isRollingService } from '../../plan/resource/service-turns.ts'
 import { deadlineMs, defaultDeadlines } from '../../run/deadlines.ts'
 import type { Failure, RolloutEvent } from '../../run/rollout-event.ts'
 import { runOperation } from '../../run/run-operation.ts'
-import { type RunPlanOptions, type RunResult, runPlan } from '../../run/run-plan.ts'
+import { type OperationTurn, type RunPlanOptions, type RunResult, runPlan } from '../../run/run-plan.ts'
 import type { ChangeTimeline } from '../change-timeline.ts'
 import { withCrashLines } from './crash-lines.ts'
 import { type NewReplica, NewReplicas } from './new-replicas.ts'
@@ -69,7 +69,7 @@ export class ObservedRun {
         timeoutMs: timeoutMs && timeoutMs + waits * observeMs,
         signal: this.#signal,
         emit: (event) => this.#follow(event),
-        delay: (operation, signal) => this.#delay(operation, signal),
+        delay: (operation, turn) => this.#delay(operation, turn),
       })
       if (ran.state === 'failed') return ran
       if (ran.state === 'completed') await this.#finish()
@@ -93,9 +93,10 @@ export class ObservedRun {
       void this.#look(operation)
   }
 
-  async #delay(operation: AnyOperation, signal: AbortSignal): Promise<void> {
+  async #delay(operation: AnyOperation, turn: OperationTurn): Promise<void> {
     const { kind, resource } = operation
-    await this.#options.delay?.(operation, signal)
+    const { signal } = turn
+    await this.#options.delay?.(operation, turn)
     if (kind !== 'gate') await this.#looked
     this.#replicas.forget(operation)
     const workload = this.#options.plan.rendered.workloads.find((one) => one.resource === resource)

@@ -40,6 +40,8 @@ export class TestClient {
   readonly #options: TestClientOptions
   /** The workloads whose requests a canary is counting. */
   readonly #counted = new Set<string>()
+  /** The ids of the requests that wait for their response. */
+  readonly #unanswered = new Set<string>()
   #tests: readonly TestRequest[]
   #isRefreshing = false
 
@@ -48,15 +50,19 @@ export class TestClient {
     this.#tests = options.tests
   }
 
-  /** Rejects with the reason of the signal. It never waits for a response, so that a slow one does not hide an outage. */
+  /** Rejects with the reason of the signal. A request that is still unanswered skips its turn, and delays no other. */
   async run(): Promise<void> {
     const { clock, signal, description, tests } = this.#options
     const ms = Math.max(roundMs, leastRoundMs(tests, description)) / tests.length
     for (let turn = 0; tests.length > 0; turn++) {
       await clock.sleep({ ms, signal })
       const test = this.#tests[turn % tests.length]
-      // An error of the target proves nothing about the route.
-      if (test) this.#send(test).catch(() => undefined)
+      if (test === undefined || this.#unanswered.has(test.id)) continue
+      this.#unanswered.add(test.id)
+      this.#send(test)
+        // An error of the target proves nothing about the route.
+        .catch(() => undefined)
+        .finally(() => this.#unanswered.delete(test.id))
     }
   }
 

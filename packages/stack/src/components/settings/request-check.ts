@@ -108,3 +108,8 @@ export const composeChecksSchema = z
 
 /** A request with the response that a working component gives. */
 export type RequestCheck = z.infer<typeof adoptedCheckSchema>
+
+export const testPodSchema = z
+  .boolean()
+  .optional()
+  .describe('On Kubernetes: whether a new version is tested in a pod without clients before its rollout; true')

@@ -1,0 +1,128 @@
+import { setTimeout as delay } from 'node:timers/promises'
+import { isCodedError } from '@windlass/errors/coded-error'
+import { isOfUserFiles, serviceSelects } from '@windlass/target/object-traits'
+import type { Resource } from '@windlass/target/resource'
+import type { TestPodStart, TestPods } from '@windlass/target/test-pods'
+import type { IDeployment } from 'kubernetes-models/apps/v1'
+import type { IService } from 'kubernetes-models/v1'
+import { createObject, listObjects, readObject, requestDeletion } from '../api/live/collection.ts'
+import { isTerminating, type Live, parseResourceId, timeMs } from '../api/live/live-object.ts'
+import type { SharedInformers } from '../api/live/shared-informers.ts'
+import type { NamespaceScope } from '../api/ownership.ts'
+import { wantedObject } from '../change/apply/wanted-object.ts'
+import { deletePod } from '../change/remove/delete-exactly.ts'
+import { podsPath } from '../pods/component-pods.ts'
+import { listTestPods, testPodOf } from '../pods/test-pod.ts'
+import { isRefusal, objectDifference } from './difference/object-difference.ts'
+
+type Pod = ReturnType<typeof testPodOf>
+
+/** A quota notices within this time that a pod has ended. */
+const quotaLagMs = 2_000
+const lookMs = 200
+
+/** Creates and deletes the test pods of a stack. */
+export class ClusterTestPods implements TestPods {
+  readonly #scope: NamespaceScope
+  readonly #informers: SharedInformers
+  /** The pods that this command has started, by name. */
+  readonly #started = new Map<string, Pod>()
+
+  constructor(scope: NamespaceScope, informers: SharedInformers) {
+    this.#scope = scope
+    this.#informers = informers
+  }
+
+  async start({ resource, lifetimeMs, signal }: Parameters<TestPods['start']>[0]): Promise<TestPodStart> {
+    try {
+      const [next, services] = await Promise.all([this.#nextVersion(resource, signal), this.#services(signal)])
+      if (next === undefined) return { state: 'refused', reason: 'its next pod template is not known yet' }
+      const eager = services.find((one) => one.spec?.publishNotReadyAddresses && serviceSelects(one, { spec: next }))
+      if (eager) return { state: 'refused', reason: `the Service ${eager.metadata.name} publishes unready pods` }
+
+      const pod = testPodOf({ ...resource, ...next, stack: this.#scope.stack, lifetimeMs })
+      await this.#whileRoomIsFreed(signal, () => this.#create(pod, {}, signal))
+      this.#started.set(pod.metadata.name, pod)
+      return { state: 'started', name: pod.metadata.name }
+    } catch (error) {
+      if (!isRefusal(error)) throw error
+      if (error.code === 'CLUSTER_QUOTA_EXCEEDED') return { state: 'no-room', reason: 'the quota has no room for it' }
+      if (error.code === 'CLUSTER_FORBIDDEN') return { state: 'refused', reason: 'this account may not create pods' }
+      return { state: 'refused', reason: `the cluster refuses it (${error.message.replace(/\.$/, '')})` }
+    }
+  }
+
+  async remove({ name, signal }: Parameters<TestPods['remove']>[0]): Promise<void> {
+    const pod = this.#started.get(name)
+    this.#started.delete(name)
+    await requestDeletion(this.#scope.connection, `${podsPath(this.#scope)}/${name}`, {}, { signal })
+    if (pod === undefined) return
+    // A ReplicaSet whose pod is refused tries again ever more slowly.
+    const successor = { ...pod, metadata: { ...pod.metadata, name: name.replace(/-test-(\w+)$/, '-next-$1') } }
+    const dryRun = () => this.#create(successor, { dryRun: 'All' }, signal)
+    await this.#whileRoomIsFreed(signal, dryRun, name).catch((error: unknown) => {
+      if (!isRefusal(error)) throw error
+    })
+  }
+
+  async removeAll(signal: AbortSignal): Promise<void> {
+    const pods = await listTestPods(this.#scope, signal)
+    await Promise.all(pods.map((pod) => deletePod({ ...this.#scope, signal }, pod)))
+  }
+
+  /** Finds the template that the Deployment would have after its apply, with the fields of others that stay. */
+  async #nextVersion(resource: Resource, signal: AbortSignal) {
+    const { id, isGuest } = resource
+    const path = `/apis/apps/v1/namespaces/${this.#scope.namespace}/deployments/${parseResourceId(id).name}`
+    const live = await readObject({ ...this.#scope, path, signal })
+    if (live === undefined || isTerminating(live)) return undefined
+    const object = wantedObject(this.#scope, resource, true)
+    const query = { id, path, live, object, isGuest, isOfUserFiles: isOfUserFiles(resource), signal }
+    const { to, refused, way } = await objectDifference(this.#scope, { ...query, holder: { kind: 'this-release' } })
+    const template = (to as IDeployment).spec?.template
+    return template && refused === undefined && way.kind === 'in-place' ? { deployment: live, template } : undefined
+  }
+
+  /** Lists the Services of the namespace, also those of other deployers. */
+  #services(signal: AbortSignal) {
+    const path = `/api/v1/namespaces/${this.#scope.namespace}/services`
+    return listObjects<Live<IService>>({ connection: this.#scope.connection, path, ifAllowed: true, signal })
+  }
+
+  #create(pod: Pod, query: { readonly dryRun?: 'All' }, signal: AbortSignal) {
+    return createObject(this.#scope.connection, podsPath(this.#scope), pod, { query, answers: [409], signal })
+  }
+
+  /** Repeats a request that a quota refuses, as long as pods are ending. The watch may not show yet that the pod `deleted` does. */
+  async #whileRoomIsFreed(signal: AbortSignal, request: () => Promise<unknown>, deleted?: string): Promise<void> {
+    for (let awaited = deleted; ; awaited = undefined) {
+      try {
+        await request()
+        return
+      } catch (error) {
+        if (!isCodedError(error, 'CLUSTER_QUOTA_EXCEEDED') || !(await this.#awaitEndingPod(awaited, signal)))
+          throw error
+      }
+    }
+  }
+
+  /** Waits until one of the pods that are being deleted has ended, or is overdue. Returns false at once if there is none. */
+  async #awaitEndingPod(deleted: string | undefined, signal: AbortSignal): Promise<boolean> {
+    const { connection } = this.#scope
+    const collection = { path: podsPath(this.#scope), detail: 'whole' } as const
+    const endingNow = async () =>
+      [...(await this.#informers.list(collection, signal)).values()]
+        .filter(({ metadata }) =>
+          metadata.deletionTimestamp
+            ? timeMs(metadata.deletionTimestamp) > connection.now()
+            : metadata.name === deleted,
+        )
+        .map(({ metadata }) => metadata.uid)
+    const ending = await endingNow()
+    if (ending.length === 0) return false
+    for (let left = ending; ending.every((uid) => left.includes(uid)); left = await endingNow())
+      await delay(lookMs, undefined, { signal })
+    await delay(quotaLagMs, undefined, { signal })
+    return true
+  }
+}

@@ -1,0 +1,97 @@
+import { phases, type Resource } from '@windlass/target/resource'
+import type { AnyOperation } from '../../plan/action-operation.ts'
+import { noTestPodNote, wantsTestPod, whyNoTestPod } from '../../plan/resource/test-pod-rules.ts'
+import { provesWork } from '../../routes/route-history.ts'
+import type { OperationTurn } from '../../run/run-plan.ts'
+import { descriptionOf, mayWait, reachOf } from '../verified-run.ts'
+import type { ComparisonResult } from './compare-replicas.ts'
+import type { CourseContext } from './course-context.ts'
+import { isReadinessGate } from './pending-changes.ts'
+import { runTestPod, type TestPodContext, type TestPodResult } from './test-pod.ts'
+import { observeWorkload, oldVersionAmong } from './version-pair.ts'
+
+/** A test pod that is evicted gets this many successors. */
+const mostSuccessors = 2
+
+/**
+ * Tests the next version of a Deployment in a pod without clients, before the Deployment is applied. The result is `undecided` where
+ * no such pod can run, and the rollout is then held at its first pod instead.
+ */
+export async function testFirst(
+  course: CourseContext,
+  deployment: Resource,
+  turn: OperationTurn,
+): Promise<ComparisonResult> {
+  const { pending, requestsFor, hasOldVersionFailed } = course
+  const run = { ...course.run, signal: turn.signal }
+  const { target, plan, before, clock, emit } = run
+  const { testPods } = target
+  const release = { rendered: plan.rendered, description: descriptionOf(run) }
+  const gate = plan.operations.find((one) => one.resource === deployment.id && isReadinessGate(one))
+  const tests = testPods && wantsTestPod(release, deployment, before) ? await requestsFor(deployment) : []
+  if (!testPods || !gate || tests.length === 0 || !mayWait(run)) return { state: 'undecided' }
+
+  const context = { run, testPods, pending, deployment, gate, tests }
+  const say = (reason: string) =>
+    emit({ type: 'route-progress', component: deployment.component, reason, atMs: clock.nowMs() })
+  const untested = (reason: string) => {
+    say(noTestPodNote(deployment, before, reason))
+    return { state: 'undecided' } as const
+  }
+  const obstacle =
+    whyNoTestPod(release, deployment, before) ??
+    (hasOldVersionFailed() ? 'the old version fails on the migrated data' : undefined) ??
+    pending.whyTestedLast(deployment) ??
+    ((await hasOldVersionProof(context)) ? undefined : 'no test request shows that its old version works')
+  if (obstacle !== undefined) return untested(obstacle)
+
+  const callees = pending.calleesToReplace(deployment)
+  let result = await testWithRetries(context)
+  if (result.state === 'failed' && result.fault.kind === 'check' && callees.length > 0) {
+    say(`${deployment.component} may need the new version of ${callees.join(', ')}, so it is tested again at the end`)
+    await testPods.remove({ name: result.pod, signal: turn.signal })
+    await pending.whileWaiting(deployment, () => turn.postpone(postponementOf(context)))
+    // A canary follows all phases.
+    const [later] = pending.calleesToReplace(deployment)
+    if (later !== undefined) return untested(`it calls ${later}, which is replaced after it`)
+    result = await testWithRetries(context)
+  }
+  return 'reason' in result ? untested(result.reason) : result
+}
+
+/** Whether the old version passes a check, or answers a default request with 2xx. Otherwise a second copy may do harm, and proves little. */
+async function hasOldVersionProof({ run, deployment, tests }: TestPodContext): Promise<boolean> {
+  const old = oldVersionAmong(run, deployment.id, (await observeWorkload(run, deployment.id))?.replicas)
+  const proves = async () => {
+    const results = await Promise.all(
+      tests.map(async (test) => old && provesWork({ ...test, ...(await old.ask(test)) })),
+    )
+    return results.includes(true)
+  }
+  // A stray error must not cost the release its test.
+  return (await proves()) || proves()
+}
+
+/** Runs a test pod, and another one if it is lost, or if other workloads of the plan have taken its room. */
+async function testWithRetries(context: TestPodContext): Promise<TestPodResult> {
+  const { pending, deployment, run } = context
+  let result = await runTestPod(context)
+  if (result.state === 'no-room' && (await pending.awaitOtherUpdates(deployment, run.signal)))
+    result = await runTestPod(context)
+  for (let successors = 0; result.state === 'lost' && successors < mostSuccessors; successors++)
+    result = await runTestPod(context)
+  return result
+}
+
+/** Lets the later phases go ahead of a Deployment, except for whatever needs it. A callee is resumed before its callers. */
+function postponementOf({ run, deployment }: TestPodContext): Parameters<OperationTurn['postpone']>[0] {
+  const { id, component } = deployment
+  const dependents = new Set([id])
+  for (const needed of dependents)
+    for (const one of run.plan.rendered.resources) if (one.needs.includes(needed)) dependents.add(one.id)
+  const isOfComponent = ({ phase }: AnyOperation) => phases.some((one) => one === phase)
+  return {
+    mustWait: (operation) => dependents.has(operation.resource) || !isOfComponent(operation),
+    rank: reachOf(run).dependenciesOf({ component, backends: [component] }).length,
+  }
+}

@@ -1,0 +1,140 @@
+import { hasCondition, isBlockedBy, isOnLostMachine } from '@windlass/target/condition'
+import type { Observation, ObservedReplica } from '@windlass/target/observation'
+import type { Resource } from '@windlass/target/resource'
+import type { TestPods } from '@windlass/target/test-pods'
+import { excuseOfCrashes } from '../../gates/replicas-ready.ts'
+import type { AnyOperation } from '../../plan/action-operation.ts'
+import { storesBeside } from '../../plan/data/absent-stores.ts'
+import { serves } from '../../plan/replica-state.ts'
+import type { ReplicaRequest } from '../../routes/replica-requests.ts'
+import { deadlineMs, defaultDeadlines, limitHint } from '../../run/deadlines.ts'
+import type { Failure } from '../../run/rollout-event.ts'
+import type { FailedResult } from '../final-checks/final-check.ts'
+import { isEvicted } from '../replicas/evictions.ts'
+import type { VerifiedRun } from '../verified-run.ts'
+import { compareReplicas } from './compare-replicas.ts'
+import type { PendingChanges } from './pending-changes.ts'
+import { slowStartMsOf } from './replica-patience.ts'
+import { newVersion, observeWorkload, oldVersionAmong, type VersionPair } from './version-pair.ts'
+
+export interface TestPodContext {
+  readonly run: VerifiedRun
+  readonly testPods: TestPods
+  readonly pending: PendingChanges
+  readonly deployment: Resource
+  /** The gate that would wait for the first real pod. The test pod gets its time. */
+  readonly gate: AnyOperation
+  readonly tests: readonly ReplicaRequest[]
+}
+
+export type TestPodResult =
+  | { readonly state: 'passed' }
+  /** The pod still exists, because its log is the evidence. */
+  | (FailedResult & { readonly pod: string })
+  /** The pod shows nothing about its version. The `reason` follows the word "because". */
+  | { readonly state: 'refused' | 'no-room' | 'lost'; readonly reason: string }
+
+/** An autoscaler of machines reacts to a pod without room within this time. */
+const placementMs = 20_000
+/** A pod that was just created appears in the observations within this time. */
+const appearanceMs = 20_000
+/** The deadline of a pod leaves this much time beyond its test. */
+const spareMs = 60_000
+const lookMs = 200
+
+const lost = { state: 'lost', reason: 'it was evicted, or has lost its machine' } as const
+
+/** Starts one test pod, and compares it with an old pod. Unless it has failed, the pod is deleted afterwards. */
+export async function runTestPod(context: TestPodContext): Promise<TestPodResult> {
+  const { run, testPods, deployment, tests } = context
+  const { signal, lost: lockLost = signal } = run
+  const lifetimeMs = startMsOf(context) + slowStartMsOf(run, tests) + spareMs
+  // An interruption lets this request finish, so that the pod is there to be deleted.
+  const started = await testPods.start({ resource: deployment, lifetimeMs, signal: lockLost })
+  if (started.state !== 'started') return started
+  const { name } = started
+  const result = (await awaitStart(context, name)) ?? (await compare(context, name))
+  if (result.state !== 'failed') await testPods.remove({ name, signal })
+  return result
+}
+
+function startMsOf({ run, gate }: TestPodContext): number {
+  return deadlineMs(gate, run.plan.rendered, { ...defaultDeadlines, ...run.deadlines })
+}
+
+/** Waits until the containers of the pod are ready. Returns a result if they will not be. */
+async function awaitStart(context: TestPodContext, name: string): Promise<TestPodResult | undefined> {
+  const { run, deployment, gate } = context
+  const { clock, signal, plan } = run
+  const createdMs = clock.nowMs()
+  const stores = storesBeside(plan.rendered, deployment.id)
+  let timedFromMs = createdMs
+  let isSeen = false
+  for await (const observation of observations(run)) {
+    const observed = observation.resources.find(({ id }) => id === deployment.id)
+    const pod = observed?.testPod?.name === name ? observed.testPod : undefined
+    const nowMs = clock.nowMs()
+    if (observed === undefined || pod === undefined) {
+      if (isSeen || nowMs - createdMs > appearanceMs) return lost
+      continue
+    }
+    isSeen = true
+    if (serves(pod)) return undefined
+    if (isLost(pod)) return lost
+    if (isBlockedBy(pod, 'no-room') && nowMs - createdMs > placementMs)
+      return { state: 'no-room', reason: 'no machine has room for it' }
+    if (isBlockedBy(pod, 'provisioning', 'adding-machine')) timedFromMs = nowMs
+
+    const { state, reason, detail } = pod.readiness
+    const found = `${name} is ${state} (${reason}): ${detail}`
+    if (state === 'failed' && !excuseOfCrashes({ ...observed, replicas: [pod] }, stores, observation))
+      return startFailure(context, pod, { cause: 'gate-failed', detail: found, condition: reason })
+    if (nowMs - timedFromMs > startMsOf(context)) {
+      const late = `not done within ${Math.round(startMsOf(context) / 1_000)} s: ${found}`
+      return startFailure(context, pod, { cause: 'deadline', detail: late, hint: limitHint(gate, plan.rendered) })
+    }
+  }
+  throw signal.reason
+}
+
+/** Yields the latest observation at short intervals, also if nothing changes. It comes from the watches, and costs no request. */
+async function* observations({ target, clock, signal }: VerifiedRun): AsyncGenerator<Observation> {
+  for (; !signal.aborted; await clock.sleep({ ms: lookMs, signal }))
+    for await (const observation of target.watch({ signal })) {
+      yield observation
+      break
+    }
+}
+
+/** Whether a pod has ended for a reason that says nothing about its version. */
+function isLost(pod: ObservedReplica): boolean {
+  return isEvicted(pod) || isOnLostMachine(pod) || hasCondition(pod, 'terminating', 'down')
+}
+
+function startFailure(
+  { run, deployment, gate }: TestPodContext,
+  pod: ObservedReplica,
+  found: Pick<Failure, 'cause' | 'detail' | 'condition' | 'hint'>,
+): TestPodResult {
+  const { id: resource, component } = deployment
+  const blamed = { operation: gate.id, component, resource, ordinals: [pod.ordinal] }
+  const failure = { ...blamed, ...found, atMs: run.clock.nowMs() }
+  return { state: 'failed', name: component, pod: pod.name, failure, fault: { kind: 'gate', component, resource } }
+}
+
+async function compare({ run, pending, deployment, tests }: TestPodContext, name: string): Promise<TestPodResult> {
+  let isGone = false
+  const findPair = async (): Promise<VersionPair | undefined> => {
+    const { replicas, testPod } = (await observeWorkload(run, deployment.id)) ?? {}
+    const old = oldVersionAmong(run, deployment.id, replicas)
+    isGone = testPod?.name !== name || isLost(testPod)
+    if (old === undefined || testPod === undefined || isGone) return undefined
+    const next = newVersion(run, testPod, 'test pod')
+    return { old, next, hasStarted: true, hasClients: false, nextStep: 'the release fails' }
+  }
+  const comparison = { tests, findPair, awaitsOthers: () => pending.mayAwaitOtherUpdate(deployment) }
+  const result = await pending.whileHeld(deployment, () => compareReplicas(run, deployment, comparison))
+  if (result.state === 'failed') return { ...result, pod: name }
+  if (result.state === 'passed') return { state: 'passed' }
+  return isGone ? lost : { state: 'refused', reason: 'it could not be compared with an old pod' }
+}

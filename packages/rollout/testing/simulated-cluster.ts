@@ -1,0 +1,230 @@
+import type { Clock } from '@windlass/facts/clock'
+import type { CallOptions } from '@windlass/interfaces/caller'
+import { storedStack } from '@windlass/stack/stored-stack'
+import { type Observation, type ObservedReplica, withCondition } from '@windlass/target/observation'
+import type { Rendered, Resource } from '@windlass/target/resource'
+import type { Target } from '@windlass/target/target'
+import type { TestPods } from '@windlass/target/test-pods'
+import { change } from '../src/change/change.ts'
+import { releaseIntent, returnTo } from '../src/intent/release-intent.ts'
+import { rollbackDestination } from '../src/records/rollback-destination.ts'
+import type { RolloutEvent } from '../src/run/rollout-event.ts'
+import { goodBody, type SimulatedBody, simulatedResource } from './simulated-body.ts'
+import { deployOptions, stackOf, workload } from './simulated-release.ts'
+import { SimulatedTarget } from './simulated-target.ts'
+import { rollOutWith, simulate } from './simulation.ts'
+
+/** A request to one version of a service, with the versions that the other services have at that moment. */
+export interface ServiceCall {
+  readonly component: string
+  readonly version: number
+  readonly versionOf: (component: string) => number
+}
+
+export interface ClusterOptions {
+  /** The services, each with further settings. All of them are Deployments with a probe and without a route. */
+  readonly services: Readonly<Record<string, object>>
+  readonly statusOf: (call: ServiceCall) => number
+  /** Returns further fields for the body of a version. */
+  readonly bodyOf?: (component: string, version: number) => object
+  /** Further settings of the stack. */
+  readonly settings?: object
+}
+
+/** Ends a command at its call of the target with this number. */
+export interface Interruption {
+  readonly by: 'Ctrl-C' | 'kill'
+  readonly atCall: number
+}
+
+interface TestPod {
+  readonly name: string
+  readonly resource: Resource
+  readonly startedAtMs: number
+  readonly endsAtMs: number
+}
+
+const idOf = (component: string) => `apps/v1/Deployment/${component}`
+
+/** A cluster of Deployments with test pods. It records which versions have ever been applied, and so have had clients. */
+export class SimulatedCluster {
+  readonly simulation = simulate()
+  /** Each apply of a new version, as `auth 2`, in order. */
+  readonly applies: string[] = []
+  /** The names of all test pods that were started, in order. */
+  readonly started: string[] = []
+  /** The components whose rollouts were held, in order. */
+  readonly holds: string[] = []
+  readonly events: RolloutEvent[] = []
+  /** The quota has room for this many test pods. */
+  room = Number.POSITIVE_INFINITY
+  /** This many test pods are evicted before they are ready. */
+  evictions = 0
+  /** The number of calls that the last command has made. */
+  calls = 0
+  readonly #options: ClusterOptions
+  #pods: readonly TestPod[] = []
+
+  private constructor(options: ClusterOptions) {
+    this.#options = options
+  }
+
+  /** Deploys version 1 of all services. */
+  static async start(options: ClusterOptions): Promise<SimulatedCluster> {
+    const cluster = new SimulatedCluster(options)
+    await cluster.deploy(1)
+    cluster.applies.length = 0
+    cluster.events.length = 0
+    return cluster
+  }
+
+  /** The test pods that run now. */
+  get testPods(): readonly TestPod[] {
+    return this.#pods.filter(({ endsAtMs }) => endsAtMs > this.simulation.clock.nowMs())
+  }
+
+  versionOf = (component: string): number => {
+    const applied = this.simulation.world.applied().find(({ id }) => id === idOf(component))
+    return (applied?.body as SimulatedBody | undefined)?.version ?? 0
+  }
+
+  /** Gives all services a version. */
+  deploy(version: number, interruption?: Interruption) {
+    const description: unknown = JSON.parse(JSON.stringify(this.#stack()))
+    const rendered = this.#render(version, description)
+    return this.#run(interruption, (context) => rollOutWith({ ...context, rendered, description }))
+  }
+
+  async rollBack(number: number) {
+    const to = rollbackDestination({ releases: await this.simulation.releases(), number })
+    return this.#run(undefined, (context) => change(context, releaseIntent(returnTo(to))))
+  }
+
+  #stack() {
+    const service = { kind: 'service', image: 'app', ports: { api: 8080 }, healthPath: '/probe' }
+    const components = Object.entries(this.#options.services).map(([name, own]) => [name, { ...service, ...own }])
+    return { ...stackOf(Object.fromEntries(components)), ...this.#options.settings }
+  }
+
+  #render(version: number, description: unknown): Rendered {
+    const resources = Object.entries(storedStack(description).components).map(([component, { phase, needs = [] }]) => {
+      const metadata = { name: component }
+      const body = { ...goodBody, replicas: 2, version, metadata, ...this.#options.bodyOf?.(component, version) }
+      const placed = { id: idOf(component), body, phase: phase ?? 'application', needs: needs.map(idOf) }
+      return { ...simulatedResource(placed), component }
+    })
+    const gates = [{ kind: 'replicas-ready' }] as const
+    return { resources, workloads: resources.map((resource) => ({ ...workload(resource, 2), gates })) }
+  }
+
+  async #run<Result>(
+    interruption: Interruption | undefined,
+    command: (context: ReturnType<typeof deployOptions>) => Promise<Result>,
+  ): Promise<Result | 'killed'> {
+    const { world, clock: shared } = this.simulation
+    const [stop, ended] = [new AbortController(), new AbortController()]
+    const target = new SimulatedTarget(world, (call) => {
+      if (call !== interruption?.atCall) return undefined
+      if (interruption.by === 'kill') return 'kill-after'
+      stop.abort()
+      return undefined
+    })
+    const clock: Clock = {
+      nowMs: () => shared.nowMs(),
+      sleep: (wait) => shared.sleep({ ...wait, signal: AbortSignal.any([wait.signal, ended.signal]) }),
+    }
+    const rendered = { resources: [], workloads: [] }
+    const options = deployOptions({ target, clock: shared, rendered, events: this.events, signal: stop.signal })
+    const context = { ...options, target: this.#equip(target), clock, observe: { defaultMs: 2_000 } }
+    try {
+      return await Promise.race([command(context), target.killed.then(() => 'killed' as const)])
+    } catch (error) {
+      if (error === stop.signal.reason) return 'killed'
+      throw error
+    } finally {
+      this.calls = target.calls
+      target.kill()
+      ended.abort()
+    }
+  }
+
+  #equip(simulated: SimulatedTarget): Target {
+    const { world } = this.simulation
+    const { apply, call } = simulated
+    const [observe, watch] = [simulated.observe.bind(simulated), simulated.watch.bind(simulated)]
+    const withTestPods = (observation: Observation): Observation => ({
+      ...observation,
+      resources: observation.resources.map((one) => ({ ...one, testPod: this.#observedPod(one.id) })),
+    })
+    const behaviour: Partial<Target> = {
+      testPods: this.#testPodsOf(simulated),
+      probation: { begin: async ({ component }) => void this.holds.push(component), end: async () => undefined },
+      observe: async (options) => withTestPods(await observe(options)),
+      async *watch(options) {
+        for await (const observation of watch(options)) yield withTestPods(observation)
+      },
+      apply: (request) => {
+        const { component, body } = request.resource
+        const { version } = body as SimulatedBody
+        if (version !== this.versionOf(component)) this.applies.push(`${component} ${version}`)
+        return apply(request)
+      },
+      call: async (options: CallOptions) => {
+        const { component, name } = options
+        const pod = this.testPods.find((one) => one.name === name)
+        await call({ ...options, replica: pod ? 0 : options.replica })
+        const version = pod ? (pod.resource.body as SimulatedBody).version : this.versionOf(component)
+        return { status: this.#options.statusOf({ component, version, versionOf: this.versionOf }), body: '' }
+      },
+      evidence: async ({ component }) => {
+        const names = [...world.processes(), ...this.testPods].map(({ name }) => name)
+        const own = names.filter((name) => name.startsWith(`${component}-`))
+        return Object.fromEntries(own.map((name) => [`${name}.log`, `error in ${name}`]))
+      },
+    }
+    return Object.assign(simulated, behaviour)
+  }
+
+  #testPodsOf(simulated: SimulatedTarget): TestPods {
+    const { clock } = this.simulation
+    // Any call of the target is a moment at which the command can be killed.
+    const step = (signal: AbortSignal) => simulated.applied({ signal })
+    return {
+      start: async ({ resource, lifetimeMs, signal }) => {
+        await step(signal)
+        if (this.testPods.length >= this.room) return { state: 'no-room', reason: 'the quota has no room for it' }
+        const name = `${resource.component}-test-${this.started.length}`
+        const startedAtMs = clock.nowMs()
+        const endsAtMs = startedAtMs + (this.evictions-- > 0 ? goodBody.readyAfterMs / 2 : lifetimeMs)
+        this.started.push(name)
+        this.#pods = [...this.#pods, { name, resource, startedAtMs, endsAtMs }]
+        await step(signal)
+        return { state: 'started', name }
+      },
+      remove: async ({ name, signal }) => {
+        await step(signal)
+        this.#pods = this.#pods.filter((pod) => pod.name !== name)
+        await step(signal)
+      },
+      removeAll: async (signal) => {
+        await step(signal)
+        this.#pods = []
+      },
+    }
+  }
+
+  #observedPod(id: string): ObservedReplica | undefined {
+    const pod = this.testPods.find(({ resource }) => resource.id === id)
+    if (pod === undefined) return undefined
+    const { readyAfterMs, behaviour, replicas: ordinal = 0 } = pod.resource.body as SimulatedBody
+    const isStarting = this.simulation.clock.nowMs() < pod.startedAtMs + readyAfterMs
+    const ends = {
+      good: { state: 'ready', reason: 'Ready', detail: '' },
+      crash: { state: 'failed', reason: 'CrashLoop', detail: 'exited with code 1' },
+      stuck: { state: 'progressing', reason: 'NotReady', detail: 'does not become ready' },
+    } as const
+    const found = isStarting ? ({ state: 'progressing', reason: 'Starting', detail: '' } as const) : ends[behaviour]
+    const readiness = withCondition({ ...found, sinceMs: pod.startedAtMs })
+    return { ordinal, name: pod.name, digest: pod.resource.digest, readiness, restarts: 0, addresses: {} }
+  }
+}

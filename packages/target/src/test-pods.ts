@@ -1,0 +1,23 @@
+import type { Resource } from './resource.ts'
+
+/**
+ * Runs the next version of a Deployment in a pod that gets no clients. The Deployment itself does not change. Observations show the pod
+ * as its `testPod`, and it is called by its name like any replica.
+ */
+export interface TestPods {
+  /** Starts a pod with the template that applying the Deployment would give it. The pod ends by itself after `lifetimeMs`. */
+  start(request: {
+    readonly resource: Resource
+    readonly lifetimeMs: number
+    readonly signal: AbortSignal
+  }): Promise<TestPodStart>
+  /** Deletes a test pod. Waits for its end only if a quota has no room for its successor until then. */
+  remove(request: { readonly name: string; readonly signal: AbortSignal }): Promise<void>
+  /** Deletes every test pod of the stack, without waiting. Only the holder of the lock may call this. */
+  removeAll(signal: AbortSignal): Promise<void>
+}
+
+export type TestPodStart =
+  | { readonly state: 'started'; readonly name: string }
+  /** The `reason` follows the word "because". With `no-room`, the pod may fit once others have ended. */
+  | { readonly state: 'refused' | 'no-room'; readonly reason: string }
