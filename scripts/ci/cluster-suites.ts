@@ -74,6 +74,16 @@ export const clusterSuites: readonly Suite[] = [
     place: 'cluster',
   },
   {
+    name: 'cluster-test-pods',
+    minutes: 6,
+    waits: true,
+    sources: ['packages/cluster/src/{observe,pods,readiness}', 'packages/rollout/src/verdict/early-checks'],
+    project: 'cluster',
+    tests: ['test/cluster/test-pods'],
+    needs: ['cluster'],
+    place: 'cluster',
+  },
+  {
     name: 'cluster-adoption',
     minutes: 9,
     sources: ['packages/render/src/charts', 'packages/cluster/src/change'],

@@ -1,86 +1,11 @@
-import { execFile } from 'node:child_process'
-import { mkdirSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
-import { promisify } from 'node:util'
-import { expect, onTestFinished, test } from 'vitest'
-import { shopProgram } from '../support/fixtures/shop-site.ts'
-import { CommandPlace } from './harness/command-place.ts'
-import { kubectl } from './harness/kubectl.ts'
+import { expect, test } from 'vitest'
+import { adoptedChart } from './harness/stacks/adopted-chart.ts'
 
-const template = `apiVersion: apps/v1
-kind: Deployment
-metadata: { name: api }
-spec:
-  replicas: {{ .Values.replicas }}
-  progressDeadlineSeconds: 60
-  selector: { matchLabels: { app: api } }
-  template:
-    metadata: { labels: { app: api } }
-    spec:
-      containers:
-        - name: api
-          image: node:24-bookworm-slim
-          command: ${JSON.stringify(['node', '--eval', shopProgram])}
-          env: [{ name: WINDLASS_HTTP_PORT, value: "8080" }, { name: STATUS, value: "{{ .Values.status }}" }]
-          ports: [{ containerPort: 8080 }, { containerPort: 9999 }]
-          readinessProbe: { httpGet: { path: /ready, port: 8080 }, periodSeconds: 2, timeoutSeconds: 5 }
----
-apiVersion: v1
-kind: Service
-metadata: { name: api }
-spec: { selector: { app: api }, ports: [{ port: 80, targetPort: 8080 }] }
-`
-
-/** A bad version is held until its test ends the command. */
-const patient = { patienceSeconds: 300 }
-
-/** Installs a chart with Helm, and adopts it. Helm's record stays. */
-async function adoptedChart(replicas: number, timeouts = {}, moreTemplates = '') {
-  const shop = { kind: 'chart', chart: './chart', releaseName: 'shop', checks: { api: [{ get: '/items' }] } }
-  const rules = { podSecurity: 'unchanged', defaultDeny: false, quota: false, limits: false }
-  const place = await CommandPlace.make({ stack: { components: { shop } }, settings: { rules, timeouts } })
-  onTestFinished(() => place[Symbol.asyncDispose]())
-  const { directory, namespace } = place
-  mkdirSync(join(directory, 'chart/templates'), { recursive: true })
-  writeFileSync(join(directory, 'chart/Chart.yaml'), 'apiVersion: v2\nname: shop\nversion: 1.0.0\n')
-  writeFileSync(join(directory, 'chart/values.yaml'), `replicas: ${replicas}\nstatus: 200\n`)
-  writeFileSync(join(directory, 'chart/templates/api.yaml'), template + moreTemplates)
-  const upgrade = [
-    'upgrade',
-    'shop',
-    './chart',
-    '--install',
-    '--create-namespace',
-    '--atomic',
-    '--namespace',
-    namespace,
-  ]
-  const helm = (...flags: string[]) => promisify(execFile)('helm', [...upgrade, ...flags], { cwd: directory })
-  const run = (...words: string[]) => kubectl(namespace, ...words)
-  await helm()
-  await place.ends(0, 'deploy')
-  return {
-    place,
-    helm,
-    run,
-    field: (path: string) => run('get', 'deployment/api', `--output=jsonpath={${path}}`),
-    /** The status of each pod that is not terminating. */
-    async statuses() {
-      const pods = await place.objects('/api/v1', 'pods')
-      const staying = pods.filter(({ metadata }) => metadata.deletionTimestamp === undefined)
-      return staying.map((pod) => Object(pod).spec.containers[0].env[1].value).toSorted()
-    },
-    /** Starts the deploy of a version that answers 500, and waits until its first pod has failed a check. */
-    async startBadDeploy() {
-      const command = place.start(['deploy', '--set', 'status=500'])
-      await command.line(/before another one is replaced/)
-      return command
-    },
-  }
-}
+/** Without a test pod, a bad version is held until its test ends the command. */
+const held = { settings: { testPod: false }, timeouts: { patienceSeconds: 300 } }
 
 test('a single old pod outlasts the first timer of its hold, and an interrupted deploy puts it back', async () => {
-  const { startBadDeploy, field, statuses } = await adoptedChart(1, patient)
+  const { startBadDeploy, field, statuses } = await adoptedChart(1, held)
   const command = await startBadDeploy()
   // By then, the hold has also outgrown the chart's progress deadline.
   await expect.poll(async () => Number(await field('.spec.minReadySeconds')), { timeout: 120_000 }).toBeGreaterThan(60)
@@ -92,7 +17,7 @@ test('a single old pod outlasts the first timer of its hold, and an interrupted 
 })
 
 test('beside an unready old pod, a bad version gets one pod, which goes even without a rollback', async () => {
-  const { place, run, field, statuses } = await adoptedChart(3)
+  const { place, run, field, statuses } = await adoptedChart(3, { ...held, timeouts: {} })
   await run('exec', 'deployment/api', '--', 'node', '--eval', `fetch('http://127.0.0.1:8080/unready')`)
   await expect.poll(() => field('.status.readyReplicas')).toBe('2')
   const { stdout } = await place.ends(1, 'deploy', '--set', 'status=500', '--no-rollback')
@@ -104,14 +29,14 @@ test('beside an unready old pod, a bad version gets one pod, which goes even wit
 })
 
 test('the rollback of a held release does not take the hold for a lost setting', async () => {
-  const { place, statuses } = await adoptedChart(1, { patienceSeconds: 5 })
+  const { place, statuses } = await adoptedChart(1, { ...held, timeouts: { patienceSeconds: 5 } })
   const { stderr } = await place.ends(3, 'deploy', '--set', 'status=500')
   expect(stderr).not.toContain('loses settings')
   await expect.poll(statuses).toEqual(['200'])
 })
 
 test('after a kill, Helm repairs the release, and the next deploy removes the hold', async () => {
-  const { place, helm, startBadDeploy, field, statuses } = await adoptedChart(3, patient)
+  const { place, helm, startBadDeploy, field, statuses } = await adoptedChart(3, held)
   const command = await startBadDeploy()
   await expect.poll(async () => Number(await field('.spec.minReadySeconds'))).toBeGreaterThan(30)
   command.signal('SIGKILL')
@@ -176,7 +101,7 @@ spec:
   maxReplicas: 1
   metrics: [{ type: Resource, resource: { name: memory, target: { type: AverageValue, averageValue: 200Mi } } }]
 `
-  const { place, run } = await adoptedChart(1, {}, more)
+  const { place, run } = await adoptedChart(1, { moreTemplates: more })
   await place.ends(0, 'deploy', '--strict', '--set', 'status=201', '--observe', '5')
   await place.ends(0, 'down', '--leave', '--yes')
   expect(await run('get', 'hpa/api', '--output=jsonpath={.metadata.managedFields[*].manager}')).not.toContain(
