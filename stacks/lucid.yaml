@@ -11,6 +11,7 @@
 # everything else. To adapt it, change images, domains, contexts, and the sources of secrets. Omitted keys have defaults;
 # an editor with YAML support completes and explains every key.
 name: lucid
+updateOrder: phases # the running services of a phase are updated together; without this, `needs` orders them too
 
 components:
   # infrastructure
@@ -499,13 +500,13 @@ environments:
         monitoring: { enabled: false }
 
 # Input of `windlass ci github`: each image is built for two architectures, pushed, and deployed by digest.
+# The databases are not listed, because a new digest would restart them: change theirs under `images` when you mean to.
 ci:
   registry: registry.example.com/lucid
   images:
-    lucid-mongodb: { context: images/mongodb }
-    lucid-elasticsearch: { context: images/elasticsearch }
     lucid-auth: { context: images/auth }
     lucid-api-gateway: { context: images/api-gateway }
+    beta-proxy: { context: images/beta-proxy }
     lucid-blockchain-engine: { context: images/blockchain-engine }
     lucid-session-anchoring: { context: images/session-anchoring }
     lucid-block-manager: { context: images/block-manager }

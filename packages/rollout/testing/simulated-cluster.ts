@@ -7,6 +7,7 @@ import type { Target } from '@windlass/target/target'
 import type { TestPods } from '@windlass/target/test-pods'
 import { change } from '../src/change/change.ts'
 import { releaseIntent, returnTo } from '../src/intent/release-intent.ts'
+import { serves } from '../src/plan/replica-state.ts'
 import { rollbackDestination } from '../src/records/rollback-destination.ts'
 import type { RolloutEvent } from '../src/run/rollout-event.ts'
 import { goodBody, type SimulatedBody, simulatedResource } from './simulated-body.ts'
@@ -22,7 +23,7 @@ export interface ServiceCall {
 }
 
 export interface ClusterOptions {
-  /** The services, each with further settings. All of them are Deployments with a probe and without a route. */
+  /** The services, each with further settings. All of them are Deployments with a probe and without a route, unless they have `storage`. */
   readonly services: Readonly<Record<string, object>>
   readonly statusOf: (call: ServiceCall) => number
   /** Returns further fields for the body of a version. */
@@ -44,19 +45,19 @@ interface TestPod {
   readonly endsAtMs: number
 }
 
-const idOf = (component: string) => `apps/v1/Deployment/${component}`
-
 /** A cluster of Deployments with test pods. It records which versions have ever been applied, and so have had clients. */
 export class SimulatedCluster {
   readonly simulation = simulate()
   /** Each apply of a new version, as `auth 2`, in order. */
   readonly applies: string[] = []
+  /** Maps each of those applies to the components that did not serve at that moment. */
+  readonly startingBeside = new Map<string, readonly string[]>()
   /** The names of all test pods that were started, in order. */
   readonly started: string[] = []
   /** The components whose rollouts were held, in order. */
   readonly holds: string[] = []
   readonly events: RolloutEvent[] = []
-  /** The quota has room for this many test pods. */
+  /** The quota has room for this many extra pods. */
   room = Number.POSITIVE_INFINITY
   /** This many test pods are evicted before they are ready. */
   evictions = 0
@@ -84,7 +85,7 @@ export class SimulatedCluster {
   }
 
   versionOf = (component: string): number => {
-    const applied = this.simulation.world.applied().find(({ id }) => id === idOf(component))
+    const applied = this.simulation.world.applied().find((one) => one.component === component)
     return (applied?.body as SimulatedBody | undefined)?.version ?? 0
   }
 
@@ -107,7 +108,9 @@ export class SimulatedCluster {
   }
 
   #render(version: number, description: unknown): Rendered {
-    const resources = Object.entries(storedStack(description).components).map(([component, { phase, needs = [] }]) => {
+    const { components } = storedStack(description)
+    const idOf = (name: string) => `apps/v1/${components[name]?.storage ? 'StatefulSet' : 'Deployment'}/${name}`
+    const resources = Object.entries(components).map(([component, { phase, needs = [] }]) => {
       const metadata = { name: component }
       const body = { ...goodBody, replicas: 2, version, metadata, ...this.#options.bodyOf?.(component, version) }
       const placed = { id: idOf(component), body, phase: phase ?? 'application', needs: needs.map(idOf) }
@@ -154,6 +157,7 @@ export class SimulatedCluster {
     const [observe, watch] = [simulated.observe.bind(simulated), simulated.watch.bind(simulated)]
     const withTestPods = (observation: Observation): Observation => ({
       ...observation,
+      roomForUpdates: Number.isFinite(this.room) ? this.room : undefined,
       resources: observation.resources.map((one) => ({ ...one, testPod: this.#observedPod(one.id) })),
     })
     const behaviour: Partial<Target> = {
@@ -166,7 +170,10 @@ export class SimulatedCluster {
       apply: (request) => {
         const { component, body } = request.resource
         const { version } = body as SimulatedBody
-        if (version !== this.versionOf(component)) this.applies.push(`${component} ${version}`)
+        if (version === this.versionOf(component)) return apply(request)
+        const starting = world.observe().resources.filter(({ replicas }) => !replicas.some(serves))
+        this.applies.push(`${component} ${version}`)
+        this.startingBeside.set(`${component} ${version}`, starting.map((one) => one.component))
         return apply(request)
       },
       call: async (options: CallOptions) => {

@@ -4,6 +4,7 @@ import { componentSchema } from './component.ts'
 import { externalChainSchema } from './components/external-chain.ts'
 import { nameSchema } from './components/name.ts'
 import { environmentSchema } from './environment.ts'
+import { updateOrderSchema } from './stack.ts'
 
 /** The environment of a file that lists none, and the default if none is requested. */
 export const defaultEnvironment = 'local'
@@ -13,6 +14,7 @@ export const descriptionSchema = z
   .strictObject({
     name: nameSchema.describe('Name of the stack'),
     components: z.record(nameSchema, z.union([componentSchema, externalChainSchema])).describe('Components by name'),
+    updateOrder: updateOrderSchema.optional(),
     environments: z
       .record(nameSchema, environmentSchema)
       .default({ [defaultEnvironment]: environmentSchema.parse({ target: 'local' }) })

@@ -22,6 +22,10 @@ const elsewhereSchema = z.record(
   z.array(z.strictObject({ cluster: nameSchema, nodes: z.int(), peer: z.string().optional() })),
 )
 
+export const updateOrderSchema = z
+  .enum(['needs', 'phases'])
+  .describe('With `phases`, the running stateless services of a phase are updated together, whatever they need; `needs`')
+
 /**
  * A description resolved for one of its environments: overrides merged, defaults applied, disabled components omitted,
  * file paths absolute. Plain JSON, so that it can be stored with a release and `set` can start from it.
@@ -45,6 +49,7 @@ export const stackSchema = z.strictObject({
   quota: quotaSchema.prefault({}),
   preflight: preflightSchema,
   timeouts: timeoutsSchema.optional(),
+  updateOrder: updateOrderSchema.optional(),
   /** By how much `up --free-ports` has moved the ports of the components. */
   portOffset: z.int().optional(),
   /** By component: the settings of `pod` that the file sets. In a cluster, only custom chains have them. */

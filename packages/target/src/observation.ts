@@ -25,6 +25,8 @@ export interface Observation {
   readonly original?: string | undefined
   /** Id of a requested quota that has no room for new replicas while the present ones still run. */
   readonly tightQuota?: string | undefined
+  /** A quota has room for only this many of the requested Deployments to start their extra pods at once. */
+  readonly roomForUpdates?: number | undefined
   /** The files of a program that applying its resource would change, by the id of that resource. */
   readonly fileChanges?: Readonly<Record<string, readonly FileChange[]>> | undefined
   /** Warnings for a plan with the requested resources that only the target can give. */

@@ -16,6 +16,7 @@ import type { ObservedKind, ObservedObjects, PodLimits } from '../readiness/obje
 import { differencesOf } from './difference/differences-of.ts'
 import { keptFieldNotes } from './difference/kept-fields.ts'
 import { observationOf, seenThrough } from './observation.ts'
+import { roomForUpdates } from './room-for-updates.ts'
 import { tightQuota } from './tight-quota.ts'
 import { watchedCollections } from './watched-collections.ts'
 
@@ -42,7 +43,8 @@ export async function observeNamespace(context: ObserveContext, options: Observe
   }
   const { connection, namespace } = context.scope
   const keptFields = keptFieldNotes(seen.applied, wanted, { context: connection.context, namespace })
-  return { ...compared, keptFields, tightQuota: await tightQuota(context.scope, compared, { wanted, signal }) }
+  const bounded = { ...compared, keptFields, tightQuota: await tightQuota(context.scope, compared, { wanted, signal }) }
+  return { ...bounded, roomForUpdates: await roomForUpdates(context.scope, bounded, signal) }
 }
 
 /** Reads all objects of a release once. */

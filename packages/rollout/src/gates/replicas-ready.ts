@@ -10,13 +10,12 @@ import { storeAwayAt, storesBeside } from '../plan/data/absent-stores.ts'
 import { failedExtras, replicaCount } from '../plan/replica-state.ts'
 import { EarlyExits } from './early-exits.ts'
 import { type Gate, type GateContext, rolloutOf } from './gate.ts'
+import { RoomRivals } from './room-rivals.ts'
 
 type Spec = Extract<GateSpec, { kind: 'replicas-ready' }>
 
 /** The condition of a failure in which another tool has undone the rollout. */
 export const undoneCondition = 'UndoneByOthers'
-/** A pod that had no room is placed within this time after there is some. */
-const reschedulingMs = 15_000
 
 /**
  * Passes once the resource, or each replica in scope, runs the wanted revision and is ready, and surplus replicas are
@@ -37,13 +36,12 @@ export const replicasReady: Gate<Spec> = async function* (context) {
   const earlyExits = context.awaitedByExits && new EarlyExits(resource.digest, context.awaitedByExits)
   const mayHavePredecessor = operation.scope.kind === 'replicas' && hasSpareReplica(resource.body)
   let wasApplied = false
-  let testPodSeenMs = Number.NEGATIVE_INFINITY
+  const rivals = new RoomRivals(resource.id)
   for await (const observation of target.watch({ signal })) {
     const observed = observation.resources.find((candidate) => candidate.id === resource.id)
     const isUndone = wasApplied && isOtherVersion(resource, observed)
     wasApplied ||= observed?.digest === resource.digest
-    if (observed?.testPod) testPodSeenMs = observation.atMs
-    const awaitsRoom = observation.atMs - testPodSeenMs < reschedulingMs && lacksRoom(observed)
+    const awaitingRoom = rivals.judge(observation)
     const workload = described && withDesiredReplicas(described, observed)
     const wanted = mayHavePredecessor ? undefined : (workload?.maxReplicas ?? workload?.replicas)
     const ordinals = workload && ordinalsNow(context, workload, observed)
@@ -54,7 +52,7 @@ export const replicasReady: Gate<Spec> = async function* (context) {
     const crashLoop = observed && earlyExits?.judge(observed, observation)
     if (stopped) yield { state: 'fail', reason: `${stopped.name} ${stopped.readiness.detail}` }
     else if (isUndone) yield { state: 'fail', reason: undoneText(resource), condition: undoneCondition }
-    else if (awaitsRoom) yield { state: 'waiting', reason: `${objectName(resource.id)} waits for its test pod to end` }
+    else if (awaitingRoom) yield awaitingRoom
     else if (excuse) yield { state: 'waiting', reason: excuse }
     else if (crashLoop) yield { state: 'fail', reason: crashLoop, condition: 'CrashLoop' }
     else yield judgeReplicas({ resource, observed, ordinals, wanted })
@@ -68,10 +66,6 @@ function isOtherVersion({ id, digest }: Resource, observed: ObservedResource | u
 
 function undoneText({ id }: Resource): string {
   return `${objectName(id)} was set back to an earlier version during its rollout, as by \`kubectl rollout undo\``
-}
-
-function lacksRoom(observed: ObservedResource | undefined): boolean {
-  return [observed ?? [], observed?.replicas ?? []].flat().some((one) => isBlockedBy(one, 'no-room', 'quota'))
 }
 
 /** Gives a Deployment the number of replicas that its controller aims at, because others may scale it during a release. */

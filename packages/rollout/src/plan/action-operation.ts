@@ -91,6 +91,7 @@ export interface RunnablePlan
       Plan,
       | 'rendered'
       | 'warnings'
+      | 'announcedOutages'
       | 'halted'
       | 'resuming'
       | 'bystanders'

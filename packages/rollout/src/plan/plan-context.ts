@@ -24,6 +24,10 @@ export interface PlanReleaseOptions {
   readonly rendered: Rendered
   readonly observation: Observation
   readonly intent: ReleasePurpose
+  /** The stack that was rendered. Without it, all services keep the order of a first start. */
+  readonly description?: unknown
+  /** The component whose failure a rollback undoes, if that is known. */
+  readonly faultyComponent?: string | undefined
   readonly collisions?: readonly Collision[]
   readonly earlier?: EarlierReleases
   readonly policy?: PlanPolicy

@@ -186,6 +186,8 @@ export interface Plan {
   readonly clientSwitches?: readonly ClientSwitch[] | undefined
   /** Sentences to show before the plan runs. */
   readonly warnings: readonly string[]
+  /** The components whose outage one of the warnings announces. Only they excuse the outage of a route. */
+  readonly announcedOutages?: readonly string[] | undefined
   /** Reasons why the plan must not run as it is. */
   readonly obstacles: readonly Obstacle[]
   /** Whether a dry run has found that a rule would refuse the plan. A warning gives the reason. */

@@ -114,6 +114,13 @@ export class ChangeReach {
     return this.dependenciesOf(route).filter((name) => names.includes(name))
   }
 
+  /** Whether a release has announced that a route may be down. An action, such as a restart, is its own announcement. */
+  excusesOutage(route: Route): boolean {
+    const { announcedOutages } = this.#plan
+    if (announcedOutages === undefined) return this.interrupted(route).length > 0
+    return this.interrupted(route).some((name) => announcedOutages.includes(name))
+  }
+
   /** Lists the operations that start a workload only after another one has given up its port, its key or its data. */
   #successors(): readonly AnyOperation[] {
     const ended = this.operations.filter(

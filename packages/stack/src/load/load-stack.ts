@@ -18,7 +18,7 @@ import { formatPath, isRecord, type Path, recordAt, valueAt } from '../path.ts'
 import { inFileOrder, isError, type Problem } from '../problem.ts'
 import { adoptedImageHint, imageRepository, imagesOf } from '../references.ts'
 import { schemaFindings } from '../schema-findings.ts'
-import type { Stack } from '../stack.ts'
+import { type Stack, updateOrderSchema } from '../stack.ts'
 import { namesRegistry, withBuilds, writtenRegistry } from './builds.ts'
 import { clusterFindings, inCluster, nodesElsewhere } from './clusters.ts'
 import { environmentComponents } from './environment-components.ts'
@@ -254,6 +254,8 @@ function assemble(source: Source, placeName: string, options: LoadOptions) {
     const { mesh, quota, preflight, timeouts } = settings
     stack = { name, environment, target, tier, mesh, quota, preflight, timeouts, components }
     if (settings.rules !== undefined) stack = { ...stack, rules: settings.rules }
+    const updateOrder = updateOrderSchema.safeParse(valueAt(source.value, ['updateOrder'])).data
+    if (updateOrder !== undefined) stack = { ...stack, updateOrder }
     const localPods = writtenPods(merged.components, components, target === 'local')
     if (Object.keys(external.chains).length > 0) stack = { ...stack, externalChains: external.chains }
     if (Object.keys(localPods).length > 0) stack = { ...stack, localPods }

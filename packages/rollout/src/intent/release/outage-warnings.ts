@@ -1,24 +1,32 @@
 import { routedWorkload } from '@windlass/stack/checked-workloads'
 import { storedStack } from '@windlass/stack/stored-stack'
-import { isOfCompose } from '@windlass/target/object-traits'
+import { isOfCompose, isRouteObject } from '@windlass/target/object-traits'
 import type { Observation } from '@windlass/target/observation'
 import { reloadsConfig } from '@windlass/target/process-set'
 import type { Plan } from '../../plan/plan.ts'
 import { serves } from '../../plan/replica-state.ts'
+import { checksIn } from '../../routes/test-request.ts'
 import { componentChanges } from '../../run/component-changes.ts'
 import { ChangeReach } from '../../verdict/change-reach.ts'
 
-/** Announces the outages that a plan cannot avoid. Any other outage leaves the release not verified. */
-export function outageWarnings(plan: Plan, description: unknown, observation: Observation): readonly string[] {
-  return [
-    ...serviceWarnings(plan, description, observation),
-    ...routeWarnings(plan, description, observation),
-    ...reloadWarnings(plan),
+/** Announces, in one warning, the outages that a plan cannot avoid. Any other outage leaves the release not verified. */
+export function withOutageWarning<Draft extends Plan>(plan: Draft, description: unknown, observation: Observation): Draft {
+  const down = downServices(plan, description, observation)
+  const interruptions = interruptedRequests(plan, description, observation)
+  const sentences = [
+    ...downSentences(down, description),
+    ...requestSentences(interruptions, down),
+    ...reloadSentences(plan),
   ]
+  return {
+    ...plan,
+    warnings: sentences.length === 0 ? plan.warnings : [...plan.warnings, sentences.join(' ')],
+    announcedOutages: [...new Set([...down, ...interruptions].map(({ component }) => component))],
+  }
 }
 
-/** Names the services that a rollback reverts before their callers. It keeps that order, because the fault may lie in them. */
-export function revertedCalleeWarnings(plan: Plan, description: unknown): readonly string[] {
+/** Warns if a rollback reverts a service together with one that needs it. */
+export function mixedVersionWarnings(plan: Plan, description: unknown): readonly string[] {
   if (plan.intent.kind !== 'rollback') return []
   const components = storedStack(description).components
   // An emergency rollback also recreates the services that keep their revision.
@@ -27,17 +35,12 @@ export function revertedCalleeWarnings(plan: Plan, description: unknown): readon
     .filter(({ component, effect }) => effect === 'updated' && components[component]?.kind === 'service')
     .map(({ component }) => component)
     .filter(differs)
-  const calleesOf = (caller: string) => components[caller]?.needs?.filter((name) => reverted.includes(name)) ?? []
-  const callers = reverted.filter((name) => calleesOf(name).length > 0)
-  if (callers.length === 0) return []
-  const callees = new Set(callers.flatMap(calleesOf))
-  return [
-    `The rollback reverts ${[...callees].join(', ')} before the callers (${callers.join(', ')}). Meanwhile, calls that need the newer version fail.`,
-  ]
+  const hasCaller = reverted.some((name) => components[name]?.needs?.some((callee) => reverted.includes(callee)))
+  return hasCaller ? ['Until all services are back, calls that need the newer version of another one may fail.'] : []
 }
 
 /** Caddy closes its old listener together with the connections that it has not read yet. */
-function reloadWarnings(plan: Plan): readonly string[] {
+function reloadSentences(plan: Plan): readonly string[] {
   const entry = plan.rendered.resources.find(({ body }) => reloadsConfig(body))
   return componentChanges(plan)
     .filter(({ component, effect, hasOutage }) => component === entry?.component && effect === 'updated' && !hasOutage)
@@ -47,7 +50,15 @@ function reloadWarnings(plan: Plan): readonly string[] {
     )
 }
 
-function routeWarnings(plan: Plan, description: unknown, { resources }: Observation): readonly string[] {
+/** Says that the replacement of a component interrupts some requests. */
+interface Interruption {
+  readonly component: string
+  /** A URL, or the component that gets the requests. */
+  readonly destination: string
+}
+
+/** Finds the interruptions of all that can get test requests: the stack's routes, checked components, charts and manifests. */
+function interruptedRequests(plan: Plan, description: unknown, { resources }: Observation): readonly Interruption[] {
   const reach = new ChangeReach(plan, description)
   const components = storedStack(description).components
   const isServing = (name: string) => {
@@ -55,25 +66,45 @@ function routeWarnings(plan: Plan, description: unknown, { resources }: Observat
     // A new component interrupts requests only if it takes the place of another one.
     return own.length === 0 || own.some(({ replicas }) => replicas.some(serves))
   }
-  const outages = Object.entries(components).flatMap(([component, entry]) => {
-    if (entry.kind !== 'ingress') return []
-    return entry.routes.flatMap((route) =>
-      reach
-        .interrupted({
-          component,
-          backends: [components[route.component]?.kind === 'chart' ? route.component : routedWorkload(route)],
-        })
-        .filter(isServing)
-        .map((name) => ({ name, url: `${entry.host}${route.path}` })),
-    )
-  })
-  if (outages.length === 0) return []
-  const [urls, names] = [new Set(outages.map(({ url }) => url)), new Set(outages.map(({ name }) => name))]
-  return [`Requests to ${[...urls].join(', ')} may fail during the replacement of ${[...names].join(', ')}.`]
+  const routed = Object.entries(components).flatMap(([component, entry]) =>
+    (entry.kind === 'ingress' ? entry.routes : []).map((route) => ({
+      component,
+      backends: [components[route.component]?.kind === 'chart' ? route.component : routedWorkload(route)],
+      destination: `${entry.host}${route.path}`,
+    })),
+  )
+  const direct = [
+    ...checksIn(description).flatMap(({ name, checks }) => (checks && checks.some((one) => !one.isBuiltIn) ? name : [])),
+    ...plan.rendered.resources
+      .filter(({ id, component }) => isRouteObject(id) && components[component]?.kind !== 'ingress')
+      .map(({ component }) => component),
+  ]
+    .filter((name) => !routed.some(({ backends }) => backends.includes(name)))
+    .map((name) => ({ component: name, backends: [name], destination: name }))
+  return [...routed, ...direct].flatMap(({ destination, ...route }) =>
+    reach
+      .interrupted(route)
+      .filter(isServing)
+      .map((component) => ({ component, destination })),
+  )
 }
 
-/** Names the services on one machine whose ports will not answer for a while. */
-function serviceWarnings(plan: Plan, description: unknown, { resources }: Observation): readonly string[] {
+function requestSentences(interruptions: readonly Interruption[], down: readonly DownService[]): readonly string[] {
+  const isSaid = ({ component, destination }: Interruption) =>
+    component === destination && down.some((one) => one.component === component)
+  const others = interruptions.filter((one) => !isSaid(one))
+  if (others.length === 0) return []
+  const listOf = (key: keyof Interruption) => [...new Set(others.map((one) => one[key]))].join(', ')
+  return [`Requests to ${listOf('destination')} may fail during the replacement of ${listOf('component')}.`]
+}
+
+interface DownService {
+  readonly component: string
+  readonly isSingle: boolean
+}
+
+/** Finds the services on one machine whose ports will not answer for a while. */
+function downServices(plan: Plan, description: unknown, { resources }: Observation): readonly DownService[] {
   return componentChanges(plan).flatMap(({ component, hasOutage }) => {
     const replicas = resources.filter((one) => one.component === component).flatMap((one) => one.replicas)
     const serving = replicas.filter(serves)
@@ -82,11 +113,17 @@ function serviceWarnings(plan: Plan, description: unknown, { resources }: Observ
     // The services of a compose project reach each other without published ports.
     const isInProject = plan.rendered.resources.some((one) => one.component === component && isOfCompose(one.body))
     const mayHaveClients = isInProject ? serving.length > 0 : isService && hasPort
-    if (!hasOutage || !mayHaveClients) return []
-    return replicas.length === 1
-      ? `${component} has one replica, so it will be down while it is replaced.${sideBySideAdvice(description, component)}`
-      : `${component} will be down, because its replicas are replaced together.`
+    return hasOutage && mayHaveClients ? { component, isSingle: replicas.length === 1 } : []
   })
+}
+
+function downSentences(down: readonly DownService[], description: unknown): readonly string[] {
+  const [first] = down
+  if (first === undefined) return []
+  if (down.length > 1) return [`${down.map(({ component }) => component).join(', ')} will be down while they are replaced.`]
+  const { component, isSingle } = first
+  if (!isSingle) return [`${component} will be down, because its replicas are replaced together.`]
+  return [`${component} has one replica, so it will be down while it is replaced.${sideBySideAdvice(description, component)}`]
 }
 
 /** Names the setting that avoids the outage of a routed service, unless the service cannot have it. */

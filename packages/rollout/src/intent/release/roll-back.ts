@@ -25,6 +25,7 @@ import type { Failure, RolloutEvent } from '../../run/rollout-event.ts'
 import type { Consents } from '../../store/consent.ts'
 import type { Trace } from '../../verdict/judge.ts'
 import { keptProgramCheck, withKeptPrograms } from './kept-programs.ts'
+import { withOutageWarning } from './outage-warnings.ts'
 import type { ReleaseRun } from './release-context.ts'
 import { type RestorableRelease, restorableRelease } from './restorable-release.ts'
 import { assumedMigrations, jobsToRerun, rerunEvent, rollbackJobs } from './rollback-jobs.ts'
@@ -246,8 +247,11 @@ function planRollBack(run: FailedRun, restorable: RestorableRelease | undefined,
   const kept = restorable.kept.map(({ component }) => component)
   const intent = { kind: 'rollback', to: restorable.release.number } as const
   const unwell = notReadyBefore(restorable.release.rendered, run.before)
-  return planRelease({
-    rendered: restorable.release.rendered,
+  const { rendered, description } = restorable.release
+  const plan = planRelease({
+    rendered,
+    description,
+    faultyComponent: release.failure?.component,
     observation,
     collisions: findHandovers(situation),
     intent: kept.length > 0 || restorable.keptPrograms || run.fallback?.isMixed ? { ...intent, kept } : intent,
@@ -265,4 +269,5 @@ function planRollBack(run: FailedRun, restorable: RestorableRelease | undefined,
     },
     policy: { gates: 'all', consents, owned: 'yield', only: run.plan.only },
   })
+  return withOutageWarning(plan, description, observation)
 }

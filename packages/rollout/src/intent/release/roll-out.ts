@@ -50,7 +50,7 @@ import { planBackups } from './data/plan-backups.ts'
 import { fallbackRelease, recoverRelease, runsWhole, stoppedFallback } from './fallback-release.ts'
 import { awaitHaltHeights } from './halt-height.ts'
 import { impatientProbes } from './impatient-probes.ts'
-import { outageWarnings, revertedCalleeWarnings } from './outage-warnings.ts'
+import { mixedVersionWarnings, withOutageWarning } from './outage-warnings.ts'
 import { findOutputJobs, sparedAmong, withOutputJobs } from './output-jobs.ts'
 import { planJobs } from './plan-jobs.ts'
 import { startRelease } from './record-release.ts'
@@ -277,6 +277,9 @@ async function planFromState(
   const outputJobs = intent.kind === 'rollback' ? [] : await findOutputJobs({ ...outputFacts, revertedJobs })
   const planned = planRelease({
     rendered,
+    // The programs of restored data start as they do the first time.
+    description: options.restored === undefined ? description : undefined,
+    faultyComponent: releases.at(-1)?.failure?.component,
     collisions: findHandovers(situation),
     observation,
     intent,
@@ -328,16 +331,15 @@ async function planFromState(
       ...returned,
       ...kept.warnings,
       ...warningsFor(kept),
-      ...(options.isDryRun || options.recreate ? outageWarnings(kept, description, observation) : []),
       ...(options.isDryRun ? untestedPodWarnings(kept, description, observation) : []),
       ...unstrippedRouteWarnings(storedStack(description).components),
-      ...revertedCalleeWarnings(kept, description),
+      ...mixedVersionWarnings(kept, description),
       ...changedKeyWarnings(situation),
       ...(await arrivingKeyWarnings({ changeContext: context, plan: kept, situation })),
       ...impatientProbes(wanted, lastDeployed(releases)),
     ],
   }
-  return { plan, history, situation, recovered }
+  return { plan: withOutageWarning(plan, description, observation), history, situation, recovered }
 }
 
 /** Returns what the user describes now: the stack file, or else the newest release that is not a rollback. */

@@ -6,6 +6,8 @@ import { autoscalerPrerequisites } from './autoscalers.ts'
 import { withChainsInTurn } from './chains-in-turn.ts'
 import { makeRoom, roomFirst, shrinks } from './make-room.ts'
 import { phaseIndex } from './resource-order.ts'
+import { type ServiceOrder, serviceOrderOf } from './service-order.ts'
+import { withServicesInTurn } from './services-in-turn.ts'
 
 /** A part of a plan, with the ids of the operations for which the next part waits. */
 export interface PlanPart {
@@ -26,7 +28,8 @@ export function planPhases(
   { skipped, immediate }: PhaseExceptions,
 ): PlanPart & { readonly stopped: ReadonlySet<string> } {
   const workloads = new Map(context.rendered.workloads.map((workload) => [workload.resource, workload]))
-  const order = new PhaseOrder()
+  const serviceOrder = serviceOrderOf(context)
+  const order = new PhaseOrder(serviceOrder)
   const operations: Operation[] = []
   /** Maps the id of a resource that is stopped to make room for another one to its removal. */
   const stops = new Map<string, readonly string[]>()
@@ -50,20 +53,30 @@ export function planPhases(
     if (planned.operations.length > 0) order.addChanged(resource, planned.exits)
     else order.addUnchanged(resource)
   }
-  return { operations, last: order.last, stopped: new Set(stops.keys()) }
+  const inTurn = withServicesInTurn(context, operations, serviceOrder.services)
+  return { operations: inTurn, last: order.last, stopped: new Set(stops.keys()) }
 }
 
 /** Tracks which operations a resource waits for: those of what it needs in its own phase, or else all of the phase before. */
 class PhaseOrder {
   /** Maps the id of a resource to the operations that must finish before its dependents start. */
   readonly exits = new Map<string, readonly string[]>()
+  readonly #services: ServiceOrder
+  /** Maps the id of a resource to the operations of its own phase that it waits for. */
+  readonly #awaited = new Map<string, readonly string[]>()
   #phase = -1
   #phaseExits = new Set<string>()
   #barrier: readonly string[] = []
+  /** Whether an operation of this phase may finish before the earlier phases have. */
+  #hasUnphased = false
 
-  /** The operations that end the latest phase that has any. */
+  constructor(services: ServiceOrder) {
+    this.#services = services
+  }
+
+  /** The operations after which all phases so far have ended. */
   get last(): readonly string[] {
-    return this.#phaseExits.size > 0 ? [...this.#phaseExits] : this.#barrier
+    return this.#phaseExits.size > 0 ? this.#withBarrier([...this.#phaseExits]) : this.#barrier
   }
 
   enter(phase: number): void {
@@ -71,24 +84,37 @@ class PhaseOrder {
     this.#barrier = this.last
     this.#phase = phase
     this.#phaseExits = new Set()
+    this.#hasUnphased = false
   }
 
   prerequisitesOf(resource: Resource): readonly string[] {
+    const own = this.#services.unphased.get(resource.id)
+    if (own) return [...new Set(own.flatMap((id) => this.exits.get(id) ?? []))].toSorted()
     const needed = this.#neededInPhase(resource)
-    return needed.length > 0 ? [...new Set(needed)].toSorted() : this.#barrier
+    return needed.length > 0 ? this.#withBarrier([...new Set(needed)].toSorted()) : this.#barrier
   }
 
-  addChanged({ id }: Resource, exits: readonly string[]): void {
-    this.exits.set(id, exits)
+  addChanged(resource: Resource, exits: readonly string[]): void {
+    this.#awaited.set(resource.id, this.#neededInPhase(resource))
+    this.exits.set(resource.id, exits)
     for (const exit of exits) this.#phaseExits.add(exit)
+    this.#hasUnphased ||= this.#services.unphased.has(resource.id)
   }
 
   /** Lets the dependents of an unchanged resource wait for the operations that it would have waited for. */
   addUnchanged(resource: Resource): void {
-    this.exits.set(resource.id, this.#neededInPhase(resource))
+    const awaited = this.#neededInPhase(resource)
+    this.#awaited.set(resource.id, awaited)
+    this.exits.set(resource.id, awaited)
   }
 
-  #neededInPhase({ needs }: Resource): readonly string[] {
-    return needs.flatMap((id) => this.exits.get(id) ?? []).filter((id) => this.#phaseExits.has(id))
+  #neededInPhase(resource: Resource): readonly string[] {
+    return resource.needs
+      .flatMap((id) => (this.#services.passesBy(resource, id) ? this.#awaited : this.exits).get(id) ?? [])
+      .filter((id) => this.#phaseExits.has(id))
+  }
+
+  #withBarrier(ofPhase: readonly string[]): readonly string[] {
+    return this.#hasUnphased ? [...this.#barrier, ...ofPhase] : ofPhase
   }
 }

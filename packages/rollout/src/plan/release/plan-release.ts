@@ -22,11 +22,11 @@ import { withVotersInTurn } from './voters-in-turn.ts'
 /**
  * Plans the operations that lead from the observed to the desired state. Pure: the same input gives the same plan.
  *
- * Phases are barriers, `needs` are edges, everything else runs in parallel. A resource that is unchanged and healthy
- * has no operation; one that is unchanged but does not run as wanted is repaired. A `one-at-a-time` workload is updated
- * in the order of `planRollingUpdate`, with its gates after every step. Resources that are no longer wanted are removed
- * last, in reverse order, except for those in `collisions`; volumes are kept. A rollback frees capacity
- * first: it starts with workloads that shrink, and with failed resources that are no longer wanted.
+ * Phases are barriers, `needs` are edges, everything else runs in parallel; `serviceOrderOf` says where stateless services
+ * wait for less. A resource that is unchanged and healthy has no operation; one that is unchanged but does not run as
+ * wanted is repaired. A `one-at-a-time` workload is updated in the order of `planRollingUpdate`, with its gates after every step.
+ * Resources that are no longer wanted are removed last, in reverse order, except for those in `collisions`; volumes are kept.
+ * A rollback frees capacity first: it starts with workloads that shrink, and with failed resources that are no longer wanted.
  *
  * A new version that has to prove itself first runs beside the old one, after everything else: see {@link planCanary}.
  *

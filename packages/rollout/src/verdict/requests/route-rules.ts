@@ -234,7 +234,7 @@ function unverifiedOutage(course: RouteCourse, reach: ChangeReach): readonly Unv
     const what = `${last.name} failed ${failed} of ${afterwards.length} test requests after the change. Correct what \`${logs}\` shows`
     return [{ what, command: 'windlass deploy', kind: 'frequent-errors', subject }]
   }
-  if (downSeconds === 0 || reach.interrupted(last).length > 0) return []
+  if (downSeconds === 0 || reach.excusesOutage(last)) return []
   const what = `${last.name} was down for ${downSeconds} s, which the plan did not announce`
   return [{ what, command: logs, kind: 'outage' }]
 }
