@@ -173,7 +173,10 @@ export class SimulatedCluster {
         if (version === this.versionOf(component)) return apply(request)
         const starting = world.observe().resources.filter(({ replicas }) => !replicas.some(serves))
         this.applies.push(`${component} ${version}`)
-        this.startingBeside.set(`${component} ${version}`, starting.map((one) => one.component))
+        this.startingBeside.set(
+          `${component} ${version}`,
+          starting.map((one) => one.component),
+        )
         return apply(request)
       },
       call: async (options: CallOptions) => {

@@ -24,7 +24,9 @@ const elsewhereSchema = z.record(
 
 export const updateOrderSchema = z
   .enum(['needs', 'phases'])
-  .describe('With `phases`, the running stateless services of a phase are updated together, whatever they need; `needs`')
+  .describe(
+    'With `phases`, the running stateless services of a phase are updated together, whatever they need; `needs`',
+  )
 
 /**
  * A description resolved for one of its environments: overrides merged, defaults applied, disabled components omitted,

@@ -36,7 +36,10 @@ function extraPodsOf({ spec }: IDeployment, replicas = 1): readonly IPodSpec[] {
 }
 
 /** Returns how many of these groups of pods fit into what is left of a quota, whichever of them run together. */
-export function fittingCount({ spec = {}, status }: Pick<IResourceQuota, 'spec' | 'status'>, groups: readonly (readonly IPodSpec[])[]): number {
+export function fittingCount(
+  { spec = {}, status }: Pick<IResourceQuota, 'spec' | 'status'>,
+  groups: readonly (readonly IPodSpec[])[],
+): number {
   const usages = groups.map((pods) => usageOf(spec, { pods, claims: [], services: [] }))
   const counts = Object.entries(status?.hard ?? {}).map(([name, hard]) => {
     let left = Math.max(0, quantityOf(hard) - quantityOf(status?.used?.[name] ?? 0))

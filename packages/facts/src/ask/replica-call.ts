@@ -32,12 +32,14 @@ export interface NodeContext {
 export type ReplicaReply =
   | { readonly state: 'answered'; readonly reply: CallReply }
   /** No answer, or not in time. `isUnseen`: the request did not reach the replica, so that it may well serve. */
-  | {
-      readonly state: 'silent'
-      readonly reason: string
-      readonly isUnseen?: true
-      readonly isTimeout?: true | undefined
-    }
+  | { readonly state: 'silent'; readonly reason: string; readonly isUnseen?: true }
+
+const noResponse = 'no response within'
+
+/** Whether the request reached the replica, and the time limit passed without a response. */
+export function hasTimedOut(reply: ReplicaReply): boolean {
+  return reply.state === 'silent' && reply.reason.startsWith(noResponse)
+}
 
 /**
  * Sends a request to a replica. Throws only if `signal` aborts: a replica that does not answer is a finding, not an
@@ -76,9 +78,8 @@ export async function callReplica(
           ? target.call({ component, replica: ordinal, name, port, request, onConnecting, signal: callSignal })
           : (target.callReference?.(address, request, callSignal) ?? Promise.reject('this target cannot call it')),
     })
-    if (result.state === 'expired' && isConnecting) return silent(`no connection within ${ms / 1000} s`, true)
     if (result.state === 'expired')
-      return { state: 'silent', reason: `no response within ${ms / 1000} s`, isTimeout: true }
+      return silent(`${isConnecting ? 'no connection within' : noResponse} ${ms / 1000} s`, isConnecting)
     return { state: 'answered', reply: result.value }
   } catch (error) {
     signal.throwIfAborted()

@@ -1,5 +1,6 @@
 import type { LeaseLock } from '@windlass/target/target'
-import { recordPrefixes, releaseNumber } from '../records/release.ts'
+import { listReleaseRecords } from '../records/history.ts'
+import { releaseNumber } from '../records/release.ts'
 import { readStandingChange } from '../records/standing-change.ts'
 import { isWatcher, withLock } from '../records/with-lock.ts'
 import { type Command, commandOf, commandText } from '../store/command.ts'
@@ -58,7 +59,7 @@ async function whileRecorded<Result>(locked: Locked, task: (hold: Hold) => Promi
     if (isOpen) return
     isOpen = true
     for (const { stored, by } of places) {
-      const names = await stored.records.list({ prefix: recordPrefixes.release, signal: lost })
+      const names = await listReleaseRecords({ records: stored.records, signal: lost })
       const afterRelease = Math.max(0, ...names.map(releaseNumber))
       const record = { version: 1, what, command, by, startedAtMs, afterRelease, isIndivisible } as const
       const written = writeOpenChange(stored, record)

@@ -45,6 +45,11 @@ export interface DamagedRecord {
   readonly error: CodedError
 }
 
+/** Lists the names of the releases' records, oldest first. */
+export async function listReleaseRecords({ records, signal }: HistoryOptions): Promise<readonly string[]> {
+  return (await records.list({ prefix: recordPrefixes.release, isWrittenUnderLock: true, signal })).toSorted()
+}
+
 /**
  * All stored releases. One damaged record does not hide the others.
  *
@@ -53,13 +58,13 @@ export interface DamagedRecord {
 export async function readHistory(
   options: HistoryOptions & { readonly known?: readonly Release[] },
 ): Promise<UsableHistory> {
-  const { records, signal, known = [] } = options
+  const { known = [] } = options
   const settled = new Map(
     known
       .filter(({ status }) => settledStatuses.includes(status))
       .map((release) => [recordName('release', release.number), { release }]),
   )
-  const names = (await records.list({ prefix: recordPrefixes.release, signal })).toSorted()
+  const names = await listReleaseRecords(options)
   const readRecord = recordReader(options)
   const read: readonly ReadRecord[] = await Promise.all(names.map((name) => settled.get(name) ?? readRecord(name)))
   return {
@@ -94,8 +99,8 @@ export async function readIntactReleases(options: HistoryOptions): Promise<Relea
 export async function readUsableReleases(
   options: HistoryOptions & { readonly good?: number; readonly skipsBroken?: boolean },
 ): Promise<UsableHistory> {
-  const { records, signal, good = 1, skipsBroken = false } = options
-  const names = (await records.list({ prefix: recordPrefixes.release, signal })).toSorted()
+  const { good = 1, skipsBroken = false } = options
+  const names = await listReleaseRecords(options)
   const releases: Release[] = []
   const damaged: DamagedRecord[] = []
   const readRecord = recordReader(options)
@@ -161,14 +166,14 @@ export function isHalfway({ number }: Release, releases: readonly Release[]): bo
 export async function readRelease(
   options: HistoryOptions & { readonly number: number },
 ): Promise<{ readonly release: Release; readonly journal: readonly JournalEntry[]; readonly evidence: unknown }> {
-  const { records, signal, number } = options
+  const { number } = options
   const [release, journal = [], evidence] = await Promise.all([
     releaseRecord.read(options, number),
     journalRecord.read(options, number),
     evidenceRecord.read(options, number),
   ])
   if (!release) {
-    const kept = await records.list({ prefix: recordPrefixes.release, signal })
+    const kept = await listReleaseRecords(options)
     const numbers = kept.map(releaseNumber).toSorted((a, b) => a - b)
     throw new CodedError('ROLLOUT_RELEASE_UNKNOWN', `The history has no release ${number}.`, {
       hint: numbers.length > 0 ? `It has ${numbers.join(', ')}.` : 'It is empty.',
@@ -190,7 +195,7 @@ export async function pruneReleases(
   options: HistoryOptions & { readonly keep: number; readonly rollbackTarget?: number | undefined },
 ): Promise<number[]> {
   const { records, signal, keep, rollbackTarget } = options
-  const kept = await records.list({ prefix: recordPrefixes.release, signal })
+  const kept = await listReleaseRecords(options)
   if (kept.length <= keep) return []
   const { releases: recent } = await readUsableReleases({ ...options, skipsBroken: true })
   const numbers = prunable({ numbers: kept.map(releaseNumber), recent, keep, rollbackTarget })

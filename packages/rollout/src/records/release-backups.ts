@@ -4,7 +4,8 @@ import { defineRecord } from '@windlass/target/stored-record'
 import type { Volumes } from '@windlass/target/target'
 import type { BackedUpComponent, VolumeRequest } from '@windlass/target/volumes'
 import { z } from 'zod'
-import { recordPrefixes, releaseNumber } from './release.ts'
+import { listReleaseRecords } from './history.ts'
+import { releaseNumber } from './release.ts'
 
 const keptBackups = 50
 
@@ -118,7 +119,7 @@ export async function recordBackup(
   const taken: RecordedBackup = { ...owner, sinceMs: Math.min(...times), atMs: Math.max(...times) }
   if (times.length === 0 || taken.sinceMs < notBeforeMs) return undefined
   await setHeld(taken, true)
-  const oldest = Math.min(...(await records.list({ prefix: recordPrefixes.release, signal })).map(releaseNumber))
+  const oldest = Math.min(...(await listReleaseRecords({ records, signal })).map(releaseNumber))
   for (const backup of earlier) if (backup.isHeld && backup.release < oldest) await setHeld(backup, false)
   const kept = [...backups, taken].filter(({ isHeld }, index, all) => isHeld || index >= all.length - keptBackups)
   await record.write({ records, signal }, { version: 1, backups: kept })

@@ -70,6 +70,7 @@ export const releaseRecord = defineRecord({
   schema: releaseSchema,
   onDamage: 'refuse',
   isHistory: true,
+  isWrittenUnderLock: true,
   loss: 'There is no rollback to that release.',
   remedy: 'Deploy the stack file again, which records a new release, or roll back to an intact one.',
 })

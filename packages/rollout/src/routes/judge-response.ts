@@ -55,7 +55,7 @@ export interface Judgement {
   readonly isHeldByEntry?: true
   readonly isRateLimited?: true
   /** Whether the request was sent, and its time ran out. The program may only be busy. */
-  readonly isTimeout?: true | undefined
+  readonly isTimeout?: boolean
   /** Whether clients have lost a way to connect: a check's route was removed, or HTTPS is no longer served. */
   readonly hasLostRoute?: true
   /** The status of the same request over HTTPS, if that works although its route has no TLS. */

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import { callReplica, type ReplicaReply } from '@windlass/facts/replica-call'
+import { callReplica, hasTimedOut, type ReplicaReply } from '@windlass/facts/replica-call'
 import type { CallReply } from '@windlass/interfaces/caller'
 import { type Stack, stackSchema } from '@windlass/stack/stack'
 import { coversPath, type EntryRoute, servedName, withoutPrefix } from '@windlass/target/entry-route'
@@ -121,8 +121,8 @@ async function followAtReplica(
     const request = { ...sent.request, path: withoutPrefix(prefix, sent.request.path), headers }
     const answer = await sendTo(context, { ...test, request }, replica)
     if (answer.state === 'silent') {
-      const { isUnseen, isTimeout, reason } = answer
-      return { state: isUnseen ? 'unseen' : 'hangs', isTimeout, facts: `${name} gets no response: ${reason}` }
+      const facts = `${name} gets no response: ${answer.reason}`
+      return { state: answer.isUnseen ? 'unseen' : 'hangs', isTimeout: hasTimedOut(answer), facts }
     }
     const next: DirectRequest | undefined = redirects < mostRedirects ? nextRequest(sent, answer.reply) : undefined
     if (next === undefined) return judgeResponse(sent, answer.reply)
@@ -141,7 +141,7 @@ async function sendTo(
   if (backend === undefined) return { state: 'silent', reason: 'this target has no Services', isUnseen: true }
   const result = await queryOnce(context, backend, request)
   if (result.kind === 'response') return { state: 'answered', reply: result.response }
-  const silent = { state: 'silent', reason: result.detail, isTimeout: result.kind === 'silent' || undefined } as const
+  const silent = { state: 'silent', reason: result.detail } as const
   // A pod joins the endpoints of its Service a moment after it starts, so an absent one is queried again.
   return result.kind === 'unreachable' && !result.isRefused ? { ...silent, isUnseen: true } : silent
 }

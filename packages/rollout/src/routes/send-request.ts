@@ -1,4 +1,4 @@
-import { callReplica } from '@windlass/facts/replica-call'
+import { callReplica, hasTimedOut } from '@windlass/facts/replica-call'
 import type { EntryRoute, RouteAnswer, RouteReply } from '@windlass/target/entry-route'
 import type { Observation } from '@windlass/target/observation'
 import { serves } from '../plan/replica-state.ts'
@@ -61,7 +61,7 @@ async function judgeReplicas(
       // Only a user's check fails here, because the probes already report that a replica is unresponsive.
       return answer.isUnseen || check?.isBuiltIn !== false
         ? { state: 'unseen', facts: `${name} cannot be reached from here: ${answer.reason}` }
-        : { state: 'check-fails', isTimeout: answer.isTimeout, facts: `${name} fails its check: ${answer.reason}` }
+        : { state: 'check-fails', isTimeout: hasTimedOut(answer), facts: `${name} fails its check: ${answer.reason}` }
     })
   const all = await Promise.all(queried)
   return (

@@ -1,6 +1,11 @@
 /** Named JSON documents stored with the release: history and journal. A write is atomic and survives `kill -9`. */
 export interface RecordStore {
-  list(options: { readonly prefix: string; readonly signal: AbortSignal }): Promise<readonly string[]>
+  /** With `isWrittenUnderLock`, the holder of the lock may get cached names. */
+  list(options: {
+    readonly prefix: string
+    readonly isWrittenUnderLock?: boolean
+    readonly signal: AbortSignal
+  }): Promise<readonly string[]>
   /** `undefined` if there is no such record. With `isWrittenUnderLock`, the holder of the lock may get a cached value. */
   read(options: {
     readonly name: string

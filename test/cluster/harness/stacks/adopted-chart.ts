@@ -39,8 +39,17 @@ interface ChartOptions {
 }
 
 /** Installs a chart with Helm, and adopts it. Helm's record stays. */
-export async function adoptedChart(replicas: number, { settings, timeouts = {}, moreTemplates = '' }: ChartOptions = {}) {
-  const shop = { kind: 'chart', chart: './chart', releaseName: 'shop', checks: { api: [{ get: '/items' }] }, ...settings }
+export async function adoptedChart(
+  replicas: number,
+  { settings, timeouts = {}, moreTemplates = '' }: ChartOptions = {},
+) {
+  const shop = {
+    kind: 'chart',
+    chart: './chart',
+    releaseName: 'shop',
+    checks: { api: [{ get: '/items' }] },
+    ...settings,
+  }
   const rules = { podSecurity: 'unchanged', defaultDeny: false, quota: false, limits: false }
   const place = await CommandPlace.make({ stack: { components: { shop } }, settings: { rules, timeouts } })
   onTestFinished(() => place[Symbol.asyncDispose]())

@@ -85,3 +85,19 @@ test('a read that a write has overtaken is not cached', async () => {
   await reading
   expect(await read()).toBe('second')
 })
+
+test('the holder of the lock lists records again only after it has added or removed one', async () => {
+  const { store, records, acquire } = await setUp()
+  await using _ = await acquire()
+  const requests = vi.spyOn(store, 'list')
+  const list = () => records.list({ prefix: 'base', isWrittenUnderLock: true, signal })
+  await list()
+  await records.write({ name, value: 'second', signal })
+  await records.write({ name: 'other', value: 'first', signal })
+  expect(await list()).toEqual([name])
+  expect(requests).toHaveBeenCalledOnce()
+  await records.write({ name: 'basement', value: 'first', signal })
+  expect(await list()).toEqual([name, 'basement'])
+  await records.remove({ name, signal })
+  expect(await list()).toEqual(['basement'])
+})

@@ -9,6 +9,8 @@ export class CachedRecords implements RecordStore {
   readonly #lock: Pick<KubernetesLock, 'lease'>
   /** The JSON of each record, with the lease under which it was read or written. */
   readonly #cached = new Map<string, { readonly lease: object; readonly json: string }>()
+  /** The names under each prefix, with the lease under which they were listed. */
+  readonly #listed = new Map<string, { readonly lease: object; readonly names: readonly string[] }>()
   /** The number of writes that have ended. A read that overlaps one may return the old value. */
   #writes = 0
 
@@ -17,8 +19,17 @@ export class CachedRecords implements RecordStore {
     this.#lock = lock
   }
 
-  list(request: RequestOf<'list'>): Promise<readonly string[]> {
-    return this.#store.list(request)
+  async list(request: RequestOf<'list'>): Promise<readonly string[]> {
+    const { prefix, isWrittenUnderLock, signal } = request
+    const { lease } = this.#lock
+    if (!isWrittenUnderLock || lease === undefined) return this.#store.list(request)
+    signal.throwIfAborted()
+    const listed = this.#listed.get(prefix)
+    if (listed?.lease === lease) return listed.names
+    const writes = this.#writes
+    const names = await this.#store.list(request)
+    if (writes === this.#writes) this.#listed.set(prefix, { lease, names })
+    return names
   }
 
   async read(request: RequestOf<'read'>): Promise<unknown> {
@@ -39,16 +50,18 @@ export class CachedRecords implements RecordStore {
     const cached = this.#cached.get(name)
     const updated = cached && { ...cached, json: JSON.stringify(value) }
     // A write that fails may still have arrived.
-    await this.#store.write(request).finally(() => this.#invalidate(name))
+    await this.#store.write(request).finally(() => this.#invalidate(name, { exists: true }))
     if (updated) this.#cached.set(name, updated)
   }
 
   remove(request: RequestOf<'remove'>): Promise<void> {
-    return this.#store.remove(request).finally(() => this.#invalidate(request.name))
+    return this.#store.remove(request).finally(() => this.#invalidate(request.name, { exists: false }))
   }
 
-  #invalidate(name: string): void {
+  #invalidate(name: string, { exists }: { readonly exists: boolean }): void {
     this.#writes++
     this.#cached.delete(name)
+    for (const [prefix, { names }] of this.#listed)
+      if (name.startsWith(prefix) && names.includes(name) !== exists) this.#listed.delete(prefix)
   }
 }

@@ -10,7 +10,11 @@ import { componentChanges } from '../../run/component-changes.ts'
 import { ChangeReach } from '../../verdict/change-reach.ts'
 
 /** Announces, in one warning, the outages that a plan cannot avoid. Any other outage leaves the release not verified. */
-export function withOutageWarning<Draft extends Plan>(plan: Draft, description: unknown, observation: Observation): Draft {
+export function withOutageWarning<Draft extends Plan>(
+  plan: Draft,
+  description: unknown,
+  observation: Observation,
+): Draft {
   const down = downServices(plan, description, observation)
   const interruptions = interruptedRequests(plan, description, observation)
   const sentences = [
@@ -74,7 +78,9 @@ function interruptedRequests(plan: Plan, description: unknown, { resources }: Ob
     })),
   )
   const direct = [
-    ...checksIn(description).flatMap(({ name, checks }) => (checks && checks.some((one) => !one.isBuiltIn) ? name : [])),
+    ...checksIn(description).flatMap(({ name, checks }) =>
+      (checks || []).some((one) => !one.isBuiltIn) ? name : [],
+    ),
     ...plan.rendered.resources
       .filter(({ id, component }) => isRouteObject(id) && components[component]?.kind !== 'ingress')
       .map(({ component }) => component),
@@ -120,10 +126,13 @@ function downServices(plan: Plan, description: unknown, { resources }: Observati
 function downSentences(down: readonly DownService[], description: unknown): readonly string[] {
   const [first] = down
   if (first === undefined) return []
-  if (down.length > 1) return [`${down.map(({ component }) => component).join(', ')} will be down while they are replaced.`]
+  if (down.length > 1)
+    return [`${down.map(({ component }) => component).join(', ')} will be down while they are replaced.`]
   const { component, isSingle } = first
   if (!isSingle) return [`${component} will be down, because its replicas are replaced together.`]
-  return [`${component} has one replica, so it will be down while it is replaced.${sideBySideAdvice(description, component)}`]
+  return [
+    `${component} has one replica, so it will be down while it is replaced.${sideBySideAdvice(description, component)}`,
+  ]
 }
 
 /** Names the setting that avoids the outage of a routed service, unless the service cannot have it. */

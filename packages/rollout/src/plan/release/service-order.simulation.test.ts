@@ -26,9 +26,16 @@ function start({ kept = ['db'], ...options }: Partial<ClusterOptions> & { readon
 async function stepsOf(cluster: SimulatedCluster, command: () => Promise<unknown>): Promise<readonly string[]> {
   cluster.events.length = 0
   expect(await command()).toMatchObject(verified)
-  const applies = cluster.events.filter((one) => one.type === 'operation-finished').filter(({ kind }) => kind === 'apply')
+  const applies = cluster.events
+    .filter((one) => one.type === 'operation-finished')
+    .filter(({ kind }) => kind === 'apply')
   const steps = Map.groupBy(applies, ({ atMs }) => applies.find((one) => atMs - one.atMs < startMs / 2))
-  return [...steps.values()].map((step) => step.map(({ component }) => component).toSorted().join(' '))
+  return [...steps.values()].map((step) =>
+    step
+      .map(({ component }) => component)
+      .toSorted()
+      .join(' '),
+  )
 }
 
 describe('an update', () => {
@@ -36,7 +43,13 @@ describe('an update', () => {
 
   test('follows `needs` by default', async () => {
     const cluster = await start()
-    expect(await stepsOf(cluster, () => cluster.deploy(2))).toEqual(['auth', 'gateway', 'sessions', 'recorder', 'payments'])
+    expect(await stepsOf(cluster, () => cluster.deploy(2))).toEqual([
+      'auth',
+      'gateway',
+      'sessions',
+      'recorder',
+      'payments',
+    ])
   })
 
   test('takes one step for each phase with `updateOrder: phases`, but a first start does not', async () => {
@@ -56,7 +69,11 @@ describe('an update', () => {
   })
 
   test('by phase lets a service wait for the data behind the one that it needs', async () => {
-    const cluster = await start({ ...byPhase, services: { ...services, db: { ...services.db, phase: 'core' } }, kept: [] })
+    const cluster = await start({
+      ...byPhase,
+      services: { ...services, db: { ...services.db, phase: 'core' } },
+      kept: [],
+    })
     expect((await stepsOf(cluster, () => cluster.deploy(2))).slice(0, 2)).toEqual(['db', 'auth gateway'])
   })
 })
@@ -83,17 +100,20 @@ describe('a rollback', () => {
     expect(cluster.applies[0]).toBe('sessions 1')
   })
 
-  test.each([0, 1, 2])('under a quota with room for %i takes turns, and begins with the service at fault', async (room) => {
-    const cluster = await start({
-      services: { ...services, payments: { ...services.payments, testPod: false } },
-      statusOf: ({ component, version }) => (component === 'payments' && version === 2 ? 500 : 200),
-    })
-    cluster.room = room
-    expect(await cluster.deploy(2)).toMatchObject({ state: 'rolled-back', verdict: { unverified: [] } })
-    const returned = cluster.applies.filter((one) => one.endsWith(' 1'))
-    expect(returned).toHaveLength(5)
-    expect(returned[0]).toBe('payments 1')
-    const mostAtOnce = Math.max(...returned.map((one) => 1 + (cluster.startingBeside.get(one)?.length ?? 0)))
-    expect(mostAtOnce).toBe(Math.max(1, room))
-  })
+  test.each([0, 1, 2])(
+    'under a quota with room for %i takes turns, and begins with the service at fault',
+    async (room) => {
+      const cluster = await start({
+        services: { ...services, payments: { ...services.payments, testPod: false } },
+        statusOf: ({ component, version }) => (component === 'payments' && version === 2 ? 500 : 200),
+      })
+      cluster.room = room
+      expect(await cluster.deploy(2)).toMatchObject({ state: 'rolled-back', verdict: { unverified: [] } })
+      const returned = cluster.applies.filter((one) => one.endsWith(' 1'))
+      expect(returned).toHaveLength(5)
+      expect(returned[0]).toBe('payments 1')
+      const mostAtOnce = Math.max(...returned.map((one) => 1 + (cluster.startingBeside.get(one)?.length ?? 0)))
+      expect(mostAtOnce).toBe(Math.max(1, room))
+    },
+  )
 })

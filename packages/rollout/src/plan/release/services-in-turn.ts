@@ -42,7 +42,10 @@ export function withServicesInTurn(
 }
 
 /** Whether a rollback undoes a failure of this service, or it does not serve. */
-function isAtFault({ restoresServiceFirst, faultyComponent, observed }: PlanContext, { resource, component }: Operation): boolean {
+function isAtFault(
+  { restoresServiceFirst, faultyComponent, observed }: PlanContext,
+  { resource, component }: Operation,
+): boolean {
   if (!restoresServiceFirst) return false
   if (faultyComponent !== undefined) return component === faultyComponent
   const { readiness, replicas = [] } = observed.get(resource) ?? {}

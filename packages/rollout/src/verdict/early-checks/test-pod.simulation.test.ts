@@ -7,7 +7,7 @@ const failing =
   (broken: string, status = 500) =>
   ({ component, version }: ServiceCall) =>
     component === broken && version === 2 ? status : 200
-const works = () => 200
+const works = (): number => 200
 const rolledBack = (component: string) => ({ state: 'rolled-back', verdict: { cause: { component } } })
 const verified = { verdict: { outcome: 'verified' } }
 
@@ -19,7 +19,8 @@ function startApi(statusOf: ClusterOptions['statusOf'], settings = {}, body = {}
   })
 }
 
-const notesOf = ({ events }: SimulatedCluster) => events.flatMap((one) => (one.type === 'route-progress' ? one.reason : []))
+const notesOf = ({ events }: SimulatedCluster) =>
+  events.flatMap((one) => (one.type === 'route-progress' ? one.reason : []))
 
 test('a good version is tested in one pod, and then applied without a hold', async () => {
   const cluster = await startApi(works)
@@ -29,7 +30,10 @@ test('a good version is tested in one pod, and then applied without a hold', asy
 
 test('a version that answers 500 is never applied, and the log of its test pod is the evidence', async () => {
   const cluster = await startApi(failing('api'))
-  const cause = { replica: 'api-test-0', what: expect.stringMatching(/test pod api-test-0, .* 500, while the old api-0/) }
+  const cause = {
+    replica: 'api-test-0',
+    what: expect.stringMatching(/test pod api-test-0, .* 500, while the old api-0/),
+  }
   const verdict = { cause, logLines: ['error in api-test-0'] }
   expect(await cluster.deploy(2)).toMatchObject({ state: 'rolled-back', verdict })
   expect(cluster).toMatchObject({ applies: [], testPods: [] })
@@ -67,7 +71,7 @@ test.each([404, 503])('a service without a route may begin to answer its default
 
 test.each([
   ['it migrates data', { migrates: true }, works],
-  ['no test request shows that its old version works', {}, () => 404],
+  ['no test request shows that its old version works', {}, (): number => 404],
 ])('the rollout is held instead if %s', async (reason, settings, statusOf) => {
   const cluster = await startApi(statusOf, settings, { kind: 'Deployment', spec: {} })
   await cluster.deploy(2)
