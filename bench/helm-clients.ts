@@ -4,17 +4,11 @@
  */
 import { execFile } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
-import { once } from 'node:events'
 import { mkdir, writeFile } from 'node:fs/promises'
-import { get } from 'node:http'
 import { join } from 'node:path'
-import { setTimeout as delay } from 'node:timers/promises'
 import { promisify } from 'node:util'
+import { awaitServed, requestsDuring, traefikAddress } from './measure/constant-client.ts'
 import { type Benchmark, programOf } from './measure/version.ts'
-
-const requestMs = 200
-/** Clients go on for this long after a command, because its old pods may still be ending. */
-const afterwardsMs = 5_000
 
 const server = `require('http').createServer(({ url }, response) => {
   response.writeHead(url === '/ready' ? 200 : Number(process.env.STATUS)).end()
@@ -75,6 +69,7 @@ function chartTemplate(): string {
 const releases = {
   'good release': { replicas: 3, status: 200 },
   'answers 500, one replica': { replicas: 1, status: 500 },
+  'answers 500, three replicas': { replicas: 3, status: 500 },
 }
 
 export const measure: Benchmark = async ({ version, directory, signal }) => {
@@ -88,7 +83,7 @@ export const measure: Benchmark = async ({ version, directory, signal }) => {
       run(process.execPath, programOf(version, 'windlass'), 'deploy', '--env', 'test', '--set', values),
   }
   const context = await run('kubectl', 'config', 'current-context')
-  const address = await run('kubectl', 'get', 'service/traefik', '-n', 'ingress', '-o', 'jsonpath={..ingress[0].ip}')
+  const address = await traefikAddress()
   await mkdir(join(directory, 'chart/templates'), { recursive: true })
   await writeFile(join(directory, 'chart/Chart.yaml'), 'apiVersion: v2\nname: explorer\nversion: 1.0.0\n')
   await writeFile(join(directory, 'chart/templates/all.yaml'), chartTemplate())
@@ -98,13 +93,12 @@ export const measure: Benchmark = async ({ version, directory, signal }) => {
   try {
     for (const [tool, upgrade] of Object.entries(tools))
       for (const [release, { replicas, status }] of Object.entries(releases)) {
-        const isServed = () => requestSucceeds(address, `${prefix}-${tool}.example.test`)
+        const route = { url: `http://${address}/api/items`, host: `${prefix}-${tool}.example.test` }
         await upgrade(`version=old,replicas=${replicas},status=200`)
-        do await delay(afterwardsMs, undefined, { signal })
-        while (!(await isServed()))
+        await awaitServed(route, signal)
         const upgraded = upgrade(`version=new,replicas=${replicas},status=${status}`)
         // Windlass exits with 3 after a rollback.
-        const seen = await requestsDuring(status === 200 ? upgraded : upgraded.catch(() => ''), isServed)
+        const seen = await requestsDuring(status === 200 ? upgraded : upgraded.catch(() => ''), route)
         for (const [figure, value] of Object.entries(seen)) figures[`${release}, ${tool}, ${figure}`] = value
       }
     return figures
@@ -112,38 +106,6 @@ export const measure: Benchmark = async ({ version, directory, signal }) => {
     const namespaces = Object.keys(tools).map((tool) => `${prefix}-${tool}`)
     await promisify(execFile)('kubectl', ['delete', 'namespace', ...namespaces, '--ignore-not-found', '--wait=false'])
   }
-}
-
-/** Sends five requests a second during a command, without waiting for their responses. */
-async function requestsDuring(command: Promise<unknown>, isServed: () => Promise<boolean>) {
-  const startedMs = performance.now()
-  const sent: Promise<{ readonly atMs: number; readonly isGood: boolean }>[] = []
-  const client = setInterval(() => {
-    const atMs = performance.now()
-    sent.push(isServed().then((isGood) => ({ atMs, isGood })))
-  }, requestMs)
-  try {
-    await command
-    const tookMs = performance.now() - startedMs
-    await delay(afterwardsMs)
-    const requests = await Promise.all(sent)
-    const failedAtMs = requests.filter(({ isGood }) => !isGood).map(({ atMs }) => atMs)
-    return {
-      s: tookMs / 1_000,
-      requests: requests.length,
-      'failed requests': failedAtMs.length,
-      'first to last failure, s': ((failedAtMs.at(-1) ?? 0) - (failedAtMs[0] ?? 0)) / 1_000,
-      'fails afterwards': Number(!requests.at(-1)?.isGood),
-    }
-  } finally {
-    clearInterval(client)
-  }
-}
-
-async function requestSucceeds(address: string, host: string): Promise<boolean> {
-  const options = { headers: { host }, agent: false, signal: AbortSignal.timeout(5_000) }
-  const [response] = await once(get(`http://${address}/api/items`, options), 'response').catch(() => [])
-  return response?.resume().statusCode === 200
 }
 
 function chartStack(context: string, namespace: string): object {

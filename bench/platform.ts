@@ -1,6 +1,6 @@
 /**
- * Measures a deploy, an update and a rollback of the template `lucid`, with placeholders for its services. After each, kubectl
- * applies the same objects to another namespace, phase by phase. `COMPONENTS` is a pattern that selects some components.
+ * Measures releases of the template `lucid` under a constant client, with placeholders for its services. After some, kubectl applies
+ * the same objects to another namespace. `COMPONENTS` is a pattern that selects some components, and `STEPS` some of the later steps.
  */
 import { randomUUID } from 'node:crypto'
 import { readFile, writeFile } from 'node:fs/promises'
@@ -9,6 +9,7 @@ import { parse } from 'yaml'
 import { renderStack } from '../packages/render/src/render-stack.ts'
 import { loadStack } from '../packages/stack/src/load/load-stack.ts'
 import { phases, type Resource } from '../packages/target/src/resource.ts'
+import { awaitServed, requestsDuring, traefikAddress } from './measure/constant-client.ts'
 import { runProgram } from './measure/run-program.ts'
 import { type Benchmark, programOf } from './measure/version.ts'
 
@@ -16,15 +17,37 @@ import { type Benchmark, programOf } from './measure/version.ts'
 const observationSeconds = 20
 const stackName = 'lucid-bench'
 const selected = new RegExp(process.env['COMPONENTS'] ?? '')
-const steps = [
-  { name: 'first deploy', command: 'deploy', release: '1' },
-  { name: 'update', command: 'deploy', release: '2' },
-  { name: 'rollback', command: 'rollback', release: '1' },
-]
+const selectedSteps = new RegExp(process.env['STEPS'] ?? '')
+
+/** How a release differs from the template and from the release before it. */
+interface Variant {
+  /** Leaves the databases and the services with a volume unchanged. */
+  readonly isStateless?: boolean
+  readonly testPod?: boolean
+  readonly updateOrder?: string
+  /** The service that answers 500. */
+  readonly broken?: string
+}
+
+/** A rollback follows each update that is marked with `rollsBack`. */
+const updates: Readonly<Record<string, Variant & { readonly rollsBack?: boolean }>> = {
+  update: { rollsBack: true },
+  'update without test pods': { testPod: false },
+  'update in the order of needs': { updateOrder: 'needs' },
+  'stateless update': { isStateless: true, rollsBack: true },
+  'stateless update with a bad auth': { isStateless: true, broken: 'auth' },
+  'stateless update with a bad gateway': { isStateless: true, broken: 'api-gateway' },
+}
+
+interface Release extends Variant {
+  readonly version: number
+  /** The version of the components with data. */
+  readonly dataVersion: number
+}
 
 const kubectl = (...args: readonly string[]) => runProgram({ command: 'kubectl', args })
 
-export const measure: Benchmark = async ({ version, directory }) => {
+export const measure: Benchmark = async ({ version, directory, signal }) => {
   const file = join(directory, 'windlass.yaml')
   const windlass = async (...words: readonly string[]) => {
     const args = [programOf(version, 'windlass'), ...words, '--file', file, '--env', 'test']
@@ -33,16 +56,40 @@ export const measure: Benchmark = async ({ version, directory }) => {
   const context = (await kubectl('config', 'current-context')).stdout.trim()
   const namespace = `windlass-bench-${randomUUID().slice(0, 8)}`
   const scripted = `${namespace}-kubectl`
+  const route = { url: `http://${await traefikAddress()}/sessions`, host: `${namespace}.example.com` }
   const figures: Record<string, number> = {}
+
+  const script = async (release: Release, groups: (resources: readonly Resource[]) => readonly Resource[][]) =>
+    applyInGroups(groups(await resourcesOf(file, await stackText(context, scripted, release))), scripted, directory)
+  const timed = async (name: string, command: string, release: Release) => {
+    await writeFile(file, await stackText(context, namespace, release))
+    const ended = windlass(command, '--observe', String(observationSeconds))
+    if (name === 'first deploy') return (await ended) - observationSeconds
+    // Windlass exits with 3 after a rollback.
+    const seen = await requestsDuring(release.broken ? ended.catch(() => 0) : ended, route)
+    figures[`${name}, windlass, s`] = seen.s
+    figures[`${name}, failed requests`] = seen['failed requests']
+    await awaitServed(route, signal)
+    return seen.s - observationSeconds
+  }
   try {
-    for (const { name, command, release } of steps) {
-      await writeFile(file, await stackText(context, namespace, release))
-      const resources = await resourcesOf(file, await stackText(context, scripted, release))
-      const seconds = await windlass(command, '--observe', String(observationSeconds))
-      const scriptSeconds = await applyByPhase(resources, scripted, directory)
-      figures[`${name}, windlass, s`] = seconds
-      figures[`${name}, kubectl, s`] = scriptSeconds
-      figures[`${name}, ratio without the observation period`] = (seconds - observationSeconds) / scriptSeconds
+    let running: Release = { version: 1, dataVersion: 1 }
+    figures['first deploy, ratio'] = (await timed('first deploy', 'deploy', running)) / (await script(running, byPhase))
+    await awaitServed(route, signal)
+    const byPhaseSeconds = await script({ version: 2, dataVersion: 2 }, byPhase)
+    figures['update, kubectl by phase, s'] = byPhaseSeconds
+    figures['rollback, kubectl at once, ratio'] = (await script(running, (all) => [[...all]])) / byPhaseSeconds
+    await kubectl('delete', 'namespace', scripted)
+
+    for (const [index, [name, { rollsBack, ...variant }]] of Object.entries(updates).entries()) {
+      if (!selectedSteps.test(name)) continue
+      const next = { ...variant, version: index + 2, dataVersion: variant.isStateless ? running.dataVersion : index + 2 }
+      const seconds = await timed(name, 'deploy', next)
+      const rollbackSeconds = rollsBack ? await timed(`rollback of the ${name}`, 'rollback', running) : undefined
+      if (!rollsBack && !variant.broken) running = next
+      if (variant.isStateless) continue
+      figures[`${name}, ratio`] = seconds / byPhaseSeconds
+      if (rollbackSeconds !== undefined) figures['rollback, ratio'] = rollbackSeconds / byPhaseSeconds
     }
     return { ...figures, 'health check, s': await windlass('health') }
   } finally {
@@ -52,20 +99,23 @@ export const measure: Benchmark = async ({ version, directory }) => {
 }
 
 /** Returns the template without the watcher and the backups, whose images would have to be built. */
-async function stackText(context: string, namespace: string, release: string): Promise<string> {
+async function stackText(context: string, namespace: string, release: Release): Promise<string> {
   const template = await readFile(new URL('../stacks/lucid.yaml', import.meta.url), 'utf8')
-  const { components, environments } = parse(template, { merge: true })
+  const { components, environments, updateOrder: ofTemplate } = parse(template, { merge: true })
+  const { version, dataVersion, testPod, broken, updateOrder = ofTemplate } = release
   const { test } = environments
-  const { kinds, components: overrides } = test.overrides
+  const { components: overrides } = test.overrides
   test.target.kubernetes = { context, namespace }
-  for (const kind of ['service', 'database']) kinds[kind].env = { VERSION: release }
   components.entry.controller = { kind: 'traefik', namespace: 'ingress', labels: { app: 'traefik' } }
   overrides.entry = { host: `${namespace}.example.com`, tls: null }
   for (const name of Object.keys(components)) {
+    const { kind, storage } = components[name]
+    const env = { VERSION: String(storage ? dataVersion : version), BROKEN: name === broken ? '1' : undefined }
+    const own = kind === 'service' ? { env, testPod } : kind === 'database' ? { env } : {}
     delete components[name].backup
-    overrides[name] = { ...overrides[name], enabled: name !== 'watcher' && selected.test(name) }
+    overrides[name] = { ...overrides[name], ...own, enabled: name !== 'watcher' && selected.test(name) }
   }
-  return JSON.stringify({ name: stackName, components, environments: { test } })
+  return JSON.stringify({ name: stackName, updateOrder, components, environments: { test } })
 }
 
 async function resourcesOf(path: string, text: string): Promise<readonly Resource[]> {
@@ -74,16 +124,18 @@ async function resourcesOf(path: string, text: string): Promise<readonly Resourc
   return (await renderStack(loaded.stack)).resources
 }
 
-/** Applies each phase at once and waits for its workloads, as a script would. Returns the time in seconds. */
-async function applyByPhase(resources: readonly Resource[], namespace: string, directory: string): Promise<number> {
-  const file = join(directory, 'phase.json')
+function byPhase(resources: readonly Resource[]): readonly Resource[][] {
+  return phases.map((phase) => resources.filter((one) => one.phase === phase)).filter((group) => group.length > 0)
+}
+
+/** Applies each group at once and waits for its workloads, as a script would. Returns the time in seconds. */
+async function applyInGroups(groups: readonly Resource[][], namespace: string, directory: string): Promise<number> {
+  const file = join(directory, 'group.json')
   const startedMs = performance.now()
-  for (const phase of phases) {
-    const ofPhase = resources.filter((resource) => resource.phase === phase)
-    if (ofPhase.length === 0) continue
-    await writeFile(file, JSON.stringify({ apiVersion: 'v1', kind: 'List', items: ofPhase.map(({ body }) => body) }))
+  for (const group of groups) {
+    await writeFile(file, JSON.stringify({ apiVersion: 'v1', kind: 'List', items: group.map(({ body }) => body) }))
     await kubectl('apply', '--server-side', '--validate=false', '--filename', file)
-    const workloads = ofPhase.flatMap(({ id }) => /^apps\/v1\/(.+)/.exec(id)?.[1] ?? [])
+    const workloads = group.flatMap(({ id }) => /^apps\/v1\/(.+)/.exec(id)?.[1] ?? [])
     if (workloads.length > 0)
       await kubectl('rollout', 'status', '--namespace', namespace, '--timeout=10m', ...workloads)
   }
