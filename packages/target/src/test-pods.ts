@@ -1,3 +1,4 @@
+import type { FieldOwner } from './difference.ts'
 import type { Resource } from './resource.ts'
 
 /**
@@ -8,6 +9,8 @@ export interface TestPods {
   /** Starts a pod with the template that applying the Deployment would give it. The pod ends by itself after `lifetimeMs`. */
   start(request: {
     readonly resource: Resource
+    /** The fields of other managers that the apply takes over, or removes. */
+    readonly takes: readonly FieldOwner[]
     readonly lifetimeMs: number
     readonly signal: AbortSignal
   }): Promise<TestPodStart>

@@ -1,11 +1,11 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { isCodedError } from '@windlass/errors/coded-error'
 import { isOfUserFiles, serviceSelects } from '@windlass/target/object-traits'
-import type { Resource } from '@windlass/target/resource'
 import type { TestPodStart, TestPods } from '@windlass/target/test-pods'
 import type { IDeployment } from 'kubernetes-models/apps/v1'
 import type { IService } from 'kubernetes-models/v1'
 import { createObject, listObjects, readObject, requestDeletion } from '../api/live/collection.ts'
+import { removedFields } from '../api/live/dropped-fields.ts'
 import { isTerminating, type Live, parseResourceId, timeMs } from '../api/live/live-object.ts'
 import type { SharedInformers } from '../api/live/shared-informers.ts'
 import type { NamespaceScope } from '../api/ownership.ts'
@@ -16,6 +16,7 @@ import { listTestPods, testPodOf } from '../pods/test-pod.ts'
 import { isRefusal, objectDifference } from './difference/object-difference.ts'
 
 type Pod = ReturnType<typeof testPodOf>
+type StartRequest = Parameters<TestPods['start']>[0]
 
 /** A quota notices within this time that a pod has ended. */
 const quotaLagMs = 2_000
@@ -33,9 +34,10 @@ export class ClusterTestPods implements TestPods {
     this.#informers = informers
   }
 
-  async start({ resource, lifetimeMs, signal }: Parameters<TestPods['start']>[0]): Promise<TestPodStart> {
+  async start(request: StartRequest): Promise<TestPodStart> {
+    const { resource, lifetimeMs, signal } = request
     try {
-      const [next, services] = await Promise.all([this.#nextVersion(resource, signal), this.#services(signal)])
+      const [next, services] = await Promise.all([this.#nextVersion(request), this.#services(signal)])
       if (next === undefined) return { state: 'refused', reason: 'its next pod template is not known yet' }
       const eager = services.find((one) => one.spec?.publishNotReadyAddresses && serviceSelects(one, { spec: next }))
       if (eager) return { state: 'refused', reason: `the Service ${eager.metadata.name} publishes unready pods` }
@@ -71,13 +73,14 @@ export class ClusterTestPods implements TestPods {
   }
 
   /** Finds the template that the Deployment would have after its apply, with the fields of others that stay. */
-  async #nextVersion(resource: Resource, signal: AbortSignal) {
+  async #nextVersion({ resource, takes, signal }: StartRequest) {
     const { id, isGuest } = resource
     const path = `/apis/apps/v1/namespaces/${this.#scope.namespace}/deployments/${parseResourceId(id).name}`
     const live = await readObject({ ...this.#scope, path, signal })
     if (live === undefined || isTerminating(live)) return undefined
     const object = wantedObject(this.#scope, resource, true)
-    const query = { id, path, live, object, isGuest, isOfUserFiles: isOfUserFiles(resource), signal }
+    const dropped = removedFields(live, object, takes)
+    const query = { id, path, live, object, dropped, isGuest, isOfUserFiles: isOfUserFiles(resource), signal }
     const { to, refused, way } = await objectDifference(this.#scope, { ...query, holder: { kind: 'this-release' } })
     const template = (to as IDeployment).spec?.template
     return template && refused === undefined && way.kind === 'in-place' ? { deployment: live, template } : undefined

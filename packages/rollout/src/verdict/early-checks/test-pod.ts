@@ -49,8 +49,11 @@ export async function runTestPod(context: TestPodContext): Promise<TestPodResult
   const { run, testPods, deployment, tests } = context
   const { signal, lost: lockLost = signal } = run
   const lifetimeMs = startMsOf(context) + slowStartMsOf(run, tests) + spareMs
+  const takes = run.plan.operations.flatMap((one) =>
+    one.kind === 'apply' && one.resource === deployment.id ? (one.takes ?? []) : [],
+  )
   // An interruption lets this request finish, so that the pod is there to be deleted.
-  const started = await testPods.start({ resource: deployment, lifetimeMs, signal: lockLost })
+  const started = await testPods.start({ resource: deployment, takes, lifetimeMs, signal: lockLost })
   if (started.state !== 'started') return started
   const { name } = started
   const result = (await awaitStart(context, name)) ?? (await compare(context, name))
