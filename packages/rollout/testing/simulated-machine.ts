@@ -27,6 +27,8 @@ export interface MachineOptions {
   readonly callee?: { readonly readyAfterMs: number; readonly hasProbe: boolean }
   /** The replicas of the worker, which are replaced one at a time. */
   readonly workers?: number
+  /** The time that the API needs for a test request through the ingress. It works on one at a time. */
+  readonly workMs?: number
 }
 
 const ingress = 'networking.k8s.io/v1/Ingress/entry'
@@ -45,6 +47,7 @@ export async function simulatedMachine(
   const { target, world, clock } = simulation
   const responses: ClientResponse[] = []
   let onProbation: string | undefined
+  let busyUntilMs = 0
 
   const readyReplicas = () =>
     world.observe().resources.flatMap((one) => (one.component === 'api' ? one.replicas.filter(serves) : []))
@@ -75,7 +78,12 @@ export async function simulatedMachine(
   const { call } = target
   const behaviour: Partial<Target> = {
     entryRoutes: async () => [route],
-    callRoute: async (_, { path }): Promise<RouteReply> => ({ kind: 'answer', ...throughIngress(path) }),
+    async callRoute(_, { path }, { timeoutMs, signal }): Promise<RouteReply> {
+      busyUntilMs = Math.max(busyUntilMs, clock.nowMs()) + (options.workMs ?? 0)
+      const waitMs = busyUntilMs - clock.nowMs()
+      if (waitMs > 0) await clock.sleep({ ms: Math.min(waitMs, timeoutMs), signal })
+      return waitMs > timeoutMs ? { kind: 'silent', detail: 'no response' } : { kind: 'answer', ...throughIngress(path) }
+    },
     call: async (sent: CallOptions) => {
       const response = await call(sent)
       const isTestRequest = sent.request.headers?.['user-agent'] === 'windlass'

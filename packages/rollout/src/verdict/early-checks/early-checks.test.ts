@@ -37,7 +37,7 @@ interface Edit {
 }
 
 /** Deploys three replicas of an API that has a check, after a migration job if the edit has a `schema`. */
-async function checkedApi(statusOf: (call: Call) => number, first: Edit = { version: 1 }) {
+async function checkedApi(statusOf: (call: Call) => number | 'hangs', first: Edit = { version: 1 }) {
   const simulation = simulate()
   const { target, world, clock } = simulation
   const versionsOf = (name: string) =>
@@ -56,16 +56,10 @@ async function checkedApi(statusOf: (call: Call) => number, first: Edit = { vers
     const [database] = versionsOf('db')
     if (!path.startsWith('/items')) return response
     firstCallMs.set(version, firstCallMs.get(version) ?? clock.nowMs())
-    return {
-      status: statusOf({
-        version,
-        database,
-        schema: seen.schema,
-        ageMs: clock.nowMs() - (firstCallMs.get(version) ?? 0),
-        path,
-      }),
-      body: '',
-    }
+    const ageMs = clock.nowMs() - (firstCallMs.get(version) ?? 0)
+    const status = statusOf({ version, database, schema: seen.schema, ageMs, path })
+    if (status === 'hangs') await clock.sleep({ ms: 3_600_000, signal: options.signal })
+    return { status: Number(status), body: '' }
   }
   const deploy = ({
     version,
@@ -198,6 +192,15 @@ test.each([
   const { deploy, versions } = await checkedApi(statusOf, { version: 1, schema: 1 })
   expect(await deploy({ version: 2, schema: 2 })).toMatchObject(result)
   expect(versions()).toEqual([2, 2, 2])
+})
+
+test.each([
+  [500, [breakingMigrationRemark]],
+  ['hangs', []],
+] as const)('only errors record that the old version fails on migrated data: %s', async (response, remarks) => {
+  const statusOf = ({ version, schema }: Call) => (version === 1 && schema === 2 ? response : 200)
+  const { deploy } = await checkedApi(statusOf, { version: 1, schema: 1 })
+  expect(await deploy({ version: 2, schema: 2 })).toMatchObject({ state: 'deployed', remarks })
 })
 
 test.each([

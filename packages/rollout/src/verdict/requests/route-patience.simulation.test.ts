@@ -29,6 +29,18 @@ describe.each([false, true])('in a cluster: %s', (isCluster) => {
     },
   )
 
+  test('the reported outage lasts until the rollback has restored the route', async () => {
+    const { result, errorSeconds } = await deployAnswering(500, { isCluster })
+    const outage = { route: 'http://shop.test/items', seconds: within(errorSeconds - 2, errorSeconds + 2) }
+    const testRequests = { outages: expect.arrayContaining([expect.objectContaining(outage)]) }
+    expect(result).toMatchObject({ state: 'rolled-back', verdict: { testRequests } })
+  })
+
+  test('a program with one worker and slow pages is not overloaded by the test requests', async () => {
+    const { result } = await deployAnswering(200, { isCluster, replicas: 2, workMs: 900 })
+    expect(result).toMatchObject({ verdict: { outcome: 'verified', testRequests: { failed: 0 } } })
+  })
+
   test('a version that recovers within the patience stays', async () => {
     expect(await deployAnswering(500, { isCluster }, 27_000)).toMatchObject({ result: { state: 'deployed' } })
   })
