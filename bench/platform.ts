@@ -83,7 +83,11 @@ export const measure: Benchmark = async ({ version, directory, signal }) => {
 
     for (const [index, [name, { rollsBack, ...variant }]] of Object.entries(updates).entries()) {
       if (!selectedSteps.test(name)) continue
-      const next = { ...variant, version: index + 2, dataVersion: variant.isStateless ? running.dataVersion : index + 2 }
+      const next = {
+        ...variant,
+        version: index + 2,
+        dataVersion: variant.isStateless ? running.dataVersion : index + 2,
+      }
       const seconds = await timed(name, 'deploy', next)
       const rollbackSeconds = rollsBack ? await timed(`rollback of the ${name}`, 'rollback', running) : undefined
       if (!rollsBack && !variant.broken) running = next

@@ -92,7 +92,7 @@ export const parts: readonly Part[] = [
   {
     name: '[Charts and manifests](../setup/adopt.md)',
     status: 'tested',
-    suites: ['cluster-beside-helm', 'cluster-same-as-helm', 'cluster-adoption'],
+    suites: ['cluster-beside-helm', 'cluster-same-as-helm', 'cluster-test-pods', 'cluster-adoption'],
     runsAgainst: 'releases installed by Helm 3 and kubectl',
     hasNeverRunAgainst: 'Argo CD and Flux; the tests only use the metadata that they put on objects',
   },

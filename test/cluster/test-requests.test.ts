@@ -66,9 +66,11 @@ test('behind an allow list, the checks of manifests go to a pod, and a release t
   expect(await deploy(place, impatient)).toMatchObject({ left: 'rolled-back', cause, testRequests: { notes } })
 })
 
-test('a version that answers 500 gets one pod, and a killed command leaves nothing that blocks kubectl or outlasts a deploy', async () => {
+test('without a test pod, a version that answers 500 gets one pod, and a killed command leaves nothing that blocks kubectl or outlasts a deploy', async () => {
   const entry = { ...gatewayTo('first.requests.test'), form: 'ingress' }
-  await using place = await CommandPlace.make({ stack: { components: { api: { ...api, replicas: 3 }, entry } } })
+  await using place = await CommandPlace.make({
+    stack: { components: { api: { ...api, replicas: 3, testPod: false }, entry } },
+  })
   const read = (...words: string[]) => kubectl(place.namespace, 'get', ...words)
   await place.ends(0, 'deploy')
 
@@ -93,6 +95,6 @@ test('a service without a route that answers 500 behind a green probe is rolled 
   await using place = await CommandPlace.make({ stack: { components: { api } } })
   expect(await deploy(place)).not.toHaveProperty('untestedServices')
   place.write({ api: { env: { STATUS: '500' } } })
-  const cause = { component: 'api', what: expect.stringContaining('/ of api answers 500 instead of 200') }
+  const cause = { component: 'api', what: expect.stringMatching(/on the test pod .* \/ of api answers 500/) }
   expect(await deploy(place, impatient)).toMatchObject({ left: 'rolled-back', cause })
 })

@@ -29,6 +29,8 @@ export interface MachineOptions {
   readonly workers?: number
   /** The time that the API needs for a test request through the ingress. It works on one at a time. */
   readonly workMs?: number
+  /** The time that reading the logs takes, between a failure and its rollback. */
+  readonly evidenceMs?: number
 }
 
 const ingress = 'networking.k8s.io/v1/Ingress/entry'
@@ -82,13 +84,16 @@ export async function simulatedMachine(
       busyUntilMs = Math.max(busyUntilMs, clock.nowMs()) + (options.workMs ?? 0)
       const waitMs = busyUntilMs - clock.nowMs()
       if (waitMs > 0) await clock.sleep({ ms: Math.min(waitMs, timeoutMs), signal })
-      return waitMs > timeoutMs ? { kind: 'silent', detail: 'no response' } : { kind: 'answer', ...throughIngress(path) }
+      return waitMs > timeoutMs
+        ? { kind: 'silent', detail: 'no response' }
+        : { kind: 'answer', ...throughIngress(path) }
     },
     call: async (sent: CallOptions) => {
       const response = await call(sent)
       const isTestRequest = sent.request.headers?.['user-agent'] === 'windlass'
       return isTestRequest ? answerOf(`api-${sent.replica}`, sent.request.path) : response
     },
+    evidence: async ({ signal }) => clock.sleep({ ms: options.evidenceMs ?? 0, signal }).then(() => ({})),
     clientResponses: async () => (isCluster ? [] : [...responses]),
     probation: {
       async begin({ digest }) {

@@ -305,5 +305,6 @@ export const settingsWithoutRow: Readonly<Record<string, string>> = {
   secretOutputs: 'Its users are replaced as for a new secret.',
   shared: code,
   stopSignal: 'It replaces no replica.',
+  testPod: 'It replaces no replica.',
   tls: otherClient,
 }

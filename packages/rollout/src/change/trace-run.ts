@@ -16,7 +16,10 @@ import type { HeldChangeContext } from './change-context.ts'
 /** The settings that differ between releases, rollbacks, removals and actions. */
 export interface RunSettings
   extends Pick<RunPlanOptions, 'stage' | 'journal' | 'backUp' | 'migrations' | 'numbers' | 'onFailure' | 'timeoutMs'>,
-    Pick<VerifiedRun, 'release' | 'description' | 'previous' | 'unfinished' | 'endsChange' | 'facts' | 'wayBack'> {
+    Pick<
+      VerifiedRun,
+      'release' | 'description' | 'previous' | 'unfinished' | 'endsChange' | 'facts' | 'wayBack' | 'measuredUntilMs'
+    > {
   /** Operations that run only after the change's outcome has been recorded. */
   readonly postponed?: readonly AnyOperation[]
   /** If this is set, the whole target is compared with the plan at the end. */

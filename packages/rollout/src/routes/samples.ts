@@ -14,6 +14,12 @@ export const leastOutage = { failures: 3, ms: 3_500 }
 /** Holds the results of the test requests of one change. */
 export class Samples {
   readonly #byId = new Map<string, Sample[]>()
+  readonly #continuedAtMs: number | undefined
+
+  /** A failure at `continuedAtMs` continues an outage of the release that is being undone, so it counts however soon it ends. */
+  constructor(continuedAtMs?: number) {
+    this.#continuedAtMs = continuedAtMs
+  }
 
   add(result: AskedRoute, sentAtMs: number): void {
     const samples = this.#byId.get(result.id) ?? []
@@ -51,8 +57,10 @@ export class Samples {
     for (const sample of samples) {
       if (isFailure(sample.asked)) failures.push(sample)
       if (isFailure(sample.asked) && sample !== samples.at(-1)) continue
-      const ms = sample.sentAtMs - (failures[0] ?? sample).sentAtMs
-      if (weightOf(failures) >= leastOutage.failures && ms >= leastOutage.ms) downMs += ms
+      const fromMs = (failures[0] ?? sample).sentAtMs
+      const ms = sample.sentAtMs - fromMs
+      const isOutage = weightOf(failures) >= leastOutage.failures && ms >= leastOutage.ms
+      if (isOutage || fromMs === this.#continuedAtMs) downMs += ms
       failures = []
     }
     return Math.round(downMs / 1_000)

@@ -32,6 +32,8 @@ export interface Trace {
       }
     | undefined
   readonly testRequests?: Measurement | undefined
+  /** When the test requests have ended. */
+  readonly measuredUntilMs?: number | undefined
   readonly untestedServices?: Verdict['untestedServices']
   readonly events: readonly RolloutEvent[]
   /** The state after a plan has completed, if that could be read. */

@@ -38,7 +38,9 @@ const notAwaited: CheckResult = {
  * Runs the plan of a release, an action or a verification, and then its final checks. A completed run is verified only if none of
  * its `results` has failed and `unverified` is empty.
  */
-export async function runVerified(run: VerifiedRun): Promise<Seen & Pick<Trace, 'checks' | 'testRequests'>> {
+export async function runVerified(
+  run: VerifiedRun,
+): Promise<Seen & Pick<Trace, 'checks' | 'testRequests' | 'measuredUntilMs'>> {
   await using early = new EarlyChecks(run)
   using checks = new RunningChecks(() => early.errors.measurement())
   const awaited = run.plan.operations.filter(({ resource }) => !run.plan.bystanders?.has(resource))
@@ -68,6 +70,7 @@ export async function runVerified(run: VerifiedRun): Promise<Seen & Pick<Trace, 
     ...seen,
     checks: { afterDeletions, measurement: () => checks.measurement() },
     testRequests: checks.measurement(),
+    measuredUntilMs: run.clock.nowMs(),
   }
 }
 

@@ -46,6 +46,8 @@ export interface VerifiedRun extends RunPlanOptions {
   readonly wayBack?: WayBack | undefined
   /** Whether the run is the last part of a change, as the verification after a restore is. */
   readonly endsChange?: boolean | undefined
+  /** When the test requests of the release that this run undoes have ended. A route that is down now counts as down since then. */
+  readonly measuredUntilMs?: number | undefined
   /** Whether a database may start on other data. */
   readonly acceptsNewData?: boolean | undefined
   /** The state before the plan. */

@@ -78,9 +78,7 @@ function interruptedRequests(plan: Plan, description: unknown, { resources }: Ob
     })),
   )
   const direct = [
-    ...checksIn(description).flatMap(({ name, checks }) =>
-      (checks || []).some((one) => !one.isBuiltIn) ? name : [],
-    ),
+    ...checksIn(description).flatMap(({ name, checks }) => ((checks || []).some((one) => !one.isBuiltIn) ? name : [])),
     ...plan.rendered.resources
       .filter(({ id, component }) => isRouteObject(id) && components[component]?.kind !== 'ingress')
       .map(({ component }) => component),

@@ -44,6 +44,7 @@ export interface FailureEnd {
 export interface FailedRun extends ReleaseRun {
   readonly journal: Journal
   readonly events: readonly RolloutEvent[]
+  readonly measuredUntilMs?: number | undefined
   /** The components whose jobs the rollback runs, even though they are assumed to be migrations. */
   readonly reruns?: readonly string[]
 }
@@ -138,6 +139,7 @@ async function draftRollBack(run: FailedRun): Promise<Draft<Plan, { readonly att
           description: restorable?.release.description ?? {},
           journal,
           confirms,
+          measuredUntilMs: run.measuredUntilMs,
         },
         end: async (trace) => ({
           result: { attempt: await endRollBack({ ...run, release, plan }, restorable, trace) },

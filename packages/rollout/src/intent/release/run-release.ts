@@ -85,8 +85,9 @@ export async function begunRelease(
     },
     async end({ ran, events, explained, ...seen }) {
       await facts.flush()
-      if (explained && seen.decided)
-        return recover({ ...run, events, journal, decided: seen.decided }, explained, migrations)
+      const { decided, measuredUntilMs } = seen
+      if (explained && decided)
+        return recover({ ...run, events, journal, decided, measuredUntilMs }, explained, migrations)
       if (ran.state !== 'completed') return interrupted(run)
       if (plan.refusals.length > 0) return partlyRefused(run)
       const last = {

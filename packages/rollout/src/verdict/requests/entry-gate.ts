@@ -65,7 +65,7 @@ export const routesWork: FinalCheck = {
   appliesTo: (run) => (hasRequests(run) && (hasGates(run) || reachOf(run).changesService)) || mayDropEntry(run),
   async start(run, running) {
     const planEnded = new AbortController()
-    const startedMs = run.clock.nowMs()
+    const startedMs = run.measuredUntilMs ?? run.clock.nowMs()
     const before = await askRoutesBefore(run, planEnded.signal)
     return new EntryGate(run, before, { ...running, planEnded }).start(startedMs)
   },
@@ -83,7 +83,7 @@ function mayDropEntry({ target, stage, plan, before }: VerifiedRun): boolean {
 
 class EntryGate implements StartedCheck {
   readonly #run: VerifiedRun
-  readonly #samples = new Samples()
+  readonly #samples: Samples
   readonly #planEnded: AbortController
   readonly #patience: RoutePatience
   readonly #failEarly: RunningPlan['failEarly']
@@ -102,6 +102,7 @@ class EntryGate implements StartedCheck {
 
   constructor(run: VerifiedRun, before: RoutesBefore, running: RunningPlan & { readonly planEnded: AbortController }) {
     this.#run = run
+    this.#samples = new Samples(run.measuredUntilMs)
     this.#before = before
     this.#planEnded = running.planEnded
     this.#patience = new RoutePatience(run, this.#samples, running.timeline)
@@ -109,7 +110,7 @@ class EntryGate implements StartedCheck {
     this.#reach = reachOf(run)
   }
 
-  /** Begins to test the routes that the plan affects at a steady pace. Their first requests were sent at `startedMs`. */
+  /** Begins to test the routes that the plan affects at a steady pace. The results from before the plan count from `startedMs`. */
   start(startedMs: number): this {
     const { stage, signal, before: observation } = this.#run
     const { tests, results, history } = this.#before

@@ -30,7 +30,7 @@ describe.each([false, true])('in a cluster: %s', (isCluster) => {
   )
 
   test('the reported outage lasts until the rollback has restored the route', async () => {
-    const { result, errorSeconds } = await deployAnswering(500, { isCluster })
+    const { result, errorSeconds } = await deployAnswering(500, { isCluster, evidenceMs: 8_000 })
     const outage = { route: 'http://shop.test/items', seconds: within(errorSeconds - 2, errorSeconds + 2) }
     const testRequests = { outages: expect.arrayContaining([expect.objectContaining(outage)]) }
     expect(result).toMatchObject({ state: 'rolled-back', verdict: { testRequests } })
