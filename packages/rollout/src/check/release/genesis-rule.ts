@@ -15,7 +15,8 @@ import { parseStack, type Stack } from '@windlass/stack/stack'
 import { configMapEntriesOf } from '@windlass/target/pod-traits'
 import type { Rendered, Workload } from '@windlass/target/resource'
 import { chainGateOf, haltUpgradeOf } from '../../plan/chain-gate.ts'
-import { lastDeployed } from '../../records/history.ts'
+import { lastDeployed, unfinishedReleases } from '../../records/history.ts'
+import type { Release } from '../../records/release.ts'
 import { newChainHint } from './consensus-rule.ts'
 import { contradictionInWords, firstContradicted, heightAfterHalt, stoppedNodeWarnings } from './passed-forks.ts'
 import type { ReleaseFacts, StackRule } from './release-facts.ts'
@@ -44,8 +45,9 @@ export const genesisRule: StackRule = {
 }
 
 async function riskOfRunningChain(workload: Workload, facts: Facts): Promise<CodedError | undefined> {
-  const { stack, changeContext, current, rendered, chains } = facts
+  const { stack, changeContext, rendered, chains } = facts
   const { component, resource } = workload
+  const current = keptRelease(workload, facts) ?? facts.current
   if (current === undefined || haltUpgradeOf(workload, current.rendered) !== undefined) return undefined
   const previous = current.description === null ? undefined : parseStack(current.description)
   const [before, after] = [genesisOf(workload, previous, current.rendered), genesisOf(workload, stack, rendered)]
@@ -78,6 +80,16 @@ async function riskOfRunningChain(workload: Workload, facts: Facts): Promise<Cod
   return new CodedError('WINDLASS_CONSENSUS_CHANGE', message, {
     hint: `Nothing was changed. ${hint}`,
     details: { component, key, head: end.head, blocks: from === undefined ? undefined : end.head - from + 1 },
+  })
+}
+
+/** Finds a failed release that all of Windlass's own nodes still run. Their blocks follow its genesis. */
+function keptRelease({ component, resource }: Workload, { releases, observation, stack }: Facts): Release | undefined {
+  return unfinishedReleases(releases).find(({ description, rendered }) => {
+    if (ownForkChanges(component, description, stack) === undefined) return false
+    const { replicas = [] } = observation.resources.find(({ id }) => id === resource) ?? {}
+    const kept = rendered.resources.find(({ id }) => id === resource)?.digest
+    return replicas.length > 0 && replicas.every(({ digest }) => digest === kept)
   })
 }
 

@@ -23,7 +23,7 @@ export interface Circumstances extends UndoRisks {
   readonly lateMigration?: string | undefined
   readonly isMigrating?: boolean | undefined
   readonly isPastHalt?: boolean | undefined
-  /** The nodes of this chain have blocks under their new genesis, and would not start with the old one. */
+  /** The nodes of this chain may have blocks under their new genesis, and would then not start with the old one. */
   readonly chainPastNewFork?: string | undefined
   readonly followsRestore?: boolean | undefined
   /** Whether the release only starts a stopped one again. */
@@ -65,7 +65,7 @@ const because = {
     it.breakingMigration && `the old version fails on the data that ${it.breakingMigration} has migrated`,
   late: (it: Case) =>
     it.lateMigration && `${it.lateMigration} has migrated data, and no old pod was left to be tested on it`,
-  fork: (it: Case) => it.chainPastNewFork && `${it.chainPastNewFork} has blocks that the old genesis contradicts`,
+  fork: (it: Case) => it.chainPastNewFork && `${it.chainPastNewFork} may have blocks that the old genesis contradicts`,
   node: (it: Case) => it.node && `it has changed the nodes of ${it.node}`,
   signer: (it: Case) => it.signer && `it has changed the signer ${it.signer}`,
   store: (it: Case) => it.store && `it has changed the image of ${it.store}, which keeps data`,
@@ -91,7 +91,7 @@ export const decisionTable: readonly Row[] = [
   row('PostgreSQL has started on other data, in another major version', 'stop', (it) => it.kind === 'other-major-version' && because.majorVersion),
   row('A rollback would replace a working service with a version that fails on the migrated data', 'stop', (it) => it.replacesWorkingService && because.oldVersion),
   row('A hook fails after a migration in a post-upgrade hook', 'stop', because.late),
-  row('A node of Windlass has blocks under its new genesis that the old one contradicts', 'stop', because.fork),
+  row('A node of Windlass may have blocks under its new genesis that the old one contradicts', 'stop', because.fork),
   row('A replica may still be migrating its data', 'stop', (it) => it.isMigrating),
   row('The release upgrades a chain at its halt height', 'stop', (it) => it.isPastHalt),
   row('The change is a restart or a restore, or starts a stopped stack again', 'stop', (it) => it.change === 'other' || it.followsRestore || it.onlyResumes),
