@@ -1,7 +1,9 @@
 import type { Path } from '@windlass/stack/path'
+import { usageError } from '../command.ts'
 
 /** The arguments of Helm's `--set` and `--set-string`. */
 export type SetValues = Readonly<Record<'set' | 'setString', readonly string[]>>
+type SetArguments = Partial<Record<keyof SetValues, readonly string[] | undefined>>
 
 /** One `KEY=VALUE` of such an argument. */
 export interface Assignment {
@@ -14,12 +16,21 @@ export interface Assignment {
 const assignment = /((?:\\.|[^=,\\])+)=(?:\{(?:\\.|[^}\\])*\}|(?:\\.|[^,\\])*)/gs
 
 /** Whether an argument consists of assignments. */
-export function isAssignments(argument: string): boolean {
+function isAssignments(argument: string): boolean {
   return /^[^=,]+=/.test(argument) && /^,*$/.test(argument.replaceAll(assignment, ''))
 }
 
+/** Throws `WINDLASS_USAGE` if an argument of `--set` or `--set-string` is malformed. The error quotes none, as it may be secret. */
+export function checkSetArguments({ set = [], setString = [] }: SetArguments): void {
+  if ([...set, ...setString].every(isAssignments)) return
+  throw usageError(
+    'An argument of --set or --set-string is not KEY=VALUE.',
+    'Write it as for Helm: --set image.tag=2. A comma in a value needs a backslash before it.',
+  )
+}
+
 /** Splits arguments into their assignments, in the order in which Helm applies them. */
-export function assignmentsOf(values: Partial<Record<keyof SetValues, readonly string[] | undefined>>): Assignment[] {
+export function assignmentsOf(values: SetArguments): Assignment[] {
   return (['set', 'setString'] as const).flatMap((flag) =>
     (values[flag] ?? []).flatMap((argument) =>
       [...argument.matchAll(assignment)].map(([text, key = '']) => ({ flag, key, text })),

@@ -11,7 +11,7 @@ import {
   type Assignment,
   argumentsOf,
   assignmentsOf,
-  isAssignments,
+  checkSetArguments,
   overlaps,
   pathOfKey,
   type SetValues,
@@ -33,15 +33,6 @@ export interface SetRecord {
   readonly values: SetValues
   /** What the user's files said about each key when it was recorded; see {@link statementOf}. Windlass 0.6.0 recorded none. */
   readonly files: Readonly<Record<string, string>>
-}
-
-/** Throws `WINDLASS_USAGE` if an argument of `--set` or `--set-string` is malformed. The error quotes none, as it may be secret. */
-export function checkSetArguments({ set = [], setString = [] }: SetValueFlags): void {
-  if ([...set, ...setString].every(isAssignments)) return
-  throw usageError(
-    'An argument of --set or --set-string is not KEY=VALUE.',
-    'Write it as for Helm: --set image.tag=2. A comma in a value needs a backslash before it.',
-  )
 }
 
 /** Throws `WINDLASS_USAGE` if the flags are malformed, or if it is unclear which of the deployed charts they are for. */
