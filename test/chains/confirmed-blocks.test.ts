@@ -192,7 +192,8 @@ class Operator {
     const { place } = this.#signer
     for (const pid of processesIn(place.directory)) process.kill(pid, 'SIGKILL')
     await place.expectNothingLeft()
-    await this.#signer.run('up', '--detach')
+    const { text } = await this.#signer.run('up', '--detach')
+    if (text.includes('correct the cause, then run')) await this.#signer.run('up', '--detach')
   }
 
   async #changeGenesis({ kind, depth, isDown, insists }: Move): Promise<void> {
