@@ -73,6 +73,13 @@ export function isBuildOutput(relativePath: string): boolean {
   return /(^|\/)(dist|build|out|generated|artifacts|cache|target|typechain(-types)?|\.[^./][^/]*)\//.test(relativePath)
 }
 
+/** Whether a relative path is a cache, a log, a temporary file or build output. That of a directory ends with a slash. */
+export function isDisposable(relativePath: string): boolean {
+  if (isDatabase(relativePath) || /(^|\/)\.data\//.test(relativePath)) return false
+  const isScratch = /(^|\/)(te?mp|logs?|coverage|venv)\/|\.tsbuildinfo$/.test(relativePath)
+  return isScratch || isDataByName(relativePath) || isBuildOutput(relativePath)
+}
+
 const skippedNames = new Set(['node_modules', '.git', '.hg', '.svn', '.windlass', '__pycache__', '.idea', '.vscode'])
 
 /** Whether a name is never code: installed packages, caches, and the state of Git, editors and Windlass. */

@@ -88,7 +88,7 @@ export function omittedPaths({ directory, files = [], shared }: SourceRule): (pa
 const sqliteSuffix = /-(journal|wal|shm)$/
 
 /** The walk also works without Git. Only Git knows the files that were added by force, and the user's own ignore file. */
-function* unignoredFiles(root: string): Generator<string> {
+export function* unignoredFiles(root: string): Generator<string> {
   yield* gitFiles(root, ['--cached'])
   const ignored = new Set(
     gitFiles(root, ['--others', '--ignored', '--exclude-standard', '--directory']).filter(

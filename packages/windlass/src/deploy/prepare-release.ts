@@ -18,6 +18,7 @@ import { outdatedCaches } from './outdated-pods.ts'
 import { withRunningSecrets } from './running-secrets.ts'
 import { startRulesOf } from './start-rules.ts'
 import { unreadSecretsWarning } from './unread-secrets.ts'
+import { unusedVariableWarnings } from './unused-variables.ts'
 
 interface PreparedRelease {
   /** The stack with all that it refers to: compose projects, charts and manifests. */
@@ -54,12 +55,16 @@ export async function prepareRelease(options: DeployOptions): Promise<PreparedRe
     dropsWrites: flags.forceConflicts,
   }
   const prepared = await target.prepare(rendered, { missing, code, only: options.only, signal })
+  const unused =
+    isLocal && isWholeFile && stackFile
+      ? await unusedVariableWarnings(stack, resolve(context.directory, stackFile), { records: target.records, signal })
+      : []
   return {
     stack,
     prepared: withRunningSecrets(prepared, running?.rendered),
     composeFiles: compose.paths,
     isWholeFile,
-    warnings: unread ? [unread] : [],
+    warnings: [...(unread ? [unread] : []), ...unused],
   }
 }
 

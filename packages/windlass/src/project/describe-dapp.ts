@@ -2,13 +2,18 @@ import { dirname, join, relative } from 'node:path'
 import { gap } from '@windlass/stack/gaps'
 import type { DescribedSource } from '../adopt/describe-source.ts'
 import type { ProjectPlace } from './describe-procfile.ts'
+import { productionRemarks } from './production-remarks.ts'
 import { findIn, findScript, installationOf, migrationFilesOf, migrationScripts } from './project-files.ts'
 import { type ProjectVariables, readProjectVariables } from './project-variables.ts'
 import {
   block,
   databaseLines,
   entryLines,
+  keptFilesLines,
   type Lines,
+  migrationLines,
+  replacementLines,
+  replacementRemark,
   setting,
   sharedVariableLines,
   sourceLines,
@@ -76,7 +81,15 @@ export function describeDapp(root: string, { directory, available }: ProjectPlac
   )
   const recipes = 'docs/setup/contracts.md has deploy scripts for Hardhat and Foundry.'
   const ofParts = [...parts.flatMap(({ remarks = [] }) => remarks), ...variableRemarks(variables, available)]
-  return { text, remarks: [`Folders for ${found.join('; ')}.`, ...ofParts, recipes] }
+  return {
+    text,
+    remarks: [
+      `Folders for ${found.join('; ')}.`,
+      ...ofParts,
+      ...productionRemarks(api ? [api] : [], directory),
+      recipes,
+    ],
+  }
 }
 
 function contractsPart(found: string | undefined, { root, directory }: DappPlace): Part {
@@ -138,21 +151,23 @@ function apiPart(folder: string, place: DappPlace): Part {
     ...setting('run', scriptOr('the command that migrates the database', ...migrationScripts)),
     ...shared,
     'before: [api]',
-    ...setting('rerunOn', migrations, 'the only changes that run it again'),
+    ...migrationLines(migrations),
     ...variableLines(ofMigration, 'api'),
   ])
   const api = block('api:', [
     'kind: service',
     ...setting('run', scriptOr('the command that serves the API on $PORT', 'start')),
     ...shared,
+    ...keptFilesLines,
     'ports: { http: 8090 }',
-    'replace: side-by-side',
+    ...replacementLines(variables),
     '# checks: [{ get: /api/health }] # requests that every release must answer',
     ...(migrations
       ? sharedVariableLines(ofMigration, 'api', { ...addresses, ...port })
       : variableLines(withOwn(variables, port))),
   ])
-  return { variables, components: migrations ? [migrate, api] : [api] }
+  const remarks = [replacementRemark('api', variables)]
+  return { variables, components: migrations ? [migrate, api] : [api], remarks }
 }
 
 function webPart(folder: string, { root, directory }: DappPlace): Part {
@@ -198,7 +213,8 @@ function withOwn(variables: ProjectVariables, given: Readonly<Record<string, str
   }
   const others = (names: readonly string[]) => names.filter((name) => !(name in own))
   const env = { ...variables.env, ...own }
-  return { ...variables, env, secrets: others(variables.secrets), unset: others(variables.unset) }
+  const { secrets, unset, local } = variables
+  return { ...variables, env, secrets: others(secrets), unset: others(unset), local: others(local) }
 }
 
 function needsLines({ needsDatabase }: ProjectVariables): Lines {

@@ -1,20 +1,27 @@
 import { basename, dirname } from 'node:path'
 import { invalidStack } from '@windlass/stack/problem'
 import type { DescribedSource } from '../adopt/describe-source.ts'
+import { productionRemarks } from './production-remarks.ts'
 import {
-  bytesOf,
+  bytesWithin,
   findScript,
   type Installation,
   installationOf,
   migrationFilesOf,
   migrationScripts,
+  productionModeOf,
 } from './project-files.ts'
 import { readProjectVariables } from './project-variables.ts'
 import {
   block,
+  commentedOut,
   databaseLines,
   entryLines,
+  keptFilesLines,
   type Lines,
+  migrationLines,
+  replacementLines,
+  replacementRemark,
   setting,
   sharedVariableLines,
   sourceLines,
@@ -41,6 +48,8 @@ interface ProcessType {
 /** People start these by hand. As services they would exit at once, and some would change data each time. */
 const oneOffName = /(^|-)(console|shell|repl|bash|rake|tests?|seeds?|migrate|migrations?|setup|reset|postdeploy)$/
 
+const mostProcfileKiB = 16
+
 export function isProcfile(path: string): boolean {
   return /^Procfile(\.(?!ya?ml$|json$).+)?$/.test(basename(path))
 }
@@ -49,7 +58,7 @@ export function isProcfile(path: string): boolean {
 export function describeProcfile(path: string, { directory, available }: ProjectPlace): DescribedSource {
   const folder = dirname(path)
   const written = readProcessTypes(path)
-  const variables = readProjectVariables(folder)
+  const variables = readProjectVariables(folder, productionModeOf(folder))
   const installation = installationOf(folder, directory)
   const migration = variables.needsDatabase ? migrationOf(written, folder, installation) : undefined
   const types = migration?.process ? [migration.process, ...written] : written
@@ -72,13 +81,13 @@ export function describeProcfile(path: string, { directory, available }: Project
           'before',
           services.map((service) => service.name),
         ),
-        ...setting('rerunOn', migrationFilesOf(folder, installation), 'the only changes that run it again'),
+        ...migrationLines(migrationFilesOf(folder, installation)),
       ]
     if (name !== 'web') return ['kind: service']
     return [
       'kind: service',
       `ports: { http: ${[8090, 8100].includes(entryPort) ? 8091 : 8090} }`,
-      'replace: side-by-side # the old version serves until the new one has passed',
+      ...replacementLines(variables),
       '# checks: [{ get: /, expect: { text: Welcome } }] # requests that every release must answer',
     ]
   }
@@ -86,9 +95,10 @@ export function describeProcfile(path: string, { directory, available }: Project
     const own: Record<string, string> = type.name === 'web' ? { PORT: '$(WINDLASS_HTTP_PORT)' } : {}
     return block(`${type.name}:`, [
       ...roleLines(type.name),
-      ...setting('run', ['sh', '-c', installation.shellPrefix + type.command]),
+      ...setting('run', ['bash', '-c', installation.shellPrefix + type.command]),
       ...setting('prepare', prepare),
       ...sourceLines(folder, directory),
+      ...(type.name === 'release' ? [] : keptFilesLines),
       ...setting('needs', variables.needsDatabase ? ['db'] : undefined),
       ...(type === programs[0]
         ? variableLines({ ...variables, env: { ...variables.env, ...own } }, 'app')
@@ -100,7 +110,7 @@ export function describeProcfile(path: string, { directory, available }: Project
   const text = stackText(folder, [
     variables.needsDatabase ? databaseLines : [],
     ...programs.map(componentLines),
-    ...oneOffs.map((type) => componentLines(type).map((line) => `# ${line}`)),
+    ...oneOffs.map((type) => commentedOut(componentLines(type))),
     hasWeb ? entryLines(entryPort, { web: '/' }) : [],
   ])
   const namesOf = (some: readonly ProcessType[]) => some.map(({ name }) => name).join(', ')
@@ -116,9 +126,11 @@ export function describeProcfile(path: string, { directory, available }: Project
     ...(hasWeb
       ? [
           'Each release is tested only with `GET /`. List the paths that do real work in `checks` of web, each with a text to `expect`.',
+          replacementRemark('web', variables),
         ]
       : []),
     ...variableRemarks([variables], available),
+    ...productionRemarks([folder], directory),
   ]
   return { text, remarks }
 }
@@ -147,7 +159,7 @@ function migrationOf(
 
 function readProcessTypes(path: string): readonly ProcessType[] {
   const taken = new Set(['db', 'entry'])
-  const lines = new TextDecoder().decode(bytesOf(path)).split(/\r?\n/)
+  const lines = new TextDecoder().decode(bytesWithin(path, mostProcfileKiB)).split(/\r?\n/)
   return lines.flatMap((line, index) => {
     if (/^\s*(#|$)/.test(line)) return []
     const [, written, command] = /^\s*([\w.-]+)\s*:\s*(\S.*?)\s*$/.exec(line) ?? []

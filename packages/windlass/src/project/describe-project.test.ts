@@ -47,10 +47,10 @@ describe('a Procfile', () => {
       release: {
         kind: 'job',
         before: ['mail-worker', 'process-2nd', 'db-2', 'web'],
-        rerunOn: ['src/migrations', 'pnpm-lock.yaml'],
+        retries: 0,
       },
       web: {
-        run: ['sh', '-c', line],
+        run: ['bash', '-c', line],
         prepare: [
           ['pnpm', 'install', '--frozen-lockfile'],
           ['pnpm', 'run', 'build'],
@@ -59,16 +59,57 @@ describe('a Procfile', () => {
       },
       entry: { routes: [{ component: 'web' }] },
     })
-    expect(components['mail-worker'].env).toEqual({ DATABASE_URL: '$(DB_URL)' })
+    expect(components['mail-worker'].env).toEqual({ DATABASE_URL: '$(DB_URL)', NODE_ENV: 'production' })
     const withConsole = await check(text.replace(/^ {2}# /gm, '  '))
-    expect(withConsole.components.console.run).toEqual(['sh', '-c', 'node'])
+    expect(withConsole.components.console.run).toEqual(['bash', '-c', 'node'])
   })
 
-  test('runs its release for every change if it has no migrations of its own', async () => {
-    const files = { Procfile: 'release: make', 'node_modules/orm/migrations/1.js': '', 'package.json': '{}' }
-    const { problems, components } = await fromProcfile(files)
+  test('runs its release for every change, and only suggests `rerunOn`', async () => {
+    const files = { Procfile: 'release: make', 'src/migrations/1.js': '', 'package.json': '{}', 'yarn.lock': '' }
+    const { problems, components, text } = await fromProcfile(files)
     expect(problems).toEqual([])
     expect(components.release.rerunOn).toBeUndefined()
+    expect(text).toContain('# rerunOn: [src/migrations, yarn.lock]')
+  })
+
+  test.each([
+    ['HOT_WALLET_PRIVATE_KEY', undefined, 'looks like a signing key'],
+    ['JWT_PRIVATE_KEY', 'side-by-side', 'two versions of web run at once'],
+  ])('with %s is replaced by %s', async (name, replace, remark) => {
+    const { components, remarks } = await fromProcfile({ '.env': `${name}=hidden` })
+    expect([components.web.replace, remarks.join()]).toEqual([replace, expect.stringContaining(remark)])
+  })
+
+  test('runs in production mode, unless its .env says otherwise', async () => {
+    const files = { 'package.json': '{}', 'Gemfile.lock': '', '.env.example': 'NODE_ENV=development' }
+    const { web } = (await fromProcfile({ ...files, '.env': 'RAILS_ENV=staging' })).components
+    expect(web.env).toMatchObject({ NODE_ENV: 'production', RACK_ENV: 'production' })
+    expect(Object.keys(web.secretEnv)).toEqual(['RAILS_ENV'])
+  })
+
+  test('names the values that only .env.local has, and the ignored paths that may hold data', async () => {
+    const ignored = ['uploads/a.png', 'dist/a.js', 'node_modules/a/a.js', 'out.log']
+    const directory = projectWith({
+      ...Object.fromEntries(ignored.map((name) => [name, ''])),
+      Procfile: 'web: a',
+      '.gitignore': 'uploads\ndist\nnode_modules\n*.log\n.env*',
+      '.env': 'SAME=1\nOTHER=1',
+      '.env.local': 'SAME=1\nOTHER=2\nONLY=3',
+    })
+    const { remarks } = describeProcfile(join(directory, 'Procfile'), { directory, available: {} })
+    expect(remarks.join()).toMatch(/beside the stack file: OTHER, ONLY\..*what Git ignores: uploads\. /)
+  })
+
+  test('with lib/pq connects without TLS', async () => {
+    const { problems, components } = await fromProcfile({ 'go.mod': 'require github.com/lib/pq v1.12.3' })
+    expect([problems, components.web.env.DATABASE_URL]).toEqual([
+      [],
+      expect.stringMatching(/postgres\?sslmode=disable$/),
+    ])
+  })
+
+  test.each(['Procfile', '.env'])('is refused if its %s is too large', async (name) => {
+    await expect(fromProcfile({ [name]: 'A=1\n'.repeat(300_000) })).rejects.toThrow(/is larger than \d+ KiB/)
   })
 
   describe('without a release', () => {
@@ -78,7 +119,7 @@ describe('a Procfile', () => {
     test('migrates the new database with the script of package.json', async () => {
       const { problems, components, remarks } = await fromProcfile(files)
       expect(problems).toEqual([])
-      expect(components.release).toMatchObject({ run: ['sh', '-c', 'npm run migrate'], rerunOn: ['migrations'] })
+      expect(components.release).toMatchObject({ run: ['bash', '-c', 'npm run migrate'], retries: 0 })
       expect(remarks.join()).toContain('`npm run migrate` migrates the new database')
     })
 
@@ -96,20 +137,20 @@ describe('a Procfile', () => {
   })
 
   test('also covers the migrations of later Django apps', async () => {
-    const { components } = await fromProcfile({ Procfile: 'release: a', 'manage.py': '', 'shop/migrations/1.py': '' })
-    expect(components.release.rerunOn).toEqual(['*/migrations'])
+    const { text } = await fromProcfile({ Procfile: 'release: a', 'manage.py': '', 'shop/migrations/1.py': '' })
+    expect(text).toContain('# rerunOn: ["*/migrations"]')
   })
 
   test.each([
     [{ 'package.json': '{}', 'package-lock.json': '' }, 'npm ci --include=dev'],
-    [{ 'package.json': '{}', 'yarn.lock': '' }, 'yarn install --frozen-lockfile'],
+    [{ 'package.json': '{}', 'yarn.lock': '' }, 'yarn install --frozen-lockfile --production=false'],
     [{ 'package.json': '{}', 'yarn.lock': '__metadata:\n' }, 'yarn install --immutable'],
     [{ 'requirements.txt': '' }, '.venv/bin/pip install -r requirements.txt'],
   ])('with %j is installed by %s', async (files, command) => {
     expect((await fromProcfile(files)).components.web.prepare.at(-1).join(' ')).toBe(command)
   })
 
-  test('gets the variables of the example, and the value of no secret', async () => {
+  test('gets the values of .env from there, and fills the gaps with those of the example that are no secret', async () => {
     const { problems, components, text, remarks } = await fromProcfile({
       '.env.example': [
         `PORT=3000\nWORKERS=4\nDEBUG=true\nHOME_URL=http://localhost:3000\nLOGIN_URL=\${HOME_URL}/in\nOPTIONAL=\nAPI_TOKEN=`,
@@ -120,13 +161,12 @@ describe('a Procfile', () => {
     expect(problems).toEqual([])
     expect(text + remarks.join()).not.toContain('hidden')
     expect(components.web.env).toEqual({
-      WORKERS: '4',
       DEBUG: 'true',
       HOME_URL: 'http://localhost:3000',
       LOGIN_URL: '$(HOME_URL)/in',
       PORT: '$(WINDLASS_HTTP_PORT)',
     })
-    const secrets = ['API_TOKEN', 'APP_KEY', 'EXTRA', 'MAIL', 'NODE', 'SESSION_SECRET']
+    const secrets = ['API_TOKEN', 'APP_KEY', 'EXTRA', 'MAIL', 'NODE', 'SESSION_SECRET', 'WORKERS']
     expect(Object.keys(components.web.secretEnv).toSorted()).toEqual(secrets)
     expect(components.entry.listen.http).toBe(3000)
     expect(remarks).toContain('These variables have no value, and are commented out: OPTIONAL.')
@@ -194,7 +234,7 @@ describe('a dapp', () => {
     expect(gaps).toEqual(['components.contracts.run', 'components.migrate.run'])
     expect(components).toMatchObject({
       contracts: { directory: '/project/packages/chain', prepare: [['forge', 'build']], rerunOn: ['src'] },
-      migrate: { needs: ['node', 'db'], rerunOn: ['migrations', '../package-lock.json'] },
+      migrate: { needs: ['node', 'db'], retries: 0 },
       api: {
         run: ['npm', 'run', 'start'],
         env: { RPC_URL: 'http://$(NODE_HOST):$(NODE_PORT)', CONTRACT_ADDRESS: '$(contracts.address)' },

@@ -2,6 +2,7 @@ import { existsSync, globSync, readFileSync, statSync } from 'node:fs'
 import { basename, dirname, join, relative } from 'node:path'
 import { jsonIn } from '@windlass/interfaces/json-text'
 import { recordAt } from '@windlass/stack/path'
+import { invalidStack } from '@windlass/stack/problem'
 
 /** These folders hold installed packages or build output. */
 const generatedFolders = ['node_modules', 'vendor', 'venv', 'lib', 'dist', 'build', 'out']
@@ -17,6 +18,13 @@ export function findIn(folder: string, ...patterns: readonly string[]): readonly
 /** Returns the content of a file, or nothing if there is no such file. */
 export function bytesOf(path: string): Buffer {
   return statSync(path, { throwIfNoEntry: false })?.isFile() ? readFileSync(path) : Buffer.alloc(0)
+}
+
+/** Reads a file that people write by hand. Throws `STACK_INVALID` at once if it has more than `mostKiB`. */
+export function bytesWithin(path: string, mostKiB: number): Buffer {
+  if ((statSync(path, { throwIfNoEntry: false })?.size ?? 0) <= mostKiB * 1024) return bytesOf(path)
+  const problem = { message: `is larger than ${mostKiB} KiB`, hint: 'Check that it is the right file.' }
+  throw invalidStack([{ ...problem, severity: 'error', file: path, line: 1, column: 1, path: '' }])
 }
 
 /** Returns the first of these scripts that the package.json in a folder has. */
@@ -37,7 +45,7 @@ export interface Installation {
 
 const nodeInstallers: Readonly<Record<string, readonly string[]>> = {
   'pnpm-lock.yaml': ['pnpm', 'install', '--frozen-lockfile'],
-  'yarn.lock': ['yarn', 'install', '--frozen-lockfile'],
+  'yarn.lock': ['yarn', 'install', '--frozen-lockfile', '--production=false'],
   'bun.lock': ['bun', 'install', '--frozen-lockfile'],
   'bun.lockb': ['bun', 'install', '--frozen-lockfile'],
   'package-lock.json': ['npm', 'ci', '--include=dev'],
@@ -47,7 +55,7 @@ const nodeInstallers: Readonly<Record<string, readonly string[]>> = {
 const createVenv = ['python3', '-m', 'venv', '.venv']
 const pythonInstallers: Readonly<Record<string, readonly (readonly string[])[]>> = {
   'uv.lock': [['uv', 'sync', '--frozen']],
-  'poetry.lock': [createVenv, ['poetry', 'install', '--no-root']],
+  'poetry.lock': [createVenv, ['poetry', 'install']],
   'Pipfile.lock': [createVenv, ['pipenv', 'sync']],
   'requirements.txt': [createVenv, ['.venv/bin/pip', 'install', '-r', 'requirements.txt']],
 }
@@ -85,7 +93,7 @@ function nodeInstallation(folder: string, root: string): { command: readonly str
 /** The usual names of the script in package.json that migrates a database. */
 export const migrationScripts = ['migrate', 'db:migrate']
 
-/** Returns the `rerunOn` of a migration job, or `undefined` if the folder has no migrations in a usual place. */
+/** Suggests the `rerunOn` of a migration job, or returns `undefined` if the folder has no migrations in a usual place. */
 export function migrationFilesOf(folder: string, { lockfiles }: Installation): readonly string[] | undefined {
   const holdsFiles = (place: string) => findIn(folder, `${place}/*`).length > 0
   const patterns = ['migrations', '*/migrations', '*/*/migrations', 'db/migrate', 'drizzle', 'alembic/versions']
@@ -100,4 +108,16 @@ export function usesPostgres(folder: string): boolean {
   const manifests = ['package.json', 'app.json', 'requirements.txt', 'pyproject.toml', 'Pipfile', 'Gemfile', 'go.mod']
   const client = /["'](pg|pg-promise|postgres)["']|psycopg|asyncpg|heroku-postgresql|lib\/pq|jackc\/pgx/
   return manifests.some((name) => client.test(String(bytesOf(join(folder, name)))))
+}
+
+/** Whether a folder uses Go's lib/pq, which demands TLS unless its URL says otherwise. */
+export function usesLibPq(folder: string): boolean {
+  return bytesOf(join(folder, 'go.mod')).includes('lib/pq')
+}
+
+/** Returns the variables with which Heroku's buildpacks put the frameworks of a folder into production mode. */
+export function productionModeOf(folder: string): Readonly<Record<string, string>> {
+  const manifests = { NODE_ENV: 'package.json', RACK_ENV: 'Gemfile.lock', RAILS_ENV: 'Gemfile.lock' }
+  const used = Object.entries(manifests).filter(([, manifest]) => existsSync(join(folder, manifest)))
+  return Object.fromEntries(used.map(([name]) => [name, 'production']))
 }

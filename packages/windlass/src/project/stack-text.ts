@@ -16,6 +16,39 @@ export function setting(key: string, value: unknown, comment?: string): Lines {
   return [`${key}: ${text}${comment ? ` # ${comment}` : ''}`]
 }
 
+export function commentedOut(lines: Lines): Lines {
+  return lines.map((line) => `# ${line}`)
+}
+
+/** The settings of a migration job. It runs for every edit, because no file says what its command reads. */
+export function migrationLines(migrationFiles: readonly string[] | undefined): Lines {
+  return [
+    'retries: 0 # a second attempt would repeat what the first has done',
+    ...commentedOut(setting('rerunOn', migrationFiles, 'spares it for other edits; list all that it reads')),
+  ]
+}
+
+/** The setting that replaces a web server without an outage. Two copies of one that may sign could pay twice. */
+export function replacementLines(variables: ProjectVariables): Lines {
+  return signingKeyAmong(variables)
+    ? ['# replace: side-by-side # no outage, but two versions would use the signing key at once']
+    : ['replace: side-by-side # the old version serves until the new one has passed']
+}
+
+export function replacementRemark(component: string, variables: ProjectVariables): string {
+  const key = signingKeyAmong(variables)
+  return key
+    ? `${key} looks like a signing key, so ${component} stops before its next version starts, which is a short outage.`
+    : `During a deploy, two versions of ${component} run at once. If it also does scheduled work or pays, remove \`replace\`.`
+}
+
+function signingKeyAmong({ secrets, unset }: ProjectVariables): string | undefined {
+  const signingKey =
+    /PRIV(ATE)?_?KEY|MNEMONIC|SEED_PHRASE|(^|_)PK$|(WALLET|SIGNER|RELAYER|KEEPER|DEPLOYER)_(KEY|SECRET)/i
+  const ofOtherKind = /JWT|VAPID|SSH|TLS|SSL|RSA|FIREBASE|GOOGLE|GITHUB|CAPTCHA/i
+  return [...secrets, ...unset].find((name) => signingKey.test(name) && !ofOtherKind.test(name))
+}
+
 export function block(heading: string, lines: Lines): Lines {
   return [heading, ...lines.map((line) => `  ${line}`)]
 }
@@ -51,6 +84,8 @@ export function sourceLines(folder: string, directory: string): Lines {
     ...setting('files', omitted, 'these may name a production database'),
   ]
 }
+
+export const keptFilesLines = ['keepsFiles: true # refuses a deploy that would leave files that it has written behind']
 
 /** Writes `env` and `secretEnv`. With `anchor`, others can refer to them as `*ANCHOR-env` and `*ANCHOR-secrets`. */
 export function variableLines({ env, secrets, unset }: ProjectVariables, anchor?: string): Lines {
@@ -91,13 +126,19 @@ export function sharedVariableLines(
 /** Says what the user has to know about the variables. `available` has the values that a deploy would find. */
 export function variableRemarks(all: readonly ProjectVariables[], available: NodeJS.ProcessEnv): Lines {
   const listed = (names: readonly string[]) => [...new Set(names)].join(', ')
-  const missing = listed(all.flatMap(({ secrets }) => secrets).filter((name) => !available[name]))
+  const local = all.flatMap((one) => one.local)
+  const missing = listed(
+    all.flatMap(({ secrets }) => secrets).filter((name) => !available[name] && !local.includes(name)),
+  )
   const unset = listed(all.flatMap((one) => one.unset))
   return [
     ...(all.some(({ needsDatabase }) => needsDatabase)
       ? ['DATABASE_URL leads to a new, empty PostgreSQL, which must be installed. No existing database is used.']
       : []),
     ...(missing ? [`Set these secrets in your shell, or in the .env beside the stack file: ${missing}.`] : []),
+    ...(local.length > 0
+      ? [`A deploy does not read .env.local. Move these values to the .env beside the stack file: ${listed(local)}.`]
+      : []),
     ...(unset ? [`These variables have no value, and are commented out: ${unset}.`] : []),
   ]
 }
