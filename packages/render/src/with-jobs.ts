@@ -62,6 +62,8 @@ function programDigest(component: Component): string {
     replace: ________,
     checks: _checks,
     rerunOn: _rerunOn,
+    keepsFiles: _keepsFiles,
+    testPod: _testPod,
     isDeadlineSet: _isDeadlineSet,
     ...program
   } = withoutDefaults(component, defaultsOf(component.kind))

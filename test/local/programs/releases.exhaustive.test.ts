@@ -121,6 +121,40 @@ test('the first release directory is refused until the data of the program is sh
   expect(await get()).toBe('xxxxxx')
 })
 
+test('with `keepsFiles`, a deploy is refused until what the program has written is shared or dismissed', async () => {
+  await using place = await Place.make()
+  const { describe, windlass, get } = programProject(place)
+  const setup = `for (const name of ['uploads', 'tmp', 'thumbnails']) fs.mkdirSync(name, { recursive: true })
+    for (const name of ['uploads/v', 'tmp/v', 'thumbnails/v', 'out.log.']) fs.writeFileSync(name + VERSION, 'x')`
+  const write = (version: string) =>
+    place.write('api/main.js', serverAnswering("fs.readdirSync('uploads').join()", setup.replace('VERSION', version)))
+  write('1')
+  describe({ prepare: [], keepsFiles: true })
+  await windlass('deploy')
+  write('2')
+  expect(await windlass('deploy')).toMatch(/^1 .*has written: thumbnails\/v1, uploads\/v1\./s)
+  describe({ prepare: [], keepsFiles: true, shared: ['uploads'], files: ['!thumbnails'] })
+  expect(await windlass('deploy')).toMatch(/^0 /)
+  expect(await get()).toBe('v1,v2')
+  expect(await windlass('rollback')).toMatch(/^0 /)
+  expect(await get()).toBe('v1,v2')
+  expect(await windlass('deploy')).toMatch(/^0 /)
+  await windlass('down --volumes --yes')
+  rmSync(join(place.home, 'programs/kept'), { recursive: true })
+})
+
+test('a deploy names a new variable of a .env that its releases leave out, once', async () => {
+  await using place = await Place.make()
+  const { describe, windlass } = programProject(place)
+  place.write('api/main.js', serverAnswering('1'))
+  describe({ prepare: [], files: ['!.env'], secretEnv: { USED: { from: 'env' } } })
+  place.write('.env', 'USED=first-value\n')
+  await windlass('deploy')
+  place.write('.env', 'USED=second-value\nADDED=third-value\n')
+  expect(await windlass('deploy')).toMatch(/^0 .*No component receives ADDED from \.env/s)
+  expect(await windlass('deploy')).not.toContain('ADDED')
+})
+
 test('a plan names the data that is no longer shared', async () => {
   await using place = await Place.make()
   const { describe, windlass } = programProject(place)

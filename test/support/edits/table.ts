@@ -296,6 +296,7 @@ export const settingsWithoutRow: Readonly<Record<string, string>> = {
   healthCommand: 'It replaces replicas as the probes do.',
   host: otherClient,
   isDeadlineSet: 'Windlass derives it from `deadlineSeconds`.',
+  keepsFiles: 'It replaces no replica.',
   outputs: 'The dapp guide tests its edits from outside.',
   prepare: code,
   preset: 'It needs PostgreSQL, and the test of the preset covers it.',

@@ -11,10 +11,10 @@ import { walkDirectory } from '../code/walk-directory.ts'
 import { readFileIfPresent } from '../files/atomic-file.ts'
 import { entriesOf, fileAt, isDirectory, isInside, realDirectory, upFrom } from '../files/file-facts.ts'
 import { dataDirectoryOf, type Home } from '../files/home.ts'
-import { listWritten } from '../releases/inventory.ts'
 import { forbiddenPaths, omittedPaths } from '../releases/list-sources.ts'
 import type { PlannedBuild } from '../releases/plan-build.ts'
 import { sourceChanges } from '../releases/read-sources.ts'
+import { filesLeftBehind } from '../releases/written-files.ts'
 import { appliedRelease, readDesiredSet } from '../state/desired-set.ts'
 import { type BuiltRelease, readBuiltRelease, releasePath, type Sources } from '../state/release-directories.ts'
 import { processSetOf } from '../state/render-desired.ts'
@@ -36,9 +36,7 @@ export async function releaseAdvice(
   const stored = build ? undefined : readBuiltRelease(path)
   const sources = (build ?? stored)?.sources
   if (sources === undefined || previous?.path === path) return { changes: [], warnings: [] }
-  const { directory, shared } = sources.rule
-  const isMoved = (name: string) => shared.some((path) => isInside(name, path)) && existsSync(join(directory, name))
-  const written = (previous ? await listWritten(previous) : []).filter((name) => !isMoved(name))
+  const written = previous ? await filesLeftBehind(previous, sources.rule) : []
   const warnings = [
     ...(build ? sourceWarnings(home, build) : []),
     ...(build && previous ? unsharedWarnings(build, previous) : []),
@@ -46,7 +44,7 @@ export async function releaseAdvice(
   ]
   if (written.length > 0)
     warnings.push(
-      `${component} has written ${listed(written)} in ${previous?.directory}, which its next release does not see. Move data to your directory, and list it under \`shared\`.`,
+      `${component} has written ${listed(written)} in ${previous?.directory}, which its next release does not see. To keep data, list it under \`shared\`. With \`keepsFiles: true\`, such a deploy is refused.`,
     )
   return { changes: previous ? fileChanges(sourceChanges(previous.sources, sources)) : [], warnings }
 }

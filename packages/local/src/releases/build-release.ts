@@ -28,6 +28,8 @@ import { deleteRelease, deleteTree, scratchOf } from './prune-releases.ts'
 import { checkoutPrograms, pathInRelease } from './release-programs.ts'
 import { runBuildCommand } from './run-build-command.ts'
 import { linkSharedPaths } from './shared-paths.ts'
+import { omittedMembersHint } from './workspace.ts'
+import { shareWrittenFiles } from './written-files.ts'
 
 interface BuildContext {
   readonly home: Home
@@ -55,6 +57,7 @@ export async function buildRelease(build: PlannedBuild, context: BuildContext): 
     await copySources(build, directory, signal)
     await runCommands(build, { path, directory }, context)
     for (const name of build.sources.rule.shared) await deleteTree(join(directory, name), { within: location })
+    if (build.previous && build.previous.path !== path) await shareWrittenFiles(build.previous, build.sources.rule)
     linkSharedPaths(directory, build.sources.rule)
     await writeInventory(path)
     await flushFileSystem(location, signal)
@@ -164,8 +167,9 @@ async function runCommands(
     if (failure === undefined) continue
     const summary = `${component} could not be prepared, so nothing was replaced: \`${shown}\` ${failure}.`
     const lines = lastBuildLines(logPath).map((line) => `  ${line}`)
+    const advice = `Correct the cause, and deploy again. The whole output is in ${logPath}.`
     throw new CodedError('LOCAL_BUILD_FAILED', [summary, ...lines, ...borrowed.map(explain)].join('\n'), {
-      hint: `Correct the cause, and deploy again. The whole output is in ${logPath}.`,
+      hint: [advice, ...(await omittedMembersHint(build.sources.rule))].join(' '),
       details: { component },
     })
   }

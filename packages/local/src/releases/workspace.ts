@@ -5,6 +5,7 @@ import type { ProcessSet } from '@windlass/target/process-set'
 import { isScript, isSkippedName } from '../code/file-kinds.ts'
 import { packageIn } from '../code/named-files.ts'
 import { entriesOf, fileAt, ifReadable, isDirectory, isInside } from '../files/file-facts.ts'
+import { listed } from '../in-place/code-advice.ts'
 import type { SourceRule } from '../state/release-directories.ts'
 import { sourcesRefused } from './list-sources.ts'
 
@@ -20,9 +21,9 @@ export async function findWorkspace(directory: string, set: ProcessSet): Promise
   const own = projectDirectories(directory).find((path) => hasManifest(path) || isWorkspaceRoot(path))
   if (own === undefined || (own !== directory && !usesJavaScript(directory, set))) return undefined
   const found = projectDirectories(own).find(isWorkspaceRoot)
-  const listed = found === undefined ? [] : await listMembers(found)
-  const isMember = found !== undefined && (found === own || listed.includes(own))
-  const [root, members] = isMember ? [found, listed] : [own, []]
+  const all = found === undefined ? [] : await listMembers(found)
+  const isMember = found !== undefined && (found === own || all.includes(own))
+  const [root, members] = isMember ? [found, all] : [own, []]
   if (root === directory) return undefined
   const needed = withDependencies([root, own], members).filter((path) => path !== root && path !== directory)
   const needsAll = await needsAllManifests(root)
@@ -31,6 +32,20 @@ export async function findWorkspace(directory: string, set: ProcessSet): Promise
     members: needed.map((path) => relative(directory, path)).toSorted(),
     manifests: needsAll ? members.map((path) => relative(directory, join(path, 'package.json'))).toSorted() : [],
   }
+}
+
+/** Says which members of its workspace a release leaves out, if any. A build may fail for lack of one. */
+export async function omittedMembersHint({ directory, workspace }: SourceRule): Promise<readonly string[]> {
+  if (workspace === undefined) return []
+  const root = resolve(directory, workspace.root)
+  const omitted = (await listMembers(root).catch(() => []))
+    .filter((path) => path !== root && !isInside(directory, path))
+    .map((path) => relative(directory, path))
+    .filter((name) => !workspace.members.includes(name))
+  if (omitted.length === 0) return []
+  return [
+    `The release leaves out these members of the workspace: ${listed(omitted)}. If the build needs one, list it under \`files\`: [., ${omitted[0]}].`,
+  ]
 }
 
 /**

@@ -28,6 +28,7 @@ import { refuseUnreachableHost } from '../processes/container-network.ts'
 import { findContainerRuntime } from '../processes/container-runtime.ts'
 import { type PlannedBuild, planBuild } from '../releases/plan-build.ts'
 import { refuseReplacedLinks } from '../releases/stranded-data.ts'
+import { refuseLeftFiles } from '../releases/written-files.ts'
 import { recordAmbiguous } from '../state/ambiguous-secrets.ts'
 import { readDesiredSet } from '../state/desired-set.ts'
 import type { HiddenValues } from '../state/hidden-values.ts'
@@ -193,6 +194,7 @@ async function readBuild(
   })
   await refuseLeftData(home, build)
   refuseReplacedLinks(home, build)
+  if (code.keepingFiles?.includes(component)) await refuseLeftFiles(home, build)
   return build
 }
 

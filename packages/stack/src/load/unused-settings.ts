@@ -15,7 +15,7 @@ const ofClusters = paths(
   volumeUsage withdraw repairs.grow repairs.revert network.configMap form class controller connectionsPerClient testPod`,
 )
 const ofThisMachine = paths(
-  'run directory files prepare shared rerunOn replace stopSignal publish listen p2pHost healthChecks graceful backup.stop backup.offlineLoad beacon.run network.files',
+  'run directory files prepare shared keepsFiles rerunOn replace stopSignal publish listen p2pHost healthChecks graceful backup.stop backup.offlineLoad beacon.run network.files',
 )
 /** On one machine, schedules and backups need a watcher. */
 const ofWatchers = paths('backup schedule')
@@ -70,7 +70,7 @@ function ofOtherForms(component: Component): readonly Path[] {
 
 /** Only a program with `run` has release directories, and only those have shared paths. */
 function ofReleaseDirectories(component: Component): readonly Path[] {
-  if (valueAt(component, ['run']) === undefined) return paths('prepare shared rerunOn')
+  if (valueAt(component, ['run']) === undefined) return paths('prepare shared keepsFiles rerunOn')
   return valueAt(component, ['prepare']) === undefined ? paths('shared') : []
 }
 

@@ -25,4 +25,10 @@ export const releaseDirectoryFields = {
     .describe(
       'With `prepare`: files and directories with data, which stay in `directory` and are linked into each release',
     ),
+  keepsFiles: z
+    .boolean()
+    .optional()
+    .describe(
+      'With `prepare`: whether a deploy is refused if it would leave behind files that the program has written; false',
+    ),
 }
