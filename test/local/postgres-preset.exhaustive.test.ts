@@ -1,4 +1,4 @@
-import { execFileSync, spawnSync } from 'node:child_process'
+import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { globSync, readFileSync, renameSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, type TestContext, test } from 'vitest'
@@ -56,6 +56,20 @@ test('clients log in with a password that nothing shows, and the data outlasts `
   await place.done(['up', '--detach'])
   const { stdout } = await place.done(['exec', 'db', '--', 'psql', '-Atc', 'table orders'], { ownProcess: true })
   expect(stdout).toBe('first\n')
+})
+
+test('it starts although another process of its user has the number in its lock file', async (context) => {
+  await using place = await Place.make()
+  writeStack(place, componentsOf(context, place))
+  await place.done(['up', '--detach'])
+  await query(place, "insert into orders values ('first')")
+  const lock = place.read(`${cluster}/postmaster.pid`)
+  await place.done(['down', '--yes'])
+  const other = spawn('sleep', ['3600'], { uid: statSync(join(place.directory, cluster)).uid, cwd: '/' })
+  context.onTestFinished(() => void other.kill())
+  place.write(`${cluster}/postmaster.pid`, lock.replace(/^\d+/, String(other.pid)))
+  await place.done(['up', '--detach'])
+  expect(await query(place, 'table orders')).toBe('first')
 })
 
 test('a missing server, or data of another version or in another place, is refused and stays as it is', async (context) => {

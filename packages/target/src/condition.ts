@@ -27,7 +27,13 @@ export type Condition =
   /** The process has ended. It is not known yet whether it has crashed, has completed or was stopped. */
   | { readonly kind: 'exited' }
   /** `waiting`: no process runs. `retrying`: one may run again. `looping`: it has used up its restart budget. */
-  | { readonly kind: 'crashed'; readonly phase: 'waiting' | 'retrying' | 'looping'; readonly isOutOfMemory?: true }
+  | {
+      readonly kind: 'crashed'
+      readonly phase: 'waiting' | 'retrying' | 'looping'
+      readonly isOutOfMemory?: true
+      /** Whether it is a migration that a power cut has ended. */
+      readonly isInterrupted?: true
+    }
   | { readonly kind: 'draining' }
   | { readonly kind: 'terminating'; readonly isMachineLost?: boolean }
   | { readonly kind: 'machine-lost' }
@@ -93,6 +99,7 @@ const conditionsByReason: Readonly<Record<string, Condition>> = {
   BackOff: { kind: 'crashed', phase: 'waiting' },
   Restarting: { kind: 'crashed', phase: 'retrying' },
   CrashLoop: { kind: 'crashed', phase: 'looping' },
+  Interrupted: { kind: 'crashed', phase: 'looping', isInterrupted: true },
   OOMKilled: { kind: 'crashed', phase: 'looping', isOutOfMemory: true },
   Draining: { kind: 'draining' },
   Terminating: { kind: 'terminating' },

@@ -118,7 +118,7 @@ test('the last release serves after a power cut, although an edit fails in its b
   expect(await get()).toBe('1')
 })
 
-test('after a power cut during a migration, `up` warns that it starts again, and takes no second backup', async (context) => {
+test('after a power cut during a migration, only `deploy` starts it again, and takes no second backup', async (context) => {
   await using place = await Place.make()
   const { describe, effectsOf, windlass, cutPower, get } = shop(place, context)
   describe({ rerunOn: ['migrate.sh'] })
@@ -132,10 +132,31 @@ test('after a power cut during a migration, `up` warns that it starts again, and
   await deploy.ended
   await cutPower()
   rmSync(hangs)
-  const output = await windlass('up --detach')
+  for (const _ of ['starts what ran', 'finds it running'])
+    expect(await windlass('up --detach')).toMatch(/^1 .*migrate of release 2 was interrupted.*windlass deploy/s)
+  expect([await get(), place.read('marks/log')]).toEqual(['1', 'job dump job '])
+  expect(await windlass('health')).toMatch(/^[12] .*was interrupted/s)
+  const output = await windlass('deploy')
   expect(output).toMatch(/^0 .*migrate did not complete in release 2, and starts again/s)
   expect(output).not.toContain('serves meanwhile')
   expect([await get(), (await listBackups(place)).length]).toEqual(['1', 1])
+})
+
+test('after a power cut, `up` deploys no files that were rolled back, but does deploy their correction', async (context) => {
+  await using place = await Place.make()
+  const { describe, effectsOf, windlass, cutPower, get } = shop(place, context)
+  describe({ rerunOn: ['migrate.sh'] })
+  await effectsOf('up --detach')
+  place.write('api/main.js', serverAnswering('2'))
+  await effectsOf('deploy')
+  await effectsOf('rollback')
+  await cutPower()
+  expect(await windlass('up --detach')).toMatch(/^1 .*those of release 2, which was rolled back/s)
+  expect(await get()).toBe('1')
+  await cutPower()
+  place.write('api/main.js', serverAnswering('3'))
+  await effectsOf('up --detach')
+  expect(await get()).toBe('3')
 })
 
 test('a database is dumped before its own new program, if the old one runs', async (context) => {

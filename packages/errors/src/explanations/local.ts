@@ -35,7 +35,7 @@ export const localErrors = {
     '[Rebuild a node](operate/resync.md).',
   ],
   LOCAL_DATA_LEFT_BEHIND: [
-    'A component gets `prepare` for the first time, and data was written in its directory. Nothing was changed. List',
+    'A component gets `prepare` for the first time or has `keepsFiles`, and it has written data. Nothing was changed. List',
     "that data under [`shared`](reference/programs.md#data-and-shared-paths), or exclude it with `files: ['!PATH']` if",
     'the component does not need it. The error also occurs if a program has replaced the link to a shared file; its',
     'hint names the file to move back.',

@@ -163,6 +163,10 @@ export const windlassErrors = {
     'has replaced, which cannot follow the chain any more. Nothing was changed. Keep `upgrade`, or move its program to',
     'the component.',
   ],
+  WINDLASS_ONLY_STARTED: [
+    'After a power cut, `up` neither repeats an interrupted migration, nor deploys files that you have rolled back. It has started',
+    'what ran before, unless the stack has a signer. Check the data or fix the files, and run `windlass deploy`.',
+  ],
   WINDLASS_OTHER_ACTIVE: [
     'The release was made before a failover, and would start or stop programs in the wrong cluster. Nothing was',
     'changed. To return to its version, deploy the stack file of that time. A cluster that has returned becomes a',

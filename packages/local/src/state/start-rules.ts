@@ -10,6 +10,8 @@ const ruleSchema = z.object({
   startsFirst: z.boolean().optional(),
   /** The set neither signs nor migrates, so it may be restarted because of another one, and may serve while it is not ready. */
   isRestartable: z.boolean().optional(),
+  /** The set is a migration job. If its end is unknown, only a deploy starts it again. */
+  isMigration: z.boolean().optional(),
   /** The ids of the needed sets that only have to be started at boot, and not ready. */
   startedNeeds: z.array(z.string()).optional(),
 })
@@ -34,6 +36,10 @@ const pathOf = (home: Home) => rulesFile.pathIn(home)
 /** Reads the rules of a home. A missing or damaged record gives none, which is the cautious choice. */
 export function readStartRules(home: Home): StartRules {
   return rulesFile.read(pathOf(home))?.sets ?? {}
+}
+
+export function isMigration(home: Home, id: string): boolean {
+  return readStartRules(home)[id]?.isMigration === true
 }
 
 /** Stores rules. Those of other sets stay for a rollback, and so does `startedNeeds` if the compose files were not read. */

@@ -17,6 +17,13 @@ export const completed = { state: 'ready', reason: 'Completed', detail: 'complet
  */
 const ended = { ...completed, reason: 'Ended' } as const
 
+/** The state of a migration whose end no supervisor has seen. A second run would repeat what it has done. */
+export const interrupted = {
+  state: 'failed',
+  reason: 'Interrupted',
+  detail: 'was interrupted, and is not repeated by itself; check its data, and run `windlass deploy`',
+} as const
+
 const endedWellHint = ' (a service must stay in the foreground, also when its input is closed, as it is here)'
 const firstRestMs = 250
 const longestRestMs = 30_000
@@ -38,9 +45,12 @@ export function judgeEnd(options: {
   readonly hasServed?: boolean
   /** The number of consecutive retries since the replica used up its restart budget. */
   readonly loops?: number
+  readonly migrates?: boolean
 }): EndJudgement {
   const { exits, exit, unwell } = options
   const { policy, budget, windowMs, mayEnd } = options.restart
+  if (options.migrates && exit.code === null && exit.signal === null)
+    return { finding: interrupted, restMs: Number.POSITIVE_INFINITY }
   if (policy === 'on-failure' && exit.code === 0 && unwell === undefined)
     return { finding: completed, restMs: Number.POSITIVE_INFINITY }
   if (mayEnd && exit.code === 0 && !options.hasServed && (mayEnd === 'later' || !options.wasReady))

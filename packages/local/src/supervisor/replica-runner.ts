@@ -13,6 +13,7 @@ import { forgetFinished, hasFinished, recordFinished } from '../state/finished-j
 import { recordSetupRepeated } from '../state/lost-setups.ts'
 import { withSecretVariables } from '../state/secret-files.ts'
 import { exitedDetail, type ProcessExit, type ReplicaStatus } from '../state/set-status.ts'
+import { isMigration } from '../state/start-rules.ts'
 import { isHeldByVoteGuard, isStopped, isStoppedOutside } from '../state/stops.ts'
 import { closeGate, closeGateDuring, limitHold, openGate, withHold } from './client-gate.ts'
 import { containerChecks } from './container-checks.ts'
@@ -21,7 +22,7 @@ import { endPredecessors } from './guards/compose-obstacle.ts'
 import { findLostVote, rememberData } from './guards/data-guard.ts'
 import { findHold, findStartObstacle } from './guards/start-obstacle.ts'
 import { guardVotes } from './guards/vote-guard.ts'
-import { completed, judgeEnd, restsForGood } from './judge-end.ts'
+import { completed, interrupted, judgeEnd, restsForGood } from './judge-end.ts'
 import { withLastLines } from './last-lines.ts'
 import { leaveEntry } from './leave-entry.ts'
 import { hasCrashedWithoutNeed } from './needs-return.ts'
@@ -76,6 +77,7 @@ export class ReplicaRunner {
   /** Continues from `status`, with its process if that still runs, as soon as `want` is called. */
   constructor(options: {
     readonly context: RunnerContext
+    readonly setId: string
     readonly status: ReplicaStatus
     readonly onChange: () => void
     /** The runner calls this when the replica is no longer wanted and has ended. */
@@ -91,9 +93,11 @@ export class ReplicaRunner {
     this.#job = new JobSchedule(options.context, options.status)
     if (process === null) this.#restUntilMs = restsForGood(readiness) ? forever : 0
     // The end of the machine is no crash of the program.
-    else if (!isOfThisBoot(process))
-      this.#status = { ...options.status, process: null, startedAtMs: null, readiness: { ...starting, sinceMs } }
-    else {
+    else if (!isOfThisBoot(process)) {
+      const finding = isMigration(options.context.home, options.setId) ? interrupted : starting
+      this.#status = { ...options.status, process: null, startedAtMs: null, readiness: { ...finding, sinceMs } }
+      this.#restUntilMs = restsForGood(finding) ? forever : 0
+    } else {
       this.#status = { ...options.status, readiness: { ...unprobed, sinceMs } }
       this.#attach(adoptProcess(process, logPathOf(options.context.home, name)), revision, undefined)
       this.#place.adopt()
@@ -347,7 +351,8 @@ export class ReplicaRunner {
     )
     const history = { exits: counted, exit, hasServed: exits.some((past) => past.cause === 'stopped') }
     const { restart, schedule } = wanted.care
-    const usual = judgeEnd({ ...run, ...history, loops: this.#loops, restart })
+    const migrates = isMigration(this.#context.home, this.#set.id)
+    const usual = judgeEnd({ ...run, ...history, loops: this.#loops, restart, migrates })
     const excused = usual.finding.state !== 'ready' && this.#context.plannedStops.excuse(this.#set, name, exit, restart)
     if (excused) this.#budgetFromMs = exit.endedAtMs + 1
     const { finding, restMs } = excused || usual

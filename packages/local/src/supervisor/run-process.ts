@@ -14,6 +14,7 @@ import { containerOf } from '../state/container-records.ts'
 import type { DesiredReplica, Launch } from '../state/desired-set.ts'
 import { isNodeProgram } from '../state/render-desired.ts'
 import type { ProcessExit, ReplicaStatus } from '../state/set-status.ts'
+import { staleLockVariables } from './postgres-lock.ts'
 import type { Program } from './program-place.ts'
 import { explainStartFailure } from './start-failure.ts'
 
@@ -40,7 +41,7 @@ export async function startProcess({ launch, program, inherited, logPath, onStar
   // The client of a container would take some variables for its own settings. Python buffers what it prints to a file.
   const own = container
     ? { ...program.variables, [dataDirectoryVariable]: dataDirectory }
-    : { PYTHONUNBUFFERED: '1', ...environment }
+    : { PYTHONUNBUFFERED: '1', ...staleLockVariables(dataDirectory), ...environment }
   const env: Record<string, string> = { ...inherited, ...own }
   const log = openSync(logPath, 'a', 0o600)
   try {

@@ -42,6 +42,7 @@ test.each([
   const reasons: string[] = []
   const gone = Promise.withResolvers<void>()
   const runner: ReplicaRunner = new ReplicaRunner({
+    setId: 'processes/job',
     context: {
       home,
       log: () => undefined,

@@ -42,7 +42,7 @@ export function createSetRunner(
       write()
       onReplicaGone()
     }
-    runners.set(status.ordinal, new ReplicaRunner({ context, status, onChange: write, onGone }))
+    runners.set(status.ordinal, new ReplicaRunner({ context, setId: initial.id, status, onChange: write, onGone }))
   }
   for (const status of initial.replicas) adopt(status)
   return {

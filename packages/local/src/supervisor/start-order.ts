@@ -2,6 +2,7 @@ import { stoppedReason } from '@windlass/target/observation'
 import { phases } from '@windlass/target/resource'
 import type { DesiredSet } from '../state/desired-set.ts'
 import type { StartRules } from '../state/start-rules.ts'
+import { interrupted } from './judge-end.ts'
 import type { SetRunner } from './set-runner.ts'
 
 interface Boot {
@@ -31,6 +32,8 @@ export function awaitedSet(desired: DesiredSet, { all, runners, rules }: Boot): 
     if (isRetried && startedNeeds.includes(id) && hasStarted(id)) return false
     const found = runners.get(id)?.replicas.map(({ status }) => status.readiness) ?? []
     if (found.length > 0 && found.every(({ reason }) => reason === stoppedReason)) return false
+    // The programs that ran before an interrupted migration serve again.
+    if (found.some(({ reason }) => reason === interrupted.reason)) return false
     const states = found.map(({ state }) => state)
     if (replicas.length === 0 || states.includes('ready')) return false
     const isEarlier = other !== undefined && phases.indexOf(other.phase) < phases.indexOf(order.phase)

@@ -18,7 +18,8 @@ import { findUpgrade, refuseEarlyChanges, settleUpgrade, type UpgradingResult } 
 
 /** Deploys a stack file. Most stacks need one release, which {@link deployStack} renders and runs. */
 export async function deployFile(given: DeployOptions): Promise<UpgradingResult> {
-  if (!given.flags.dryRun && given.intent.kind === 'deploy') await resumeFirst(given)
+  if (!given.flags.dryRun && given.intent.kind === 'deploy')
+    await resumeFirst(given, async () => (await planDeploy(given)).plan.rendered)
   // An upgrade at a halt height may be left to the watcher. The rest of the stack is deployed now.
   const whole = withRepeatingCommand(given)
   const upgrade = await findUpgrade(whole)

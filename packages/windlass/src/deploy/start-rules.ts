@@ -26,7 +26,11 @@ export function startRulesOf(
       own.every(({ name }) => holdersIn(need).some((needed) => startedNeeds.get(name)?.includes(needed.name)))
     const isRead = own.some(({ name }) => startedNeeds.has(name))
     const startsFirst = kind === 'watcher' || kind === 'ingress'
-    return [id, { startsFirst, isRestartable, startedNeeds: isRead ? needs.filter(isOnlyStarted) : undefined }]
+    const isMigration = (kind === 'job' && migrators.get(id)?.kind === 'job') || undefined
+    return [
+      id,
+      { startsFirst, isRestartable, isMigration, startedNeeds: isRead ? needs.filter(isOnlyStarted) : undefined },
+    ]
   })
   return Object.fromEntries(rules)
 }

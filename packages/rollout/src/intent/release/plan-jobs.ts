@@ -6,7 +6,7 @@ import type { DraftOptions } from '../../change/intent.ts'
 import type { DueUpgrade } from '../../check/release/release-facts.ts'
 import { startsProgram } from '../../plan/data/changed-data.ts'
 import type { Plan } from '../../plan/plan.ts'
-import { unfinishedReleases } from '../../records/history.ts'
+import { interruptedMigrations } from '../../records/interrupted-migrations.ts'
 import { repeatableSetups } from '../../records/lost-setups.ts'
 import type { Release } from '../../records/release.ts'
 import { migratingJobs, undoneJobs } from '../../records/restored-jobs.ts'
@@ -54,27 +54,21 @@ export async function planJobs(
   }
 }
 
-/** Warns before one machine runs a declared migration with the default retries, which were released and cannot change. */
-function retryWarnings({ description }: DescribedRelease, { operations }: Plan): readonly string[] {
-  const { target, components } = storedStack(description)
-  const started = new Set(operations.filter(startsProgram).map(({ component }) => component))
-  return [...started].flatMap((name) => {
-    const { kind, migrates, retries } = components[name] ?? {}
-    if (target !== 'local' || kind !== 'job' || migrates !== true || retries !== defaultRetries) return []
+/** Warns before one machine runs a migration with the default retries, which were released and cannot change. */
+function retryWarnings(wanted: DescribedRelease, { operations }: Plan): readonly string[] {
+  const { target, components } = storedStack(wanted.description)
+  const started = new Set(operations.filter(startsProgram).map(({ resource }) => resource))
+  return migratingJobs(wanted).flatMap(({ resource: { id, component: name } }) => {
+    const { kind, retries } = components[name] ?? {}
+    if (target !== 'local' || kind !== 'job' || !started.has(id) || retries !== defaultRetries) return []
     return `If ${name} fails, it is started ${retries} more times, and each attempt may change data again. To prevent that, set \`retries: 0\`.`
   })
 }
 
-/** Warns of a migration that a power cut has interrupted. The machine starts it again together with everything else. */
-function interruptionWarnings(
-  releases: readonly Release[],
-  { isAllStopped, resources }: Observation,
-): readonly string[] {
-  const [unfinished] = unfinishedReleases(releases)
-  if (!isAllStopped || unfinished === undefined) return []
-  return migratingJobs(unfinished).flatMap(({ resource: { id, digest, component } }) => {
-    const isOpen = resources.some((one) => one.id === id && one.digest === digest && one.readiness.state !== 'ready')
-    if (!isOpen) return []
-    return `${component} did not complete in release ${unfinished.number}, and starts again from its beginning. Unless it uses a transaction, check the data afterwards.`
-  })
+/** Warns that a deploy repeats a migration that a power cut has interrupted. */
+function interruptionWarnings(releases: readonly Release[], observation: Observation): readonly string[] {
+  return interruptedMigrations(releases, observation).map(
+    ({ component, release }) =>
+      `${component} did not complete in release ${release}, and starts again from its beginning. Unless it uses a transaction, check the data afterwards.`,
+  )
 }

@@ -10,6 +10,7 @@ import { serves } from '../../../plan/replica-state.ts'
 import { breakingMigrationOf } from '../../../records/breaking-migration.ts'
 import { isBroken } from '../../../records/failed-checks.ts'
 import { latestRelease, unfinishedReleases } from '../../../records/history.ts'
+import { hasLostPower } from '../../../records/interrupted-migrations.ts'
 import type { Release } from '../../../records/release.ts'
 import { backupsFor } from '../../../records/release-backups.ts'
 import { type ChangedStore, stepPlaceOf } from './backup-steps.ts'
@@ -110,9 +111,9 @@ function mayBeMigrating(
   const resumes = (id: string) => {
     const observed = observation.resources.find((one) => one.id === id)
     const isGood = last.rendered.resources.some((one) => one.id === id && one.digest === observed?.digest)
-    return observed !== undefined && !isGood && !observed.replicas.some(serves)
+    return observed !== undefined && !isGood && !observed.replicas.some(serves) && hasLostPower(observed, observation)
   }
-  return observation.isAllStopped === true && data.change.migrators.some(({ resource }) => resumes(resource.id))
+  return data.change.migrators.some(({ resource }) => resumes(resource.id))
 }
 
 /** Whether a component has no data yet, or only what an earlier release of the same deploy has created. */
