@@ -332,6 +332,12 @@ export const checkScenarios: Partial<Record<UnverifiedKind, CheckScenario>> = {
       return () => stack.edit('sim/app')
     },
   },
+  'untested-worker': {
+    async open(stack) {
+      await reportCheck(stack, checkOf('untested-worker', { subject: 'app' }))
+      return () => stack.edit('sim/app')
+    },
+  },
   'unused-change': {
     async open(stack) {
       await stack.edit(adopted, { body: { replicas: 0 } }).deploy()

@@ -123,6 +123,7 @@ export const unverifiedKinds = [
   'unread-signers',
   'unread-stack',
   'unserved',
+  'untested-worker',
   'unused-change',
   'upgrade-program',
 ] as const

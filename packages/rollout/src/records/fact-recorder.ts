@@ -40,6 +40,8 @@ export async function readEarlierFacts(
  * for this command, and `flush` tries again.
  */
 export class FactRecorder {
+  /** Maps a component to a request that its old version now fails, and its new one passes. Only this command knows that. */
+  readonly outdated = new Map<string, string>()
   readonly #context: TargetContext
   readonly #release: Release
   /** The migration jobs that the release starts, by the id of that operation. */

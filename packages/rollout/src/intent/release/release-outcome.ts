@@ -84,7 +84,8 @@ export async function readOutcome(
     state,
     fault: fault?.kind,
     decision: decided?.decision,
-    endangersOthers: risks.some((name) => !uses(fault?.component, name)),
+    endangersOthers:
+      decided?.circumstances.outdated !== undefined || risks.some((name) => !uses(fault?.component, name)),
     isUntested: risks.length > 0 || (working && lateMigrationAfter(working, releases, migrations)) !== undefined,
     needsOldData: hasFailedOnData || (breaking.length > 0 && isDown(result, state, breaking)),
     mayHaveDamagedData:

@@ -33,6 +33,7 @@ import type { ReleaseEnd, ReleaseRun } from './release-context.ts'
 import { type FailedRun, type FailureEnd, rollBack } from './roll-back.ts'
 import { jobsToRerun } from './rollback-jobs.ts'
 import { settleHolds } from './settle-holds.ts'
+import { untestedWorkers } from './untested-workers.ts'
 
 interface ReleaseSettings {
   readonly obstacles: Omit<Circumstances, 'change'>
@@ -150,7 +151,7 @@ async function completed(
     result: { state: status, release: entry, remarks, decided },
     entry,
     stays: ofRollback ?? (hasFailed ? await backupsOfMigrations(run) : []),
-    unverified: unverifiedAmong(later),
+    unverified: [...unverifiedAmong(later), ...untestedWorkers(run.release, run.current, ofRollback ?? [])],
     rechecked: { results: [...results, ...later], decided, testRequests: checks?.measurement() },
     left: hasFailed ? leftForWorkflows(run) : undefined,
   }
@@ -232,7 +233,10 @@ async function recover(
       ? []
       : (await effectsOfFailure(run, run.fallback.release.number, attempt)).map((one) => withAttempts(one, evidence))
   const aftermath = { ...end.aftermath, keepsData: stays.length > 0 }
-  const unverified = (aftermath.kind === 'rolled-back' && aftermath.unverified) || []
+  const unverified =
+    aftermath.kind === 'rolled-back'
+      ? [...(aftermath.unverified ?? []), ...untestedWorkers(run.fallback?.release, release, stays)]
+      : []
   const summary = failureParagraph({
     release: release.number,
     operations: plan.operations,

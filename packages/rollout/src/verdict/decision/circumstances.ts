@@ -24,7 +24,7 @@ export async function decideOn(run: VerifiedRun, fault: Fault): Promise<DecidedF
 
 async function circumstancesOf(run: VerifiedRun, fault: Fault): Promise<Circumstances> {
   if (run.stage !== 'release') return { change: 'other' }
-  const { migrations = [], breaking = [] } = run.facts ?? {}
+  const { migrations = [], breaking = [], outdated = [] } = run.facts ?? {}
   const { operations } = reachOf(run)
   return {
     ...run.wayBack?.obstacles,
@@ -32,6 +32,7 @@ async function circumstancesOf(run: VerifiedRun, fault: Fault): Promise<Circumst
     change: isDeploy(run) ? 'deploy' : 'rollback',
     breakingMigration: breaking.find(({ job }) => operations.some(({ resource }) => resource === job))?.component,
     replacesWorkingService: await replacesWorkingService(run, fault),
+    outdated: [...outdated].map(([component, request]) => ({ component, request }))[0],
     lateMigration: lateMigrationBefore(run, fault),
     chainPastNewFork: await chainPastNewFork(run),
   }

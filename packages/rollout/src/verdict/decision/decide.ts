@@ -19,6 +19,8 @@ export interface Circumstances extends UndoRisks {
   readonly breakingMigration?: string | undefined
   /** Whether a rollback would replace a service that works with a version that is known to fail on today's data. */
   readonly replacesWorkingService?: boolean | undefined
+  /** The old version of this component has begun to fail a request that its new one passes. */
+  readonly outdated?: { readonly component: string; readonly request: string } | undefined
   /** The hook at fault follows this migration, which is a post-upgrade hook too. */
   readonly lateMigration?: string | undefined
   readonly isMigrating?: boolean | undefined
@@ -63,6 +65,8 @@ const because = {
     `any client can provoke errors. If that is the cause, confirm it with \`windlass verify --checked ${component}\``,
   breaking: (it: Pick<Case, 'breakingMigration'>) =>
     it.breakingMigration && `the old version fails on the data that ${it.breakingMigration} has migrated`,
+  outdated: ({ outdated }: Case) =>
+    outdated && `the old version of ${outdated.component} now fails ${outdated.request}, which the new one passes`,
   late: (it: Case) =>
     it.lateMigration && `${it.lateMigration} has migrated data, and no old pod was left to be tested on it`,
   fork: (it: Case) => it.chainPastNewFork && `${it.chainPastNewFork} may have blocks that the old genesis contradicts`,
@@ -84,12 +88,14 @@ export const decisionTable: readonly Row[] = [
   row('A check gets no response at the end of the release', 'keep', (it) => it.kind === 'silent' && because.silent),
   row('A check or the ingress fails in a rollback, restart or restore', 'keep', (it) => (isCheck(it) || it.kind === 'ingress') && it.change !== 'deploy' && because.notDeploy),
   row('A check fails, and the old version fails on the migrated data', 'keep', (it) => isCheck(it) && (because.breaking(it) || (it.replacesWorkingService && because.oldVersion))),
+  row('A check fails, and the old version has begun to fail a request that the new one passes', 'keep', (it) => isCheck(it) && because.outdated(it)),
   row('A check fails, and the release has changed a node or a signer', 'keep', (it) => isCheck(it) && (because.node(it) || because.signer(it))),
   row('A check fails, and a database, or another container with data that is not at fault, has a new image', 'keep', (it) => isCheck(it) && because.store(it)),
   row('A check fails, and a service with `migrates: true` has changed in more than its variables and secrets', 'keep', (it) => isCheck(it) && because.program(it)),
   row('A check fails, and the old version was not tested on the data of a changed migration job', 'keep', (it) => it.kind === 'check' && because.untested(it)),
   row('PostgreSQL has started on other data, in another major version', 'stop', (it) => it.kind === 'other-major-version' && because.majorVersion),
   row('A rollback would replace a working service with a version that fails on the migrated data', 'stop', (it) => it.replacesWorkingService && because.oldVersion),
+  row('The old version of a service has begun to fail a request that the new one passes, and another component fails', 'stop', (it) => it.component !== it.outdated?.component && because.outdated(it)),
   row('A hook fails after a migration in a post-upgrade hook', 'stop', because.late),
   row('A node of Windlass may have blocks under its new genesis that the old one contradicts', 'stop', because.fork),
   row('A replica may still be migrating its data', 'stop', (it) => it.isMigrating),

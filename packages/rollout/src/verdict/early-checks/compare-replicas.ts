@@ -11,6 +11,7 @@ import { leastRoundMs, roundMs } from '../requests/test-client.ts'
 import { isWrongResponse, mayBeStarting } from '../requests/wrong-responses.ts'
 import { descriptionOf, mayWait, patienceHint, reachOf, type VerifiedRun } from '../verified-run.ts'
 import type { FirstPodErrors } from './first-pod-errors.ts'
+import { findOutdatedRequest } from './outdated-version.ts'
 import { ReplicaPatience } from './replica-patience.ts'
 import type { VersionPair } from './version-pair.ts'
 
@@ -37,7 +38,7 @@ export type ComparisonResult = FailedResult | { readonly state: 'passed' | 'unde
 
 /**
  * Repeats requests until the new version of a workload passes all that the old one passes, or its time is over. Whatever cannot be
- * compared here is left to the final checks.
+ * compared here is left to the final checks. So is a version whose predecessor no longer works, because its clients need it at once.
  */
 export async function compareReplicas(
   run: VerifiedRun,
@@ -57,8 +58,11 @@ export async function compareReplicas(
       patience.restart()
       continue
     }
-    const worst = await worstRegression(tests, pair)
-    if (worst === undefined) return { state: 'passed' }
+    const { worst, passed } = await compareOnce(tests, pair)
+    // Only a release that may fail needs to know whether it could be rolled back.
+    const outdated = passed.length < tests.length ? await findOutdatedRequest(run, passed, pair) : undefined
+    if (outdated) run.facts?.outdated.set(component, outdated.name)
+    if (worst === undefined || outdated) return { state: 'passed' }
 
     const { test, result, detail } = worst
     if (result.status !== undefined && pair.hasClients && isConclusive(worst))
@@ -90,14 +94,19 @@ export function resultOfRegression(
   }
 }
 
-/** Sends each request once, and returns the clearest case in which only the new version fails. */
-export async function worstRegression(
+/** Sends each request once. Returns those that the new version passes, and the clearest case in which only it fails. */
+export async function compareOnce(
   tests: readonly ReplicaRequest[],
   pair: VersionPair,
-): Promise<Regression | undefined> {
-  const regressions = (await Promise.all(tests.map((test) => regressionOf(test, pair)))).flat()
+): Promise<{ readonly passed: readonly ReplicaRequest[]; readonly worst: Regression | undefined }> {
+  const results = await Promise.all(
+    tests.map(async (test) => ({ test, result: afterLoadedScripts(await pair.next.ask(test)) })),
+  )
+  const passed = results.filter(({ test, result }) => works({ ...test, ...result })).map(({ test }) => test)
+  const failed = results.filter(({ test, result }) => !passed.includes(test) && !result.isRateLimited)
+  const regressions = (await Promise.all(failed.map(({ test, result }) => regressionOf(test, result, pair)))).flat()
   const conclusive = regressions.filter(isConclusive)
-  return conclusive.find(({ result }) => result.status !== 503) ?? conclusive[0] ?? regressions[0]
+  return { passed, worst: conclusive.find(({ result }) => result.status !== 503) ?? conclusive[0] ?? regressions[0] }
 }
 
 /** Whether a regression shows a fault. A request may not have arrived, and a default request may have met a maintenance page. */
@@ -105,9 +114,11 @@ export function isConclusive({ test, result }: Regression): boolean {
   return result.state !== 'unseen' && (result.status !== 503 || test.check !== undefined)
 }
 
-async function regressionOf(test: ReplicaRequest, { old, next }: VersionPair): Promise<readonly Regression[]> {
-  const result = afterLoadedScripts(await next.ask(test))
-  if (result.isRateLimited || works({ ...test, ...result })) return []
+async function regressionOf(
+  test: ReplicaRequest,
+  result: Judgement,
+  { old, next }: VersionPair,
+): Promise<readonly Regression[]> {
   // No client may need the path `/` of a service without a route.
   if (test.probePort !== undefined && result.state !== 'unseen' && !faultStatuses.includes(result.status ?? 0))
     return []

@@ -92,7 +92,10 @@ async function checkedApi(statusOf: (call: Call) => number | 'hangs', first: Edi
       { ...workload(api, 3), rolling: { kind: 'in-turn' } },
     ]
     const description = stackOf({
-      ...(schema !== undefined && { migrate: { kind: 'job', image: 'app', before: ['api'], migrates: true } }),
+      ...(schema !== undefined && {
+        migrate: { kind: 'job', image: 'app', before: worker ? ['api', 'worker'] : ['api'], migrates: true },
+      }),
+      ...(worker && { worker: { kind: 'service', image: 'app' } }),
       api: { kind: 'service', image: 'app', ports: { api: 8080 }, checks: [{ get: path, headers }], ...settings },
     })
     const interruption = new AbortController()
@@ -120,6 +123,24 @@ test('a version that answers 500 gets one replica, and is rolled back', async ()
   const what = expect.stringMatching(/new replica api-2, .* answers 500 .* old api-0 passes/)
   expect(await deploy({ version: 2 })).toMatchObject({ state: 'rolled-back', verdict: { cause: { what } } })
   expect([seen.mostNewReplicas, versions()]).toEqual([1, [1, 1, 1]])
+})
+
+test.each([
+  ['fails another request for good', (version: number, isMigrated: boolean) => version === 2 || !isMigrated, [2, 2, 2]],
+  ['keeps working', () => true, [1, 1, 1]],
+])('a version with a broken page, whose predecessor %s once it has started', async (_, passes, versions) => {
+  let isMigrated = false
+  const statusOf = ({ version, path }: Call) => {
+    isMigrated ||= version === 2
+    return (path === '/items/about' ? version === 1 : passes(version, isMigrated)) ? 200 : 500
+  }
+  const settings = { checks: [{ get: '/items' }, { get: '/items/about' }] }
+  const api = await checkedApi(statusOf, { version: 1, settings })
+  const outcome = versions[0] === 2 ? kept('the old version of api now fails /items') : { state: 'rolled-back' }
+  const result = await api.deploy({ version: 2, settings })
+  expect(result).toMatchObject(outcome)
+  expect(JSON.stringify(result.verdict.next)).not.toContain('rollback')
+  expect(api.versions()).toEqual(versions)
 })
 
 test('a first replica that cannot be reached for a while does not pass untested', async () => {
@@ -241,6 +262,18 @@ test.each([
     const choose = () => rollbackDestination({ releases }).number
     if (typeof result === 'string') expect(choose).toThrow(result)
     else expect(choose()).toBe(result)
+  },
+)
+
+test.each([
+  [2, [expect.objectContaining({ kind: 'untested-worker', subject: 'worker' })]],
+  [1, []],
+])(
+  'a rollback names the workers that nothing has tested on the data of a changed migration (schema %i)',
+  async (schema, unverified) => {
+    const { deploy } = await checkedApi(hasTypo, { version: 1, schema: 1, worker: 'good' })
+    const result = await deploy({ version: 2, schema, worker: 'good' })
+    expect(result).toMatchObject({ state: 'rolled-back', verdict: { unverified } })
   },
 )
 

@@ -5,11 +5,11 @@ import { leastRoundMs, roundMs } from '../requests/test-client.ts'
 import { descriptionOf, mayWait, observeMsOf, type VerifiedRun } from '../verified-run.ts'
 import {
   type Comparison,
+  compareOnce,
   compareReplicas,
   isConclusive,
   type Regression,
   resultOfRegression,
-  worstRegression,
 } from './compare-replicas.ts'
 
 /** A version that works only without clients would otherwise get and lose them forever. */
@@ -25,7 +25,7 @@ export async function checkUnderTraffic(
   comparison: Comparison,
 ): Promise<FailedResult | undefined> {
   const { target, signal } = run
-  for (let attempt = 1; ; attempt++) {
+  for (let attempt = 1; !run.facts?.outdated.has(workload.component); attempt++) {
     const regression = await awaitRegression(run, comparison)
     if (regression === undefined) return undefined
     await target.probation?.begin(workload, signal)
@@ -34,6 +34,7 @@ export async function checkUnderTraffic(
     if (result.state === 'failed') return result
     await target.probation?.end(workload, signal)
   }
+  return undefined
 }
 
 /** Returns a regression that begins within the observation period, and lasts for several rounds. */
@@ -46,7 +47,7 @@ async function awaitRegression(run: VerifiedRun, { tests, findPair }: Comparison
     await clock.sleep({ ms: failedRounds > 0 ? pauseMs : Math.min(pauseMs, endMs - clock.nowMs()), signal })
     const pair = await findPair(run)
     if (pair === undefined) return undefined
-    const regression = await worstRegression(tests, pair)
+    const { worst: regression } = await compareOnce(tests, pair)
     failedRounds = regression && isConclusive(regression) ? failedRounds + 1 : 0
     if (failedRounds === leastOutage.failures) return regression
   }

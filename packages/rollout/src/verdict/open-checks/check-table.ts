@@ -25,6 +25,7 @@ import {
   hasRecovered,
   hasRepairedSettings,
   hasRunWithServices,
+  isDeployedAgain,
   isJudgedAgain,
   isMeasuredAgain,
   isMigrationSettled,
@@ -248,9 +249,7 @@ export const checkTable: Readonly<Record<UnverifiedKind, CheckRow>> = {
     subject: 'component',
     meaning: 'A rollback did not restore an executable that was overwritten',
     next: 'install the former one, and run `windlass deploy`',
-    isSettled: ({ subject }, { run }) =>
-      run?.stage === 'release' &&
-      run.operations.some(({ kind, component }) => kind === 'apply' && component === subject),
+    isSettled: isDeployedAgain,
     isCheckableByHand: true,
   },
   'load-balancer': {
@@ -352,6 +351,14 @@ export const checkTable: Readonly<Record<UnverifiedKind, CheckRow>> = {
     next: 'repair the cause that `windlass diagnose` shows, or stop the component',
     isSettled: isServedAgain,
     command: diagnoseUntilReady,
+  },
+  'untested-worker': {
+    lifetime: 'event',
+    subject: 'component',
+    meaning: 'A rollback has returned a worker to migrated data, on which nothing has tested it',
+    next: 'check that it does its work, or deploy a correction',
+    isSettled: isDeployedAgain,
+    isCheckableByHand: true,
   },
   'unused-change': {
     lifetime: 'event',

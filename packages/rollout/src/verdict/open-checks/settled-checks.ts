@@ -160,3 +160,9 @@ export function isMeasuredAgain({ subject }: Unverified, { run, release }: Check
   )
   return reach.affects({ component: subject, backends: [subject] })
 }
+
+export function isDeployedAgain({ subject }: Unverified, { run }: CheckContext): boolean {
+  return (
+    run?.stage === 'release' && run.operations.some(({ kind, component }) => kind === 'apply' && component === subject)
+  )
+}

@@ -1,0 +1,47 @@
+import { readBaseline } from '../../gates/baseline-record.ts'
+import type { Judgement } from '../../routes/judge-response.ts'
+import type { ReplicaRequest } from '../../routes/replica-requests.ts'
+import { faultStatuses, works } from '../../routes/route-history.ts'
+import { leastOutage } from '../../routes/samples.ts'
+import { roundMs } from '../requests/test-client.ts'
+import type { VerifiedRun } from '../verified-run.ts'
+import type { VersionPair } from './version-pair.ts'
+
+/**
+ * Finds a request that the old version passed before the release, and now fails repeatedly while the new one passes it. A program that
+ * migrates at its start does that, whether or not it is declared. `passed` are the requests that the new version has just passed.
+ */
+export async function findOutdatedRequest(
+  run: VerifiedRun,
+  passed: readonly ReplicaRequest[],
+  { old, next }: VersionPair,
+): Promise<ReplicaRequest | undefined> {
+  const { target, clock, signal } = run
+  const failsOnOld = async (test: ReplicaRequest) => isError(test, await old.ask(test))
+  const failsOnlyOnOld = async (test: ReplicaRequest) =>
+    (await failsOnOld(test)) && works({ ...test, ...(await next.ask(test)) })
+
+  let suspects = await those(passed, failsOnOld)
+  if (suspects.length === 0) return undefined
+  const { routesBeforeChange = [] } = await readBaseline(target.records, signal)
+  suspects = suspects.filter(({ id }) => routesBeforeChange.includes(id))
+  for (let failures = 1; failures < leastOutage.failures && suspects.length > 0; failures++) {
+    await clock.sleep({ ms: roundMs, signal })
+    suspects = await those(suspects, failsOnlyOnOld)
+  }
+  return suspects[0]
+}
+
+/** Whether a response is wrong. A time-out, a 503 or a rate limit shows only that a program is busy. */
+function isError(test: ReplicaRequest, result: Judgement): boolean {
+  const { status = 0 } = result
+  return !works({ ...test, ...result }) && (faultStatuses.includes(status) || (status >= 200 && status < 300))
+}
+
+async function those(
+  tests: readonly ReplicaRequest[],
+  holds: (test: ReplicaRequest) => Promise<boolean>,
+): Promise<readonly ReplicaRequest[]> {
+  const results = await Promise.all(tests.map(holds))
+  return tests.filter((_, index) => results[index])
+}
