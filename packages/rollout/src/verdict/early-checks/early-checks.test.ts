@@ -139,7 +139,7 @@ test.each([
   const outcome = versions[0] === 2 ? kept('the old version of api now fails /items') : { state: 'rolled-back' }
   const result = await api.deploy({ version: 2, settings })
   expect(result).toMatchObject(outcome)
-  expect(JSON.stringify(result.verdict.next)).not.toContain('rollback')
+  expect(JSON.stringify(Object(result).verdict.next)).not.toContain('rollback')
   expect(api.versions()).toEqual(versions)
 })
 
