@@ -65,6 +65,27 @@ test('a quota with room for one extra pod lets a test pod and its successor run 
   expect(await statuses()).toEqual(['201', '201'])
 })
 
+test('a failed test leaves a hot fix that its release would have overwritten', async () => {
+  const { place, run, field, statuses } = await adoptedChart(1, hasty)
+  await run('set', 'env', 'deployment/api', 'STATUS=202')
+  await run('rollout', 'status', 'deployment/api')
+  const generation = await field('.metadata.generation')
+  await place.ends(3, 'deploy', '--set', 'status=500')
+  expect([await statuses(), await field('.metadata.generation')]).toEqual([['202'], generation])
+})
+
+test('a rollout whose old pods take long to end finishes under a quota with one spare pod', async () => {
+  const { place, run, statuses } = await adoptedChart(2, hasty)
+  const containers = [{ name: 'api', lifecycle: { preStop: { sleep: { seconds: 22 } } } }]
+  const spec = { strategy: { rollingUpdate: { maxUnavailable: 1 } }, template: { spec: { containers } } }
+  await run('patch', 'deployment/api', '--patch', JSON.stringify({ spec }))
+  await run('rollout', 'status', 'deployment/api')
+  await run('create', 'quota', 'pods', '--hard=pods=3')
+  await expect.poll(() => run('get', 'quota/pods', '-o', 'jsonpath={.status.used.pods}')).toBe('2')
+  await place.ends(0, ...good)
+  expect(await statuses()).toEqual(['201', '201'])
+})
+
 test('the rollout is held if a Service of others publishes unready pods, or the account may not create pods', async () => {
   const { place, run } = await adoptedChart(1, hasty)
   const overrides = JSON.stringify({ spec: { publishNotReadyAddresses: true } })

@@ -334,7 +334,7 @@ export const checkScenarios: Partial<Record<UnverifiedKind, CheckScenario>> = {
   },
   'untested-worker': {
     async open(stack) {
-      await reportCheck(stack, checkOf('untested-worker', { subject: 'app' }))
+      await reportCheck(stack, checkOf('untested-worker', { subject: 'app', command: 'windlass deploy' }))
       return () => stack.edit('sim/app')
     },
   },

@@ -3,18 +3,7 @@ import { type ObservedReplica, type Readiness, stoppedReadiness, withCondition }
 import type { IDaemonSet, IDeployment } from 'kubernetes-models/apps/v1'
 import type { IJob } from 'kubernetes-models/batch/v1'
 import type { IPod } from 'kubernetes-models/v1'
-import {
-  firstSeenMs,
-  hasEnded,
-  isObserved,
-  type Live,
-  type LiveEvent,
-  type LiveObject,
-  lastEvent,
-  lastSeenMs,
-  ownerUid,
-  timeMs,
-} from '../api/live/live-object.ts'
+import { hasEnded, isObserved, type Live, type LiveObject, ownerUid, timeMs } from '../api/live/live-object.ts'
 import { appliedAtMs, digestAnnotation, restartBudgetAnnotation } from '../api/ownership.ts'
 import { inOrder, presentPods } from '../pods/component-pods.ts'
 import { isHeld } from '../pods/held-rollout.ts'
@@ -29,9 +18,10 @@ import {
 } from '../pods/stopped-pods.ts'
 import { withoutReadinessGate } from '../pods/test-pod.ts'
 import { failed, progressing, ready, type WorkloadJudge, worst } from './judge.ts'
-import { refusalIn, unreachableHostsIn } from './messages.ts'
+import { unreachableHostsIn } from './messages.ts'
 import type { ObjectIndex } from './object-index.ts'
 import { lastEndOf, podReadiness, restartsOf } from './pod.ts'
+import { judgeRefusal, type Replicas, refusalOfJob } from './refused-pods.ts'
 
 const revisionAnnotation = 'deployment.kubernetes.io/revision'
 
@@ -59,6 +49,7 @@ export const judgeDeployment: WorkloadJudge<Live<IDeployment>> = (deployment, in
     testPod: observedTestPod(deployment, index, replicas.length),
     ...judgeCount(deployment, index, {
       wanted: deployment.spec?.replicas ?? 1,
+      hasOlderReplicaSet: sets.length > 1,
       replicas: moves ? replacing(deployment, replicas) : replicas,
     }),
   }
@@ -168,6 +159,8 @@ export const judgeJob: WorkloadJudge<Live<IJob>> = (job, index) => {
     return { ...replica, readiness, restarts: replica.restarts + attempts }
   })
   const readiness = jobReadiness(job, replicas)
+  const refused = pods.length === 0 && readiness.reason === 'Running' ? refusalOfJob(job, index) : undefined
+  if (refused) return { readiness: refused, replicas }
   return { readiness, replicas: replicasOfJob(job, readiness, replicas) }
 }
 
@@ -215,20 +208,6 @@ function jobReadiness(job: Live<IJob>, replicas: readonly ObservedReplica[]): Re
   return progressing('Running', bad === undefined || bad.state === 'ready' ? 'is running' : bad.detail, sinceMs)
 }
 
-/** How long the creation of pods may be refused: pods that are being deleted may make room. */
-const refusalMs = 15_000
-/**
- * Pods may be refused for longer if there are as many older pods as desired: one of them has to go first, and they
- * serve meanwhile.
- */
-const surgeRefusalMs = 90_000
-
-interface Replicas {
-  /** The desired number. */
-  readonly wanted: number
-  readonly replicas: readonly ObservedReplica[]
-}
-
 function judgeCount(workload: LiveObject, index: ObjectIndex, counted: Replicas) {
   return {
     desiredReplicas: counted.wanted,
@@ -238,8 +217,8 @@ function judgeCount(workload: LiveObject, index: ObjectIndex, counted: Replicas)
 }
 
 /** The readiness of a workload, by that of its replicas and by their number. */
-function workloadReadiness(workload: LiveObject, index: ObjectIndex, { wanted, replicas }: Replicas): Readiness {
-  const { nowMs, limits } = index.seen
+function workloadReadiness(workload: LiveObject, index: ObjectIndex, counted: Replicas): Readiness {
+  const { wanted, replicas } = counted
   const appliedMs = appliedAtMs(workload)
   if (!isObserved(workload)) return progressing('Pending', 'waiting for its controller', appliedMs)
   // An outdated pod only waits for its successor, whose state says more.
@@ -249,27 +228,14 @@ function workloadReadiness(workload: LiveObject, index: ObjectIndex, { wanted, r
   const { length } = replicas
   // An outdated replica serves until a current pod replaces it, and that pod may be the refused one.
   if (length < wanted || replicas.some(({ readiness }) => readiness.reason === 'Updating')) {
-    const podsMs = index.podsOf(workload).map(({ metadata }) => timeMs(metadata.creationTimestamp))
-    const refused = refusalOf(index.eventsOf(workload), Math.max(appliedMs, ...podsMs))
-    if (refused !== undefined) {
-      const { detail, sinceMs } = refused
-      const isFinal = nowMs - sinceMs > (limits?.refusalMs ?? (length < wanted ? refusalMs : surgeRefusalMs))
-      return (isFinal ? failed : progressing)('FailedCreate', detail, sinceMs, refusalIn(detail))
-    }
+    const refused = judgeRefusal(workload, index, counted)
+    if (refused !== undefined) return refused
   }
   if (bad !== undefined && bad.state !== 'ready') return bad
   if (length < wanted) return progressing('Starting', `${length} of ${wanted} pods exist`, appliedMs)
   if (length > wanted) return progressing('Stopping', `${length - wanted} surplus pods are stopping`, appliedMs)
   const sinceMs = Math.max(0, ...replicas.map(({ readiness }) => readiness.sinceMs))
   return ready(wanted === 0 ? 'no replicas desired' : `${length} of ${wanted} pods are ready`, sinceMs || appliedMs)
-}
-
-/** Why pods have been refused since the workload was applied and got its last pod, in the words of the event. */
-function refusalOf(events: readonly LiveEvent[], fromMs: number) {
-  const refused = lastEvent(events, ['FailedCreate'])
-  if (refused === undefined || lastSeenMs(refused) < fromMs) return undefined
-  const detail = (refused.message ?? '').replace(/^(\(combined from similar events\): )?(Error creating: )?/, '')
-  return { detail, sinceMs: Math.max(firstSeenMs(refused), fromMs) }
 }
 
 function withName({ name, readiness }: ObservedReplica): Readiness {

@@ -22,6 +22,7 @@ import { walkDirectory } from '../code/walk-directory.ts'
 import type { WrittenFiles } from '../code/written-files.ts'
 import { fileAt, ifReadable, isInside, realDirectory } from '../files/file-facts.ts'
 import type { Home } from '../files/home.ts'
+import { listed } from '../files/listed-names.ts'
 import type { DesiredSet } from '../state/desired-set.ts'
 import type { PreparedCode } from './prepare-code.ts'
 import { presentWrites } from './present-writes.ts'
@@ -240,12 +241,4 @@ export function codeNotes(home: Home, from: string, edits: EditNotes = 'per-repl
         `A program has written to ${shown(copy)} under an earlier version of Windlass. That data may exist nowhere else: move what you need to its directory.`,
     ),
   ]
-}
-
-const shownNames = 5
-
-/** The first few names, and the number of the others. */
-export function listed(names: readonly string[]): string {
-  const more = names.length - shownNames
-  return `${names.slice(0, shownNames).join(', ')}${more > 0 ? ` and ${more} more` : ''}`
 }

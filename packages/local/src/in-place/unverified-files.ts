@@ -12,13 +12,13 @@ import { mountedScripts, overlaysOf, unheldSettings } from '../compose/mounted-f
 import { mountedVersion } from '../compose/prepare-project.ts'
 import { entriesOf, fileAt, hashFile, ifReadable } from '../files/file-facts.ts'
 import { type Home, homeAt } from '../files/home.ts'
+import { listed } from '../files/listed-names.ts'
 import { borrowedDependencies, reachedWorkspace } from '../releases/checkout-reach.ts'
 import { replacedLinks, sharedOnlyLater } from '../releases/stranded-data.ts'
 import { appliedRelease, type DesiredReplica, readDesiredSets } from '../state/desired-set.ts'
 import { finishedAtMs } from '../state/finished-jobs.ts'
 import type { BuiltRelease } from '../state/release-directories.ts'
 import { readSetStatus } from '../state/set-status.ts'
-import { listed } from './code-advice.ts'
 
 type Found = Awaited<ReturnType<NonNullable<Target['unverifiedFiles']>>>
 

@@ -5,7 +5,7 @@ import type { ProcessSet } from '@windlass/target/process-set'
 import { isScript, isSkippedName } from '../code/file-kinds.ts'
 import { packageIn } from '../code/named-files.ts'
 import { entriesOf, fileAt, ifReadable, isDirectory, isInside } from '../files/file-facts.ts'
-import { listed } from '../in-place/code-advice.ts'
+import { listed } from '../files/listed-names.ts'
 import type { SourceRule } from '../state/release-directories.ts'
 import { sourcesRefused } from './list-sources.ts'
 

@@ -21,6 +21,8 @@ const maxLooks = 4
 export interface Confirmation extends Pick<Plan, 'rendered' | 'failedBefore' | 'bystanders'> {
   /** Ids of resources that may exist though they are not wanted: they are deleted later, or are none of this release. */
   readonly left: ReadonlySet<string>
+  /** Ids of resources that keep what others have changed. */
+  readonly untouched?: ReadonlySet<string>
   /** `yield`: fields that others manage may keep their values. */
   readonly owned?: 'refuse' | 'yield'
 }
@@ -58,7 +60,7 @@ function hadFailed(id: string, { failedBefore, rendered }: Confirmation): boolea
 
 async function compare(
   context: ConfirmContext,
-  { rendered, failedBefore, bystanders, left, owned = 'refuse' }: Confirmation,
+  { rendered, failedBefore, bystanders, left, untouched, owned = 'refuse' }: Confirmation,
 ): Promise<RunResult | { readonly state: 'confirmed'; readonly observation: Observation }> {
   const { target, clock, lost } = context
   try {
@@ -69,7 +71,7 @@ async function compare(
         continue
       }
       const differences = (seen.differences ?? []).filter(
-        (one) => isOtherVersion(one) && !(owned === 'yield' && hasOnlyAddedFields(one)),
+        (one) => isOtherVersion(one) && !untouched?.has(one.id) && !(owned === 'yield' && hasOnlyAddedFields(one)),
       )
       const observation = { ...seen, differences }
       const planned = planRelease({

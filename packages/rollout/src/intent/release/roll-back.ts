@@ -1,6 +1,7 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
 import { objectName } from '@windlass/target/object-traits'
+import type { Observation } from '@windlass/target/observation'
 import { change } from '../../change/change.ts'
 import type { Draft } from '../../change/intent.ts'
 import { refusalsInWords } from '../../check/check-plan.ts'
@@ -118,8 +119,10 @@ async function draftRollBack(run: FailedRun): Promise<Draft<Plan, { readonly att
   // The release has already waited for its migrations. A new check could not tell which unresponsive replicas had
   // answered before.
   const situation = await readSituation(context, { ...known, ignoresMigrations: true })
+  const untouched = untouchedHotFixes(restorable?.release, observation)
+  const differences = (observation.differences ?? []).filter(({ id }) => !untouched.has(id))
   return {
-    plan: planRollBack(run, restorable, situation),
+    plan: planRollBack(run, restorable, { ...situation, observation: { ...situation.observation, differences } }),
     situation,
     mayRunInPart: () => true,
     async begin(_changeContext, plan) {
@@ -130,7 +133,9 @@ async function draftRollBack(run: FailedRun): Promise<Draft<Plan, { readonly att
       // A failed write, for example because of a quota, must not prevent restoring service.
       await writeRelease({ records: target.records, signal: lost, release }).catch(() => lost.throwIfAborted())
       const confirms =
-        plan.obstacles.length > 0 ? undefined : ({ ...plan, left: existedBefore(run), owned: 'yield' } as const)
+        plan.obstacles.length > 0
+          ? undefined
+          : ({ ...plan, left: existedBefore(run), untouched, owned: 'yield' } as const)
       return {
         settings: {
           stage: 'rollback',
@@ -147,6 +152,21 @@ async function draftRollBack(run: FailedRun): Promise<Draft<Plan, { readonly att
       }
     },
   }
+}
+
+/** Finds the resources that others have changed, and that the failed release has not. Undoing that release leaves them as they are. */
+function untouchedHotFixes(
+  fallback: Release | undefined,
+  { resources, differences = [] }: Observation,
+): ReadonlySet<string> {
+  const hasFallback = (id: string) =>
+    fallback?.rendered.resources.some(
+      (one) => one.id === id && resources.some((seen) => seen.id === id && seen.digest === one.digest),
+    )
+  const fixed = differences.filter(
+    ({ id, changedBy, leftovers }) => changedBy.length > 0 && !leftovers && hasFallback(id),
+  )
+  return new Set(fixed.map(({ id }) => id))
 }
 
 /** Records the outcome of a rollback attempt. Here, `run.plan` is the rollback's plan. */

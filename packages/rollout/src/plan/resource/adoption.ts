@@ -30,7 +30,9 @@ export function adoptionRefusal(adoption: Adoption): Refusal | undefined {
   if (holder.kind === 'another-release')
     return {
       why: `${subject} already exists in the release ${holder.name}`,
-      hint: 'Choose another name, or remove it from that release first.',
+      hint: resource.id.startsWith('v1/Namespace/')
+        ? 'A namespace holds one stack. Add these components to that stack, and deploy each with --component, or use another namespace.'
+        : 'Choose another name, or remove it from that release first.',
     }
   if (holder.reconciler !== undefined)
     return {
