@@ -7,6 +7,8 @@ export const dailyLimitSchema = z.object({
   unit: z.string(),
   /** A limit that is `set` counts all payments to others, `recipient` those to one new recipient, and any other those to all new ones. */
   origin: z.enum(['set', 'record', 'recipient', 'balance', 'floor']),
+  /** In the status, the UTC day of the record from which a limit is learned, such as `2025-03-21`. */
+  recordDate: z.string().optional(),
 })
 
 /** The limits in force for one own address on one source. */

@@ -15,7 +15,8 @@ export function limitAmountText({ amount, unit }: Pick<DailyLimit, 'amount' | 'u
 
 /** Names a limit and where it came from: `27,000 dollars (twice its second highest day)`. */
 export function limitText(limit: DailyLimit): string {
-  return `${limitAmountText(limit)} (${origins[limit.origin]})`
+  const date = limit.recordDate === undefined ? '' : `, ${limit.recordDate}`
+  return `${limitAmountText(limit)} (${origins[limit.origin]}${date})`
 }
 
 const counted: Partial<Record<DailyLimit['origin'], string>> = { set: 'others', recipient: 'one new recipient' }

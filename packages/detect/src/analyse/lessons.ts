@@ -290,21 +290,30 @@ function clearedBy({ detector, addresses = [] }: Label['transaction']): string |
   return detector === 'known-attacker' ? addresses.find(({ role }) => role === 'attacker')?.address : undefined
 }
 
-/** Returns the addresses that a confirmed attack puts under watch. The caller of a monitored contract may be its owner. */
+/** Returns the addresses that a confirmed attack puts under watch. For a pool or router, those are the recipients of its proceeds. */
 function attackersOf(transaction: Label['transaction']): string[] {
-  const { detector, monitors, beneficiary, matches = [], addresses = [] } = transaction
+  const { payments = [] } = transaction
+  const attackers = suspectsOf(transaction).flatMap((suspect) => {
+    const routed = payments.filter(({ via }) => via === suspect)
+    return routed.length === 0 ? suspect : routed.filter((one) => !hasUnknownRecipients(one)).map(({ to }) => to)
+  })
+  return [...new Set(attackers)]
+}
+
+/** Returns the addresses that seem to have gained from an attack. The caller of a monitored contract may be its owner. */
+function suspectsOf(transaction: Label['transaction']): string[] {
+  const { detector, monitors, beneficiary, matches = [], addresses = [], payments = [] } = transaction
   if (monitors === undefined && detector !== 'monitor') {
     const hasThief = ['victim', 'thief'].every((wanted) => addresses.some(({ role }) => role === wanted))
-    // A thief may have the loot sent to another address.
-    const recipient = hasThief
-      ? (addresses.find(({ role }) => role === 'recipient')?.address ?? beneficiary)
-      : undefined
+    // A thief may have the loot sent to another address, but the largest gainer may be the pool of an ordinary deposit.
+    const gainer = payments.some(({ to, kind }) => to === beneficiary && kind !== undefined) ? undefined : beneficiary
+    const recipient = hasThief ? (addresses.find(({ role }) => role === 'recipient')?.address ?? gainer) : undefined
     const isSpared = (one: string) => addresses.some(({ address, role }) => address === one && sparedRoles.has(role))
-    return [...new Set([attackerOf(transaction), recipient])].flatMap((one) => (one && !isSpared(one) ? one : []))
+    return [attackerOf(transaction), recipient].flatMap((one) => (one && !isSpared(one) ? one : []))
   }
   const named = addresses.filter(isInFull).filter(({ role }) => role === 'recipient' || attackerRoles.has(role))
   const gainers = named.length > 0 ? named.map(({ address }) => address) : [beneficiary ?? []].flat()
-  return [...new Set(gainers)].filter((gainer) => !matches.some(({ address }) => address === gainer))
+  return gainers.filter((gainer) => !matches.some(({ address }) => address === gainer))
 }
 
 /** Victims pay a thief; a thief calls a contract. Returns `undefined` if the alert names a victim only. */

@@ -4,7 +4,7 @@ import { type Address, addressZero, fullAddress } from '../history/address.ts'
 import type { Assets } from '../history/assets.ts'
 import type { Lessons } from '../lessons.ts'
 import type { OwnAddresses } from '../own-addresses.ts'
-import { type Day, daySeconds, dollars, type OutflowKey, type Outflows, pooledKey } from './outflows.ts'
+import { daySeconds, dollars, type OutflowKey, type Outflows, pooledKey } from './outflows.ts'
 
 /** A recipient may get, and a wallet may pay new recipients, this many times its record. */
 export const recordFactor = 2
@@ -38,6 +38,14 @@ interface Holding {
   readonly unitUsd: number | undefined
 }
 
+/** The size of a record, and its UTC day, counted from 1970. */
+interface DayRecord {
+  readonly size: number
+  readonly day?: number
+}
+
+type Records = Record<'toAll' | 'toOne', DayRecord>
+
 /** Returns the limits for a payer's payments of one asset and kind, the lowest first. There are none if nothing can judge it. */
 export function limitsOf(key: OutflowKey, { balance, unitUsd }: Holding, context: LimitContext): AppliedLimit[] {
   const { outflows, own, assets } = context
@@ -59,9 +67,9 @@ export function limitsOf(key: OutflowKey, { balance, unitUsd }: Holding, context
     limit.size > least ? limit : { ...limit, size: least, origin: 'floor' }
   if (limits.length === 0) {
     const { toAll, toOne } = recordsOf(pooled, context)
-    const learned = atLeast(floor, { key: pooled, size: recordFactor * toAll, origin: 'record' })
+    const learned = atLeast(floor, { key: pooled, size: recordFactor * toAll.size, origin: 'record' })
     if (learned.size > 0) limits.push(learned)
-    const size = Math.max(floor, oneRecipientFactor * toOne)
+    const size = Math.max(floor, oneRecipientFactor * toOne.size)
     if (size > 0 && size < learned.size) limits.push({ key: pooled, size, origin: 'recipient' })
   }
   if (held > 0) limits.push(atLeast(floor / (unitUsd ?? 1), { key, size: balanceShare * held, origin: 'balance' }))
@@ -71,27 +79,30 @@ export function limitsOf(key: OutflowKey, { balance, unitUsd }: Holding, context
 }
 
 export function hasRecord(key: OutflowKey, context: LimitContext): boolean {
-  return recordsOf(key, context).toAll > 0
+  return recordsOf(key, context).toAll.size > 0
 }
 
 /** Returns the records of a kind. What a wallet pays for nothing, it may also exchange, but not the other way round. */
-function recordsOf(key: OutflowKey, context: LimitContext): Omit<Day, 'day'> {
+function recordsOf(key: OutflowKey, context: LimitContext): Records {
   const ofKind = recordsOfKind(key, context)
   if (key.kind === undefined) return ofKind
   const plain = recordsOfKind({ ...key, kind: undefined }, context)
-  return { toAll: Math.max(ofKind.toAll, plain.toAll), toOne: Math.max(ofKind.toOne, plain.toOne) }
+  const higherOf = (name: keyof Records) => (ofKind[name].size > plain[name].size ? ofKind : plain)[name]
+  return { toAll: higherOf('toAll'), toOne: higherOf('toOne') }
 }
 
-function recordsOfKind(key: OutflowKey, context: LimitContext): Omit<Day, 'day'> {
+function recordsOfKind(key: OutflowKey, context: LimitContext): Records {
   const days = context.outflows
     .earlierDays(key)
     .filter(({ day }) => !context.lessons.labelledDays.hasAttack(key.payer, day))
     .map(({ day, toAll, toOne }) => {
       const dismissed = dismissedSince(day * daySeconds, key, context)
-      return { toAll: toAll - dismissed, toOne: toOne - dismissed }
+      return { day, toAll: toAll - dismissed, toOne: toOne - dismissed }
     })
-  const recordOf = (kind: 'toAll' | 'toOne') =>
-    Math.max(0, days.map((day) => day[kind]).sort((one, other) => other - one)[recordRank - 1] ?? 0)
+  const recordOf = (name: keyof Records): DayRecord => {
+    const record = days.toSorted((one, other) => other[name] - one[name])[recordRank - 1]
+    return record && record[name] > 0 ? { size: record[name], day: record.day } : { size: 0 }
+  }
   return { toAll: recordOf('toAll'), toOne: recordOf('toOne') }
 }
 
@@ -124,7 +135,15 @@ export function limitsInForce(payer: Address, atSeconds: number, context: LimitC
         (rank === 0 || asset === dollars || limit.origin === 'set' || limit.origin === 'record'),
     )
   })
-  return limits.map((limit) => limitJson(limit, assets))
+  return limits.map((limit) => ({ ...limitJson(limit, assets), ...recordDateOf(limit, context) }))
+}
+
+/** Returns the date of the record from which a limit is learned; nothing for any other limit. */
+function recordDateOf({ key, origin, size }: Limit, context: LimitContext): Pick<DailyLimit, 'recordDate'> {
+  const { toAll, toOne } = recordsOf(key, context)
+  const isOfOne = origin === 'recipient' && size === oneRecipientFactor * toOne.size
+  const day = origin === 'record' ? toAll.day : isOfOne ? toOne.day : undefined
+  return day === undefined ? {} : { recordDate: new Date(1_000 * daySeconds * day).toISOString().replace(/T.*/, '') }
 }
 
 function tokenOf(asset: Address): Address | undefined {

@@ -130,12 +130,12 @@ export class Outflows {
     numbers.set([hour, ...sums], at)
   }
 
-  /** Adds to what new recipients have got on a UTC day. A new day replaces the lowest one, or one that is forgotten. */
-  addToDay(key: OutflowKey, added: Omit<Day, 'day'>): void {
+  /** Adds to what new recipients have got on a UTC day. A new day replaces the lowest one, or one that is forgotten or has an attack. */
+  addToDay(key: OutflowKey, added: Omit<Day, 'day'>, hasAttack?: (day: number) => boolean): void {
     const first = this.#open(key) + payerField.days
     const today = Math.floor(key.atSeconds / daySeconds)
     const days = this.#daysOf(key)
-    const sizes = days.map((one) => (one.day > today - memoryDays ? one.toAll : 0))
+    const sizes = days.map((one) => (one.day > today - memoryDays && !hasAttack?.(one.day) ? one.toAll : 0))
     const known = days.findIndex(({ day }) => day === today)
     const index = known < 0 ? sizes.indexOf(Math.min(...sizes)) : known
     const { toAll = 0, toOne = 0 } = days[known] ?? {}

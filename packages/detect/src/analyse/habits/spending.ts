@@ -2,12 +2,12 @@ import { type Address, addressKey, addressZero, isSameAddress, parseAddress } fr
 import { sumOf } from '../history/assets.ts'
 import type { ChainEvent } from '../history/chain-event.ts'
 import type { Movement } from '../history/movement.ts'
-import { hidesRecipients, ownBalanceOf, type PartyContext } from '../losses/own-movements.ts'
+import { hidesRecipients, isUnwrappedForUnknown, ownBalanceOf, type PartyContext } from '../losses/own-movements.ts'
 import type { OwnPayment, OwnPayments } from '../losses/own-payments.ts'
 import { type AppliedLimit, hasRecord, type LimitContext, limitsOf, recordFactor } from './daily-limits.ts'
 import { dollars, type OutflowKey, type Outflows, pooledKey } from './outflows.ts'
 
-/** Exchanges do not page while their day's total is below this share of the real balance. */
+/** Sales of a token without a price do not page while their day's total is below this share of the real balance. */
 const tradeShare = 0.05
 /** An exchange earns an allowance for this many of the assets that it returns. */
 const maxReturnedAssets = 4
@@ -26,7 +26,7 @@ export interface Spending extends Omit<Movement, 'to'> {
   readonly payments: readonly OwnPayment[]
   readonly traded: number
   readonly earlierTraded: number
-  /** Why it counts only towards a set limit: it is a redemption or a small exchange, or it moves single units without a cost. */
+  /** Why it counts only towards a set limit: it is a redemption or a small sale, or it moves single units without a cost. */
   readonly exemption: 'trade' | 'single units' | undefined
   readonly limits: readonly AppliedLimit[]
   /** Whether this is a preview for a payer with neither a record nor a set limit, whose day's total means nothing yet. */
@@ -50,7 +50,7 @@ export function spendingsOf(
   event: ChainEvent,
   context: SpendingContext,
 ): Spending[] {
-  const { outflows, isPreview = false } = context
+  const { outflows, assets, isPreview = false } = context
   const groups = Map.groupBy(
     payments,
     ({ from, token, kind, unitUsd, isRedemption }) =>
@@ -63,9 +63,12 @@ export function spendingsOf(
     const balance = ownBalanceOf(event, from, token) ?? (isPreview ? outflows.balanceOf(key) : undefined)
     const earlierTraded = outflows.lastDay({ ...key, kind: undefined }).traded
     const traded = kind !== undefined && isOwnAct({ from, token }, event, context) ? amount : 0
-    const isSmall = earlierTraded + traded < tradeShare * ((balance ?? 0) + earlierTraded)
+    // A loss whose value is known is judged by that value, and anyone can return a token of their own.
+    const isSale = unitUsd === undefined && group.every(({ returns }) => returns?.some((one) => assets.usdOf(one)))
+    const isSmallSale = isSale && earlierTraded + traded < tradeShare * ((balance ?? 0) + earlierTraded)
     const areSingleUnits = token !== undefined && unitUsd === undefined && group.every((one) => one.amount === 1)
-    const exemption = traded > 0 && (isSmall || isRedemption) ? 'trade' : areSingleUnits ? 'single units' : undefined
+    const exemption =
+      traded > 0 && (isSmallSale || isRedemption) ? 'trade' : areSingleUnits ? 'single units' : undefined
     // What arrives in the same transaction counts as if it had arrived just before.
     const arrived = sumOf(received.filter((one) => isSameAddress(one.token, token)))
     const limits = limitsOf(key, { balance: balance === undefined ? undefined : balance + arrived, unitUsd }, context)
@@ -113,8 +116,11 @@ export function addSpending(spending: Spending, event: ChainEvent, context: Spen
   if (pooled !== key) outflows.addPayments(pooled, { paid: perUnit * paid, toNew: toAll, traded: 0 })
   for (const limit of limits) if (limit.origin === 'set') outflows.unpaged.add(limit.key, limit.perUnit * paid)
   // Any thief can return a token of its own, so an exchange of unknown value must raise no limit but that of its counterparty.
-  const setsRecord = key.kind !== 'exchange' && !payments.some(({ to }) => lessons.tracks(to))
-  if (toAll > 0 && setsRecord) outflows.addToDay(pooled, { toAll, toOne: perUnit * highestExcess(receipts) })
+  // Unwrapped proceeds may have come back unseen, so they too may be an exchange.
+  const setsRecord =
+    key.kind !== 'exchange' && !payments.some((one) => lessons.tracks(one.to) || isUnwrappedForUnknown(one))
+  const hasAttack = (day: number) => lessons.labelledDays.hasAttack(key.payer, day)
+  if (toAll > 0 && setsRecord) outflows.addToDay(pooled, { toAll, toOne: perUnit * highestExcess(receipts) }, hasAttack)
   return receipts.sort((one, other) => other.toNew - one.toNew || other.amount - one.amount)
 }
 
@@ -128,7 +134,8 @@ function addToRecipient(payment: OwnPayment, spending: Spending, event: ChainEve
   const isDistrusted = [to, via].some(
     (one) => one && (lessons.tracks(one) || lessons.labelledDays.hasGainedInAttack(one)),
   )
-  const isUnknown = hidesRecipients(payment, event) || (token === undefined && isSameAddress(to, addressZero))
+  const isUnseenCoins = token === undefined && isSameAddress(to, addressZero)
+  const isUnknown = isUnseenCoins || hidesRecipients(payment, event) || isUnwrappedForUnknown(payment)
   const earnedBy = ({ highest }: Receipt['recipient']) => (isDistrusted ? 0 : recordFactor * highest)
   const labelled = isUnknown ? 0 : perUnit * lessons.allowanceOf(payment, assets)
 

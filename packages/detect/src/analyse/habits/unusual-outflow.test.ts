@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { isAtLeast } from '@windlass/interfaces/alert-choice'
 import { evidenceLines } from '@windlass/interfaces/alert-text'
+import { limitsText } from '@windlass/interfaces/limit-text'
 import { describe, expect, test } from 'vitest'
 import { scoredJson } from '../../../testing/scored-json.ts'
 import {
@@ -206,7 +207,8 @@ describe('the learned limit', () => {
   test('is named in the alert and the status, and is forgotten after a year', () => {
     const { pagesOf, limits } = watch()
     const limit = { amount: 48_000, unit: 'dollars', origin: 'record' }
-    expect(limits()).toEqual([forOne, limit])
+    expect(limits()).toEqual([forOne, limit].map((one) => ({ ...one, recordDate: '2023-11-16' })))
+    expect(limitsText({ limits: limits() ?? [] })).toContain('(twice its second highest day, 2023-11-16)')
     expect(pagesOf([...split(12, 4_000), pay('thief', 9e6)])).toMatchObject([
       { limit, explanation: expect.stringContaining('48,000 dollars (twice its second highest day)') },
       { limit: forOne, detector: 'drained-wallet', explanation: expect.stringContaining('limit is 20,000 dollars') },
@@ -282,6 +284,6 @@ test('a history of 0.5.0 keeps its limit and its recipients', () => {
   // That version has read the same past.
   const { pipeline, pages, limits } = watch()
   pipeline.restore(readFileSync(new URL('../fixtures/outflows-0.5.0.bin', import.meta.url)))
-  expect(limits()).toEqual([forOne, { amount: 48_000, unit: 'dollars', origin: 'record' }])
+  expect(limits()).toMatchObject([forOne, { amount: 48_000, unit: 'dollars', origin: 'record' }])
   expect(pages([...past.slice(0, 7), pay('thief', 20_000, day)])).toEqual([7])
 })

@@ -8,7 +8,7 @@ import { addressZero, isSameAddress, shortAddress } from '../history/address.ts'
 import type { ChainEvent } from '../history/chain-event.ts'
 import { isVoid } from '../history/ledger.ts'
 import type { Movement } from '../history/movement.ts'
-import { hidesRecipients, ownBalanceOf, ownChangesIn } from '../losses/own-movements.ts'
+import { hidesRecipients, isUnwrappedForUnknown, ownBalanceOf, ownChangesIn } from '../losses/own-movements.ts'
 import type { OwnPayments } from '../losses/own-payments.ts'
 import { dustShare } from '../losses/proceeds.ts'
 import { type AppliedLimit, dismissedSince, limitJson } from './daily-limits.ts'
@@ -209,8 +209,10 @@ function explain(
   const { from, token, receipts, earlierTraded, isJudgedAlone } = spent
   const isCounted = cause !== 'exempt trades'
   const nowhere = token === undefined ? 'recipients that only a trace shows' : 'the burn address'
-  const names = receipts.map(({ to, via }) => {
-    const name = isSameAddress(to, addressZero) ? nowhere : shortAddress(to)
+  const names = receipts.map((receipt) => {
+    const { to, via } = receipt
+    const unnamed = isUnwrappedForUnknown(receipt) ? 'recipients that are unknown without callTraces' : nowhere
+    const name = isSameAddress(to, addressZero) ? unnamed : shortAddress(to)
     if (via === undefined) return name
     return `${name} (as the proceeds of ${isVoid(via) ? 'a redemption or trade' : `a trade with ${shortAddress(via)}`})`
   })

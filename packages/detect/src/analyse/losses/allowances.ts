@@ -59,8 +59,8 @@ export function labelledAmount({ token: address, name, amount }: LabelledPayment
 }
 
 /** Returns whether a stored payment is of coins whose recipients only a trace would show. */
-export function hasUnknownRecipients({ to, token }: LabelledPayment): boolean {
-  return token === null && isSameAddress(parseAddress(to), addressZero)
+export function hasUnknownRecipients({ to, token, via }: LabelledPayment): boolean {
+  return (token === null || via !== undefined) && isSameAddress(parseAddress(to), addressZero)
 }
 
 /** Returns the payments of a labelled transaction. Up to 0.4.0, only its roles were stored, which may show a single one. */

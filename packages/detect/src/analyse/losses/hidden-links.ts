@@ -28,6 +28,9 @@ export function onwardIn(transfers: readonly NetTransfer[], event: ChainEvent, l
       return transfers.filter(({ to }) => to.isOwn)
     const isOtherAsset = ({ token }: NetTransfer) => !gets.some((got) => isSameAddress(got.token, token))
     const hasCoins = gets.some(({ token }) => token === undefined)
+    // The coins of a deposit reach the pool through a router, although its tokens go there directly.
+    if (hasOnlyTransferLogs && hasCoins)
+      return transfers.filter((one) => isMint(one) || unexplained.includes(one)).filter(isOtherAsset)
     // An account's export lacks the transfers between others, and only a trace shows where coins go. A burn has no recipient.
     if (hasOnlyTransferLogs || (hasCoins && isUntraced) || gets.some(isBurnt)) return unexplained.filter(isOtherAsset)
     if (!mayHaveRun(address)) return []

@@ -3,7 +3,7 @@ import { type Amount, type Assets, sumOf } from '../history/assets.ts'
 import { balanceKey, type ChainEvent } from '../history/chain-event.ts'
 import type { History } from '../history/history.ts'
 import { isVoid, netOf, partyIn } from '../history/ledger.ts'
-import type { Movement } from '../history/movement.ts'
+import type { Movement, Payment } from '../history/movement.ts'
 import { isForgeable } from '../history/trust.ts'
 import type { OwnAddresses } from '../own-addresses.ts'
 import type { Arrivals } from './arrivals.ts'
@@ -11,6 +11,7 @@ import { roundingShare } from './net-transfers.ts'
 
 /** Interest makes a debt token's burn differ from its repayment by up to this share. */
 const interestShare = 0.2
+const weiPerCoin = 1e18
 
 export interface PartyContext {
   readonly own: OwnAddresses
@@ -37,7 +38,9 @@ interface OwnMovements {
 export function ownMovementsIn(event: ChainEvent, context: PartyContext): OwnMovements | undefined {
   const { own } = context
   if (own.listed.length === 0) return undefined
-  const logged = [...event.movements, ...event.wraps].filter(({ amount }) => amount > 0)
+  const logged = [...event.movements, ...event.wraps, ...unloggedWrapsIn(event, context)].filter(
+    ({ amount }) => amount > 0,
+  )
   const all = [...logged, ...unloggedCoinsIn(event, context)]
   const sent = all.filter(({ from }) => own.isListed(from))
   if (sent.length === 0) return undefined
@@ -54,6 +57,17 @@ export function ownMovementsIn(event: ChainEvent, context: PartyContext): OwnMov
     lenders: repayments.map(({ lender }) => lender),
     unconfirmed: doubted.map(({ change }) => change).filter(({ amount }) => amount < 0),
   }
+}
+
+/** Returns the wrapped coins that own addresses get for what they send to the wrapper. An export of transfers has no row for them. */
+function unloggedWrapsIn({ movements, wraps, subject }: ChainEvent, { own, assets }: PartyContext): Movement[] {
+  const { logs, hasOnlyTransferLogs } = subject.transaction
+  if (wraps.length > 0 || (logs !== undefined && !hasOnlyTransferLogs)) return []
+  return movements
+    .filter(
+      ({ from, to, token }) => token === undefined && isSameAddress(to, assets.parsedWrapper) && own.isListed(from),
+    )
+    .map(({ from, to, amount }) => ({ from: addressZero, to: from, token: to, amount: amount * weiPerCoin }))
 }
 
 /** Returns the coins of own addresses that only a trace would show: those from unwrapping, and those that their balances reveal. */
@@ -128,6 +142,11 @@ export function seenCoinsOf(owner: Address, { ledger, wraps, subject }: ChainEve
 /** Returns what an own address held before a transaction, if a node has reported it. A token must really have left. */
 export function ownBalanceOf({ subject }: ChainEvent, owner: Address, token: Address | undefined): number | undefined {
   return subject.readings?.ownBalances.get(balanceKey(owner, token))
+}
+
+/** Returns whether the proceeds of a payment were unwrapped, so that only a trace would show who got them. */
+export function isUnwrappedForUnknown({ to, via }: Payment): boolean {
+  return via !== undefined && isSameAddress(to, addressZero)
 }
 
 /** Returns whether coins go to a contract that may pass them on to anyone, which only a trace would show. */

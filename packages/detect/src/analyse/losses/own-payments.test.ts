@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { scoredJson } from '../../../testing/scored-json.ts'
+import { coin, word } from '../../../testing/small-chain.ts'
 import {
   business,
   dai,
@@ -17,8 +18,11 @@ import {
   zero,
 } from '../../../testing/treasury.ts'
 import { addressFrom } from '../../../testing/wallet-chain.ts'
+import { wrappedEther } from '../../read/transactions/public-chains.ts'
+import { transferTopics } from '../../read/transactions/transfer-topics.ts'
 import type { Label } from '../../store/label.ts'
 import { lessonsOf } from '../lessons.ts'
+import { noReadings } from '../monitors/state-request.ts'
 
 type Logs = Step['logs']
 
@@ -30,6 +34,17 @@ const payroll = stepsOf(
   ...[1, 2, 3].map(() => [1, 2, 3, 4].map((one) => move(safe, addressFrom(`staff ${one}`), 5_000))),
 )
 const pagedOf = async (treasury: Treasury, ...all: Logs[]) => (await treasury.pages(stepsOf(...all))).map(Boolean)
+const router = addressFrom('router')
+/** A swap of dollars for ether, which the router unwraps and pays to an address that no log names. */
+const swapForCoins = (amount: number): Logs => {
+  const data = `0x${((BigInt(amount) * coin) / 2_500n).toString(16).padStart(64, '0')}`
+  return [
+    move(safe, pool, amount),
+    { ...move(pool, router, 0, wrappedEther), data },
+    ran(pool),
+    { address: wrappedEther, topics: [transferTopics.withdrawal, `0x${word(router)}`], data },
+  ]
+}
 
 describe('with a limit of 0', () => {
   test.each<[string, Logs]>([
@@ -164,6 +179,41 @@ describe('exchanges', () => {
     expect(await pagedOf(new Treasury({ balances: { [gov]: 1e7 } }), sale)).toEqual([pages])
   })
 
+  test.each<[string, Logs]>([
+    ['a unit of an unknown token', [move(safe, thief, 4e5), move(thief, safe, 1, fake)]],
+    ['shares of a new vault', business.deposit(4e5, thief)],
+    ['an eighth of the value', [move(safe, thief, 4e5), move(thief, safe, 20, ether)]],
+    ['an unknown token for one without a price', [move(safe, thief, 4e5, gov), move(thief, safe, 1, fake)]],
+  ])('that return %s page, however large the balance is', async (_, logs) => {
+    expect(await pagedOf(new Treasury({ balances: { [usd]: 8.7e6, [gov]: 1e7 } }), logs)).toEqual([true])
+  })
+
+  test('whose proceeds are unwrapped for an unknown recipient earn no allowance and set no record', async () => {
+    const pages = await new Treasury().pages(stepsOf(...[3e5, 3e5, 4e5, 8e5].map(swapForCoins)))
+    expect(pages.map((page) => page?.limit?.amount)).toEqual([10_000, 10_000, 10_000, 10_000])
+    expect(pages[3]?.explanation).toContain('callTraces')
+  })
+
+  test('whose unwrapped proceeds show in the real balance are quiet', () => {
+    const treasury = new Treasury({ dailyLimit: 0 })
+    const transaction = treasury.execute({ logs: swapForCoins(4e5) })
+    const readings = { ...noReadings(), unseenOwnCoins: [{ owner: safe, amount: 160 }] }
+    expect(treasury.pipeline.analyze([{ transaction, readings }])[0]).toMatchObject({ payments: undefined })
+  })
+
+  test.each<[string, string, Logs | undefined]>([
+    ['wrapping', wrappedEther, undefined],
+    ['liquidity', router, [move(safe, pool, 150_000), move(zero, safe, 7, pool)]],
+  ])('of coins in an export raise no limit: %s', async (_, to, logs) => {
+    const treasury = new Treasury()
+    for (const times of [1n, 3n, 9n]) {
+      const internalTransfers = [{ from: safe, to, value: times * 60n * coin }]
+      const row = { ...treasury.execute({ logs: [] }), logs, hasOnlyTransferLogs: logs && true, internalTransfers }
+      treasury.pipeline.seed(row, false)
+    }
+    expect((await treasury.pages(stepsOf([move(safe, thief, 1e5)])))[0]?.limit).toMatchObject({ amount: 10_000 })
+  })
+
   test('cannot borrow the allowance of a known recipient by logging a transfer to it', async () => {
     const sweep = [move(safe, other, 4e5)]
     const forged = [move(safe, thief, 4e5), move(thief, other, 1, fake)]
@@ -192,8 +242,8 @@ describe('a label', () => {
     let labels: readonly Label[] = []
     const treasury = new Treasury({ labels: () => labels })
     const label = async (verdict: Label['label'], step: Step, stored: Partial<Label['transaction']> = {}) => {
-      const { subject, alert, payments } = (await treasury.analyze(step)) ?? expect.unreachable()
-      const transaction = { ...scoredJson(subject, 0), payments, ...alert, ...stored }
+      const { subject, alert, payments, beneficiary } = (await treasury.analyze(step)) ?? expect.unreachable()
+      const transaction = { ...scoredJson(subject, 0), payments, beneficiary, ...alert, ...stored }
       labels = [...labels, { hash: transaction.hash, label: verdict, labelledAtMs: 0, transaction }]
       return { alert, lesson: lessonsOf(labels).at(-1)?.text }
     }
@@ -213,6 +263,22 @@ describe('a label', () => {
       expect(alert?.limit).toBeUndefined()
     }
     expect((await treasury.pages(stepsOf(pay('e', 950_000))))[0]?.limit).toMatchObject({ amount: 560_000 })
+  })
+
+  test.each<[string, Logs, string[]]>([
+    ['a deposit for the thief', [move(safe, pool, 4e5), move(zero, thief, 4e5, other), ran(pool)], [thief]],
+    ['a theft beside a deposit', [...business.depositForSeparateShares(8e5, pool), move(safe, thief, 4e5)], [thief]],
+    ['a swap for an unknown recipient', swapForCoins(4e5), []],
+  ])('`attack` on %s tracks neither pool nor router', async (_, logs, tracked) => {
+    const { lesson } = await labelling().label('attack', { logs })
+    expect(lesson?.match(/0x[0-9a-f]{40}/g) ?? []).toEqual(tracked)
+  })
+
+  test('`attack` on many days leaves the record of the ordinary ones', async () => {
+    const { treasury, label } = labelling()
+    await pagedOf(treasury, [move(safe, pool, 5e4)], [move(safe, other, 5e4)])
+    for (let day = 0; day < 20; day++) await label('attack', { logs: [move(safe, addressFrom(`thief ${day}`), 4e5)] })
+    expect((await treasury.pages(stepsOf([move(safe, thief, 4e5)])))[0]?.limit).toMatchObject({ amount: 100_000 })
   })
 
   test('`benign` on a deposit covers further deposits, and no gift to the pool', async () => {

@@ -1,4 +1,4 @@
-import { type Address, addressKey, isSameAddress } from '../history/address.ts'
+import { type Address, addressKey, addressZero, isSameAddress } from '../history/address.ts'
 import { type Amount, type Assets, sumOf } from '../history/assets.ts'
 import type { ChainEvent } from '../history/chain-event.ts'
 import { isVoid } from '../history/ledger.ts'
@@ -96,7 +96,10 @@ function partsOf(paid: Paid, proceeds: Proceeds, assets: Assets): Omit<OwnPaymen
   const isDust = (usd: number | undefined, ofAmount: number) =>
     usd !== undefined && usd < dustShare * ofAmount * (unitUsd ?? 0)
 
-  const gainer = diverted && !isDust(assets.usdOf(diverted), givenAway) ? recipientOf(diverted, assets) : to
+  const kept = diverted && !isDust(assets.usdOf(diverted), givenAway) ? diverted : transfer
+  // A router that unwraps coins passes them on. With a trace, those coins would be the transfer that is kept.
+  const isUnwrapped = isBurnt(kept) && isSameAddress(kept.token, assets.parsedWrapper)
+  const gainer = isUnwrapped ? addressZero : recipientOf(kept, assets)
   const gift = { to: gainer, token, amount: givenAway, unitUsd, via: isSameAddress(gainer, to) ? undefined : to }
   const rest = { to, token, amount: unpaid - givenAway, unitUsd }
   const isReturnPriced = returns.every((one) => assets.usdOf(one) !== undefined)

@@ -139,14 +139,16 @@ test('half of the real balance pages below a higher limit, but not below the flo
   expect([await send(49n, 100n), await send(3n, 4n)]).toEqual([[], []])
 })
 
-test('deposits with a return that has no price page once they reach a twentieth of the balance', async () => {
-  const { mine } = watch()
-  const deposit = (held: bigint) =>
-    mine([calling(pool, { logs: [transferLog(usdc, hot, pool, 40_000e6), transferLog(link, pool, hot, 7_000)] })], {
-      [`${hot} ${usdc}`]: [held * 10n ** 6n, (held - 40_000n) * 10n ** 6n],
+test('sales of a token without a price page once they reach a twentieth of the balance', async () => {
+  const { mine } = watch(undefined, 'medium')
+  const sell = (held: bigint) =>
+    mine([calling(pool, { logs: [transferLog(link, hot, pool, 40_000), transferLog(usdc, pool, hot, 7_000e6)] })], {
+      [`${hot} ${link}`]: [held, held - 40_000n],
     })
-  expect(await deposit(1_000_000n)).toEqual([])
-  expect(await deposit(960_000n)).toMatchObject([{ explanation: expect.stringContaining('returned 7,000 units of') }])
+  expect(await sell(1_000_000n)).toMatchObject([{ severity: 'medium' }])
+  expect(await sell(960_000n)).toMatchObject([
+    { severity: 'high', explanation: expect.stringContaining('returned 7,000 USDC') },
+  ])
 })
 
 describe('a trade above the limit', () => {
@@ -156,12 +158,12 @@ describe('a trade above the limit', () => {
     calling(pool, { from, logs: [transferLog(usdc, hot, to, 240_000e6), transferLog(link, giver, hot, 1)] })
 
   test.each([
-    ['a swap', swap(pool), 'medium'],
-    ['a deposit that a vault passes on', swap(addressFrom('strategy'), hot, zero), 'medium'],
-    ['a swap that a stranger pulls', swap(pool, thief), 'high'],
-  ])('names its return without a price: %s', async (_, sent, severity) => {
-    expect(await watch(undefined, 'medium').mine([sent], held)).toMatchObject([
-      { severity, explanation: expect.stringContaining('returned 1 unit') },
+    ['a swap', swap(pool)],
+    ['a deposit that a vault passes on', swap(addressFrom('strategy'), hot, zero)],
+    ['a swap that a stranger pulls', swap(pool, thief)],
+  ])('pages, and names its return without a price: %s', async (_, sent) => {
+    expect(await watch().mine([sent], held)).toMatchObject([
+      { explanation: expect.stringContaining('returned 1 unit') },
     ])
   })
 
