@@ -7,7 +7,7 @@ import type { LiveObject } from './live-object.ts'
 
 /*
  * Server-side apply removes a field only when its last owner lets go, and `kubectl set env` makes kubectl an owner. Helm removes
- * what the previous release had, whoever shares it. Windlass does the same by taking such fields over just before it applies.
+ * what the previous release had, even if others share it. Windlass does the same by taking such fields over just before it applies.
  */
 
 type FieldPath = readonly string[]
