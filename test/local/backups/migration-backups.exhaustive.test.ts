@@ -159,6 +159,19 @@ test('after a power cut, `up` deploys no files that were rolled back, but does d
   expect(await get()).toBe('3')
 })
 
+test('after a power cut, `up` does not repeat a migration that has failed', async (context) => {
+  await using place = await Place.make()
+  const { describe, effectsOf, windlass, cutPower, get } = shop(place, context)
+  describe({ rerunOn: ['migrate.sh'] })
+  await effectsOf('up --detach')
+  place.write('api/migrate.sh', `${place.read('api/migrate.sh')}; exit 1`)
+  await effectsOf('deploy', 3)
+  const runs = place.read('marks/log')
+  await cutPower()
+  expect(await windlass('up --detach')).toMatch(/^1 .*those of release 2, which was rolled back/s)
+  expect([await get(), place.read('marks/log')]).toEqual(['1', runs])
+})
+
 test('a database is dumped before its own new program, if the old one runs', async (context) => {
   await using place = await Place.make()
   const { describe, effectsOf, windlass } = shop(place, context)

@@ -140,19 +140,22 @@ test('with `keepsFiles`, a deploy is refused until what the program has written 
   expect(await get()).toBe('v1,v2')
   expect(await windlass('deploy')).toMatch(/^0 /)
   await windlass('down --volumes --yes')
+  expect(globSync(`${place.home}/programs/kept/*/uploads*`)).toEqual([])
   rmSync(join(place.home, 'programs/kept'), { recursive: true })
 })
 
-test('a deploy names a new variable of a .env that its releases leave out, once', async () => {
+test('an edit of a .env that the releases leave out is shown, and so is a variable that has no effect', async () => {
   await using place = await Place.make()
   const { describe, windlass } = programProject(place)
   place.write('api/main.js', serverAnswering('1'))
-  describe({ prepare: [], files: ['!.env'], secretEnv: { USED: { from: 'env' } } })
+  describe({ prepare: [], files: ['!.env'], env: { FIXED: '1' }, secretEnv: { USED: { from: 'env' } } })
   place.write('.env', 'USED=first-value\n')
   await windlass('deploy')
-  place.write('.env', 'USED=second-value\nADDED=third-value\n')
-  expect(await windlass('deploy')).toMatch(/^0 .*No component receives ADDED from \.env/s)
+  place.write('.env', 'USED=second-value\nADDED=third-value\nFIXED=2\n')
+  for (const command of ['status', 'restart api']) expect(await windlass(command)).toMatch(/Not deployed: \.env/i)
+  expect(await windlass('deploy')).toMatch(/^0 .*No component receives ADDED from \.env.*sets FIXED under/s)
   expect(await windlass('deploy')).not.toContain('ADDED')
+  expect(await windlass('status')).not.toContain('.env')
 })
 
 test('a plan names the data that is no longer shared', async () => {

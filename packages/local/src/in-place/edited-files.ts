@@ -1,5 +1,6 @@
 import { resolve } from 'node:path'
 import { outputsFileVariable } from '@windlass/interfaces/job-outputs'
+import type { Resource } from '@windlass/target/resource'
 import { appliedVersion } from '../code/applied-version.ts'
 import { isSource } from '../code/file-kinds.ts'
 import { rerunsJob } from '../code/listed-files.ts'
@@ -11,6 +12,8 @@ import { fileAt, hashFile } from '../files/file-facts.ts'
 import { type Home, homeAt } from '../files/home.ts'
 import { editedSources } from '../releases/read-sources.ts'
 import { appliedRelease, type DesiredReplica, type DesiredSet, readDesiredSets } from '../state/desired-set.ts'
+import { processSetOf } from '../state/render-desired.ts'
+import { runningSecret } from '../state/secret-files.ts'
 import { presentWrites } from './present-writes.ts'
 
 /** Returns the absolute paths of the code and the mounted files that differ from what the release in a home holds. */
@@ -22,6 +25,25 @@ export async function editedFiles(root: string): Promise<readonly string[]> {
     for (const replica of set.replicas) edited.push(...(await editedMounts(home, replica)))
   }
   return [...new Set(edited)]
+}
+
+/** Whether a service of a release runs with another value of a secret than the one that `variables` has for it. */
+export function hasEditedVariables(
+  root: string,
+  resources: readonly Resource[],
+  variables: Readonly<Record<string, string | undefined>>,
+): boolean {
+  return readDesiredSets(homeAt(root)).some((set) => {
+    const resource = resources.find(({ id }) => id === set.id)
+    if (resource === undefined || set.replicas.some(({ care }) => care.restart.policy !== 'always')) return false
+    return processSetOf(resource).secrets.some(({ name, source }) => {
+      const [wanted, running] = [
+        source.from === 'env' ? variables[source.variable] : undefined,
+        runningSecret(set, name),
+      ]
+      return Boolean(wanted) && running !== undefined && running !== wanted
+    })
+  })
 }
 
 async function editedCode(home: Home, set: DesiredSet): Promise<readonly string[]> {

@@ -7,9 +7,11 @@ import {
   mkdirSync,
   readFileSync,
   renameSync,
+  statSync,
   symlinkSync,
 } from 'node:fs'
 import { dirname, join, relative, resolve } from 'node:path'
+import { deleteOwnEntry } from '@windlass/data/own-files'
 import { CodedError } from '@windlass/errors/coded-error'
 import { isDatabase, isDisposable } from '../code/file-kinds.ts'
 import { fileAt, isInside } from '../files/file-facts.ts'
@@ -22,17 +24,14 @@ import type { PlannedBuild } from './plan-build.ts'
 
 /* What becomes of the files that a program has written in its release directory. All names are relative to its working directory. */
 
-/** Ends the name under which a release keeps its own copy of a path that has since been shared. */
-const asideSuffix = '.unshared'
-
 /** Lists the written files that the next release would not see, and that the user has not dismissed. */
 export async function filesLeftBehind(previous: BuiltRelease, rule: SourceRule): Promise<readonly string[]> {
   const isDismissed = omittedPaths({ ...rule, shared: [] })
   const isMoved = (name: string) => !isDatabase(name) || existsSync(join(rule.directory, name))
   const comesAlong = (name: string) => isShared(name, rule) && isMoved(name) && !isTaken(name, previous, rule)
-  return (await listWritten(previous))
-    .filter((name) => !name.split('/').some((part) => part.endsWith(asideSuffix)))
-    .filter((name) => !isDismissed(resolve(rule.directory, name)) && !comesAlong(name))
+  return (await listWritten(previous)).filter(
+    (name) => !isDismissed(resolve(rule.directory, name)) && !comesAlong(name),
+  )
 }
 
 /** Throws `LOCAL_DATA_LEFT_BEHIND` if a build would replace a release in which its program has written data. */
@@ -57,7 +56,7 @@ export async function refuseLeftFiles(
 
 /**
  * Brings the files under newly shared paths to the user's directory. The running release gets a link to each such path, so that it loses
- * nothing that it writes until it is replaced. Its own files stay beside that link.
+ * nothing that it writes until it is replaced.
  */
 export async function shareWrittenFiles(previous: BuiltRelease, rule: SourceRule): Promise<void> {
   for (const path of rule.shared.filter((name) => !previous.sources.rule.shared.includes(name))) {
@@ -68,13 +67,16 @@ export async function shareWrittenFiles(previous: BuiltRelease, rule: SourceRule
     for (const name of movable) bring(join(previous.directory, name), join(rule.directory, name))
     if (written.length === 0 || movable.length < written.length || lstatSync(own).isSymbolicLink()) continue
 
-    const aside = own + asideSuffix
+    const aside = `${own}.unshared`
     renameSync(own, aside)
     symlinkSync(resolve(rule.directory, path), own)
     // The program may have written more in the meantime.
     for (const name of await listWritten(previous)) {
       const file = join(previous.directory, name)
-      if (isInside(file, aside)) bring(file, join(rule.directory, path, relative(aside, file)))
+      if (!isInside(file, aside)) continue
+      const shared = join(rule.directory, path, relative(aside, file))
+      bring(file, shared)
+      if (isSameFile(file, shared)) deleteOwnEntry(file)
     }
   }
 }
@@ -85,8 +87,14 @@ function isShared(name: string, { directory, shared }: SourceRule): boolean {
 
 /** Whether the user's directory has a file of this name with other content. */
 function isTaken(name: string, previous: BuiltRelease, { directory }: SourceRule): boolean {
-  const [own, other] = [join(previous.directory, name), join(directory, name)]
-  return fileAt(other) !== undefined && !readFileSync(own).equals(readFileSync(other))
+  const other = join(directory, name)
+  return fileAt(other) !== undefined && !isSameFile(join(previous.directory, name), other)
+}
+
+function isSameFile(one: string, other: string): boolean {
+  const [first, second] = [statSync(one), statSync(other)]
+  if (first.dev === second.dev && first.ino === second.ino) return true
+  return first.size === second.size && readFileSync(one).equals(readFileSync(other))
 }
 
 /** Gives a file a second name, unless that exists. A hard link also gets what is still being written. */

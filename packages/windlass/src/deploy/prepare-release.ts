@@ -56,9 +56,7 @@ export async function prepareRelease(options: DeployOptions): Promise<PreparedRe
   }
   const prepared = await target.prepare(rendered, { missing, code, only: options.only, signal })
   const unused =
-    isLocal && isWholeFile && stackFile
-      ? await unusedVariableWarnings(stack, resolve(context.directory, stackFile), { records: target.records, signal })
-      : []
+    isLocal && isWholeFile ? await unusedVariableWarnings(stack, context, { records: target.records, signal }) : []
   return {
     stack,
     prepared: withRunningSecrets(prepared, running?.rendered),

@@ -60,15 +60,15 @@ export async function resumeFirst(options: DeployOptions, planned: () => Promise
   await startAsAtBoot(options)
 }
 
-/** Finds the release that the user has rolled back to reach the `running` one, if the files are still the same. */
+/** Finds a release that was rolled back to the state that is `running`, by the user or automatically, if the files are still the same. */
 async function undoneRelease(
   { target, context }: DeployOptions,
-  running: Release,
+  { intent, number, rendered }: Release,
   planned: () => Promise<Rendered>,
 ): Promise<Release | undefined> {
-  const { intent } = running
-  if (intent.kind !== 'rollback') return undefined
   const { releases } = await readHistory({ records: target.records, signal: context.interruption.drain })
+  const undone = releases.filter((one) => one.number > (intent.kind === 'rollback' ? intent.to : number))
+  if (undone.length === 0) return undefined
   const digestsOf = ({ resources }: Rendered) =>
     resources
       .map(({ digest }) => digest)
@@ -76,8 +76,8 @@ async function undoneRelease(
       .join()
   // A plan that fails says nothing about the files. The deploy reports its error, while the last release serves.
   const wanted = await planned().then(digestsOf, () => undefined)
-  if (wanted === digestsOf(running.rendered)) return undefined
-  return releases.findLast((one) => one.number > intent.to && digestsOf(one.rendered) === wanted)
+  if (wanted === digestsOf(rendered)) return undefined
+  return undone.findLast((one) => digestsOf(one.rendered) === wanted)
 }
 
 async function startAsAtBoot({ target, context }: DeployOptions): Promise<void> {

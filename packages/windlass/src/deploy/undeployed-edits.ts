@@ -14,11 +14,12 @@ import { readComposeProjects, withUnreadProjects } from '../load/compose-project
 import { type Running, type RunningFlags, readRunning } from '../load/running-release.ts'
 import { stackFileHere } from '../load/stack-file.ts'
 import { loadWanted } from '../load/wanted-stack.ts'
+import { envFilePath, foundVariables } from '../target/env-files.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
 import { type CheckoutStanding, checkoutStanding } from './checkout-standing.ts'
 
 /**
- * Lists the files whose edits the running release lacks: the stack file; on this machine code, compose files and mounted files;
+ * Lists the files whose edits the running release lacks: the stack file; on this machine code, compose files, mounted files and `.env`;
  * on a cluster build contexts, manifests, charts and secret files. It is much cheaper than a plan.
  * What cannot be read is left out.
  */
@@ -42,7 +43,8 @@ export async function editsSince(
   // The differences may be the edits of others.
   if (standing?.relation === 'ahead' || standing?.relation === 'unknown') return []
   const searches = [editedStackFile(release, { flags, target }, context)]
-  if (target.place === undefined) searches.push(editedComposeFiles(release, target, context), editedCode(context))
+  if (target.place === undefined)
+    searches.push(editedComposeFiles(release, target, context), editedCode(context), editedEnvFile(release, context))
   else searches.push(editedSources(release, { flags, target }, context))
   const found = await foundBy(searches)
   return [...new Set(found.map((path) => relative(context.directory, path) || 'this folder'))]
@@ -54,6 +56,14 @@ async function foundBy(searches: readonly Promise<readonly string[]>[]): Promise
 
 async function editedCode({ home }: CommandContext): Promise<readonly string[]> {
   return (await import('@windlass/local/edited-files')).editedFiles(home)
+}
+
+/** Names the `.env` beside the stack file if a secret would get another value from it. A variable of the shell hides that value. */
+async function editedEnvFile({ rendered }: Release, context: CommandContext): Promise<readonly string[]> {
+  const values = Object.entries(foundVariables(context).values).filter(([name]) => !context.environment[name])
+  if (values.length === 0 || context.envFiles !== undefined) return []
+  const { hasEditedVariables } = await import('@windlass/local/edited-files')
+  return hasEditedVariables(context.home, rendered.resources, Object.fromEntries(values)) ? [envFilePath(context)] : []
 }
 
 /** A large build context or the repository of a chart must not hold the command up for longer. */

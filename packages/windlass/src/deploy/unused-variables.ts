@@ -1,9 +1,10 @@
-import { readFileSync, statSync } from 'node:fs'
-import { dirname, join } from 'node:path'
-import { parseEnvFile } from '@windlass/interfaces/env-file'
+import { statSync } from 'node:fs'
 import { latestRelease, readIntactReleases } from '@windlass/rollout/history'
+import { secretsOf } from '@windlass/stack/references'
 import type { Stack } from '@windlass/stack/stack'
 import type { StoredRecords } from '@windlass/target/stored-record'
+import type { CommandContext } from '../command.ts'
+import { envFilePath, foundVariables } from '../target/env-files.ts'
 
 /**
  * Names the variables that no component receives from the `.env` beside a stack file, if it was edited since the last release. This concerns
@@ -11,21 +12,26 @@ import type { StoredRecords } from '@windlass/target/stored-record'
  */
 export async function unusedVariableWarnings(
   stack: Stack,
-  stackFile: string,
+  context: CommandContext,
   stored: StoredRecords,
 ): Promise<readonly string[]> {
-  const path = join(dirname(stackFile), '.env')
-  const stats = statSync(path, { throwIfNoEntry: false })
-  const isLeftOut = Object.values(stack.components).some((one) => 'files' in one && one.files?.includes('!.env'))
-  if (!isLeftOut || !stats?.isFile()) return []
+  const components = Object.values(stack.components)
+  const stats = statSync(envFilePath(context), { throwIfNoEntry: false })
+  if (!stats || !components.some((one) => 'files' in one && one.files?.includes('!.env'))) return []
   const last = latestRelease(await readIntactReleases(stored))
   if (last === undefined || stats.mtimeMs <= last.createdAtMs) return []
-  const mentioned = new Set(JSON.stringify(stack).match(/\w+/g))
-  const unused = Object.entries(parseEnvFile(readFileSync(path)).values).flatMap(([name, value]) =>
-    value && !mentioned.has(name) ? name : [],
+
+  const names = Object.entries(foundVariables(context).values).flatMap(([name, value]) => (value ? name : []))
+  const received = components.flatMap(secretsOf).flatMap(({ source }) => (source.from === 'env' ? source.variable : []))
+  const fixed = names.filter(
+    (name) => !received.includes(name) && components.some((one) => 'env' in one && name in one.env),
   )
-  if (unused.length === 0) return []
+  // Backups and checks have secrets of their own.
+  const mentioned = new Set(JSON.stringify(stack).match(/\w+/g))
+  const unused = names.filter((name) => !mentioned.has(name))
   return [
-    `No component receives ${unused.join(', ')} from .env. If one needs it, add \`${unused[0]}: { from: env }\` to its \`secretEnv\`.`,
-  ]
+    unused.length > 0 &&
+      `No component receives ${unused.join(', ')} from .env. If one needs it, add \`${unused[0]}: { from: env }\` to its \`secretEnv\`.`,
+    fixed.length > 0 && `The stack file sets ${fixed.join(', ')} under \`env\`, so the values in .env have no effect.`,
+  ].filter((one) => typeof one === 'string')
 }

@@ -43,9 +43,13 @@ export function envFileWarnings(context: EnvFileContext): readonly string[] {
     .map(ambiguousValueWarning)
 }
 
+export function envFilePath({ home, directory, stackFile }: EnvFileContext): string {
+  return join(dirname(resolve(directory, stackFile ?? findStackFile(directory) ?? home)), '.env')
+}
+
 /** Reads the `.env` beside the stack file. */
-export function foundVariables({ home, directory, stackFile }: EnvFileContext): EnvFile {
-  const path = join(dirname(resolve(directory, stackFile ?? findStackFile(directory) ?? home)), '.env')
+export function foundVariables(context: EnvFileContext): EnvFile {
+  const path = envFilePath(context)
   try {
     // A virtual environment may have this name too.
     return statSync(path).isFile() ? parseEnvFile(readFileSync(path)) : emptyFile
