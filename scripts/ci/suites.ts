@@ -260,7 +260,7 @@ export const suites: readonly Suite[] = [
     waits: true,
     sources: ['packages/facts/src/{findings,judge}', 'packages/rollout/src/findings'],
     project: 'chains',
-    tests: ['test/chains/stall-advice'],
+    tests: ['test/chains/stall-advice', 'test/chains/absent-members'],
   },
   {
     name: 'confirmed-blocks',

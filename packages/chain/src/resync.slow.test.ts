@@ -1,7 +1,7 @@
 import { mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { bytesToHex } from '@ethereumjs/util'
-import { awaitedHeightFile, handoverPaths, handoverSchema } from '@windlass/interfaces/block-removal'
+import { awaitedHeightFile, handoverPaths, handoverSchema, vanishedHeadFile } from '@windlass/interfaces/block-removal'
 import { nodeDetailsHeader } from '@windlass/interfaces/node-status'
 import { expect, onTestFinished, test } from 'vitest'
 import { blockBy, cliqueGenesis, cliqueSigners } from '../testing/clique-chain.ts'
@@ -117,4 +117,22 @@ test('the height of a ledger that cannot be opened is awaited too', async () => 
   await rm(join(await resync(), 'CURRENT'))
   await using signer = await startSigner()
   expect((await signer.status()).details?.awaitedHeight).toBe(5)
+})
+
+test('a vanished head is awaited only on its own chain, and until it is given up', async () => {
+  const { startSigner, startPartner, ledger } = await consortium(0n)
+  const { genesisHash } = await (await startPartner()).status()
+  const startAfterLoss = async (head: object) => {
+    await rm(ledger, { recursive: true })
+    await writeFile(join(ledger, '..', vanishedHeadFile), JSON.stringify(head))
+    return startSigner()
+  }
+  {
+    await using signer = await startAfterLoss({ genesisHash: '0x00', height: 5 })
+    expect((await signer.status()).details?.awaitedHeight).toBeUndefined()
+  }
+  await using signer = await startAfterLoss({ genesisHash, height: 5 })
+  expect(await signer.status()).toMatchObject({ height: 0, mining: false, details: { awaitedHeight: 5 } })
+  await ask(signer, 'giveUp')
+  await signer.until(({ height }) => height > 0)
 })

@@ -1,9 +1,18 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { bigIntMax, bigIntMin, equalsBytes } from '@ethereumjs/util'
-import { awaitedHeightFile, ledgerDirectory } from '@windlass/interfaces/block-removal'
+import { deleteOwn } from '@windlass/data/own-files'
+import {
+  awaitedHeightFile,
+  chainHeadSchema,
+  genesisHashFile,
+  ledgerDirectory,
+  vanishedHeadFile,
+} from '@windlass/interfaces/block-removal'
+import { jsonIn } from '@windlass/interfaces/json-text'
 import type { Logger } from '@windlass/service/logger'
 import { type ChainWeight, weightOf } from '../consensus/engine.ts'
+import { bytesToHex } from '../crypto/bytes-to-hex.ts'
 import { formerHeadIn } from '../ledger/former-head.ts'
 import type { Ledger } from '../ledger/ledger.ts'
 
@@ -12,6 +21,7 @@ interface AwaitedHeadOptions {
   readonly genesisText: () => Promise<string | undefined>
   readonly ledger: Ledger
   readonly logger: Logger
+  readonly clock: () => number
 }
 
 interface FormerLedger {
@@ -20,22 +30,39 @@ interface FormerLedger {
   readonly height: bigint
 }
 
-/** Of a damaged ledger, only the height is known. */
+/** Of a damaged or vanished ledger, only the height is known. */
 type FormerHead = ChainWeight | { readonly height: bigint }
 
-/** Tracks whether a node has its chain from before a resync again, or a better one. `formerLedgers` are oldest first. */
+/**
+ * Tracks whether a node has its chain from before a resync or a loss of its data again, or a better one. `formerLedgers` are
+ * oldest first.
+ */
 export async function openAwaitedHead(options: AwaitedHeadOptions, formerLedgers: readonly FormerLedger[]) {
   const { ledger, logger } = options
   const directory = join(options.dataDir, ledgerDirectory)
-  let awaited = await formerHeads(options, formerLedgers)
+  const genesisHash = bytesToHex(ledger.genesis.hash())
+  // A full disk must not keep the node from starting.
+  await writeFile(join(directory, genesisHashFile), genesisHash).catch(() => undefined)
+  const vanished = await vanishedHead(options.dataDir, genesisHash)
+  let awaited = [...(await formerHeads(options, formerLedgers)), ...(vanished ? [vanished] : [])]
+  let reachedAtMs: number | undefined
   const giveUp = async (): Promise<void> => {
     await writeFile(join(directory, awaitedHeightFile), '0', { flush: true })
+    deleteOwn(join(options.dataDir, vanishedHeadFile))
     awaited = []
   }
   return {
     /** The height of the block that the node waits for; `undefined` if it waits for none. */
     get height(): number | undefined {
       return awaited.length === 0 ? undefined : Number(bigIntMax(...awaited.map(({ height }) => height)))
+    },
+    /** Whether it waits for a head of which there is no copy. */
+    get hasVanished(): boolean {
+      return vanished !== undefined && awaited.length > 0
+    },
+    /** When a peer's chain has ended the wait. */
+    get reachedAtMs(): number | undefined {
+      return reachedAtMs
     },
     giveUp,
     /** Must be called at the start, and after the head has changed. */
@@ -48,13 +75,22 @@ export async function openAwaitedHead(options: AwaitedHeadOptions, formerLedgers
           ? equalsBytes(former.hash, own.hash) || engine.prefers(own, former)
           : own.height >= former.height
       if (!awaited.every(isReached)) return
+      reachedAtMs = options.clock()
       await giveUp()
-      logger.info(
-        { height: Number(own.height) },
-        'a peer has supplied the head from before the resync, or a better chain',
-      )
+      logger.info({ height: Number(own.height) }, 'a peer has supplied the former head, or a better chain')
     },
   }
+}
+
+/** Reads the head that the node had on this chain before its data vanished, unless the user has given it up. */
+async function vanishedHead(dataDir: string, genesisHash: string): Promise<FormerHead | undefined> {
+  const path = join(dataDir, vanishedHeadFile)
+  const head = chainHeadSchema.safeParse(jsonIn(await readFile(path, 'utf8').catch(() => ''))).data
+  if (head === undefined) return undefined
+  const isGivenUp = (await awaitedHeightIn(join(dataDir, ledgerDirectory))) === 0n
+  if (head.genesisHash === genesisHash && !isGivenUp) return { height: BigInt(head.height) }
+  deleteOwn(path)
+  return undefined
 }
 
 /** A resync that follows an unfinished one sets a part of the chain aside, so the older ledgers count too. */

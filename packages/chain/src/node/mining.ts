@@ -21,7 +21,7 @@ interface MiningOptions {
   readonly ledger: Ledger
   readonly pool: TransactionPool
   readonly network: Network
-  /** Whether the node still lacks its chain from before a resync. A block of its own would replace that history. */
+  /** Whether the node still lacks its chain from before a resync or a loss of its data. A block of its own would replace that history. */
   readonly awaitsHead: () => boolean
   readonly logger: Logger
   /** Returns the time in milliseconds since the epoch. */

@@ -127,7 +127,7 @@ function clock({ clockAheadMs }: ReadinessFacts): HealthCheck {
 
 function history(awaitedHeight: number | undefined): HealthCheck[] {
   if (awaitedHeight === undefined) return []
-  return [check('history', false, `it waits for a peer to supply block ${awaitedHeight}, its head before the resync`)]
+  return [check('history', false, `it waits for a peer to supply block ${awaitedHeight}, its former head`)]
 }
 
 function check(name: string, pass: boolean, reason: string): HealthCheck {

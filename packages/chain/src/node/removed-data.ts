@@ -74,13 +74,15 @@ export async function openRemovedData(options: RemovedDataOptions) {
     queue.run(update).catch((error: unknown) => logger.warn({ err: error }, 'cannot check the removed data'))
   await updateInTurn()
   const unsubscribe = ledger.onHead(() => {
-    if (kept.size > 0) void updateInTurn()
+    if (kept.size > 0 || awaited.height !== undefined) void updateInTurn()
   })
   const describe = async (copy: Copy): Promise<Removal> => ({
     from: Number(copy.from),
     to: Number(copy.height),
     copy: basename(copy.path),
     ageMs: clock() - copy.removedAtMs,
+    waitEndedAgeMs:
+      copy === ledgers.at(-1) && awaited.reachedAtMs !== undefined ? clock() - awaited.reachedAtMs : undefined,
     lostFrom: kept.has(copy) ? Number(await firstLostHeight(copy, ledger)) : undefined,
   })
   return {

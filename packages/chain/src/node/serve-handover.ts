@@ -45,12 +45,13 @@ export function addHandoverRoutes({ app }: HttpServer, parts: () => HandoverPart
 async function awaitPeerWithHead({ ledger, network, awaited }: HandoverParts): Promise<Handover> {
   const expired = AbortSignal.timeout(handoverWaitMs)
   const first = ledger.head.header.number
+  const wait = () => ({ awaitedHeight: awaited.height, hasVanished: awaited.hasVanished || undefined })
   let held = 0n
   while (!expired.aborted) {
     const found = await network.highestHeldHeight(expired)
-    if (found >= first) return { height: Number(found), heldHeight: Number(found), awaitedHeight: awaited.height }
+    if (found >= first) return { height: Number(found), heldHeight: Number(found), ...wait() }
     if (found > held) held = found
     await delay(pollMs)
   }
-  return { height: Number(ledger.head.header.number), heldHeight: Number(held), awaitedHeight: awaited.height }
+  return { height: Number(ledger.head.header.number), heldHeight: Number(held), ...wait() }
 }

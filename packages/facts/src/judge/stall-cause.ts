@@ -13,9 +13,9 @@ export function whyStalled(chain: AskedChain): string | undefined {
   return causes.filter((cause) => cause !== undefined).join('; ') || undefined
 }
 
-/** Says which blocks from before its resync a node waits for; `undefined` if it waits for none. */
+/** Says which of its former blocks a node waits for; `undefined` if it waits for none. */
 export function whyAwaitsHead({ name, status: { height, details } }: AnsweringNode): string | undefined {
   if (details?.awaitedHeight === undefined) return undefined
   const lacking = blocksInWords(Math.min(height + 1, details.awaitedHeight), details.awaitedHeight)
-  return `${name} produces no block until a peer has supplied ${lacking} from before its resync, or a better chain`
+  return `${name} produces no block until a peer has supplied ${lacking} of its former chain, or a better chain`
 }

@@ -14,6 +14,16 @@ export const reportedHeadFile = 'reported-head'
  */
 export const awaitedHeightFile = 'awaited-height'
 
+/** A file in a ledger with the hash of its genesis block. */
+export const genesisHashFile = 'genesis-hash'
+
+/** A file in a data directory that replaces a vanished one. It holds a {@link ChainHead}, which the node awaits from its peers. */
+export const vanishedHeadFile = 'vanished-head.json'
+
+export const chainHeadSchema = z.object({ genesisHash: z.string(), height: z.int().min(1) })
+
+export type ChainHead = z.infer<typeof chainHeadSchema>
+
 /** Routes on the metrics port that answer with a {@link Handover}. They take a POST from loopback with the header for details. */
 export const handoverPaths = {
   /** Waits briefly for a peer to have the head. */
@@ -32,6 +42,8 @@ export const handoverSchema = z.object({
   heldHeight: z.int().min(0),
   /** The head from before an earlier resync, if the node still waits for it. */
   awaitedHeight: z.int().optional(),
+  /** Whether it waits because its data has vanished, so that there is no copy. */
+  hasVanished: z.boolean().optional(),
 })
 
 export type Handover = z.infer<typeof handoverSchema>
@@ -43,6 +55,8 @@ export const removalSchema = z.object({
   /** The name of their copy in the data directory. */
   copy: z.string(),
   ageMs: z.number(),
+  /** The time since a peer's chain has ended the wait for them, if that was after the start of the node. */
+  waitEndedAgeMs: z.number().optional(),
   /** The first of them that no peer has supplied or replaced. If omitted, the network had a chain in their place, and the copy is deleted. */
   lostFrom: z.int().optional(),
 })

@@ -1,19 +1,28 @@
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import type { Mount } from '@windlass/interfaces/container-settings'
+import { jsonIn } from '@windlass/interfaces/json-text'
+import { variableOfKey } from '@windlass/interfaces/process-environment'
 import type { LostSetup, RepeatedSetup } from '@windlass/target/release-queries'
 import type { Resource } from '@windlass/target/resource'
 import type { Home } from '../files/home.ts'
 import { isRunning } from '../processes/process-identity.ts'
 import { recordLostData } from '../state/backup-times.ts'
-import { type DesiredReplica, readDesiredSet } from '../state/desired-set.ts'
+import { type DesiredReplica, type Launch, readDesiredSet } from '../state/desired-set.ts'
 import { finishedJobsNeeding, forgetJobsNeeding } from '../state/finished-jobs.ts'
 import { leaveOutputsToRelease, readOutputsSince } from '../state/job-outputs.ts'
 import { readRepeatedLosses, readSetupLosses, type SetupLoss } from '../state/lost-setups.ts'
 import { processSetOf } from '../state/render-desired.ts'
 import { readSetStatus } from '../state/set-status.ts'
 import { isStopped } from '../state/stops.ts'
-import { acceptLostData, findLostData, isMounted, unmountedDisks } from '../supervisor/guards/held-data.ts'
+import { awaitVanishedHead, chainHeadIn } from '../supervisor/guards/chain-head.ts'
+import {
+  acceptLostData,
+  findLostData,
+  isMounted,
+  unmountedDisks,
+  vanishedHeadOf,
+} from '../supervisor/guards/held-data.ts'
 import { unguardedVoteWarnings } from '../supervisor/guards/last-votes.ts'
 import { type DataOwner, findTotalLoss, lostPlacesOf, recordTotalLoss } from '../supervisor/guards/total-loss.ts'
 
@@ -83,10 +92,19 @@ export async function acceptLosses(
     ownerOf(name, container?.compose?.mounts ?? container?.mounts),
   )
   if (unstopped.length > 0) await recordTotalLoss(home, id, owners)
-  for (const { name, care } of unstopped) {
+  for (const { name, care, launch } of unstopped) {
+    const head = vanishedHeadOf(home, name, launch.dataDirectory)
     if (care.isBackedUp && (await findLostData(home, name)).length > 0) recordLostData(home, name)
     await acceptLostData(home, name)
+    if (head && mayChainSurvive(launch, replicas)) awaitVanishedHead(launch.dataDirectory, head)
   }
+}
+
+/** Whether a sibling or a peer outside the stack may have the chain of Windlass's own node. Otherwise it begins a new one. */
+function mayChainSurvive({ environment }: Launch, replicas: readonly DesiredReplica[]): boolean {
+  const peers = jsonIn(environment[variableOfKey('bootstrapPeers')] ?? '')
+  const hasOutsidePeers = Array.isArray(peers) && peers.length > replicas.length - 1
+  return hasOutsidePeers || replicas.some(({ launch }) => chainHeadIn(launch.dataDirectory) !== undefined)
 }
 
 /**
@@ -99,13 +117,14 @@ export async function acceptLossesOfApplied(
   replicas: readonly DesiredReplica[],
 ): Promise<void> {
   const isUnmounted = replicas.some(({ name }) => unmountedDisks(home, name).length > 0)
+  const hasDirectory = replicas.some(({ launch }) => existsSync(launch.dataDirectory))
   await acceptLosses(home, { id, replicas })
   if (isUnmounted) {
     // A job runs again without its own data directory, which may be on the same disk.
     const directories = finishedJobsNeeding(home, id).map(({ replica }) => join(home.data, replica))
     for (const dataDirectory of directories.filter((path) => !existsSync(path)))
       leaveOutputsToRelease({ dataDirectory })
-  } else if (!replicas.some(({ launch }) => existsSync(launch.dataDirectory))) forgetJobsNeeding(home, id)
+  } else if (!hasDirectory) forgetJobsNeeding(home, id)
 }
 
 function ownersIn(resource: Resource): readonly DataOwner[] {

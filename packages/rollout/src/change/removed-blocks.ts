@@ -1,8 +1,10 @@
 import { answeringNodes, askStatuses } from '@windlass/facts/chain-facts'
 import type { Unverified } from '@windlass/facts/gate-state'
 import { blocksInWords, ledgerDirectory, type Removal } from '@windlass/interfaces/block-removal'
+import type { ChainGateSpec } from '@windlass/interfaces/gate-spec'
 import { chainsOf } from '../findings/observe-chains.ts'
 import type { RunnablePlan } from '../plan/action-operation.ts'
+import { chainGateOf } from '../plan/chain-gate.ts'
 import type { Consents } from '../store/consent.ts'
 import type { TargetContext } from '../store/target-context.ts'
 import type { Trace } from '../verdict/judge.ts'
@@ -25,7 +27,9 @@ export async function withRemovedBlocks(
   const notes: string[] = []
   const unverified: Unverified[] = []
   const resyncs = plan.operations.some((one) => one.kind === 'reset-directory' && one.name === ledgerDirectory)
-  if (!resyncs && !consents.has('consensus-risk')) return trace
+  const mayRemove = resyncs || consents.has('consensus-risk')
+  // A node that was resynced while it was stopped finds out only after its start what its peers have.
+  if (!mayRemove && !plan.rendered.workloads.some((workload) => isOwnChain(chainGateOf(workload)))) return trace
   const { target, clock, signal } = context
   const observation = await target.observe({ isQuick: true, signal }).catch(() => ({ resources: [] }))
   for (const { component, spec, nodes: replicas } of chainsOf({ rendered: plan.rendered, observation })) {
@@ -33,7 +37,9 @@ export async function withRemovedBlocks(
     for (const { name, status } of answeringNodes({ nodes })) {
       const { removals = [], awaitedHeight } = status.details ?? {}
       const isPending = awaitedHeight !== undefined || status.syncing
-      const isOfChange = ({ ageMs, to }: Removal) => ageMs <= clock.nowMs() - startedAtMs || to === plan.givenUpHeight
+      const isRecent = (ageMs: number | undefined) => ageMs !== undefined && ageMs <= clock.nowMs() - startedAtMs
+      const isOfChange = ({ ageMs, waitEndedAgeMs, to }: Removal) =>
+        isRecent(waitEndedAgeMs) || (mayRemove && (isRecent(ageMs) || to === plan.givenUpHeight))
       for (const removal of removals.filter(isOfChange)) {
         if (removal.lostFrom === undefined) notes.push(replacedInWords(name, removal))
         else
@@ -46,7 +52,12 @@ export async function withRemovedBlocks(
       }
     }
   }
+  if (notes.length + unverified.length === 0) return trace
   return { ...trace, notes, unverified: [...trace.unverified, ...unverified] }
+}
+
+function isOwnChain(spec: ChainGateSpec | undefined): boolean {
+  return spec !== undefined && spec.source === undefined && spec.custom === undefined
 }
 
 function replacedInWords(name: string, { from, to, copy }: Removal): string {

@@ -12,6 +12,7 @@ import { PlanEffects, startsReplicas } from './plan-effects.ts'
 import { type Risk, riskInWords } from './risk.ts'
 import { rules } from './rules.ts'
 import { hasStopped, mayHaveVoted, replicasOf, type Situation } from './situation.ts'
+import { standingVotes } from './standing-votes.ts'
 import { mayPause, type StopRisk, stopRules, unavoidablePauses } from './stop-rules.ts'
 
 export interface Checked {
@@ -76,6 +77,7 @@ export function checkPlan<Plan extends RunnablePlan & Partial<Pick<Checked, 'obs
       ...sentencesOf(warned),
       ...ofStops.filter(isTaken).map(({ warning }) => warning),
       ...unavoidablePauses(effects, situation),
+      ...standingVotes(plan.rendered, situation),
       ...rewound.map(
         ({ name }) =>
           `You have accepted that ${name} moves any blocks that contradict its genesis to ${copyNames.rewind} in its data directory.`,

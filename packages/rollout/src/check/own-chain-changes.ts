@@ -9,6 +9,8 @@ export interface OwnChainChange {
   readonly disputedForks: string | undefined
   /** The signers that the nodes begin to vote against, in lower case. */
   readonly newVotesAgainst: readonly string[]
+  /** The votes that the nodes no longer cast, and do not reverse either. Addresses are in lower case. */
+  readonly withdrawnVotes: readonly (readonly [address: string, isFor: boolean])[]
 }
 
 /** Compares the wanted chains with those of the last good release, and of the `later` ones. Returns the changes by resource id. Pure. */
@@ -26,13 +28,20 @@ export function ownChainChanges(
     const isReady = replicas.length > 0 && replicas.every(({ readiness }) => readiness.state === 'ready')
     const isDisputed = !isReady || [before, ...tried].some((one) => !isDeepStrictEqual(now.genesis, one?.genesis))
     const earlier = before?.kind === 'chain' ? opposedBy(before.config.signerVotes) : []
+    const kept = new Map(votesOf(now))
     const change: OwnChainChange = {
       disputedForks: isDisputed ? JSON.stringify(now.genesis['config']) : undefined,
       newVotesAgainst: opposedBy(now.config.signerVotes).filter((address) => !earlier.includes(address)),
+      withdrawnVotes: [...new Map([before, ...tried].flatMap(votesOf))].filter(([address]) => !kept.has(address)),
     }
     return [[resource, change] as const]
   })
   return new Map(changes)
+}
+
+function votesOf(component: ReturnType<typeof storedStack>['components'][string] | undefined) {
+  const votes = component?.kind === 'chain' ? component.config.signerVotes : undefined
+  return Object.entries(votes ?? {}).map(([address, isFor]) => [address.toLowerCase(), isFor] as const)
 }
 
 function opposedBy(votes: Readonly<Record<string, boolean>> = {}): readonly string[] {

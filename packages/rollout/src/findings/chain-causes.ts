@@ -66,7 +66,7 @@ export const chainCauses = {
     },
     'It still syncs, or no peer that has these blocks is connected.',
     task('Start a peer that has them. The node then continues by itself.'),
-    run('Or return to its chain from before the resync.', 'resync', replica, '--undo'),
+    run('Or, after a resync, return to its former chain.', 'resync', replica, '--undo'),
     task(
       (it) => `Only if they exist nowhere, give them up: \`windlass resync ${it.replica} --accept-consensus-risk\`.`,
     ),

@@ -2,6 +2,7 @@ import { listed } from '@windlass/facts/node-finding'
 import type { ChangeContext } from '../change/change-context.ts'
 import { correction, repetition } from '../change/checked-advice.ts'
 import type { Ending, ProposedStep } from '../change/intent.ts'
+import { chainGateOf } from '../plan/chain-gate.ts'
 import { refuseObstacles } from '../plan/plan.ts'
 import { stoppedNeed } from '../plan/replica-state.ts'
 import { outsideStops } from '../plan/resource/outside-stops.ts'
@@ -93,9 +94,22 @@ async function repairsOf(
   return [
     ...refusedStartAdvice(evidence, intent.command),
     ...(options.resumes ? await startsByName(context, intent) : []),
+    ...(options.resumes && state === 'stopped' ? awaitedMembers(evidence, wanted, intent) : []),
     ...(task ? [{ kind: 'person', task, afterwards: commandOf('rollback', before?.number) } as const] : []),
     ...(state === 'rollback-failed' ? await resyncAdvice(context, wanted.rendered) : []),
   ]
+}
+
+/** Suggests waiting if a chain with members outside the stack is stalled at its start. One of them is always the first. */
+function awaitedMembers(
+  { failure }: NonNullable<ReleaseEnd['evidence']>,
+  { rendered }: WantedRelease,
+  { command }: ReleaseIntent,
+): readonly ProposedStep[] {
+  const spec = chainGateOf(rendered.workloads.find(({ resource }) => resource === failure.resource))
+  if (failure.excuse !== 'stalled-network' || !spec?.outsidePeers?.length) return []
+  const task = `wait until enough other members run, or add ${flagOf('stalled-network')}`
+  return [{ kind: 'person', task, afterwards: command }]
 }
 
 /** Suggests starting replicas that the release left stopped. A stopped signer can fail a release, e.g. as a node's only peer. */

@@ -40,7 +40,15 @@ export async function resyncTerms(node: ResyncedNode): Promise<ResyncTerms> {
   const blocks = height === 0 ? undefined : blocksInWords(1, height)
   if (awaitedHeight !== undefined) {
     const lacking = blocksInWords(Math.min(height + 1, awaitedHeight), awaitedHeight)
-    if (acceptsLoss) return { blocks, warnings: [acceptedLoss(name, lacking)], givenUpHeight: awaitedHeight }
+    const warning = handover.hasVanished
+      ? `You have accepted the loss of ${lacking}, which vanished with the data of ${name}.`
+      : acceptedLoss(name, lacking)
+    if (acceptsLoss) return { blocks, warnings: [warning], givenUpHeight: awaitedHeight }
+    if (handover.hasVanished)
+      throw cannotResync(
+        `${name} still waits for a peer to supply ${lacking}, which vanished with its data.`,
+        `Start a peer that has them, or bring the data back. ${consent} ends the wait, and they are lost for everybody.`,
+      )
     throw cannotResync(
       `${name} still waits for a peer to supply ${lacking} from before its last resync. Their copy is ${copy}.`,
       `Start a peer that has them, or return to the copy with \`windlass resync ${name} --undo\`. ${consent} ends the wait, and they are lost for everybody.`,

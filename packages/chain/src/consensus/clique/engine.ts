@@ -139,7 +139,7 @@ export function createCliqueEngine(settings: CliqueSettings, forks: ForkSchedule
       const snapshot = await snapshotAfter(parent.header, block)
       const signer = bytesToHex(coinbase)
       const checkpoint = isCheckpoint(number)
-      const vote = checkpoint ? undefined : openVote(votes, snapshot, number)
+      const vote = checkpoint ? undefined : openVote(votes, snapshot, { signer, number })
       const header = {
         number,
         parentHash: parent.hash(),
@@ -204,9 +204,19 @@ async function parentOf(header: BlockHeader, block: BlockReader): Promise<BlockH
   )
 }
 
-/** Returns one of this node's votes that is still open; they rotate with the height. */
-function openVote(votes: CliqueEngine['votes'], { signers }: Snapshot, number: bigint): [string, boolean] | undefined {
-  const open = [...votes].filter(([address, authorize]) => signers.includes(address) !== authorize)
+/**
+ * Returns one of this node's votes that is still open; they rotate with the height. A vote for the present state is open while
+ * it cancels an earlier one of this signer.
+ */
+function openVote(
+  votes: CliqueEngine['votes'],
+  { signers, votes: pending }: Snapshot,
+  { signer, number }: { readonly signer: string; readonly number: bigint },
+): [string, boolean] | undefined {
+  const hasVotedOn = (address: string) => pending.some((cast) => cast.signer === signer && cast.candidate === address)
+  const open = [...votes].filter(
+    ([address, authorize]) => signers.includes(address) !== authorize || hasVotedOn(address),
+  )
   return open[Number(number) % Math.max(1, open.length)]
 }
 

@@ -130,6 +130,19 @@ test('a node rotates its open votes, and casts none at a checkpoint', async () =
   expect(signedHeaderOf(forZero).vote).toEqual({ candidate: zero, authorize: true })
 })
 
+test('the opposite vote cancels a pending one, and is cast only by its signer', async () => {
+  const { ledger, engine, growTo } = await openChain({ clique: { period: 5, epoch: 100 } })
+  const pending = async () => (await engine.snapshotAfter(ledger.head.header, ledger.blockByHash)).votes
+  engine.votes.set(signerAt(0n).address, false)
+  await growTo(1n)
+  engine.votes.set(signerAt(0n).address, true)
+  await growTo(3n)
+  expect(signedHeaderOf(ledger.head.header).vote).toBeUndefined()
+  expect(await pending()).toHaveLength(1)
+  await growTo(4n)
+  expect(await pending()).toEqual([])
+})
+
 test('a majority of signed votes adds a signer in the order of addresses', async () => {
   const { ledger, engine, growTo } = await openChain()
   engine.votes.set(candidate, true)

@@ -1,19 +1,26 @@
 import { opendirSync, realpathSync, statSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { deleteOwn } from '@windlass/data/own-files'
+import { type ChainHead, chainHeadSchema } from '@windlass/interfaces/block-removal'
 import { z } from 'zod'
 import { ifReadable, upFrom } from '../../files/file-facts.ts'
 import type { Home } from '../../files/home.ts'
 import { firstVersionSchema } from '../../files/json-document.ts'
 import { defineFile } from '../../files/record-file.ts'
 import { askRuntimeLater, containerRuntimeSchema } from '../../processes/container-runtime.ts'
+import { chainHeadIn } from './chain-head.ts'
 
 /*
  * Where each replica had data when it last ran. Programs and engines create a missing directory or volume without a word, so
  * only this record tells a first start from a loss.
  */
 
-const directorySchema = z.object({ path: z.string(), mountPoint: z.string(), identity: z.string() })
+const directorySchema = z.object({
+  path: z.string(),
+  mountPoint: z.string(),
+  identity: z.string(),
+  head: chainHeadSchema.optional(),
+})
 
 const heldSchema = z.object({
   version: firstVersionSchema,
@@ -52,7 +59,7 @@ export function recordHeldData(home: Home, replica: string, { paths, volumes, ru
     const present = directoryAt(path)
     // A program may empty its directory. One that was deleted or unmounted under it stays on record.
     if (known && present?.identity !== known.identity && hasVanished(known)) return [known]
-    return present && hasEntries(path) ? [present] : []
+    return present && hasEntries(path) ? [{ ...present, head: chainHeadIn(path) }] : []
   })
   const held: Held = { version: 1, directories, volumes, runtime }
   if (JSON.stringify(held) !== JSON.stringify(before)) heldFile.write(recordOf(home, replica), held)
@@ -67,6 +74,11 @@ export async function findLostData(home: Home, replica: string): Promise<string[
     ...directories.filter(hasVanished).map(({ path }) => path),
     ...volumes.filter((name) => listed !== undefined && !listed.split('\n').includes(name)),
   ]
+}
+
+/** The head that Windlass's own node had in a directory that has vanished. */
+export function vanishedHeadOf(home: Home, replica: string, path: string): ChainHead | undefined {
+  return readHeld(home, replica).directories.find((one) => one.path === path && hasVanished(one))?.head
 }
 
 /** The mount points of the disks that held data of a replica and are not mounted now. */

@@ -79,6 +79,18 @@ test('a stopped release is the fallback only if nothing has run since, and the n
     expect(stoppedFallback(optionsOf(stopped, 'a1'), continues)).toBeUndefined()
 })
 
+test('after a power cut, the same versions continue the current release', () => {
+  const choose = (entries: string[], wanted: string) =>
+    stoppedFallback(
+      { ...optionsOf(entries, wanted), observation: { atMs: 0, resources: [], warnings: [] } },
+      () => true,
+    )
+  expect(choose(['deployed: a1'], 'a1')).toMatchObject({ release: { number: 1 }, isContinued: true })
+  expect(choose(['deployed: a1'], 'a2')).toBeUndefined()
+  expect(choose(['deployed: a1', 'failed: a2'], 'a1')).toBeUndefined()
+  expect(stoppedFallback(optionsOf(['deployed: a1', 'failed: a1'], 'a1'), () => true)?.isContinued).toBe(true)
+})
+
 const trial = [{ kind: 'apply', resource: 'b', version: { id: 'b', digest: 'b1' } }]
 const removalOf = (resource: string) => [
   { kind: 'gate', resource: 'b' },

@@ -58,19 +58,29 @@ export function fallbackRelease(options: FallbackOptions): Fallback | undefined 
   return { release: { ...newest, rendered: mixed }, isMixed: true }
 }
 
-/** The last good release, if it was stopped since and `continues` accepts it. */
+/** The last good release, if `down` or a power cut has stopped it since, and `continues` accepts it. */
 export function stoppedFallback(
-  { releases, plan, recovered }: FallbackOptions,
+  options: FallbackOptions,
   continues: ((stopped: Release) => boolean) | undefined,
 ): Fallback | undefined {
-  const release = recovered || currentRelease(releases) || appliedRelease(releases) ? undefined : lastDeployed(releases)
+  const { releases, observation, plan, recovered } = options
+  const release = recovered || appliedRelease(releases) ? undefined : lastDeployed(releases)
   if (release === undefined || !continues?.(release)) return undefined
-  const versionsOf = ({ resources }: Rendered) =>
-    resources
-      .map(({ id, digest }) => `${id} ${digest}`)
-      .toSorted()
-      .join()
-  return { release, isMixed: true, isContinued: versionsOf(release.rendered) === versionsOf(plan.rendered) }
+  const isWanted = ({ rendered }: Release) => versionsOf(rendered) === versionsOf(plan.rendered)
+  if (!currentRelease(releases)) return { release, isMixed: true, isContinued: isWanted(release) }
+  // A power cut leaves no record. Nothing serves after it, unless an earlier attempt has started a part of the stack.
+  const attempts = unfinishedReleases(releases)
+  const isDown = observation.resources.every(({ replicas }) => servingRevisions({ replicas }).size === 0)
+  if (![release, ...attempts].every(isWanted) || !(isDown || attempts.length > 0)) return undefined
+  const fallback = fallbackRelease(options)
+  return fallback && { ...fallback, isContinued: true }
+}
+
+function versionsOf({ resources }: Rendered): string {
+  return resources
+    .map(({ id, digest }) => `${id} ${digest}`)
+    .toSorted()
+    .join()
 }
 
 /**

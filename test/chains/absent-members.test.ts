@@ -1,0 +1,97 @@
+import { rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { bytesToHex } from 'viem'
+import { expect, test } from 'vitest'
+import { cliqueGenesis, cliqueSigners } from '../../packages/chain/testing/clique-chain.ts'
+import { outcomeOf } from '../support/chains/other-chains.ts'
+import { processesIn } from '../support/harness/home-processes.ts'
+import { Place } from '../support/harness/place.ts'
+
+const patiently = { timeout: 120_000, interval: 1_000 }
+const up = ['up', '--detach', '--observe', '1']
+const signers = cliqueSigners(2)
+
+/** Describes a member of a chain with `count` signers, which has the key at `index` if that is one of them. */
+function writeMember(place: Place, { count, index, peer }: { count: number; index: number; peer?: Place }): void {
+  const { p2p, rpc, metrics } = place.ports
+  const chosen = signers.slice(0, count)
+  const genesis = cliqueGenesis({ signers: chosen, timestampSeconds: 0, config: { clique: { period: 1 } } })
+  const key = chosen[index]?.privateKey
+  if (key) place.write('signers/node-0', bytesToHex(key))
+  const node = {
+    ...{ kind: 'chain', replicas: 1, observeBlocks: 1, ports: { p2p, rpc, ws: rpc + 1, metrics }, genesis },
+    signers: key && { from: 'file', path: 'signers' },
+    peers: peer && [`/ip4/127.0.0.1/tcp/${peer.ports.p2p}`],
+  }
+  place.write('windlass.yaml', JSON.stringify({ name: 'member', components: { node } }))
+}
+
+const deleteData = (place: Place) => rmSync(join(place.home, 'data/node-0'), { recursive: true })
+const heightOf = (place: Place) => place.node(0).getBlockNumber({ cacheTime: 0 })
+const firstHash = async (place: Place) => (await place.node(0).getBlock({ blockNumber: 1n })).hash
+
+async function startPair(first: Place, second: Place, count: number): Promise<void> {
+  writeMember(first, { count, index: 0, peer: second })
+  writeMember(second, { count, index: 1, peer: first })
+  await Promise.all([first.done(up), second.done(up)])
+}
+
+test.concurrent('a signer whose data has vanished waits for its chain', async () => {
+  await using first = await Place.make()
+  await using second = await Place.make()
+  await startPair(first, second, 2)
+  const original = await firstHash(first)
+  await first.done(['down', '--yes'])
+  await second.done(['down', '--yes'])
+  deleteData(first)
+  const start = first.start(up)
+  await expect.poll(async () => (await first.run(['health'])).stdout, patiently).toContain('produces no block until')
+  expect(await heightOf(first)).toBe(0n)
+  await second.done(up)
+  await start.ended
+  expect(await firstHash(first)).toBe(original)
+})
+
+test.concurrent('a lone node whose data was deleted begins a new chain', async () => {
+  await using place = await Place.make()
+  writeMember(place, { count: 1, index: 0 })
+  await place.done(up)
+  const original = await firstHash(place)
+  await place.done(['down', '--yes'])
+  deleteData(place)
+  await place.done(up)
+  expect(await firstHash(place)).not.toBe(original)
+})
+
+test.concurrent('the start after a resync of a stopped node counts the blocks that no peer had', async () => {
+  await using first = await Place.make()
+  await using second = await Place.make()
+  // The second member has the same key, so that it can continue the chain alone.
+  writeMember(first, { count: 1, index: 0 })
+  await first.done(up)
+  await first.done(['stop', 'node', '--yes', '--accept-quorum-loss'])
+  writeMember(first, { count: 1, index: 0, peer: second })
+  await first.run(['deploy', '--wait=false'])
+  await first.done(['resync', 'node', '--yes'])
+  writeMember(second, { count: 1, index: 0 })
+  await second.done(up)
+  const lost = /has lost \d+ confirmed block.*ledger\.replaced-/
+  expect((await outcomeOf(first, ['start', 'node', '--observe', '1']))[1]).toMatch(lost)
+})
+
+test.concurrent('a withdrawn vote is announced, and the first member after a power cut is not rolled back', async () => {
+  await using first = await Place.make()
+  await using second = await Place.make()
+  await startPair(first, second, 2)
+  const vote = `signerVotes.${signers[1]?.address}`
+  await first.done(['set', 'config', 'node', `${vote}=false`, '--write', 'windlass.yaml', '--observe', '1'])
+  expect((await outcomeOf(first, ['rollback', '--dry-run']))[1]).toContain(`${vote}=true`)
+
+  for (const place of [first, second]) {
+    for (const pid of processesIn(place.directory)) process.kill(pid, 'SIGKILL')
+    await place.expectNothingLeft()
+  }
+  const [, text] = await outcomeOf(first, up)
+  expect(text).toContain('nothing to roll back')
+  expect(text).toContain('--accept-stalled-network')
+})
