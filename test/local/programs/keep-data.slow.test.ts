@@ -115,6 +115,8 @@ class Project {
     this.#source = source
     this.#isBroken = isBroken
     const { exitCode, stdout, stderr } = await this.#place.run(['up', '--detach'])
+    // After a power loss, files that were rolled back are not deployed again.
+    if (stderr.includes('WINDLASS_ONLY_STARTED')) return expect(before).not.toBe(this.#version)
     expect(exitCode, stdout + stderr).toBe(isBroken ? 3 : 0)
     this.#versions.set(await this.#healthyRelease(), isBroken ? (before ?? 0) : this.#version)
   }
