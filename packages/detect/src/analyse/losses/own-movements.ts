@@ -8,6 +8,7 @@ import { isForgeable } from '../history/trust.ts'
 import type { OwnAddresses } from '../own-addresses.ts'
 import type { Arrivals } from './arrivals.ts'
 import { roundingShare } from './net-transfers.ts'
+import { safeReceiptsIn } from './safe-receipts.ts'
 
 /** Interest makes a debt token's burn differ from its repayment by up to this share. */
 const interestShare = 0.2
@@ -76,9 +77,15 @@ function unloggedCoinsIn(event: ChainEvent, { own, assets }: PartyContext): Move
   const unwrapped = (transaction.internalTransfers ? [] : event.wraps)
     .filter(({ from }) => own.isListed(from))
     .map(({ from: to, amount }) => ({ from: assets.parsedWrapper, to, token: undefined, amount }))
-  const unseen = (readings?.unseenOwnCoins ?? []).map(({ owner, amount }) => {
+  const unseen = (readings?.unseenOwnCoins ?? []).flatMap(({ owner, amount }): Movement | Movement[] => {
     const address = parseAddress(owner)
     if (amount < 0) return { from: address, to: addressZero, token: undefined, amount: -amount }
+    // A Safe logs who paid it, but only its balance shows how much of that it has kept.
+    const receipts = safeReceiptsIn(event, address).filter(
+      (one) => one.amount > 0 && !own.isListed(one.from) && !isSameAddress(one.from, assets.parsedWrapper),
+    )
+    const keptShare = Math.min(1, amount / sumOf(receipts))
+    if (receipts.length > 0) return receipts.map((one) => ({ ...one, amount: keptShare * one.amount }))
     // A contract that was called with coins returns the change.
     const call = event.movements.find((one) => !one.token && own.isListed(one.from) && !own.isListed(one.to))
     return { from: call?.to ?? addressZero, to: address, token: undefined, amount }

@@ -14,6 +14,7 @@ import {
   safe,
   Treasury,
   thief,
+  treasuryTokens,
   usd,
   zero,
 } from '../../../testing/treasury.ts'
@@ -158,6 +159,15 @@ describe('exchanges', () => {
     expect(await after([move(safe, pool, 7e5)])).toBeDefined()
     const shared = await after([move(safe, pool, 7e5), move(zero, safe, 3.5e5, pool), move(zero, thief, 3.5e5, pool)])
     expect(shared?.payments).toContainEqual(expect.objectContaining({ to: thief, amount: '350000' }))
+  })
+
+  test.each([
+    ['a price for the shares', { tokens: [...treasuryTokens, { address: pool, name: 'POOL', decimals: 0, usd: 1 }] }],
+    ['a set limit', { dailyLimit: 350_000 }],
+  ])('hide no gift to a known pool beside a small deposit, given %s', async (_, options) => {
+    const gift = [...business.deposit(1), move(safe, pool, 4e5)]
+    const paged = await pagedOf(new Treasury(options), business.deposit(3e5), business.deposit(3e5), gift)
+    expect(paged).toEqual([false, false, true])
   })
 
   test('with a price on both sides have a record of their own, which holds for any pool', async () => {

@@ -4,7 +4,10 @@ import { describe, expect, test } from 'vitest'
 import { alertsOf, coin, smallPipeline, subjectsOfChain, transferLog, word } from '../../../testing/small-chain.ts'
 import { addressFrom, hashFrom, usdc } from '../../../testing/wallet-chain.ts'
 import type { AskNode } from '../../read/sources/block-reader.ts'
+import { wrappedEther } from '../../read/transactions/public-chains.ts'
+import { transferTopics } from '../../read/transactions/transfer-topics.ts'
 import { assetsByChain } from '../history/assets.ts'
+import { execTransaction } from '../history/calls.ts'
 import { ChainReadings } from './chain-readings.ts'
 import { loadWatches } from './watches.ts'
 
@@ -107,6 +110,49 @@ describe('with a limit of 0', () => {
   ])('%s', async (_, sent, balances, payments) => {
     const pages = await watch(0).mine(sent, balances)
     expect(pages.map((page) => page.payments?.[0])).toMatchObject(payments)
+  })
+})
+
+describe('without a trace, a call of a Safe', () => {
+  type Logs = NonNullable<Sent['logs']>
+  const [router, farm] = ['router', 'farm'].map(addressFrom) as [string, string]
+  const coinsWord = (coins: bigint) => (coins * coin).toString(16).padStart(64, '0')
+  const data = `0x${coinsWord(80n)}`
+  const executing = (to: string, logs: Logs, coins = 0n): Sent => ({
+    ...bySigner,
+    input: `${execTransaction}${word(to)}${coinsWord(coins)}${coinsWord(0n).repeat(8)}`,
+    logs: [...logs, { address: safe, topics: [hashFrom('ExecutionSuccess')], data: '0x' }],
+  })
+  const receivedFrom = (sender: string) => ({
+    address: safe,
+    topics: [AbiEvent.getSelector('event SafeReceived(address indexed sender, uint256 value)'), `0x${word(sender)}`],
+    data,
+  })
+  const paying = (to: string) => transferLog(usdc, safe, to, 200_000e6)
+  const swap = [
+    paying(pool),
+    { ...transferLog(wrappedEther, pool, router, 0), data },
+    { address: wrappedEther, topics: [transferTopics.withdrawal, `0x${word(router)}`], data },
+  ]
+  const unstaking = executing(farm, [receivedFrom(farm)])
+
+  test.each<[string, Sent[]]>([
+    ['that a router unwraps', [executing(router, [...swap, receivedFrom(router)])]],
+    ['that it does not log', [executing(router, swap)]],
+    ['that a pool pays', [executing(pool, [paying(pool), receivedFrom(pool)])]],
+    ['before another call', [executing(router, [...swap, receivedFrom(router)]), executing(link, [])]],
+  ])('is quiet if it swaps for ether %s', async (_, sent) => {
+    expect(await watch().mine(sent, { [safe]: [1_000n * coin, 1_080n * coin] })).toEqual([])
+  })
+
+  test.each<[string, Sent[], bigint]>([
+    ['swaps for the thief', [executing(router, swap)], 0n],
+    ['swaps for the thief after unstaking', [unstaking, executing(router, swap)], 80n],
+    ['swaps for itself and for the thief', [executing(router, [...swap, receivedFrom(router), ...swap])], 80n],
+    ['pays the thief what it has unstaked', [unstaking, executing(thief, [], 80n)], 0n],
+    ['pays a contract of the thief while it unstakes', [executing(thief, [paying(thief), receivedFrom(farm)])], 80n],
+  ])('pages if it %s', async (_, sent, gain) => {
+    expect(await watch().mine(sent, { [safe]: [1_000n * coin, (1_000n + gain) * coin] })).toHaveLength(1)
   })
 })
 

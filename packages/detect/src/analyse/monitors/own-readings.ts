@@ -3,8 +3,9 @@ import type { Transaction } from '../../read/transactions/transaction.ts'
 import { type Address, fullAddress, isSameAddress, parseAddress } from '../history/address.ts'
 import { sumOf } from '../history/assets.ts'
 import { balanceKey, type ChainEvent, chainEventOf, mayTrade } from '../history/chain-event.ts'
-import { largestOf, netOf, partyIn } from '../history/ledger.ts'
+import { isVoid, largestOf, netOf, partyIn } from '../history/ledger.ts'
 import { seenCoinsOf } from '../losses/own-movements.ts'
+import { safeReceiptsIn } from '../losses/safe-receipts.ts'
 import { balanceQuery } from './contract-facts.ts'
 import { controlQuery } from './controls.ts'
 import type { Query } from './state-queries.ts'
@@ -185,7 +186,7 @@ function placeCoins(
   const ran = events.filter(({ subject }) => !subject.transaction.isFailed).toReversed()
   const cause =
     unseen > 0
-      ? ran.find((event) => mayTrade(event) && hasRun(event, address))
+      ? causeOfGain(ran, address)
       : (largestOf(
           ran,
           (event) => 1 + Number(mayTrade(event)) + 2 * Number(mayTrade(event) && hasRun(event, address)),
@@ -205,4 +206,16 @@ function placeCoins(
     if (amount !== 0) readingsOf(event.subject).unseenOwnCoins.push({ owner: address, amount })
     balance += seenCoinsOf(owner, event) + amount
   }
+}
+
+/**
+ * Returns the first of the calls that may have brought an address coins, preferring one in which it has logged them. The
+ * selector of a wallet's call does not show whether it trades, so such a call counts only if it logs or unwraps coins.
+ */
+function causeOfGain(events: readonly ChainEvent[], address: string): ChainEvent | undefined {
+  const calls = events.filter((event) => event.selector !== '0x' && hasRun(event, address))
+  return (
+    calls.find((event) => safeReceiptsIn(event, parseAddress(address)).length > 0) ??
+    calls.find((event) => mayTrade(event) || event.wraps.some(({ to }) => isVoid(to)))
+  )
 }

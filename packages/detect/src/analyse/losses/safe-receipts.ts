@@ -1,0 +1,18 @@
+import { type Address, addressInWord, fullAddress } from '../history/address.ts'
+import { amountInWord, wordDigits } from '../history/amount-in-word.ts'
+import type { ChainEvent } from '../history/chain-event.ts'
+import type { Movement } from '../history/movement.ts'
+
+/** SafeReceived(sender, value), which a Safe logs from version 1.3 on. */
+const safeReceived = '0x3d0ce9bfc3ed7d6862dbb28b2dea94561fe714a1b4d019aa8af39730d1ad7c3d'
+const weiPerCoin = 1e18
+
+/** Returns the coins that a Safe has logged as received in a transaction. */
+export function safeReceiptsIn({ subject }: ChainEvent, safe: Address): Movement[] {
+  const logger = fullAddress(safe)
+  return (subject.transaction.logs ?? []).flatMap(({ address, topics: [topic, sender], data }) =>
+    address === logger && topic === safeReceived && sender !== undefined && data.length === 2 + wordDigits
+      ? [{ from: addressInWord(sender, 2), to: safe, token: undefined, amount: amountInWord(data, 2) / weiPerCoin }]
+      : [],
+  )
+}
