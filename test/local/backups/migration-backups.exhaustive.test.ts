@@ -159,7 +159,7 @@ test('after a power cut, `up` deploys no files that were rolled back, but does d
   expect(await get()).toBe('3')
 })
 
-test('after a power cut, `up` does not repeat a migration that has failed', async (context) => {
+test('after a power cut, `up` does not repeat a migration that has failed, also after another edit', async (context) => {
   await using place = await Place.make()
   const { describe, effectsOf, windlass, cutPower, get } = shop(place, context)
   describe({ rerunOn: ['migrate.sh'] })
@@ -167,8 +167,9 @@ test('after a power cut, `up` does not repeat a migration that has failed', asyn
   place.write('api/migrate.sh', `${place.read('api/migrate.sh')}; exit 1`)
   await effectsOf('deploy', 3)
   const runs = place.read('marks/log')
+  place.write('api/main.js', serverAnswering('2'))
   await cutPower()
-  expect(await windlass('up --detach')).toMatch(/^1 .*those of release 2, which was rolled back/s)
+  expect(await windlass('up --detach')).toMatch(/^1 .*migrate has failed in release 2/s)
   expect([await get(), place.read('marks/log')]).toEqual(['1', runs])
 })
 

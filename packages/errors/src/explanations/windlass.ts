@@ -164,7 +164,7 @@ export const windlassErrors = {
     'the component.',
   ],
   WINDLASS_ONLY_STARTED: [
-    'After a power cut, `up` neither repeats an interrupted migration, nor deploys files that were rolled back. It has started',
+    'After a power cut, `up` neither repeats an unfinished migration, nor deploys files that were rolled back. It has started',
     'what ran before, unless the stack has a signer. Check the data or fix the files, and run `windlass deploy`.',
   ],
   WINDLASS_OTHER_ACTIVE: [

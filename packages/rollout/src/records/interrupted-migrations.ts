@@ -22,3 +22,12 @@ export function interruptedMigrations(
 export function hasLostPower({ replicas }: ObservedResource, { isAllStopped }: Observation): boolean {
   return isAllStopped === true || replicas.some((replica) => crashOf(replica)?.isInterrupted)
 }
+
+/** Finds the migration job in which the newest release has failed, if it has. */
+export function failedMigration(
+  releases: readonly Release[],
+): { readonly component: string; readonly release: number } | undefined {
+  const newest = releases.at(-1)
+  const job = newest && migratingJobs(newest).find(({ resource }) => resource.id === newest.failure?.resource)
+  return job && { component: job.resource.component, release: newest.number }
+}

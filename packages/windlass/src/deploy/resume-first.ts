@@ -2,7 +2,7 @@ import { CodedError } from '@windlass/errors/coded-error'
 import { systemClock as clock } from '@windlass/facts/clock'
 import { maySign } from '@windlass/interfaces/signing'
 import { currentRelease, readHistory, readIntactReleases, unfinishedReleases } from '@windlass/rollout/history'
-import { interruptedMigrations } from '@windlass/rollout/interrupted-migrations'
+import { failedMigration, interruptedMigrations } from '@windlass/rollout/interrupted-migrations'
 import type { Release } from '@windlass/rollout/release'
 import { crashOf, hasCondition } from '@windlass/target/condition'
 import { holdersOf } from '@windlass/target/holders-of'
@@ -19,7 +19,8 @@ const lookMs = 250
  * Starts the last release again after a power cut, as a boot does, if there are edits to deploy. It then serves during their build, and
  * they get the same checks as in any deploy. A stack with a signer, or with an unfinished release, starts only through a checked plan.
  *
- * `up` ends there with `WINDLASS_ONLY_STARTED` if its deploy would repeat an interrupted migration, or undo a rollback. `planned` renders it.
+ * `up` ends there with `WINDLASS_ONLY_STARTED` if its deploy would repeat an interrupted or failed migration, or undo a rollback.
+ * `planned` renders that deploy.
  */
 export async function resumeFirst(options: DeployOptions, planned: () => Promise<Rendered>): Promise<void> {
   const { target, flags, context, command } = options
@@ -48,6 +49,12 @@ export async function resumeFirst(options: DeployOptions, planned: () => Promise
   }
   if (!observation.isAllStopped || unfinishedReleases(releases).length > 0) return
   if ((await undeployedEdits(flags, target, context)).length === 0) return
+  const failed = command === 'up' ? failedMigration(releases) : undefined
+  if (failed)
+    throw await onlyStart(
+      `the migration ${failed.component} has failed in release ${failed.release}, and may run again`,
+      'Correct it and check its data',
+    )
   const undone = command === 'up' ? await undoneRelease(options, release, planned) : undefined
   if (undone)
     throw await onlyStart(

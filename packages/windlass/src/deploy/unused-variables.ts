@@ -32,6 +32,7 @@ export async function unusedVariableWarnings(
   return [
     unused.length > 0 &&
       `No component receives ${unused.join(', ')} from .env. If one needs it, add \`${unused[0]}: { from: env }\` to its \`secretEnv\`.`,
-    fixed.length > 0 && `The stack file sets ${fixed.join(', ')} under \`env\`, so the values in .env have no effect.`,
+    fixed.length > 0 &&
+      `The stack file sets ${fixed.join(', ')} under \`env\`, so the values in .env have no effect. To use one, move it to \`secretEnv\`.`,
   ].filter((one) => typeof one === 'string')
 }
