@@ -68,7 +68,7 @@ export const timeoutsSchema = z
   .strictObject({
     schedulingSeconds: secondsSchema.describe('How long a pod may wait for a machine while none is being added; 120'),
     refusalSeconds: secondsSchema.describe(
-      'How long the cluster may refuse a pod, or lack a Secret or class that it needs; 15 to 90, by cause',
+      'How long the cluster may refuse a pod, or lack a Secret or class that it needs; 15 to 90, by cause; a job waits for its own limit',
     ),
     provisioningSeconds: secondsSchema.describe('How long creating a volume or a machine may take; 600'),
     readySeconds: secondsSchema.describe(

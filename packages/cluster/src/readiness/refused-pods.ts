@@ -43,10 +43,14 @@ export function judgeRefusal(workload: LiveObject, index: ObjectIndex, counted: 
   return (isFinal ? failed : progressing)('FailedCreate', detail, sinceMs, refusalIn(detail))
 }
 
-/** Returns the readiness of a Job that is refused its pod. It waits for room, as it does under Helm. */
+/** Returns the readiness of a Job that is refused its pod. Unless the user has set a limit, it waits for room, as it does under Helm. */
 export function refusalOfJob(job: LiveObject, index: ObjectIndex): Readiness | undefined {
+  const { nowMs, limits } = index.seen
   const refused = refusalOf(job, index)
-  return refused && progressing('FailedCreate', refused.detail, refused.sinceMs, refusalIn(refused.detail))
+  if (refused === undefined) return undefined
+  const { detail, sinceMs } = refused
+  const isFinal = nowMs - sinceMs > (limits?.refusalMs ?? Number.POSITIVE_INFINITY)
+  return (isFinal ? failed : progressing)('FailedCreate', detail, sinceMs, refusalIn(detail))
 }
 
 /** Whether a Deployment is replacing its pods, and has begun to remove the old ones. */

@@ -42,6 +42,19 @@ test.each([
   })
 })
 
+test.each([
+  [{}, 'progressing'],
+  [{ refusalMs: 15_000 }, 'failed'],
+])('a Job that a quota refuses says so, and with the limits %j it is %s', (limits, state) => {
+  const job: Live<IJob> = { apiVersion: 'batch/v1', kind: 'Job', metadata }
+  const at = metadata.creationTimestamp
+  const refusal = { reason: 'FailedCreate', message: 'exceeded quota: q', firstTimestamp: at, lastTimestamp: at }
+  const involvedObject = { kind: 'Job', uid: 'u' }
+  const events = [{ apiVersion: 'v1', kind: 'Event', metadata, involvedObject, ...refusal }] as const
+  const seen = seenOnly({ events, nowMs: Date.parse(at) + 600_000, limits })
+  expect(judgeJob(job, new ObjectIndex(seen)).readiness).toMatchObject({ state, detail: refusal.message })
+})
+
 test('a sidecar is named only once it alone keeps a Job alive', () => {
   const job: Live<IJob> = {
     apiVersion: 'batch/v1',
