@@ -229,7 +229,7 @@ describe('in Lucid', async () => {
     return [[name, { phase: one.phase, needs, talksTo }] as const]
   })
 
-  const ofEachPhase = ['auth', 'api-gateway', 'session-api', 'rdp-xrdp', 'tron-gateway']
+  const ofEachPhase = ['auth', 'api-gateway', 'session-api', 'session-recorder', 'tron-gateway']
   test.each(ofEachPhase)('a bad %s gets no client when all stateless services change', async (broken) => {
     const cluster = await SimulatedCluster.start({ services: Object.fromEntries(placed), statusOf: failing(broken) })
     expect(await cluster.deploy(2)).toMatchObject(rolledBack(broken))

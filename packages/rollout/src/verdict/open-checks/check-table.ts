@@ -20,6 +20,7 @@ import {
   diagnoseUntilReady,
   hasCurrentSettings,
   hasNoDuties,
+  hasOtherProgramOrData,
   hasPassed,
   hasPodRun,
   hasRecovered,
@@ -357,7 +358,7 @@ export const checkTable: Readonly<Record<UnverifiedKind, CheckRow>> = {
     subject: 'component',
     meaning: 'A rollback has returned a worker to migrated data, on which nothing has tested it',
     next: 'check that it does its work, or deploy a correction',
-    isSettled: isDeployedAgain,
+    isSettled: hasOtherProgramOrData,
     isCheckableByHand: true,
   },
   'unused-change': {

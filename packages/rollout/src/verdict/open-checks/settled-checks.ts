@@ -166,3 +166,9 @@ export function isDeployedAgain({ subject }: Unverified, { run }: CheckContext):
     run?.stage === 'release' && run.operations.some(({ kind, component }) => kind === 'apply' && component === subject)
   )
 }
+
+/** Whether a component has been deployed again, or a store that it needs has just got the data of a backup. */
+export function hasOtherProgramOrData(check: Unverified, now: CheckContext): boolean {
+  const needs = now.release.rendered.resources.flatMap((one) => (one.component === check.subject ? one.needs : []))
+  return isDeployedAgain(check, now) || needs.some((resource) => isRestored({ ...check, resource }, now))
+}
