@@ -16,7 +16,7 @@ import { bytesToHex } from '../crypto/bytes-to-hex.ts'
 import { formerHeadIn } from '../ledger/former-head.ts'
 import type { Ledger } from '../ledger/ledger.ts'
 
-interface AwaitedHeadOptions {
+export interface AwaitedHeadOptions {
   readonly dataDir: string
   readonly genesisText: () => Promise<string | undefined>
   readonly ledger: Ledger

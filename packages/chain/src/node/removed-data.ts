@@ -5,14 +5,13 @@ import { bigIntMax, bigIntMin, bytesToBigInt, equalsBytes } from '@ethereumjs/ut
 import { deleteOwn } from '@windlass/data/own-files'
 import { describeError } from '@windlass/errors/describe-error'
 import type { Removal } from '@windlass/interfaces/block-removal'
-import type { Logger } from '@windlass/service/logger'
 import { keccak256 } from '../crypto/keccak256.ts'
 import { headerOfSerialized } from '../ledger/encoding/block-encoding.ts'
 import type { Ledger, RemovedBlocks } from '../ledger/ledger.ts'
 import { reportedHeadIn } from '../ledger/reported-head.ts'
 import { WorkQueue } from '../ledger/work-queue.ts'
 import { firstHeight } from '../schemas/fork-changes.ts'
-import { openAwaitedHead } from './awaited-head.ts'
+import { type AwaitedHeadOptions, openAwaitedHead } from './awaited-head.ts'
 import { exportChainFile, importChainFile, readRlpFile } from './chain-file.ts'
 
 /** The blocks that a rewind or a resync has taken from a node. They stay in the data directory until the peers have replaced them. */
@@ -38,12 +37,7 @@ export async function keepRemovedBlocks(dataDir: string, blocks: RemovedBlocks, 
   return file
 }
 
-interface RemovedDataOptions {
-  readonly dataDir: string
-  readonly genesisText: () => Promise<string | undefined>
-  readonly ledger: Ledger
-  readonly logger: Logger
-  readonly clock: () => number
+interface RemovedDataOptions extends AwaitedHeadOptions {
   readonly signal: AbortSignal
 }
 
