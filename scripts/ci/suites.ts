@@ -284,7 +284,7 @@ export const suites: readonly Suite[] = [
     name: 'cosmos-halts',
     minutes: 6,
     waits: true,
-    sources: ['packages/rollout/src/{check,watch}', 'packages/windlass/src/watcher'],
+    sources: ['packages/rollout/src/{safety,watch}', 'packages/windlass/src/watcher'],
     project: 'exhaustive',
     tests: ['test/chains/cosmos-halts.exhaustive'],
     needs: ['minid'],
@@ -292,7 +292,7 @@ export const suites: readonly Suite[] = [
   {
     name: 'chains',
     minutes: 8,
-    sources: ['packages/facts/src', 'packages/rollout/src/{gates,check}', 'packages/render/src/processes'],
+    sources: ['packages/facts/src', 'packages/rollout/src/{gates,safety}', 'packages/render/src/processes'],
     project: 'chains',
     tests: ['test/chains/{backup-warnings,cometbft*,litecoin,single-node}'],
     needs: ['litecoin', 'cometbft'],

@@ -24,12 +24,12 @@ export const areas: Readonly<Record<string, Area>> = {
   guards: {
     sources: [
       'facts/src/judge/{quorum,shared-keys,voting-power}',
-      'rollout/src/check/keys/{key-in-use,signs-elsewhere,start-check}',
+      'rollout/src/safety/keys/{key-in-use,signs-elsewhere,start-check}',
       'local/src/supervisor/guards/{last-votes,vote-guard}',
     ],
     tests: [
       'facts/src/judge/*',
-      'rollout/src/check/{rules,keys/*}',
+      'rollout/src/safety/{rules,keys/*}',
       'rollout/src/gates/{earlier-nodes,quorum}',
       'rollout/src/intent/{plan-restart,plan-stop,release/foreign-network.simulation}',
       'local/src/supervisor/guards/*',

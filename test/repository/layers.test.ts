@@ -60,7 +60,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     'intent',
     'change',
     'verdict',
-    'check',
+    'safety',
     'findings',
     'records',
     'run',

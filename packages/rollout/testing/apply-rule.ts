@@ -1,4 +1,4 @@
-import { applyRules, type Rule } from '../src/check/apply-rules.ts'
+import { applyRules, type Rule } from '../src/safety/apply-rules.ts'
 import { noConsents } from '../src/store/consent.ts'
 
 /** Applies one rule as the checker does, without any consent. It rejects with the refusal. */

@@ -1,6 +1,6 @@
-import { checkPlan } from '../src/check/check-plan.ts'
 import type { RunnablePlan } from '../src/plan/action-operation.ts'
 import type { CheckedPlan } from '../src/plan/clearance.ts'
+import { checkPlan } from '../src/safety/check-plan.ts'
 
 /** Checks a plan whose workloads claim nothing, so that a test can run it. */
 export function checked(plan: RunnablePlan): CheckedPlan {

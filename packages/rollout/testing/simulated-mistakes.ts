@@ -1,5 +1,5 @@
-import type { rules } from '../src/check/rules.ts'
-import type { stopRules } from '../src/check/stop-rules.ts'
+import type { rules } from '../src/safety/rules.ts'
+import type { stopRules } from '../src/safety/stop-rules.ts'
 import type { Program } from './signing-stack.ts'
 import { SimulatedVoters } from './simulated-voters.ts'
 import type { Simulation } from './simulation.ts'

@@ -1,7 +1,7 @@
 import { withDeadline } from '@windlass/facts/clock'
-import { consentsLifting } from '../check/apply-rules.ts'
 import type { RunnablePlan } from '../plan/action-operation.ts'
 import type { NextStep, Verdict } from '../records/verdict-schema.ts'
+import { consentsLifting } from '../safety/apply-rules.ts'
 import { commandOf } from '../store/command.ts'
 import { type Consent, type Consents, consentsAmong, noConsents } from '../store/consent.ts'
 import type { ChangeContext } from './change-context.ts'

@@ -1,8 +1,8 @@
 import type { NodeContext } from '@windlass/facts/replica-call'
 import { spanInWords } from '@windlass/facts/validator-key'
-import { pendingWaits, quietEpochs } from '../check/keys/client-switch.ts'
 import type { RunnablePlan } from '../plan/action-operation.ts'
 import type { RunPlanOptions } from '../run/run-plan.ts'
+import { pendingWaits, quietEpochs } from '../safety/keys/client-switch.ts'
 import { findTimedBeacon } from './between-duties.ts'
 
 type AwaitMoment = NonNullable<RunPlanOptions['awaitMoment']>

@@ -1,6 +1,6 @@
-import type { ChangeFacts } from '../check/apply-rules.ts'
-import { stopOf } from '../check/decode-stops.ts'
 import { updateBaseline } from '../gates/baseline-record.ts'
+import type { ChangeFacts } from '../safety/apply-rules.ts'
+import { stopOf } from '../safety/decode-stops.ts'
 import { overriddenInWords, type ReplicaStop, stopState, updateStopRecord, withNewStops } from '../store/stop-record.ts'
 
 /** Warns about stopped signers that another tool has started. The change then removes their stops from the record. */

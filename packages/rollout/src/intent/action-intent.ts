@@ -6,7 +6,6 @@ import type { ChangeContext, HeldChangeContext, Hold } from '../change/change-co
 import { lookCloser } from '../change/checked-advice.ts'
 import type { ChangeHeading } from '../change/hold-locks.ts'
 import type { Begun, Intent, ProposedStep } from '../change/intent.ts'
-import { readSituation } from '../check/read-situation.ts'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
 import { storedOperation } from '../plan/operation-effect.ts'
 import { withUnverified } from '../plan/unverified.ts'
@@ -18,6 +17,7 @@ import { verified, withUnverifiedChecks } from '../records/verdict-schema.ts'
 import { busyError } from '../records/with-lock.ts'
 import type { Failure } from '../run/rollout-event.ts'
 import { discardFilled } from '../run/volume-operations.ts'
+import { readSituation } from '../safety/read-situation.ts'
 import { settledObservation } from './release/settled-observation.ts'
 
 /** An action is planned from these facts. */

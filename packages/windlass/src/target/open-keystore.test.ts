@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { passwordRule } from '../../../rollout/src/check/release/ethereum-rules.ts'
+import { passwordRule } from '../../../rollout/src/safety/release/ethereum-rules.ts'
 import { keystoreChecker } from './open-keystore.ts'
 
 function keystoreWith(password: string): string {

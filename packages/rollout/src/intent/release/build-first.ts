@@ -3,8 +3,8 @@ import { stackSchema } from '@windlass/stack/stack'
 import type { Observation } from '@windlass/target/observation'
 import { isJobWorkload, type Rendered, type Resource } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
-import { refuseMissingPrograms } from '../../check/release/program-rule.ts'
 import { currentRelease, isHalfway, lastWorking, readHistory } from '../../records/history.ts'
+import { refuseMissingPrograms } from '../../safety/release/program-rule.ts'
 import type { Preparation, PreparationFacts } from './release-context.ts'
 
 /**

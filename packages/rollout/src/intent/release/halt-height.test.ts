@@ -4,10 +4,10 @@ import { expect, it } from 'vitest'
 import { goodBody, simulatedResource } from '../../../testing/simulated-body.ts'
 import { chainGate, workload } from '../../../testing/simulated-release.ts'
 import { simulate } from '../../../testing/simulation.ts'
-import { haltAfter } from '../../check/release/halt-rules.ts'
 import { planRelease } from '../../plan/release/plan-release.ts'
 import { writeRelease } from '../../records/history.ts'
 import type { Release } from '../../records/release.ts'
+import { haltAfter } from '../../safety/release/halt-rules.ts'
 
 const { signal } = new AbortController()
 const requests: ChainRequests = { head: { get: '/', height: 'height' }, hash: { get: '/{height}', value: 'hash' } }

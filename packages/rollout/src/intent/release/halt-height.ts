@@ -1,9 +1,9 @@
 import type { GateState } from '@windlass/facts/gate-state'
 import { listed } from '@windlass/facts/node-finding'
 import type { Rendered } from '@windlass/target/resource'
-import { haltRefusal } from '../../check/release/halt-rules.ts'
 import { haltHeightIn } from '../../plan/chain-gate.ts'
 import type { Release } from '../../records/release.ts'
+import { haltRefusal } from '../../safety/release/halt-rules.ts'
 import { type Halt, HaltWatch } from './halt-watch.ts'
 import type { Preparation, PreparationFacts } from './release-context.ts'
 

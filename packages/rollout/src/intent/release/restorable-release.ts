@@ -4,10 +4,10 @@ import { withReachedRules } from '@windlass/stack/consensus-difference'
 import { stackSchema } from '@windlass/stack/stack'
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered, Workload } from '@windlass/target/resource'
-import { rolloutBlocks } from '../../check/release/upgrade-guard.ts'
 import { withPossibleNeeds } from '../../plan/release/resource-order.ts'
 import type { KeptChain, Release } from '../../records/release.ts'
 import type { RolloutEvent } from '../../run/rollout-event.ts'
+import { rolloutBlocks } from '../../safety/release/upgrade-guard.ts'
 
 /** The state that a rollback can restore. */
 export interface RestorableRelease {

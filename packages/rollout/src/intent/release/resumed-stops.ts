@@ -1,8 +1,8 @@
 import type { Rendered } from '@windlass/target/resource'
-import type { Situation } from '../../check/situation.ts'
-import { unnamedStarts } from '../../check/unnamed-starts.ts'
 import { haltUpgradeOf } from '../../plan/chain-gate.ts'
 import { outsideStops } from '../../plan/resource/outside-stops.ts'
+import type { Situation } from '../../safety/situation.ts'
+import { unnamedStarts } from '../../safety/unnamed-starts.ts'
 import type { TargetContext } from '../../store/target-context.ts'
 
 /** Returns the names of the replicas whose stop through Docker a release ends, and says why the others stay stopped. */

@@ -2,8 +2,8 @@ import { answeringNodes } from '@windlass/facts/chain-facts'
 import { contradictedBlocksIn } from '@windlass/interfaces/block-removal'
 import { ownForkChanges } from '@windlass/stack/fork-changes'
 import type { Workload } from '@windlass/target/resource'
-import { firstContradicted } from '../../check/release/passed-forks.ts'
 import { observeChains } from '../../findings/observe-chains.ts'
+import { firstContradicted } from '../../safety/release/passed-forks.ts'
 import { descriptionOf, type VerifiedRun } from '../verified-run.ts'
 
 /** Names a chain of Windlass's own node whose updated nodes may have blocks that the genesis of a rollback would contradict. */
