@@ -111,6 +111,8 @@ process.env.NODE_COMPILE_CACHE ??= join(import.meta.dirname, 'node_modules/.cach
 process.env.WINDLASS_OBSERVE_SECONDS = '0'
 // Tests read the steps and details of a command. Those of the short output set this to 0.
 process.env.WINDLASS_VERBOSE = '1'
+// Where a step may fail, a programming error still fails the test.
+process.env.WINDLASS_THROW_BUGS = '1'
 // Release directories would otherwise stay in the user's home directory.
 const stateDirectory = join(tmpdir(), `windlass-test-state-${process.pid}`)
 process.env.XDG_STATE_HOME = stateDirectory

@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { describeError } from '@windlass/errors/describe-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import { createWakeup } from '@windlass/interfaces/wakeup'
 import type { DashboardSource } from './answers.ts'
 import type { DashboardState, SectionName } from './dashboard-state.ts'
@@ -122,5 +123,5 @@ export class LiveSections {
 
 /** Resolves when `signal` aborts, at the latest after `ms`. */
 async function aborted(signal: AbortSignal, ms: number): Promise<void> {
-  await delay(ms, undefined, { signal }).catch(() => undefined)
+  await delay(ms, undefined, { signal }).catch(mayFail())
 }

@@ -1,6 +1,7 @@
 import { createHash, randomBytes, timingSafeEqual } from 'node:crypto'
 import { Readable } from 'node:stream'
 import { CodedError } from '@windlass/errors/coded-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import { createHttpServer, type HttpServer } from '@windlass/service/http-server'
 import { createLogger } from '@windlass/service/logger'
 import { z } from 'zod'
@@ -71,7 +72,7 @@ export async function startDashboard(options: DashboardOptions): Promise<Dashboa
   // Prepared before the first visit, which would have to wait.
   const files = readPageFiles()
   // Reported to those who ask for it.
-  files.catch(() => undefined)
+  files.catch(mayFail())
   const served = { '/': ['html', 'html'], '/page.css': ['css', 'css'], '/page.js': ['javascript', 'script'] } as const
   const sections = new LiveSections({ source: source.live, signal })
   // So is the connection to the target.

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import { CodedError } from '@windlass/errors/coded-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import { retryAfterMs } from '@windlass/interfaces/retry-after'
 import { version } from '@windlass/interfaces/version'
 import { z } from 'zod'
@@ -56,7 +57,7 @@ export class Sentry {
     if (nowMs - (this.#sentAt.get(kind) ?? Number.NEGATIVE_INFINITY) < repeatIntervalMs) return
     this.#sentAt.set(kind, nowMs)
     const request = this.#send(line)
-      .catch(() => {})
+      .catch(mayFail())
       .finally(() => this.#requests.delete(request))
     this.#requests.add(request)
   }

@@ -1,6 +1,7 @@
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { restrictToOwner } from '@windlass/data/own-files'
+import { mayFail } from '@windlass/errors/may-fail'
 import { isLoopback } from '@windlass/service/allowed-callers'
 import { createHttpServer, type HttpAddress } from '@windlass/service/http-server'
 import type { Logger } from '@windlass/service/logger'
@@ -65,7 +66,7 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
   const watches = await loadWatches(config.monitors ?? [])
   await using started = new AsyncDisposableStack()
   // Earlier versions (up to format 2) let other users of the machine read these.
-  for (const name of await readdir(config.dataDir).catch(() => []))
+  for (const name of await readdir(config.dataDir).catch(mayFail({ fallback: [] })))
     if (ownFolders.includes(name)) restrictToOwner(join(config.dataDir, name))
   const stop = new AbortController()
   const signal = AbortSignal.any([options.signal, stop.signal])
@@ -206,7 +207,7 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
     const own = await streamStatus(detector, { checks, undelivered: webhooks?.undelivered ?? [], nowMs: now() })
     if (config.role !== 'api' || reports === undefined) return own
     // The check of the cache reports a Redis that does not answer.
-    return withConsumers(own, await reports.list().catch(() => []), now())
+    return withConsumers(own, await reports.list().catch(mayFail({ fallback: [] })), now())
   }
   const apiKeys = await Promise.all(
     (config.apiKeys ?? []).map(async ({ keyFile, ...key }) => ({ ...key, key: await readSecret(keyFile) })),
@@ -261,7 +262,7 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
   const delivered = webhooks?.run({ signal })
   const isReplica = config.role === 'api'
   const warmUp = async () => model.current && (await predictions.warmUp(model.current, anomalies))
-  const warmed = isReplica ? finished.then(warmUp).catch(() => {}) : undefined
+  const warmed = isReplica ? finished.then(warmUp).catch(mayFail()) : undefined
   const exchanged = labels.follow(signal)
   const shared = profiles?.run(signal)
   const upToDate = keepUpToDate({ model, trainer, logger, signal })

@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises'
 import module from 'node:module'
 import { join } from 'node:path'
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
+import { onIgnoredError } from '@windlass/errors/may-fail'
 import { destination } from 'pino'
 import type { z } from 'zod'
 import { readConfiguration } from './configuration.ts'
@@ -95,6 +96,7 @@ export async function runProcess<Config extends ProcessConfig>(options: RunProce
     })
     name = config.name
     const logger = createLogger({ name, level: config.logLevel })
+    onIgnoredError((error) => logger.debug({ ignored: error }, 'a step has failed, and the work goes on'))
     const running = await start({ config, logger, signal: stop.signal })
     stage = 'run'
     await stopped

@@ -2,6 +2,7 @@ import type { Block } from '@ethereumjs/block'
 import { bytesToBigInt, bytesToUnprefixedHex, equalsBytes, KECCAK256_RLP } from '@ethereumjs/util'
 import type { TxReceipt } from '@ethereumjs/vm'
 import { CodedError } from '@windlass/errors/coded-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import { type ConsensusRules, consensusRulesSchema } from '@windlass/interfaces/consensus-rules'
 import { LRUCache } from 'lru-cache'
 import type { ForkSchedule } from '../consensus/fork-schedule.ts'
@@ -191,7 +192,7 @@ export class ChainStore implements AsyncDisposable {
   async #reopen(): Promise<void> {
     await requireSpace(this.#database.location)
     const reopened = reopenDatabase(this.#database)
-    this.#reopening = reopened.catch(() => undefined)
+    this.#reopening = reopened.catch(mayFail())
     await reopened
     this.#mustReopen = false
   }

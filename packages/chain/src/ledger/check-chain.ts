@@ -1,6 +1,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { equalsBytes } from '@ethereumjs/util'
 import { CodedError } from '@windlass/errors/coded-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import { bytesToHex } from '../crypto/bytes-to-hex.ts'
 import type { ChainStore } from './chain-store.ts'
 import { forgetDroppedWrites, hasDroppedWrites } from './database.ts'
@@ -116,7 +117,7 @@ async function blockDamage(
   const hash = await store.canonicalHash(number)
   if (!hash) return `the hash of block ${number} is missing`
   const name = `block ${number} (${bytesToHex(hash)})`
-  const block = await store.block(hash).catch(() => null)
+  const block = await store.block(hash).catch(mayFail({ fallback: null }))
   if (block === null) return `${name} cannot be read`
   if (!block) return `${name} is missing`
   if (!equalsBytes(block.hash(), hash)) return `${name} has the hash ${bytesToHex(block.hash())}`

@@ -2,6 +2,7 @@ import { mkdir, open, readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { deleteOwn } from '@windlass/data/own-files'
 import { CodedError } from '@windlass/errors/coded-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import { ClassicLevel } from 'classic-level'
 
 export type Database = ClassicLevel<Uint8Array, Uint8Array>
@@ -25,7 +26,7 @@ const droppedWritesMark = 'dropped-writes'
 
 /** LevelDB skips a damaged part of its log, keeps the later writes, and says so only in a file that the next opening replaces. */
 async function noteDroppedWrites(directory: string): Promise<void> {
-  const messages = await readFile(join(directory, 'LOG'), 'utf8').catch(() => '')
+  const messages = await readFile(join(directory, 'LOG'), 'utf8').catch(mayFail({ fallback: '' }))
   if (messages.includes('Corruption')) await writeFile(join(directory, droppedWritesMark), '')
 }
 

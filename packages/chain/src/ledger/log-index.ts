@@ -1,5 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { bigIntMin } from '@ethereumjs/util'
+import { mayFail } from '@windlass/errors/may-fail'
 import type { ChainStore } from './chain-store.ts'
 import type { RecordWrite } from './database.ts'
 import { anyLog, digestOf, heightBytes, heightOf, indexedFromKey, keyOf, logIndexRecords } from './log-index-records.ts'
@@ -40,7 +41,7 @@ export class LogIndex implements AsyncDisposable {
     const indexedFrom = stored ? Buffer.from(stored).readBigUInt64BE() : await heightAbove(store)
     const index = new LogIndex(store, indexedFrom)
     // A failed write, as on a full disk, leaves the rest to the next start. Queries then read those blocks instead.
-    index.#completed = index.#complete().catch(() => undefined)
+    index.#completed = index.#complete().catch(mayFail())
     return index
   }
 

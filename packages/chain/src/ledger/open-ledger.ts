@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import { type ConsensusRules, consensusRulesSchema } from '@windlass/interfaces/consensus-rules'
 import { type ChainDefinition, defineChain } from '../consensus/chain-definition.ts'
 import { type GenesisAccount, genesisBlock } from '../consensus/genesis.ts'
@@ -65,9 +66,7 @@ export async function openStoredChain(options: Omit<OpenLedgerOptions, 'clock'>)
       },
       // Notes only save reads, and the next block reports a full disk.
       write: (hash, note) =>
-        store
-          .write([{ type: 'put', key: recordKeys.engineNote(hash), value: Buffer.from(note) }])
-          .catch(() => undefined),
+        store.write([{ type: 'put', key: recordKeys.engineNote(hash), value: Buffer.from(note) }]).catch(mayFail()),
     },
   })
   const chain = { ...defined, genesis: { header: genesis.header, accounts: [] } }

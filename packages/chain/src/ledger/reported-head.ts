@@ -1,6 +1,7 @@
 import { constants, open, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Block } from '@ethereumjs/block'
+import { mayFail } from '@windlass/errors/may-fail'
 import { reportedHeadFile } from '@windlass/interfaces/block-removal'
 import { bytesToHex } from '../crypto/bytes-to-hex.ts'
 import type { ChainStore } from './chain-store.ts'
@@ -21,7 +22,7 @@ const recordBytes = heightBytes + 32
 
 /** Returns the head of a ledger without opening it; `undefined` if it has reported none. */
 export async function reportedHeadIn(directory: string) {
-  const record = await readFile(join(directory, reportedHeadFile)).catch(() => undefined)
+  const record = await readFile(join(directory, reportedHeadFile)).catch(mayFail())
   if (record?.length !== recordBytes) return undefined
   return { height: record.readBigUInt64BE(), hash: Uint8Array.from(record.subarray(heightBytes)) }
 }
@@ -34,7 +35,7 @@ export async function openReportedHead(directory: string): Promise<ReportedHead>
       record.writeBigUInt64BE(head.header.number)
       record.set(head.hash(), heightBytes)
       // Overwriting needs no disk space. If it fails, the next start compares with an older head.
-      await file.write(record, 0, recordBytes, 0).catch(() => undefined)
+      await file.write(record, 0, recordBytes, 0).catch(mayFail())
     },
     async missingIn(store, head) {
       const { buffer, bytesRead } = await file.read(Buffer.alloc(recordBytes), 0, recordBytes, 0)

@@ -1,4 +1,5 @@
 import { CodedError } from '@windlass/errors/coded-error'
+import { mayFail } from '@windlass/errors/may-fail'
 
 /** Runs asynchronous tasks one at a time, in the order of their submission. */
 export class WorkQueue {
@@ -12,7 +13,7 @@ export class WorkQueue {
       })
     const result = this.#last.then(task)
     // A failed task rejects its own result only; the next task runs anyway.
-    this.#last = result.catch(() => undefined)
+    this.#last = result.catch(mayFail())
     return result
   }
 

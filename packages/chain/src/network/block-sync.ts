@@ -1,6 +1,7 @@
 import type { Block, BlockHeader } from '@ethereumjs/block'
 import { equalsBytes } from '@ethereumjs/util'
 import { isCodedError } from '@windlass/errors/coded-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import type { Wakeup } from '@windlass/interfaces/wakeup'
 import { type ChainWeight, type ConsensusEngine, weightOf } from '../consensus/engine.ts'
 import { checkBody } from '../ledger/execution-rules.ts'
@@ -278,7 +279,7 @@ export function readAhead(options: ReadAheadOptions): (request: BlocksRequest) =
       const wanted = headers.slice(blocks.length)
       const request = { locator: [blocks.at(-1)?.hash() ?? parentHash], maxBlocks: wanted.length }
       const answer = exchange.fetchBlocks(source, request)
-      const received = await (source === peerId ? answer : answer.catch(() => []))
+      const received = await (source === peerId ? answer : answer.catch(mayFail({ fallback: [] })))
       const wrong = wanted.findIndex((header, index) => {
         const block = received[index]
         if (block === undefined || !equalsBytes(block.hash(), header.hash())) return true
@@ -297,7 +298,7 @@ export function readAhead(options: ReadAheadOptions): (request: BlocksRequest) =
     if (batch.blocks === undefined) {
       batch.blocks = fetchBatch(batch, [...sources][started++ % sources.size] ?? peerId)
       // The sync may end before it awaits this promise.
-      batch.blocks.catch(() => {})
+      batch.blocks.catch(mayFail())
     }
     return batch.blocks
   }

@@ -1,4 +1,5 @@
 import type { Block } from '@ethereumjs/block'
+import { mayFail } from '@windlass/errors/may-fail'
 import { bytesToHex } from '../crypto/bytes-to-hex.ts'
 import { encodeBlockAnnouncement, validateBlock } from './gossip-blocks.ts'
 import { createTransactionGossip } from './gossip-transactions.ts'
@@ -35,7 +36,7 @@ export function createGossip(options: GossipOptions) {
       if (signal.aborted) return 'ignore'
       const verdict = validate(message)
       tasks.track(verdict, 'validating gossip')
-      return verdict.catch(() => 'ignore')
+      return verdict.catch(mayFail({ fallback: 'ignore' }))
     })
 
   const publishBlock = async (block: Block): Promise<void> => {

@@ -1,5 +1,6 @@
 import { once } from 'node:events'
 import { bigIntMax, equalsBytes } from '@ethereumjs/util'
+import { mayFail } from '@windlass/errors/may-fail'
 import { firstHeight } from '../schemas/fork-changes.ts'
 import type { BlockExchange } from './block-exchange.ts'
 import type { NetworkParts } from './network-parts.ts'
@@ -20,7 +21,7 @@ export async function highestHeldHeight(
     if (own === undefined) return true
     const [theirs] = await exchange
       .fetchBlocks(peer, { locator: [own.header.parentHash], maxBlocks: 1 })
-      .catch(() => [])
+      .catch(mayFail({ fallback: [] }))
     return theirs === undefined || !equalsBytes(theirs.hash(), own.hash())
   }
   let highest = 0n

@@ -2,6 +2,7 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { bigIntMax, bigIntMin, equalsBytes } from '@ethereumjs/util'
 import { deleteOwn } from '@windlass/data/own-files'
+import { mayFail } from '@windlass/errors/may-fail'
 import {
   awaitedHeightFile,
   chainHeadSchema,
@@ -42,7 +43,7 @@ export async function openAwaitedHead(options: AwaitedHeadOptions, formerLedgers
   const directory = join(options.dataDir, ledgerDirectory)
   const genesisHash = bytesToHex(ledger.genesis.hash())
   // A full disk must not keep the node from starting.
-  await writeFile(join(directory, genesisHashFile), genesisHash).catch(() => undefined)
+  await writeFile(join(directory, genesisHashFile), genesisHash).catch(mayFail())
   const vanished = await vanishedHead(options.dataDir, genesisHash)
   let awaited = [...(await formerHeads(options, formerLedgers)), ...(vanished ? [vanished] : [])]
   let reachedAtMs: number | undefined
@@ -85,7 +86,7 @@ export async function openAwaitedHead(options: AwaitedHeadOptions, formerLedgers
 /** Reads the head that the node had on this chain before its data vanished, unless the user has given it up. */
 async function vanishedHead(dataDir: string, genesisHash: string): Promise<FormerHead | undefined> {
   const path = join(dataDir, vanishedHeadFile)
-  const head = chainHeadSchema.safeParse(jsonIn(await readFile(path, 'utf8').catch(() => ''))).data
+  const head = chainHeadSchema.safeParse(jsonIn(await readFile(path, 'utf8').catch(mayFail({ fallback: '' })))).data
   if (head === undefined) return undefined
   const isGivenUp = (await awaitedHeightIn(join(dataDir, ledgerDirectory))) === 0n
   if (head.genesisHash === genesisHash && !isGivenUp) return { height: BigInt(head.height) }
@@ -117,6 +118,6 @@ async function formerHeads(options: AwaitedHeadOptions, formerLedgers: readonly 
 }
 
 async function awaitedHeightIn(directory: string): Promise<bigint | undefined> {
-  const text = await readFile(join(directory, awaitedHeightFile), 'utf8').catch(() => '')
+  const text = await readFile(join(directory, awaitedHeightFile), 'utf8').catch(mayFail({ fallback: '' }))
   return /^\d+$/.test(text) ? BigInt(text) : undefined
 }

@@ -2,6 +2,7 @@ import { type FileHandle, open, realpath, rename, stat, writeFile } from 'node:f
 import { equalsBytes } from '@ethereumjs/util'
 import { deleteOwn } from '@windlass/data/own-files'
 import { CodedError } from '@windlass/errors/coded-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import { bytesToHex } from '../crypto/bytes-to-hex.ts'
 import { decodeBlock } from '../ledger/encoding/block-encoding.ts'
 import type { Ledger } from '../ledger/ledger.ts'
@@ -147,8 +148,8 @@ export async function exportChainFile(options: {
   const { file } = options
   const blocks = encodedBlocks(options)
   const content = isCompressed(file) ? ReadableStream.from(blocks).pipeThrough(new CompressionStream('gzip')) : blocks
-  const target = await realpath(file).catch(() => file)
-  if ((await stat(target).catch(() => undefined))?.isFile() === false) return writeFile(target, content)
+  const target = await realpath(file).catch(mayFail({ fallback: file }))
+  if ((await stat(target).catch(mayFail()))?.isFile() === false) return writeFile(target, content)
   const partial = `${target}.${process.pid}.part`
   try {
     await writeFile(partial, content, { flush: true })

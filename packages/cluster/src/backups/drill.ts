@@ -1,4 +1,5 @@
 import { CodedError } from '@windlass/errors/coded-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import type { Target } from '@windlass/target/target'
 import type { DrillRequest, VolumeRequest } from '@windlass/target/volumes'
 import type { IStatefulSet } from 'kubernetes-models/apps/v1'
@@ -179,7 +180,7 @@ async function untilReady(
   // A database may replay its log before it answers. A check that fails for longer does so because of the data.
   const patienceMs = Math.ceil(Math.max(allowedMs / 10, 30_000))
   const patience = check === undefined ? signal : AbortSignal.any([signal, AbortSignal.timeout(patienceMs)])
-  const pod = await until(hasEnded, patience).catch(() => signal.throwIfAborted())
+  const pod = await until(hasEnded, patience).catch(mayFail({ signal }))
   if (pod && mainOf(pod)?.ready) return check === undefined ? 'it became ready' : `\`${check.join(' ')}\` succeeded`
   const output = started && (await lastWarning(there, started, signal))?.replace(/^Readiness probe failed:\s*/, '')
   const reason = pod

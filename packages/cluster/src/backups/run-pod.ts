@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { CodedError } from '@windlass/errors/coded-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import type { VolumeRequest } from '@windlass/target/volumes'
 import type { IEvent, IPod, IPodTemplateSpec, IPreferredSchedulingTerm, IVolume } from 'kubernetes-models/v1'
 import { cleanUpMs, createObject, listObjects, readObject, requestDeletion } from '../api/live/collection.ts'
@@ -35,7 +36,7 @@ export async function runPod(scope: NamespaceScope, run: PodRun): Promise<string
   await createObject(connection, podsPath(scope), podOf(run), { answers: [409], signal })
   const ended = new AbortController()
   // A report that cannot be made does not fail the run.
-  reportProgress(scope, { ...run, signal: AbortSignal.any([signal, ended.signal]) }).catch(() => undefined)
+  reportProgress(scope, { ...run, signal: AbortSignal.any([signal, ended.signal]) }).catch(mayFail())
   try {
     const pod = await untilEnded(scope, run)
     const exitCode = pod && exitCodeOf(run, pod)
@@ -52,7 +53,7 @@ export async function runPod(scope: NamespaceScope, run: PodRun): Promise<string
   } finally {
     ended.abort()
     if (signal.aborted && !run.outlives)
-      await requestDeletion(connection, path, {}, { signal: AbortSignal.timeout(cleanUpMs) }).catch(() => undefined)
+      await requestDeletion(connection, path, {}, { signal: AbortSignal.timeout(cleanUpMs) }).catch(mayFail())
   }
 }
 

@@ -1,6 +1,7 @@
 import type { DataResult, DataTask } from '@windlass/data/data-task'
 import { dataToolSources } from '@windlass/data/data-tool-sources'
 import { CodedError } from '@windlass/errors/coded-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import { jsonIn } from '@windlass/interfaces/json-text'
 import type { VolumeRequest } from '@windlass/target/volumes'
 import type { IStatefulSet } from 'kubernetes-models/apps/v1'
@@ -56,7 +57,7 @@ export async function runTool(scope: NamespaceScope, run: ToolRun): Promise<Data
       result?.problem ?? {}
     throw new CodedError('CLUSTER_DATA_FAILED', message, { hint })
   } finally {
-    await deleteTool(scope, name, AbortSignal.timeout(cleanUpMs)).catch(() => undefined)
+    await deleteTool(scope, name, AbortSignal.timeout(cleanUpMs)).catch(mayFail())
   }
 }
 

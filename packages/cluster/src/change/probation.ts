@@ -1,4 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises'
+import { mayFail } from '@windlass/errors/may-fail'
 import type { Observation } from '@windlass/target/observation'
 import type { Resource } from '@windlass/target/resource'
 import { objectBody } from '@windlass/target/resource-body'
@@ -34,7 +35,7 @@ export class ClusterProbation implements Probation, Disposable {
     this.#forget(resource.id)
     const renewal = new AbortController()
     this.#holds.set(resource.id, { digest: resource.digest, renewal })
-    this.#keepExtending(resource, renewal.signal).catch(() => undefined)
+    this.#keepExtending(resource, renewal.signal).catch(mayFail())
   }
 
   holds({ id, digest }: Resource): boolean {
@@ -73,7 +74,7 @@ export class ClusterProbation implements Probation, Disposable {
     for (;;) {
       await delay(lookMs, undefined, { signal, ref: false })
       // The lead of the hold leaves time for further attempts.
-      await this.#extend(resource, signal).catch(() => undefined)
+      await this.#extend(resource, signal).catch(mayFail())
     }
   }
 

@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import { quantityOf } from '@windlass/interfaces/quantities'
 import type { Observation } from '@windlass/target/observation'
 import type { AppliedResource } from '@windlass/target/resource'
@@ -110,7 +111,7 @@ export async function memoryOf(
   const limited = AbortSignal.any([signal, AbortSignal.timeout(withinMs)])
   const reply = await connection
     .request({ method: 'GET', path, answers: cannotMeasure, signal: limited })
-    .catch(() => signal.throwIfAborted())
+    .catch(mayFail({ signal }))
   const { items = [] } = (reply?.body ?? {}) as { readonly items?: readonly PodMetrics[] }
   return new Map(
     items.map(({ metadata, containers = [] }) => [

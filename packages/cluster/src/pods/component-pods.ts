@@ -1,4 +1,5 @@
 import { CodedError } from '@windlass/errors/coded-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import { lacksPanic, panicAbove, readDumpLines } from '@windlass/interfaces/log-text'
 import { selects } from '@windlass/target/label-selector'
 import type { NamedWorkload } from '@windlass/target/workload-names'
@@ -71,7 +72,7 @@ export async function* watchReplicaPods(
     const jobs = new Set(pods.flatMap(({ metadata }) => metadata.labels?.[jobLabel] ?? []))
     // A failed request must not end the watch. The next new Job repeats it.
     if ([...jobs].some((job) => !knownJobs.has(job)))
-      workloads = await withRuns(scope, workloads, signal).catch(() => workloads)
+      workloads = await withRuns(scope, workloads, signal).catch(mayFail({ fallback: workloads }))
     knownJobs = jobs
     yield replicaPods(chosenPods(scope, { component, workloads, pods }), workloads)
   }
@@ -304,7 +305,9 @@ export async function withPanic(
   end: string,
 ): Promise<string> {
   if (!lacksPanic(end.split('\n'))) return end
-  const dump = await readLog(scope, { ...log, tailLines: readDumpLines, limitBytes: dumpBytes }).catch(() => '')
+  const dump = await readLog(scope, { ...log, tailLines: readDumpLines, limitBytes: dumpBytes }).catch(
+    mayFail({ fallback: '' }),
+  )
   return [...panicAbove(dump.split('\n')), end].join('\n')
 }
 

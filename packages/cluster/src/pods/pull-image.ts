@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import type { Resource } from '@windlass/target/resource'
 import type { ICronJob } from 'kubernetes-models/batch/v1'
 import type { IPod, IPodSpec, IResourceRequirements } from 'kubernetes-models/v1'
@@ -24,7 +25,7 @@ export async function missingImageOf(
   const resources = spec.containers[0]?.resources
   const pull = { owner: cronJob.metadata?.name ?? 'job', spec, resources, timeoutMs: scheduledPullMs }
   // Missing rights, a full quota and a slow registry prove nothing about the image.
-  const pod = await pullImage(scope, pull, signal).catch(() => undefined)
+  const pod = await pullImage(scope, pull, signal).catch(mayFail())
   const isMissing = pod && /: not found|manifest unknown|name unknown/.test(pullError(pod) ?? '')
   return isMissing ? spec.containers[0]?.image : undefined
 }

@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import { voteGuardName } from '@windlass/target/object-traits'
 import type { Target, UnseenVote } from '@windlass/target/target'
 import { readObject } from '../api/live/collection.ts'
@@ -17,7 +18,9 @@ export function unseenVotes(scope: NamespaceScope): NonNullable<Target['unseenVo
     if (pod === undefined || guard?.command === undefined || settled.has(pod.metadata.uid)) return []
     const path = guard.command[guard.command.indexOf(voteGuardName) + 1] ?? ''
     const command = ['sh', '-c', 'case $(cat "$1") in *height*) ;; *) echo unseen ;; esac', 'sh', path]
-    const printed = await runCommand(scope, { pod: name, container: guard.name, command }, signal).catch(() => '')
+    const printed = await runCommand(scope, { pod: name, container: guard.name, command }, signal).catch(
+      mayFail({ fallback: '' }),
+    )
     if (printed !== '') return [{ replica: name, path }]
     settled.add(pod.metadata.uid)
     return []

@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import { type DatabaseIdentity, identityCommand, parseIdentity } from '@windlass/target/database-identity'
 import type { ProbedReplica } from '@windlass/target/target'
 import type { NamespaceScope } from '../api/ownership.ts'
@@ -11,7 +12,9 @@ export async function readDatabaseIdentity(
 ): Promise<DatabaseIdentity | undefined> {
   const { containers = [], volumes = [] } = (await readPod(scope, pod, signal))?.spec ?? {}
   for (const { name: container, volumeMounts = [] } of containers) {
-    const output = await runCommand(scope, { pod, container, command: identityCommand }, signal).catch(() => '')
+    const output = await runCommand(scope, { pod, container, command: identityCommand }, signal).catch(
+      mayFail({ fallback: '' }),
+    )
     const identity = parseIdentity(output)
     if (identity === undefined) continue
     const [mount] = volumeMounts

@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import type { CallReply } from '@windlass/interfaces/caller'
 import { failureReasons } from '@windlass/interfaces/health'
 import { crashLines, lacksPanic, readCrashLines } from '@windlass/interfaces/log-text'
@@ -96,12 +97,12 @@ export class Explainer {
     const signal = AbortSignal.any([this.#scope.connection.closed, AbortSignal.timeout(answerMs)])
     const mask: Mask = async (text) => {
       if (text.trim() === '') return ''
-      const values = await this.#secrets.valuesOf(secretsOfPods([pod]), signal).catch(() => undefined)
+      const values = await this.#secrets.valuesOf(secretsOfPods([pod]), signal).catch(mayFail())
       return values === undefined ? notShown : maskValues(text, values)
     }
     const probe = failingProbe(pod)
     const [answer, ...lines] = await Promise.all([
-      probe && this.#ask({ pod, ...probe, signal }).catch(() => undefined),
+      probe && this.#ask({ pod, ...probe, signal }).catch(mayFail()),
       ...badEnds(pod).map(async ({ name, message }) => {
         const hasReason = message !== '' && !lacksPanic(message.split('\n'))
         return [name, await mask(hasReason ? message : (await this.#linesOf(pod, name, signal)) || message)] as const
@@ -117,7 +118,7 @@ export class Explainer {
     const found = statuses.find(({ name }) => name === container)
     const previous = found?.state?.terminated === undefined
     const options = { pod: metadata.name, container, tailLines: readCrashLines, previous, signal }
-    const text = await readLog(this.#scope, options).catch(() => '')
+    const text = await readLog(this.#scope, options).catch(mayFail({ fallback: '' }))
     return crashLines((await withPanic(this.#scope, options, text)).split('\n')).join('\n')
   }
 }

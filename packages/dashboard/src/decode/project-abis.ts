@@ -1,5 +1,6 @@
 import { readdir, readFile, stat } from 'node:fs/promises'
 import { basename, join, resolve } from 'node:path'
+import { mayFail } from '@windlass/errors/may-fail'
 import { type ContractAbi, contractAbiOf } from './contract-abi.ts'
 
 const outputNames = new Set(['out', 'artifacts'])
@@ -102,7 +103,7 @@ async function jsonFilesIn(directory: string): Promise<readonly string[]> {
 
 /** A directory may be another user's, or be removed by a build at this moment. */
 function entriesOf(directory: string) {
-  return readdir(directory, { withFileTypes: true }).catch(() => [])
+  return readdir(directory, { withFileTypes: true }).catch(mayFail({ fallback: [] }))
 }
 
 async function readArtifact(path: string, known: ReadFile | undefined): Promise<ReadFile> {

@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import { systemClock } from '@windlass/facts/clock'
 import { firstLine } from '@windlass/interfaces/log-text'
 import { outputsInUse } from '@windlass/rollout/deploy-progress'
@@ -36,7 +37,7 @@ export async function readOverview(options: OverviewOptions & { readonly show: S
   const [status, releases] = await Promise.all([
     statusOf({ target, clock: systemClock, signal, depth: 'everything', readChecks: openChecksIn }),
     // An unreadable history is one of the reasons in the health.
-    log.read().catch(() => []),
+    log.read().catch(mayFail({ fallback: [] })),
   ])
   const written = await readPublicOutputs(target, expectedRelease(releases), signal)
   const outputs = outputsInUse(written, expectedRelease(releases))
@@ -62,7 +63,7 @@ async function lookFirst(options: OverviewOptions & { readonly show: Show }): Pr
     },
     () => undefined,
   )
-  const releases = await log.recent().catch(() => undefined)
+  const releases = await log.recent().catch(mayFail())
   if (releases === undefined) return
   if (observation === undefined && releases.length > 0) show(overviewOf(options, { releases }))
   await observed

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto'
+import { mayFail } from '@windlass/errors/may-fail'
 import type { Logger } from '@windlass/service/logger'
 import { pause } from '../read/waiting/wait.ts'
 import { type ProfileEntry, profileLifetimeSeconds, type SharedProfiles } from '../store/redis/shared-profiles.ts'
@@ -58,7 +59,7 @@ export class ProfileExchange {
       for (const history of own) if (!history.isIncomplete) await this.#publish(history).catch(report)
       if (receives) await this.#receive(own).catch(report)
       const pauseMs = Math.min(maxPauseMs, pauseFactor * (performance.now() - startedMs))
-      await pause(Math.max(leastPauseMs, pauseMs), signal).catch(() => {})
+      await pause(Math.max(leastPauseMs, pauseMs), signal).catch(mayFail())
     }
   }
 

@@ -1,5 +1,6 @@
 import { setTimeout as waitFor } from 'node:timers/promises'
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import type { Logger } from '@windlass/service/logger'
 import { allFeatureNames, chooseColumns, encodeRows, transactionFeatureNames } from '../read/features/encode-rows.ts'
 import type { FeatureSubject } from '../read/features/feature-subject.ts'
@@ -304,7 +305,7 @@ export async function keepUpToDate(options: {
   const { model, trainer, logger, signal } = options
   let lastProblem: string | undefined
   while (!signal.aborted) {
-    await waitFor(pollEveryMs, undefined, { signal, ref: false }).catch(() => {})
+    await waitFor(pollEveryMs, undefined, { signal, ref: false }).catch(mayFail())
     if (signal.aborted) return
     try {
       await model.follow()

@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import {
   conditionsOf,
   type DetectorCondition,
@@ -43,8 +44,8 @@ export async function keepReporting(options: {
     isFirst = false
   }
   while (!signal.aborted) {
-    await pause(reportEveryMs, signal).catch(() => {})
-    await publish().catch(() => {})
+    await pause(reportEveryMs, signal).catch(mayFail())
+    await publish().catch(mayFail())
   }
 }
 

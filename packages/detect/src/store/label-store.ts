@@ -1,5 +1,6 @@
 import { mkdir, open } from 'node:fs/promises'
 import { join } from 'node:path'
+import { mayFail } from '@windlass/errors/may-fail'
 import type { Logger } from '@windlass/service/logger'
 import { writeAtomically } from '@windlass/service/write-atomically'
 import { z } from 'zod'
@@ -101,7 +102,7 @@ export class LabelStore {
   async follow(signal: AbortSignal): Promise<void> {
     while (this.#options.shared !== undefined && !signal.aborted) {
       await this.exchange()
-      await pause(exchangeIntervalMs, signal).catch(() => {})
+      await pause(exchangeIntervalMs, signal).catch(mayFail())
     }
   }
 
@@ -122,7 +123,7 @@ export class LabelStore {
       }
       await shared.add(this.#unshared.map((entry) => JSON.stringify(entry)))
       this.#unshared = []
-    }).catch(() => {})
+    }).catch(mayFail())
   }
 
   async #add(entries: readonly Entry[]): Promise<void> {

@@ -1,4 +1,5 @@
 import { setTimeout as waitFor } from 'node:timers/promises'
+import { mayFail } from '@windlass/errors/may-fail'
 import type { AnomalyStore } from './anomaly-store.ts'
 import type { Anomaly } from './scored-transaction.ts'
 
@@ -29,7 +30,7 @@ export async function* newAnomalies(options: {
     }
     if (known.size > rememberedHashes) known = new Set([...known].slice(-rememberedHashes / 2))
     yield undefined
-    await waitFor(pollMs, undefined, { signal }).catch(() => {})
+    await waitFor(pollMs, undefined, { signal }).catch(mayFail())
   }
 }
 

@@ -1,6 +1,7 @@
 import { appendFile, type FileHandle, mkdir, open, readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { deleteOwn } from '@windlass/data/own-files'
+import { mayFail } from '@windlass/errors/may-fail'
 import { writeAtomically } from '@windlass/service/write-atomically'
 import { oneByOne } from '../read/waiting/wait.ts'
 import type { ScoreLog } from './score-log.ts'
@@ -89,7 +90,7 @@ export class ScoreFiles implements ScoreLog {
 
   /** Earlier versions (up to format 2) wrote no index. Otherwise the first look-up after an upgrade would wait for it. */
   async #indexEarlier(days: readonly string[]): Promise<void> {
-    for (const day of days.toReversed()) if (!this.#isClosed) await completeIndex(this.#pathOf(day)).catch(() => {})
+    for (const day of days.toReversed()) if (!this.#isClosed) await completeIndex(this.#pathOf(day)).catch(mayFail())
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -99,7 +100,7 @@ export class ScoreFiles implements ScoreLog {
 
   /** Returns the names of the log's own files, oldest first. */
   async #days(): Promise<string[]> {
-    const names = await readdir(this.#options.directory).catch(() => [])
+    const names = await readdir(this.#options.directory).catch(mayFail({ fallback: [] }))
     const days: string[] = []
     for (const name of names.filter((name) => logFile.test(name)).sort())
       if (await isLog(this.#pathOf(name))) days.push(name)
@@ -133,7 +134,7 @@ function indexEntries(lines: Buffer, startBytes: number): Buffer {
 
 /** Adds the lines to the index that it lacks: all of an earlier version (up to format 2), or the last ones before a crash. */
 async function completeIndex(path: string): Promise<Buffer> {
-  const stored = await readFile(indexOf(path)).catch(() => Buffer.alloc(0))
+  const stored = await readFile(indexOf(path)).catch(mayFail({ fallback: Buffer.alloc(0) }))
   const known = stored.subarray(0, stored.length - (stored.length % entryBytes))
   await using file = await open(path)
   const entries: Buffer[] = [known]

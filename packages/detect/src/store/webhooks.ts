@@ -5,6 +5,7 @@ import { setTimeout as waitFor } from 'node:timers/promises'
 import { deleteOwn } from '@windlass/data/own-files'
 import { CodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import { type Choice, isAtLeast, isChosen } from '@windlass/interfaces/alert-choice'
 import { type TestOutcomes, toleratedRefusalMs } from '@windlass/interfaces/watcher-report'
 import type { Logger } from '@windlass/service/logger'
@@ -241,7 +242,7 @@ export class Webhooks {
       if (next !== undefined && delayMs <= 0) await this.#deliver(next)
       else {
         const done = new AbortController()
-        const timer = waitFor(delayMs, undefined, { signal: AbortSignal.any([signal, done.signal]) }).catch(() => {})
+        const timer = waitFor(delayMs, undefined, { signal: AbortSignal.any([signal, done.signal]) }).catch(mayFail())
         await Promise.race([timer, this.#wakeUp.promise])
         done.abort()
       }

@@ -2,6 +2,7 @@ import { existsSync, statfsSync, statSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'
 import { isAbsolute, join } from 'node:path'
 import { CodedError } from '@windlass/errors/coded-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import { digestOf } from '@windlass/target/canonical-json'
 import { writeFileAtomic } from '../files/atomic-file.ts'
 import {
@@ -21,7 +22,7 @@ import type { Repository } from './copies/restic.ts'
 
 /** restic copies a link, not what is behind it. A link to a program is no data. */
 export async function refuseLinkedData(directory: string, root = realDirectory(directory)): Promise<void> {
-  for (const entry of await readdir(directory, { withFileTypes: true }).catch(() => [])) {
+  for (const entry of await readdir(directory, { withFileTypes: true }).catch(mayFail({ fallback: [] }))) {
     const path = join(directory, entry.name)
     if (entry.isDirectory()) await refuseLinkedData(path, root)
     if (!entry.isSymbolicLink()) continue

@@ -3,6 +3,7 @@ import { copyFileSync, mkdirSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
 import { deleteOwn } from '@windlass/data/own-files'
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import { stoppedReason } from '@windlass/target/observation'
 import type { BackupRequest, DataBreak, VolumeRequest } from '@windlass/target/volumes'
 import { maskSecrets } from '../code/mask-secrets.ts'
@@ -284,7 +285,7 @@ async function copyStopped(work: Work): Promise<void> {
   const timer = setInterval(() => report(`waiting until ${name} is ready again`), 15_000)
   await context
     .until(resource.id, hasSettled, AbortSignal.any([signal, AbortSignal.timeout(returnMs)]))
-    .catch(() => signal.throwIfAborted())
+    .catch(mayFail({ signal }))
     .finally(() => clearInterval(timer))
   const status = readSetStatus(context.home, resource.id)
   const { state, detail } = (status && readinessIn(status)) ?? {}

@@ -1,6 +1,7 @@
 import { chmodSync, copyFileSync, existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, relative } from 'node:path'
 import { CodedError } from '@windlass/errors/coded-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import type { ComposeContainer, Mount } from '@windlass/interfaces/container-settings'
 import { z } from 'zod'
 import { isStored, programChanged, storedFile } from '../code/code-store.ts'
@@ -127,7 +128,7 @@ export async function readMounted(
   const files: Record<string, CodeFile> = {}
   for (const path of paths.filter((one) => !isComposeFile(one, container))) {
     const stats = fileAt(path)
-    const hash = stats && stats.size <= mostFileBytes ? await hashFile(path).catch(() => undefined) : undefined
+    const hash = stats && stats.size <= mostFileBytes ? await hashFile(path).catch(mayFail()) : undefined
     if (stats && hash)
       files[relative(container.directory, path)] = { hash, isExecutable: isExecutable(stats), stamp: '' }
   }
@@ -188,7 +189,7 @@ export async function prepareOverlays(
       const isPresent = fileAt(original) !== undefined
       // The engine would create a missing file in the user's directory, to mount it.
       if (!isPresent && original !== mount.source) continue
-      if (isPresent && file?.hash === (await hashFile(original).catch(() => file?.hash))) continue
+      if (isPresent && file?.hash === (await hashFile(original).catch(mayFail({ fallback: file?.hash })))) continue
       if (file && mayBeKey(relative(directory, original), storedFile(home, file.hash))) continue
       const source = join(copies, `${file?.hash ?? 'empty'}-${basename(original)}`)
       if (file && !(await isStored(home, file.hash))) throw programChanged(original)
@@ -208,7 +209,7 @@ export async function unrestorableMounts(home: Home, version: CodeVersion): Prom
   if (stored === undefined) return []
   const names: string[] = []
   for (const [name, { hash }] of Object.entries(stored.files)) {
-    const isChanged = hash !== (await hashFile(join(stored.rule.directory, name)).catch(() => hash))
+    const isChanged = hash !== (await hashFile(join(stored.rule.directory, name)).catch(mayFail({ fallback: hash })))
     if (isChanged && !(await isStored(home, hash)) && !mayBeKey(name, storedFile(home, hash))) names.push(name)
   }
   return names
@@ -219,7 +220,7 @@ const latestOf = (dataDirectory: string) => join(dataDirectory, 'mounted', 'late
 
 /** Throws `LOCAL_COPY_WRITTEN` if one of these replicas has written to a stored copy what the user's file does not have. */
 export async function refuseLostWrites(home: Home, replicas: readonly string[]): Promise<void> {
-  const hashOf = (path: string) => hashFile(path).catch(() => undefined)
+  const hashOf = (path: string) => hashFile(path).catch(mayFail())
   const written: string[] = []
   for (const replica of replicas)
     for (const { source, original } of latestOverlaysFile.read(latestOf(join(home.data, replica))) ?? []) {

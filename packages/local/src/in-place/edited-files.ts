@@ -1,4 +1,5 @@
 import { resolve } from 'node:path'
+import { mayFail } from '@windlass/errors/may-fail'
 import { outputsFileVariable } from '@windlass/interfaces/job-outputs'
 import type { Resource } from '@windlass/target/resource'
 import { appliedVersion } from '../code/applied-version.ts'
@@ -82,7 +83,8 @@ export async function editedMounts(home: Home, { name, launch }: DesiredReplica)
   for (const [file, { hash, stamp }] of Object.entries(files)) {
     const path = resolve(compose.directory, file)
     const stats = fileAt(path)
-    if (stats && stampOf(stats) !== stamp && (await hashFile(path).catch(() => hash)) !== hash) edited.push(path)
+    if (stats && stampOf(stats) !== stamp && (await hashFile(path).catch(mayFail({ fallback: hash }))) !== hash)
+      edited.push(path)
   }
   return edited
 }

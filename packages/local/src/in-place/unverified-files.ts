@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve } from 'node:path'
+import { mayFail } from '@windlass/errors/may-fail'
 import type { ComposeContainer } from '@windlass/interfaces/container-settings'
 import type { Target } from '@windlass/target/target'
 import { changesToUndo } from '../code/changes-to-undo.ts'
@@ -141,7 +142,8 @@ async function unlikeRelease(
     if (overlaid.includes(path)) continue
     const stats = fileAt(path)
     if (stats === undefined) missing.push(file)
-    else if (stats.ctimeMs < startedAtMs && (await hashFile(path).catch(() => hash)) !== hash) other.push(file)
+    else if (stats.ctimeMs < startedAtMs && (await hashFile(path).catch(mayFail({ fallback: hash }))) !== hash)
+      other.push(file)
   }
   const found: Found[number][] = []
   if (missing.length > 0)

@@ -1,5 +1,6 @@
 import { basename, dirname, resolve } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
+import { mayFail } from '@windlass/errors/may-fail'
 import { createWakeup } from '@windlass/interfaces/wakeup'
 import { watch } from 'chokidar'
 import { isSkippedName } from '../code/file-kinds.ts'
@@ -45,7 +46,7 @@ export async function untilCodeChanges(options: {
     for (;;) {
       const beganMs = Date.now()
       const { isChanged, directories } = await look(home, seen)
-      const hash = stackFile && (await hashFile(stackFile.path).catch(() => undefined))
+      const hash = stackFile && (await hashFile(stackFile.path).catch(mayFail()))
       if (isChanged || (hash !== undefined && hash !== stackFile?.hash)) return
       const added = [...directories, ...(stackPath ? [dirname(stackPath)] : [])].filter((path) => !watched.has(path))
       for (const path of added) watched.add(path)
@@ -53,7 +54,7 @@ export async function untilCodeChanges(options: {
       const pauseMs = settleMs + pauseFactor * (Date.now() - beganMs)
       // What changes while new directories are read is not reported.
       await wait(added.length > 0 ? startMs : undefined)
-      await delay(Math.min(pauseMs, startMs), undefined, { signal }).catch(() => signal.throwIfAborted())
+      await delay(Math.min(pauseMs, startMs), undefined, { signal }).catch(mayFail({ signal }))
     }
   } finally {
     await watcher.close()
@@ -78,7 +79,7 @@ async function compare(home: Home, { manifests, images, sources = [] }: WatchedC
   }
   for (const known of sources) {
     // The deploy reports sources that cannot be read.
-    isChanged ||= (await editedSources(home, known).catch(() => [])).length > 0
+    isChanged ||= (await editedSources(home, known).catch(mayFail({ fallback: [] }))).length > 0
     for (const name of Object.keys(known.files)) directories.add(dirname(resolve(known.rule.directory, name)))
     for (const { kind, path } of walkDirectory(known.rule.directory)) if (kind === 'directory') directories.add(path)
   }

@@ -1,5 +1,6 @@
 import { userInfo } from 'node:os'
 import { CodedError } from '@windlass/errors/coded-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import { digestOf } from '@windlass/target/canonical-json'
 import type { Home } from '../files/home.ts'
 import { askRuntime, askRuntimeLater, type ContainerRuntime, commandRuntime } from './container-runtime.ts'
@@ -90,7 +91,7 @@ export async function joinStackNetwork(
 ): Promise<boolean> {
   const network = stackNetworkOf(home)
   const aliases = names.flatMap((alias) => ['--alias', alias])
-  await ensureInEngine(runtime, 'network', network, []).catch(() => undefined)
+  await ensureInEngine(runtime, 'network', network, []).catch(mayFail())
   return (await askRuntimeLater(runtime, ['network', 'connect', ...aliases, network, name])) !== undefined
 }
 

@@ -6,6 +6,7 @@ import { promisify } from 'node:util'
 import { deleteOwnEntry } from '@windlass/data/own-files'
 import { CodedError } from '@windlass/errors/coded-error'
 import { systemCode } from '@windlass/errors/describe-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import { configFileVariable } from '@windlass/interfaces/process-environment'
 import { stampOf } from '../code/read-code.ts'
 import { fileAt, hashSource } from '../files/file-facts.ts'
@@ -181,5 +182,5 @@ async function runCommands(
 /** Writes the build to disk, so that a power loss cannot leave a complete record beside empty files. */
 async function flushFileSystem(path: string, signal: AbortSignal): Promise<void> {
   // Without `sync`, the kernel writes the files within a minute.
-  await promisify(execFile)('sync', ['-f', path], { signal }).catch(() => signal.throwIfAborted())
+  await promisify(execFile)('sync', ['-f', path], { signal }).catch(mayFail({ signal }))
 }

@@ -1,6 +1,7 @@
 import { existsSync, globSync, readFileSync, statSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { basename, dirname, join, matchesGlob, relative, resolve } from 'node:path'
+import { mayFail } from '@windlass/errors/may-fail'
 import type { ProcessSet } from '@windlass/target/process-set'
 import { isScript, isSkippedName } from '../code/file-kinds.ts'
 import { packageIn } from '../code/named-files.ts'
@@ -38,7 +39,7 @@ export async function findWorkspace(directory: string, set: ProcessSet): Promise
 export async function omittedMembersHint({ directory, workspace }: SourceRule): Promise<readonly string[]> {
   if (workspace === undefined) return []
   const root = resolve(directory, workspace.root)
-  const omitted = (await listMembers(root).catch(() => []))
+  const omitted = (await listMembers(root).catch(mayFail({ fallback: [] })))
     .filter((path) => path !== root && !isInside(directory, path))
     .map((path) => relative(directory, path))
     .filter((name) => !workspace.members.includes(name))

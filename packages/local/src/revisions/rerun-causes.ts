@@ -1,5 +1,6 @@
 import { join } from 'node:path'
 import { parseEnv } from 'node:util'
+import { mayFail } from '@windlass/errors/may-fail'
 import { runsForVariable } from '@windlass/interfaces/process-environment'
 import { canonicalJson } from '@windlass/target/canonical-json'
 import type { ProcessSet } from '@windlass/target/process-set'
@@ -72,7 +73,9 @@ async function compareSources({ home, prepared }: Context, previous: Resource): 
   const after = prepared.builds.find(({ id }) => id === previous.id)?.sources
   if (before === undefined || after?.rule.directory !== before.rule.directory) return undefined
   // The new selection may be the user's remedy for sources that the previous one can no longer read.
-  const { sources: present } = await readSources(home, before.rule, after).catch(() => ({ sources: after }))
+  const { sources: present } = await readSources(home, before.rule, after).catch(
+    mayFail({ fallback: { sources: after } }),
+  )
   return {
     directory: after.rule.directory,
     deployed: sourceChanges(before, after),

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
+import { mayFail } from '@windlass/errors/may-fail'
 import type { UpgradedNode } from '@windlass/target/release-queries'
 import { hashFile } from '../files/file-facts.ts'
 import { fileOf, scriptOf, whyUnusable } from '../supervisor/start-failure.ts'
@@ -36,7 +37,7 @@ export async function runsSameProgram(
   if (directory === undefined) return false
   const contentOf = async (file: string) => {
     const found = fileOf({ file, directory, path })
-    return found === undefined ? file : hashFile(found).catch(() => file)
+    return found === undefined ? file : hashFile(found).catch(mayFail({ fallback: file }))
   }
   const identify = async (file: string) => {
     const script = scriptOf({ file, directory, path })

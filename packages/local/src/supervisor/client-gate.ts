@@ -1,4 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises'
+import { mayFail } from '@windlass/errors/may-fail'
 import { ifReadable } from '../files/file-facts.ts'
 import type { Home } from '../files/home.ts'
 import { refusesConnections } from '../launch/probe.ts'
@@ -49,7 +50,7 @@ export async function limitHold(home: Home, run: Run, { setId, lastExitMs }: Hel
   const { launch } = run
   const { signal } = run.watch
   const heldMs = Date.now() - lastExitMs
-  const pause = (ms: number) => delay(ms, true, { signal }).catch(() => false)
+  const pause = (ms: number) => delay(ms, true, { signal }).catch(mayFail({ fallback: false }))
   // After a crash, clients have waited since the end of the process.
   if (launch === undefined || !(await pause(heldMs < holdMs ? holdMs - heldMs : holdMs)) || run.wasReady) return
   const isRouted = routedPort(home, launch) !== undefined

@@ -1,5 +1,6 @@
 import { join } from 'node:path'
 import { CodedError } from '@windlass/errors/coded-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import type { Rendered, Resource } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
 import type { NodeSnapshots } from '../backups/backup-context.ts'
@@ -357,7 +358,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
 
     async watchCode(path) {
       const { untilCodeChanges } = await import('../in-place/watch-code.ts')
-      const stackFile = path === undefined ? undefined : { path, hash: await hashFile(path).catch(() => undefined) }
+      const stackFile = path === undefined ? undefined : { path, hash: await hashFile(path).catch(mayFail()) }
       return (signal) => untilCodeChanges({ home, seen: prepared?.seen, stackFile, signal: orClosed(signal) })
     },
 

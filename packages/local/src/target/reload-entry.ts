@@ -4,6 +4,7 @@ import type { IncomingMessage } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { CodedError } from '@windlass/errors/coded-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import { entryAdminSocket, reloadsConfig } from '@windlass/target/process-set'
 import { withAdditions } from '../state/caddy/written-config.ts'
 import { readDesiredSet } from '../state/desired-set.ts'
@@ -22,9 +23,7 @@ export async function reloadEntry(change: Parameters<typeof wantApplied>[0], sig
   const running = reloadsConfig(set) ? readDesiredSet(home, resource.id)?.replicas[0] : undefined
   if (next === undefined || !running?.revision.startsWith(next.revision)) return
   wantApplied({ ...change, applied: [{ ...next, digest: running.digest }] })
-  const response = await load(next.launch.dataDirectory, withAdditions(set.config), signal).catch(() =>
-    signal.throwIfAborted(),
-  )
+  const response = await load(next.launch.dataDirectory, withAdditions(set.config), signal).catch(mayFail({ signal }))
   // A Caddy that is starting or hangs may have read the former file.
   if (!response) wantReplaced(home, resource.id, next.ordinal, { restart: true })
   else if (response.status !== 200)

@@ -1,4 +1,5 @@
 import { describeError } from '@windlass/errors/describe-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import type { KeyedNode } from '@windlass/facts/shared-keys'
 import { askVersions } from '../findings/client-versions.ts'
 import { scheduledNotes } from '../findings/scheduled-notes.ts'
@@ -29,6 +30,7 @@ import { overriddenStopWarnings, recordStopsAfter, recordStopsBefore } from './r
 import { withRemovedBlocks } from './removed-blocks.ts'
 import { type KeySharingChange, secondSignersIntent, stopByHand } from './second-signers.ts'
 import { traceRun } from './trace-run.ts'
+import { warnUnstored } from './warn-unstored.ts'
 
 export interface ChangeOptions<IsDryRun extends boolean = boolean> {
   readonly consents?: Consents | undefined
@@ -92,7 +94,7 @@ export async function change<Plan extends RunnablePlan, Result>(
     const facts = { changeContext: locked, plan, situation: draft.situation }
     // A full disk must not prevent a stop. If this write fails, the replicas' stop marks and the signer record are the
     // fallback.
-    if (!intent.lock) await recordStopsBefore(facts).catch(() => hold.lost.throwIfAborted())
+    if (!intent.lock) await recordStopsBefore(facts).catch(mayFail({ signal: hold.lost }))
     const begun = await draft.begin(held, plan)
     if ('verdict' in begun) {
       const { result, verdict } = begun
@@ -127,8 +129,9 @@ export async function change<Plan extends RunnablePlan, Result>(
       awaitMoment,
       ...begun.settings,
     })
-    if (!intent.lock) await recordStopsAfter(facts, traced.ran.state === 'completed').catch(() => undefined)
-    await witnesses.finish(hold.lost).catch(() => undefined)
+    if (!intent.lock)
+      await recordStopsAfter(facts, traced.ran.state === 'completed').catch(warnUnstored(held, 'the stopped replicas'))
+    await witnesses.finish(hold.lost).catch(warnUnstored(held, 'the checks of the signing keys'))
     const found = witnesses.remaining(traced.unverified)
     const unverified =
       traced.ran.state === 'completed'
@@ -138,7 +141,7 @@ export async function change<Plan extends RunnablePlan, Result>(
     const isCompleted = traced.ran.state === 'completed'
     const trace = isCompleted ? await withRemovals({ ...traced, unverified }) : { ...traced, unverified }
     const passes = { rendered: plan.rendered, names: passedNames(trace.results) }
-    if (!intent.lock) await recordPasses(locked, passes).catch(() => hold.lost.throwIfAborted())
+    if (!intent.lock) await recordPasses(locked, passes).catch(mayFail({ signal: hold.lost }))
     const ending = await begun.end(trace)
     // The rollback of a failure may have taken removed blocks back.
     const verdict = await conclude(held, intent, {
@@ -147,7 +150,7 @@ export async function change<Plan extends RunnablePlan, Result>(
       ending,
     })
     // A change with a lock of its own, such as a drill, leaves the running release alone.
-    if (!intent.lock) await updateRunningChecks(locked, checked, verdict).catch(() => undefined)
+    if (!intent.lock) await updateRunningChecks(locked, checked, verdict).catch(warnUnstored(held, 'the open checks'))
     const retry = intent.retry?.(held, ending.result)
     return retry ? change(held, retry, { consents }) : { plan, ...ending.result, verdict }
   })
@@ -174,7 +177,7 @@ async function conclude<Plan extends RunnablePlan, Result>(
   { plan, trace, ending }: { readonly plan: Plan; readonly trace: Trace; readonly ending: Ending<Result> },
 ): Promise<Verdict> {
   const { target, lost: signal } = changeContext
-  const after = await target.observe({ isQuick: true, isPolled: true, signal }).catch(() => undefined)
+  const after = await target.observe({ isQuick: true, isPolled: true, signal }).catch(mayFail())
   const standing = withStandingFailure(judge(trace, ending, after), ending.entry ?? {})
   const judged = await withLastLines({ ...changeContext, signal }, standing, after)
   const versions =
@@ -196,7 +199,9 @@ async function conclude<Plan extends RunnablePlan, Result>(
     next: await nextSteps(changeContext, intent, { ending, verdict: judged }),
   }
   if (ending.entry)
-    await writeVerdict({ records: target.records, signal }, ending.entry, verdict).catch(() => undefined)
+    await writeVerdict({ records: target.records, signal }, ending.entry, verdict).catch(
+      warnUnstored(changeContext, 'the verdict'),
+    )
   return verdict
 }
 
@@ -212,6 +217,6 @@ async function nextSteps<Plan extends RunnablePlan, Result>(
   { ending, verdict }: { readonly ending: Ending<Result>; readonly verdict: Verdict },
 ): Promise<Verdict['next']> {
   const locked = { ...changeContext, signal: changeContext.lost }
-  const advice = await intent.advise?.(locked, ending, verdict).catch(() => undefined)
+  const advice = await intent.advise?.(locked, ending, verdict).catch(mayFail())
   return checkedAdvice(locked, advice ?? usualAdvice(intent, verdict))
 }

@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import type { LeaseLock } from '@windlass/target/target'
 import { listReleaseRecords } from '../records/history.ts'
 import { releaseNumber } from '../records/release.ts'
@@ -65,7 +66,7 @@ async function whileRecorded<Result>(locked: Locked, task: (hold: Hold) => Promi
       const written = writeOpenChange(stored, record)
       // A change with a single plan also appears in the history, so it may proceed if a full disk or quota fails this
       // write.
-      await (isIndivisible ? written : written.catch(() => lost.throwIfAborted()))
+      await (isIndivisible ? written : written.catch(mayFail({ signal: lost })))
     }
   }
 
@@ -80,7 +81,7 @@ async function whileRecorded<Result>(locked: Locked, task: (hold: Hold) => Promi
     return result
   } finally {
     // If the change was refused, keep any earlier change's record. A failure to delete must not hide the result.
-    if (!isIndivisible && (isOpen || hasEnded) && !lost.aborted) await close().catch(() => undefined)
+    if (!isIndivisible && (isOpen || hasEnded) && !lost.aborted) await close().catch(mayFail())
   }
 }
 

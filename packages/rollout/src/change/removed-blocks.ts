@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import { answeringNodes, askStatuses } from '@windlass/facts/chain-facts'
 import type { Unverified } from '@windlass/facts/gate-state'
 import { blocksInWords, ledgerDirectory, type Removal } from '@windlass/interfaces/block-removal'
@@ -31,7 +32,7 @@ export async function withRemovedBlocks(
   // A node that was resynced while it was stopped finds out only after its start what its peers have.
   if (!mayRemove && !plan.rendered.workloads.some((workload) => isOwnChain(chainGateOf(workload)))) return trace
   const { target, clock, signal } = context
-  const observation = await target.observe({ isQuick: true, signal }).catch(() => ({ resources: [] }))
+  const observation = await target.observe({ isQuick: true, signal }).catch(mayFail({ fallback: { resources: [] } }))
   for (const { component, spec, nodes: replicas } of chainsOf({ rendered: plan.rendered, observation })) {
     const nodes = await askStatuses({ target, clock, signal, component, spec, replicas })
     for (const { name, status } of answeringNodes({ nodes })) {

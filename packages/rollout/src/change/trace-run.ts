@@ -1,4 +1,5 @@
 import { describeError } from '@windlass/errors/describe-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import { type KeyedNode, sharedKeyCondition } from '@windlass/facts/shared-keys'
 import type { Observation } from '@windlass/target/observation'
 import { collectEvidence, type Evidence, storedEvidence } from '../findings/collect-evidence.ts'
@@ -44,7 +45,7 @@ export async function traceRun(changeContext: HeldChangeContext, run: TracedRun)
   const trace = await traceWithEvidence(changeContext, run)
   // A test pod stays until its log has been read. If it cannot be deleted now, it ends at its deadline.
   if (run.stage === 'release' && trace.ran.state !== 'completed')
-    await target.testPods?.removeAll(lost).catch(() => lost.throwIfAborted())
+    await target.testPods?.removeAll(lost).catch(mayFail({ signal: lost }))
   return trace
 }
 

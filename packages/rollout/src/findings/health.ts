@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import type { ObservedChain } from '@windlass/facts/ask-chains'
 import { sharedKeyRisk } from '@windlass/facts/shared-keys'
 import type { ValidatorKey } from '@windlass/facts/validator-key'
@@ -76,11 +77,11 @@ export async function healthOf(options: Omit<SnapshotOptions, 'depth'>): Promise
   const snapshot = await takeSnapshot({ ...options, depth: 'everything' })
   const { target, signal } = options
   const history = findProblems(snapshot).some(({ suspects }) => suspects?.length)
-    ? await readUsableReleases({ records: target.records, signal, good: 2 }).catch(() => undefined)
+    ? await readUsableReleases({ records: target.records, signal, good: 2 }).catch(mayFail())
     : undefined
   const health = judgeHealth(snapshot, history?.releases)
   const { observation, holder } = snapshot
-  const stops = (observation && (await readStopRecord(options).catch(() => undefined))) ?? []
+  const stops = (observation && (await readStopRecord(options).catch(mayFail()))) ?? []
   // A running command updates the record only at its end.
   const notes = [...health.notes, ...(observation && holder === 'free' ? signerStopNotes(stops, observation) : [])]
   const suspects = [

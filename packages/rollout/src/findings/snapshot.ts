@@ -1,4 +1,5 @@
 import { describeError } from '@windlass/errors/describe-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import type { ObservedChain } from '@windlass/facts/ask-chains'
 import { askValidatorKeys, type KeyReport } from '@windlass/facts/ask-keys'
 import { whyTooDifficult } from '@windlass/facts/block-pace'
@@ -202,13 +203,13 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
       : undefined
   })
   // An abort rejects all parts, and only the first of them is awaited then.
-  for (const part of [routes, named, followers, foreignVotes, unseenVotes]) part?.catch(() => undefined)
+  for (const part of [routes, named, followers, foreignVotes, unseenVotes]) part?.catch(mayFail())
   const askKeys = async () => {
     const [found = [], baseline] = await Promise.all([running, recorded])
     const chains = found.map((chain) => ({ before: baseline?.nodes, ...chain }))
     return ask('validators', async (asked) => {
       const hasStopped = asked.observation.resources.some((one) => one.stopped)
-      const stops = hasStopped ? await readStopRecord({ target, signal: asked.signal }).catch(() => undefined) : []
+      const stops = hasStopped ? await readStopRecord({ target, signal: asked.signal }).catch(mayFail()) : []
       const stopped = stoppedVoters(asked, baseline?.nodes, stops)
       return askValidatorKeys({ ...asked, workloads: asked.rendered.workloads, chains, stopped })
     })
@@ -281,7 +282,7 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
     baseline,
     holder,
     openChange: await open,
-    deploy: await readDeployProgress(target, releases?.at(-1), signal).catch(() => undefined),
+    deploy: await readDeployProgress(target, releases?.at(-1), signal).catch(mayFail()),
     verdict: await verdict,
     gaps,
   }

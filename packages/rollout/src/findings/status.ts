@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import { answeringNodes } from '@windlass/facts/chain-facts'
 import { whyNotServing } from '@windlass/facts/chain-problems'
 import { entryUrls } from '@windlass/stack/routed-addresses'
@@ -98,7 +99,7 @@ export async function statusOf(
   if (replicaRows(seen, recent).every(({ release }) => release !== undefined)) return statusIn(seen)
   // If old releases cannot be read, report the status without their numbers.
   const { target, signal } = options
-  const all = await readHistory({ records: target.records, signal, known: recent }).catch(() => signal.throwIfAborted())
+  const all = await readHistory({ records: target.records, signal, known: recent }).catch(mayFail({ signal }))
   return statusIn(seen, all?.releases)
 }
 

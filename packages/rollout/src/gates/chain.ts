@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import { answeringNodes, type ChainProgress, collectChainFacts } from '@windlass/facts/chain-facts'
 import { sampleIntervalMs } from '@windlass/facts/chain-times'
 import { trustingReferences } from '@windlass/facts/disputes'
@@ -49,7 +50,7 @@ export const chain: Gate<ChainGateSpec> = async function* (context) {
     const spec = keepingPeers(gate, mayBeAlone ? [] : ordinals.map((ordinal) => earlier?.get(ordinal)))
     progress = followChain({ before: progress, facts, spec })
     const isSilent = facts.nodes.some(({ state }) => state === 'silent')
-    const seen = isSilent ? await observe().catch(() => undefined) : undefined
+    const seen = isSilent ? await observe().catch(mayFail()) : undefined
     const spared = workload && isSilent ? failedExtras(workload, seen) : new Set()
     const subjects = scopedOrdinals(context).filter((ordinal) => !spared.has(ordinal))
     // A node that has failed is not just slow to start.

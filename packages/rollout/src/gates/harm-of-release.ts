@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import type { ChainFacts } from '@windlass/facts/chain-facts'
 import type { GateState } from '@windlass/facts/gate-state'
 import {
@@ -29,7 +30,7 @@ export async function harmOfRelease(
   const others = workloadsOf(context.rendered).flatMap(({ resource, rollout }) =>
     rollout && resource !== context.operation.resource ? rollout : [],
   )
-  const elsewhere = namesKeys(spec) && nodes.length > 0 ? await askKeys(context, others).catch(() => undefined) : []
+  const elsewhere = namesKeys(spec) && nodes.length > 0 ? await askKeys(context, others).catch(mayFail()) : []
   const everywhere = [...all, ...(elsewhere ?? [])]
   for (const node of nodes) {
     const keepsKey = context.earlier === undefined || earlier.get(node.ordinal)?.id === node.status.custom?.id

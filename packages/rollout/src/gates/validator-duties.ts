@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import { type Beacon, findBeacon } from '@windlass/facts/beacon'
 import {
   type Attestations,
@@ -53,7 +54,7 @@ class AttestationWait {
   /** Returns the state of the gate, or undefined if the target's report may be outdated. */
   async poll(): Promise<GateReport | undefined> {
     const { target, clock, signal, operation } = this.#context
-    const seen = await target.observe({ isQuick: true, signal }).catch(() => undefined)
+    const seen = await target.observe({ isQuick: true, signal }).catch(mayFail())
     const halted = seen?.resources.find(({ id }) => id === operation.resource)?.stopped?.find(hasDoppelganger)
     if (halted) {
       // Right after `start`, a target may still report the earlier stop.

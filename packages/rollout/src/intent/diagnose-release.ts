@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import { withDeadline } from '@windlass/facts/clock'
 import { errorLines } from '@windlass/interfaces/log-text'
 import { checkedAdvice, repetition } from '../change/checked-advice.ts'
@@ -108,7 +109,7 @@ async function checkedRollback({ target, clock, signal, withinMs }: DiagnoseOpti
     const changeContext = { target, clock, signal: limited, emit: () => undefined, holder: 'diagnose' }
     return checkedAdvice(changeContext, [repetition(intent, 'go back')])
   }
-  const checked = await withDeadline({ clock, ms: withinMs, signal, task }).catch(() => undefined)
+  const checked = await withDeadline({ clock, ms: withinMs, signal, task }).catch(mayFail())
   signal.throwIfAborted()
   const commands = (checked?.state === 'done' ? checked.value : []).flatMap((step) =>
     step.kind === 'command' ? step.command : [],

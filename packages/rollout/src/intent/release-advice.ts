@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import { listed } from '@windlass/facts/node-finding'
 import type { ChangeContext } from '../change/change-context.ts'
 import { correction, repetition } from '../change/checked-advice.ts'
@@ -117,7 +118,7 @@ async function startsByName(
   { target, signal }: Pick<ChangeContext, 'target' | 'signal'>,
   { command }: ReleaseIntent,
 ): Promise<readonly ProposedStep[]> {
-  const observation = await target.observe({ isQuick: true, signal }).catch(() => undefined)
+  const observation = await target.observe({ isQuick: true, signal }).catch(mayFail())
   const names = outsideStops(observation?.resources ?? []).map(({ name }) => name)
   if (names.length === 0) return []
   const task = `start what is still stopped with \`windlass start ${names.join(' ')}\`, unless its key signs elsewhere`

@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import type { Rendered } from '@windlass/target/resource'
 import type { BackedUpComponent } from '@windlass/target/volumes'
 import { type ChangeOptions, change } from '../change/change.ts'
@@ -102,8 +103,8 @@ export async function restoreVolumes(context: ChangeContext, request: RestoreReq
       const ofCopies = mode === 'undo' ? [] : restores.flatMap(({ restore }) => unverifiedCopies(restore.volumes))
       if (mode === 'beside' || !release.isApplied) return ofCopies
       // A damaged history must not fail a restore that has completed.
-      const history = await readHistory({ records: target.records, signal }).catch(() => undefined)
-      const actions = await readActions({ records: target.records, signal }).catch(() => [])
+      const history = await readHistory({ records: target.records, signal }).catch(mayFail())
+      const actions = await readActions({ records: target.records, signal }).catch(mayFail({ fallback: [] }))
       const ofReleases = restores.map(
         async ({ backedUp: { component, resource }, restore: { state, startedAtMs, volumes } }) => {
           if (mode === 'undo' && state === 'filling') return []

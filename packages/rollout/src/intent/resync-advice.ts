@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import { whyNeeded } from '@windlass/facts/quorum'
 import { crashOf } from '@windlass/target/condition'
 import type { Rendered } from '@windlass/target/resource'
@@ -15,7 +16,7 @@ export async function resyncAdvice(
 ): Promise<readonly ProposedStep[]> {
   const chains = rendered.workloads.filter((workload) => chainGateOf(workload))
   if (chains.length === 0) return []
-  const observation = await target.observe({ isQuick: true, signal }).catch(() => undefined)
+  const observation = await target.observe({ isQuick: true, signal }).catch(mayFail())
   return chains.flatMap((workload) => {
     const observed = observation?.resources.find(({ id }) => id === workload.resource)
     const restored = observed?.replicas.filter(({ digest }) => digest === observed.digest) ?? []

@@ -1,4 +1,5 @@
 import type { Upload } from '@windlass/data/upload'
+import { mayFail } from '@windlass/errors/may-fail'
 import { digestOf } from '@windlass/target/canonical-json'
 import { isBlockedBy } from '@windlass/target/condition'
 import type { Rendered } from '@windlass/target/resource'
@@ -100,7 +101,7 @@ export async function resyncNode(context: ChangeContext, request: ResyncRequest)
 
 /** A node whose last vote was reset starts on no data at all, so its failure says nothing against the new data. */
 async function waitsForVote({ target, signal }: ChangeContext, names: readonly string[]): Promise<boolean> {
-  const observation = await target.observe({ isQuick: true, signal }).catch(() => undefined)
+  const observation = await target.observe({ isQuick: true, signal }).catch(mayFail())
   const replicas = observation?.resources.flatMap((resource) => resource.replicas) ?? []
   return replicas.some((replica) => names.includes(replica.name) && isBlockedBy(replica, 'vote-lost'))
 }

@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import type { Rendered } from '@windlass/target/resource'
 import { lateMigrationsOf } from '../plan/data/may-migrate.ts'
 import { withoutPort } from '../routes/test-request.ts'
@@ -129,6 +130,6 @@ async function isRestored({ target, signal }: Context, rendered: Rendered, migra
   const breaks = await Promise.all(
     stores.map(({ component }) => readBreaks({ target, signal, rendered, component, report: () => undefined })),
     // Unreadable records prove no restore.
-  ).catch(() => [])
+  ).catch(mayFail({ fallback: [] }))
   return breaks.length > 0 && breaks.every((own) => isRestoredFromBefore(atMs, own))
 }

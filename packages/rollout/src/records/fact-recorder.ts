@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import { type Migrator, migratorsOf } from '../plan/data/may-migrate.ts'
 import type { OperationJournal } from '../run/run-plan.ts'
 import type { TargetContext } from '../store/target-context.ts'
@@ -139,7 +140,7 @@ export class FactRecorder {
 
   /** All releases share one record, so writes must not overlap. */
   #inTurn(write: () => Promise<void>): Promise<void> {
-    this.#writing = this.#writing.then(write).catch(() => undefined)
+    this.#writing = this.#writing.then(write).catch(mayFail())
     return this.#writing
   }
 }

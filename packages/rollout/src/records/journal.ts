@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import type { Clock } from '@windlass/facts/clock'
 import type { RecordStore } from '@windlass/target/record-store'
 import type { OperationJournal } from '../run/run-plan.ts'
@@ -35,13 +36,11 @@ export class Journal implements OperationJournal {
 
   /** All callers that arrive before the next write starts share it. */
   #flush(): Promise<void> {
-    this.#next ??= this.#writing
-      .catch(() => undefined)
-      .then(() => {
-        this.#next = undefined
-        this.#writing = this.#write()
-        return this.#writing
-      })
+    this.#next ??= this.#writing.catch(mayFail()).then(() => {
+      this.#next = undefined
+      this.#writing = this.#write()
+      return this.#writing
+    })
     return this.#next
   }
 

@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import { writtenOutputs } from '@windlass/interfaces/job-outputs'
 import { stackSchema } from '@windlass/stack/stack'
 import type { Target } from '@windlass/target/target'
@@ -16,7 +17,7 @@ export async function readPublicOutputs(
   const jobs = release?.rendered.workloads.filter(({ gates }) => gates.some(({ kind }) => kind === 'job-outputs')) ?? []
   const stack = jobs.length > 0 ? stackSchema.safeParse(release?.description).data : undefined
   if (stack === undefined) return undefined
-  const runs = await readJobRuns(target.records, signal).catch(() => [])
+  const runs = await readJobRuns(target.records, signal).catch(mayFail({ fallback: [] }))
   const outputs: Record<string, PublicOutputs[string]> = {}
   for (const { component, resource } of jobs) {
     const job = stack.components[component]
@@ -24,7 +25,7 @@ export async function readPublicOutputs(
     const names = (job.outputs ?? []).filter((name) => !job.secretOutputs?.includes(name))
     const text =
       runs.findLast((run) => run.resource === resource)?.text ??
-      (await target.readOutputs?.({ component, resource, signal }).catch(() => undefined))
+      (await target.readOutputs?.({ component, resource, signal }).catch(mayFail()))
     // After a rollback, only the release has them.
     const values = text ? Object.fromEntries(writtenOutputs(text, names).values) : stack.outputs?.[component]
     const shown = Object.entries(values ?? {}).filter(([name]) => names.includes(name))

@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import type { Unverified } from '@windlass/facts/gate-state'
 import { storedStack } from '@windlass/stack/stored-stack'
 import type { Resource } from '@windlass/target/resource'
@@ -85,7 +86,9 @@ async function changedSecrets(resource: Resource, comparison: Comparison): Promi
 
 /** Whether others have written a Secret since the data. One that cannot be read counts too, but must not fail the restore. */
 async function isRewritten(entry: string, { target, dataMs, signal }: RestoredData): Promise<boolean> {
-  const writtenAtMs = await target.volumes?.secretWrittenAtMs?.(entry, signal).catch(() => Number.POSITIVE_INFINITY)
+  const writtenAtMs = await target.volumes
+    ?.secretWrittenAtMs?.(entry, signal)
+    .catch(mayFail({ fallback: Number.POSITIVE_INFINITY }))
   return writtenAtMs !== undefined && writtenAtMs > dataMs
 }
 

@@ -1,4 +1,5 @@
 import { CodedError } from '@windlass/errors/coded-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import { spanInWords } from '@windlass/facts/validator-key'
 import { ignoreDamage } from '@windlass/target/record-definition'
 import type { LeaseHolder, LeaseLock } from '@windlass/target/target'
@@ -80,7 +81,7 @@ async function acquire(options: LockOptions) {
 
 /** Whether the watcher holds the lock for a backup or a repair. An upgrade may take days, and is not waited for. */
 async function doesRoutineWork(options: LockOptions): Promise<boolean> {
-  return (await begunUpgradeHeight(options).catch(() => undefined)) === undefined
+  return (await begunUpgradeHeight(options).catch(mayFail())) === undefined
 }
 
 /** Names the running action of a lock's holder, once that is in the history. */
@@ -88,7 +89,7 @@ async function workOf(
   { holder }: LeaseHolder,
   { target, signal }: Pick<TargetContext, 'target' | 'signal'>,
 ): Promise<string | undefined> {
-  const actions = await readActions({ records: target.records, signal }).catch(() => [])
+  const actions = await readActions({ records: target.records, signal }).catch(mayFail({ fallback: [] }))
   const action = actions.findLast(({ status, by }) => status === 'running' && by === holder)
   return action && `\`${action.what}\``
 }
@@ -103,7 +104,7 @@ export async function lockedError(
   context: Pick<TargetContext, 'target' | 'signal'>,
 ): Promise<CodedError> {
   const details = { holder: by.holder, acquiredAtMs: by.acquiredAtMs, expiresAtMs: by.expiresAtMs }
-  const height = isWatcher(by) ? await begunUpgradeHeight(context).catch(() => undefined) : undefined
+  const height = isWatcher(by) ? await begunUpgradeHeight(context).catch(mayFail()) : undefined
   if (height !== undefined)
     return new CodedError('ROLLOUT_LOCKED', `The watcher is performing the upgrade at height ${height}.`, {
       hint: 'Wait for its message, or take over with `windlass deploy --cancel-upgrade`.',

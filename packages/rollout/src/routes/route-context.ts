@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import { withDeadline } from '@windlass/facts/clock'
 import type { TargetContext } from '../store/target-context.ts'
 
@@ -13,6 +14,6 @@ export async function ifAnswered<Answer>(
   { clock, signal, callMs = defaultCallMs }: RouteContext,
   task: (signal: AbortSignal) => Promise<Answer>,
 ): Promise<Answer | undefined> {
-  const result = await withDeadline({ clock, ms: callMs, signal, task }).catch(() => signal.throwIfAborted())
+  const result = await withDeadline({ clock, ms: callMs, signal, task }).catch(mayFail({ signal }))
   return result?.state === 'done' ? result.value : undefined
 }

@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import { callOf } from '@windlass/facts/described-request'
 import type { CallRequest } from '@windlass/interfaces/caller'
 import { withPort } from '@windlass/stack/checked-services'
@@ -217,7 +218,7 @@ async function requestOf({ target }: TargetContext, check: RequestCheck): Promis
       headers[name.toLowerCase()] = value
       continue
     }
-    const secret = await target.readSecret?.(value).catch(() => undefined)
+    const secret = await target.readSecret?.(value).catch(mayFail())
     const text = `${value.prefix ?? ''}${secret}`
     if (secret === undefined || /[^ -~]/.test(text)) {
       const source =

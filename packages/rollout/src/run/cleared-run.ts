@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import type { RecordStore } from '@windlass/target/record-store'
 import type { AnyOperation } from '../plan/action-operation.ts'
 import type { CheckedPlan, ClearedOperation } from '../plan/clearance.ts'
@@ -52,7 +53,7 @@ export class ClearedRun {
       const known = stored?.length ? stored : this.#plan.clearance.signers
       await writeSigners({ records, signal }, withLatest(known, signers))
     })
-    this.#written = write.catch(() => undefined)
+    this.#written = write.catch(mayFail())
     // A full disk must not keep a signer from stopping.
     await (operation.kind === 'remove' || operation.kind === 'stop-replicas' ? this.#written : write)
   }

@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import type { GateReport } from '@windlass/facts/gate-state'
 import { decodeReason } from '@windlass/target/condition'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
@@ -41,7 +42,7 @@ export async function* awaitingMigrations(
       if (waiting && !context.signal.aborted) gate.report(waiting)
     }
   }
-  keepLooking().catch(() => undefined)
+  keepLooking().catch(mayFail())
   try {
     for await (const report of reports) {
       const { state, condition } = report

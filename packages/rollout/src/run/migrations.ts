@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import { collectChainFacts } from '@windlass/facts/chain-facts'
 import { phaseOf } from '@windlass/facts/node-phase'
 import { quotedLine } from '@windlass/interfaces/log-text'
@@ -66,7 +67,7 @@ export class Migrations {
   async find(context: TargetContext, resource?: string): Promise<readonly Migration[]> {
     const open = this.#candidates.filter(({ resource: { id } }) => id === (resource ?? id) && !this.#answered.has(id))
     for (const candidate of open) {
-      const found = await this.#look(context, candidate).catch(() => undefined)
+      const found = await this.#look(context, candidate).catch(mayFail())
       if (found) this.#found.set(candidate.resource.id, found)
     }
     return open.flatMap(({ resource: { id } }) => this.#found.get(id) ?? [])

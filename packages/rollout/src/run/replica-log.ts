@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import { withDeadline } from '@windlass/facts/clock'
 import type { TargetContext } from '../store/target-context.ts'
 
@@ -8,7 +9,7 @@ const readMs = 10_000
 /** Reads the evidence of a component, whose logs have no secrets, unlike those of `Target.logs`. It is empty if that fails. */
 export async function readMaskedLogs({ target, clock, signal }: TargetContext, component: string): Promise<Files> {
   const task = (limited: AbortSignal) => target.evidence({ component, signal: limited })
-  const result = await withDeadline({ clock, ms: readMs, signal, task }).catch(() => undefined)
+  const result = await withDeadline({ clock, ms: readMs, signal, task }).catch(mayFail())
   return result?.state === 'done' ? result.value : {}
 }
 

@@ -85,6 +85,8 @@ export type RolloutEvent =
     })
   /** The evidence could not be written; the rollback continues. */
   | (Timed & { readonly type: 'evidence-lost'; readonly evidence: string; readonly detail: string })
+  /** Something that later commands read, such as `the verdict`, could not be written; the change continues. */
+  | (Timed & { readonly type: 'record-lost'; readonly what: string; readonly detail: string })
   /** `to` is omitted if there is no release to roll back to: everything is then removed. */
   | (Timed & { readonly type: 'rollback-started'; readonly from: number; readonly to?: number | undefined })
   /** The replicas of a rollback have passed their gates, and are now observed. */

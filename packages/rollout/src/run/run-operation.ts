@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import type { GateReport } from '@windlass/facts/gate-state'
 import { whyNeeded } from '@windlass/facts/quorum'
 import type { Resource } from '@windlass/target/resource'
@@ -280,7 +281,7 @@ async function reporting<Result>(
     }
   }
   // A target that cannot be watched does not fail the change.
-  follow().catch(() => undefined)
+  follow().catch(mayFail())
   try {
     return await change
   } finally {

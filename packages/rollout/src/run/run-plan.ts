@@ -1,4 +1,5 @@
 import { describeError } from '@windlass/errors/describe-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import { type Clock, withDeadline } from '@windlass/facts/clock'
 import type { Unverified } from '@windlass/facts/gate-state'
 import type { EarlierNodes } from '@windlass/facts/node-baseline'
@@ -335,8 +336,8 @@ class PlanRun {
     const { journal, stage } = this.#options
     if (journal === undefined || operation.kind === 'gate') return
     const recorded = journal.record({ stage, operation: operation.id, state })
-    if (state === 'finished') this.#endWritten = recorded.catch(() => undefined)
-    else await (stage === 'rollback' ? recorded.catch(() => undefined) : recorded)
+    if (state === 'finished') this.#endWritten = recorded.catch(mayFail())
+    else await (stage === 'rollback' ? recorded.catch(mayFail()) : recorded)
   }
 
   #event({ id, kind, component, phase }: AnyOperation) {

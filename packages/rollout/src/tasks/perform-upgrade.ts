@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { describeError } from '@windlass/errors/describe-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import { firstLine } from '@windlass/interfaces/log-text'
 import { parseStack } from '@windlass/stack/stack'
 import { change } from '../change/change.ts'
@@ -85,11 +86,11 @@ function untilCancelled(watching: Watching, prepared: PreparedUpgrade, stop: Abo
   const ended = new AbortController()
   const signal = AbortSignal.any([stop, ended.signal])
   const follow = async () => {
-    while (await isStillPrepared(watching, prepared, signal).catch(() => true))
+    while (await isStillPrepared(watching, prepared, signal).catch(mayFail({ fallback: true })))
       await watching.clock.sleep({ ms: 2_000, signal })
     ended.abort()
   }
-  follow().catch(() => undefined)
+  follow().catch(mayFail())
   return { signal, [Symbol.dispose]: () => ended.abort() }
 }
 

@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import { takeSnapshot } from '../findings/snapshot.ts'
 import { readActions } from '../records/action-history.ts'
 import { readHistory } from '../records/history.ts'
@@ -19,7 +20,7 @@ export function releaseTasks(watching: Watching, onLook: () => void): readonly W
         const snapshot = await takeSnapshot({ target, clock, signal, depth: 'everything', sparesWatcher: true })
         const newest = snapshot.releases?.findLast(({ status }) => status !== 'running')?.number ?? 0
         if (newest > watch.lastRelease + 1) {
-          const history = await readHistory({ records: target.records, signal }).catch(() => undefined)
+          const history = await readHistory({ records: target.records, signal }).catch(mayFail())
           watch.noteMissedReleases(history?.releases.filter(({ number }) => number <= newest) ?? [])
         }
         watch.look(snapshot)

@@ -1,4 +1,5 @@
 import { describeError } from '@windlass/errors/describe-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import type { Clock } from '@windlass/facts/clock'
 import type { WatcherConfig } from '@windlass/interfaces/watcher-config'
 import type { Deadlines } from '@windlass/target/deadlines'
@@ -52,7 +53,7 @@ export async function repeat(
     }
     stop.removeEventListener('abort', abort)
     const ms = Math.max(task.everyMs / 10, startedMs + task.everyMs - performance.now())
-    await clock.sleep({ ms, signal: stop }).catch(() => undefined)
+    await clock.sleep({ ms, signal: stop }).catch(mayFail())
   }
 }
 

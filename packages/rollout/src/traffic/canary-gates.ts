@@ -1,4 +1,5 @@
 import { describeError } from '@windlass/errors/describe-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import type { GateReport } from '@windlass/facts/gate-state'
 import type { Rendered } from '@windlass/target/resource'
 import type { GateContext } from '../gates/gate.ts'
@@ -116,7 +117,7 @@ async function* versionUnused(
   { version, trial: canary }: Extract<CanaryGate, { kind: 'unused' }>,
 ): AsyncGenerator<GateReport> {
   // A rollback must not depend on counters that cannot be read.
-  const read = () => readCounts(target, canary, signal).catch(() => undefined)
+  const read = () => readCounts(target, canary, signal).catch(mayFail())
   let last = await read()
   for (let waitedMs = 0; waitedMs < longestUseMs; waitedMs += standstillMs) {
     await clock.sleep({ ms: standstillMs, signal })
@@ -189,10 +190,10 @@ async function* trafficServed(
     const report = await withProbes(context, canary.resource, judged).catch(unprobed)
     // The last step compares with these counts of the old version. If the write fails, that step reports that it has no
     // baseline.
-    if (report.state === 'pass' && percent < 100) await writeUsual(kept, old).catch(() => undefined)
+    if (report.state === 'pass' && percent < 100) await writeUsual(kept, old).catch(mayFail())
     const isOver = report.state === 'fail' || (report.state === 'pass' && percent === 100)
     // A failed write is ignored, because the record only informs other commands and is written again at the next check.
-    await writeStep(stored, isOver ? null : { ...step, reason: report.reason, backAtMs }).catch(() => undefined)
+    await writeStep(stored, isOver ? null : { ...step, reason: report.reason, backAtMs }).catch(mayFail())
     if (report.state === 'pass' && canary.rpcPort !== undefined && canary.queries === undefined) {
       const what = `the JSON-RPC errors of ${component} have the status 200, so only \`rollout.queries\` would count them`
       yield {

@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import type { GateReport } from '@windlass/facts/gate-state'
 import type { Canary } from '@windlass/target/resource'
 import { defineRecord } from '@windlass/target/stored-record'
@@ -42,7 +43,7 @@ export async function* usualRequestsCounted(
   canary: Omit<Canary, 'steps'>,
 ): AsyncGenerator<GateReport> {
   const startedMs = clock.nowMs()
-  const read = () => readCounts(target, canary, signal).catch(() => undefined)
+  const read = () => readCounts(target, canary, signal).catch(mayFail())
   let first = await read()
   let counts = noRequests
   for (;;) {

@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import type { ObservedChain } from '@windlass/facts/ask-chains'
 import { answeringNodes } from '@windlass/facts/chain-facts'
 import { headAgeMs } from '@windlass/facts/chain-problems'
@@ -49,7 +50,8 @@ export async function overviewOf(context: TargetContext & Pick<SnapshotOptions, 
   const release = brokenOff && brokenOff.intent.kind !== 'remove' ? brokenOff : latestRelease(releases)
   const newest = releases.at(-1)
   const { findings, problems } = status
-  const verdictOf = release && (await readVerdicts({ records: target.records, signal }).catch(() => migratedVerdict))
+  const verdictOf =
+    release && (await readVerdicts({ records: target.records, signal }).catch(mayFail({ fallback: migratedVerdict })))
   const stored = release && verdictOf?.(release)
   const mayHaveRecovered = release && stored?.cause?.kind === 'client-errors' && seen.unverified
   const verdict = mayHaveRecovered ? withOpenChecks(stored, release, seen.unverified) : stored

@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import { firstLine } from '@windlass/interfaces/log-text'
 import type { RecordStore } from '@windlass/target/record-store'
 import { unverifiedIn, withUnverified } from '../plan/unverified.ts'
@@ -44,7 +45,7 @@ export function summarizedRecords(
       if (!recent.has(name)) await summary.remove({ name, signal })
     // The watcher numbers its actions after the newest one.
     for (const name of (await records.list({ prefix: 'action-record-', signal })).slice(-1))
-      await copy(name, await records.read({ name, signal }).catch(() => null), signal)
+      await copy(name, await records.read({ name, signal }).catch(mayFail({ fallback: null })), signal)
   }
   const copy = (name: string, value: unknown, signal: AbortSignal) => {
     const plain = name.startsWith('action-') ? summaryOfAction((value ?? {}) as Action) : value

@@ -1,5 +1,6 @@
 import { resolve } from 'node:path'
 import { monitorSchema, watchesWholeAbi } from '@windlass/detect/schemas/monitor-config'
+import { mayFail } from '@windlass/errors/may-fail'
 import type { StackFinding } from '../finding.ts'
 import { type Path, recordAt, valueAt } from '../path.ts'
 import { componentPaths } from './place.ts'
@@ -26,7 +27,7 @@ export async function withSignatures(
     const monitor = monitorSchema.safeParse(written).data
     if (monitor === undefined) continue
     const abiPath = typeof monitor.abi === 'string' ? monitor.abi : undefined
-    const abiText = abiPath && (await files.read(resolve(files.directory, abiPath)).catch(() => null))
+    const abiText = abiPath && (await files.read(resolve(files.directory, abiPath)).catch(mayFail({ fallback: null })))
     if (abiText === null) {
       const hint = 'Build the contracts first. The path is relative to the stack file.'
       findings.push({ path: [...path, 'abi'], message: `cannot read the file ${abiPath}`, hint })

@@ -1,4 +1,5 @@
 import { resolve } from 'node:path'
+import { mayFail } from '@windlass/errors/may-fail'
 import { mostMountedBytes } from '../components/settings/container.ts'
 import type { StackFinding } from '../finding.ts'
 import { recordAt, valueAt } from '../path.ts'
@@ -19,7 +20,7 @@ export async function withMountedFiles(
   for (const path of paths) {
     const mount = recordAt(value, path) as Record<string, unknown>
     const file = String(mount['file'])
-    const text = await files.read(resolve(files.directory, file)).catch(() => undefined)
+    const text = await files.read(resolve(files.directory, file)).catch(mayFail())
     const problem = problemOf(text)
     if (problem === undefined) mount['text'] = text
     else {

@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import { currentRelease, readRecentReleases } from '@windlass/rollout/history'
 import type { Stack } from '@windlass/stack/stack'
 import type { CommandContext, CommandResult } from '../command.ts'
@@ -25,9 +26,7 @@ async function startChains(options: DeployArguments, context: CommandContext): P
   if (chains.length === 0 || clusters.silent.size > 0) return undefined
   const signal = context.interruption.drain
   const histories = await Promise.all(
-    clusters.answering.map(({ target }) =>
-      readRecentReleases({ records: target.records, signal }).catch(() => undefined),
-    ),
+    clusters.answering.map(({ target }) => readRecentReleases({ records: target.records, signal }).catch(mayFail())),
   )
   if (histories.some((releases) => releases === undefined || currentRelease(releases) !== undefined)) return undefined
   context.terminal.stderr.write(`${chains.join(', ')} first starts in all clusters: no single one has a quorum\n`)

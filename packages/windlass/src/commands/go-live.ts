@@ -7,6 +7,7 @@ import {
   withConfirmation,
   withFailure,
 } from '@windlass/cluster/confirmations'
+import { mayFail } from '@windlass/errors/may-fail'
 import { goLiveChecks } from '@windlass/render/kubernetes/go-live'
 import { renderObjects } from '@windlass/render/kubernetes/render-kubernetes'
 import { expectedRelease, readHistory } from '@windlass/rollout/history'
@@ -106,7 +107,7 @@ async function onServer(stack: Stack, options: GoLiveFlags, context: CommandCont
 /** Returns the stack of the running release. Says so if there is none, or if the user may not read it. */
 async function judgedRelease({ records }: OpenedTarget, context: CommandContext): Promise<Stack | undefined> {
   const signal = context.interruption.drain
-  const stack = await runningStack(records, signal).catch(() => undefined)
+  const stack = await runningStack(records, signal).catch(mayFail())
   signal.throwIfAborted()
   if (stack === undefined && context.format !== 'json')
     context.terminal.stderr.write('No running release could be read, so the checks follow the stack file.\n')

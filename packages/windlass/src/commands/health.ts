@@ -1,4 +1,5 @@
 import { describeError } from '@windlass/errors/describe-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import { systemClock } from '@windlass/facts/clock'
 import type { CommandWords } from '@windlass/rollout/advice'
 import { bytesText, cpuText } from '@windlass/rollout/container-advice'
@@ -50,7 +51,8 @@ export async function health(options: HealthFlags, context: CommandContext): Pro
     withinMs: options.timeout * 1_000,
     readChecks: openChecksIn,
   })
-  const drills = report.state === 'unknown' ? [] : await readDrills(opened.records, signal).catch(() => [])
+  const drills =
+    report.state === 'unknown' ? [] : await readDrills(opened.records, signal).catch(mayFail({ fallback: [] }))
   // Only a cluster of an environment can be a standby.
   const isCluster = options.env?.includes('/') && report.state !== 'unknown'
   const stack = isCluster ? await stackOfRunning({}, opened, context) : undefined
@@ -68,7 +70,7 @@ export async function health(options: HealthFlags, context: CommandContext): Pro
 /** Names the unfinished restores and resyncs, which hold up deploys, backups and prepared upgrades. */
 export async function restoreNotes(target: OpenedTarget, { state, openChange }: ReleaseHealth, signal: AbortSignal) {
   if (state === 'unknown' || openChange?.isIndivisible) return []
-  const open = await openRestores(target, signal).catch(() => [])
+  const open = await openRestores(target, signal).catch(mayFail({ fallback: [] }))
   return open.map(({ message, hint }) => `${message} ${hint}`)
 }
 

@@ -1,4 +1,5 @@
 import type { ForwardEvent, ForwardOptions } from '@windlass/cluster/forward-port'
+import { mayFail } from '@windlass/errors/may-fail'
 import { findWorkload } from '@windlass/target/workload-names'
 import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
 import { openRunningTarget, type RunningFlags } from '../load/running-release.ts'
@@ -26,7 +27,7 @@ export async function portForward(
 /** Resolves `api`, `api/POD` and `deployment/api`, if `api` is a workload. */
 async function withWorkload(wanted: ForwardedPort, target: OpenedTarget, signal: AbortSignal): Promise<ForwardedPort> {
   // A user who may forward ports need not have the right to read the whole release.
-  const { resources } = await target.observe({ isQuick: true, signal }).catch(() => ({ resources: [] }))
+  const { resources } = await target.observe({ isQuick: true, signal }).catch(mayFail({ fallback: { resources: [] } }))
   const withKind = findWorkload(`${wanted.component}/${wanted.replica}`, resources)
   const workload = withKind ?? findWorkload(wanted.component, resources)
   if (workload === undefined) return wanted

@@ -1,5 +1,6 @@
 import type { CheckResult } from '@windlass/cluster/check-result'
 import type { PreflightOptions } from '@windlass/cluster/preflight'
+import { mayFail } from '@windlass/errors/may-fail'
 import { keepsData } from '@windlass/interfaces/keeps-data'
 import { renderStack } from '@windlass/render/render-stack'
 import { expectedRelease, readRecentReleases } from '@windlass/rollout/history'
@@ -83,13 +84,16 @@ const onCluster: RunChecks = async (described, { mirrors, thresholds, isReadOnly
   // Under the name that it has in the cluster, this machine cannot ask the registry.
   const isRenamed = registry?.pull !== registry?.push
   // The check of the rights reports a history that the user may not read.
-  const releases = await readRecentReleases({ records: target.records, signal }).catch(() => [])
+  const releases = await readRecentReleases({ records: target.records, signal }).catch(mayFail({ fallback: [] }))
   const rendered = await renderStack(await readSourcesAt(stack, target, signal))
   // The checks report an API server that does not answer.
-  sayWarnings(await checkControllerPods({ stack, rendered }, target.place, signal).catch(() => []), context)
+  sayWarnings(
+    await checkControllerPods({ stack, rendered }, target.place, signal).catch(mayFail({ fallback: [] })),
+    context,
+  )
   // The check of the secrets reports the values that are missing.
   const planned = { missing: 'keep', code: { services: [], excluded: [], isPlanned: true }, signal } as const
-  const prepared = await target.prepare(rendered, planned).catch(() => rendered)
+  const prepared = await target.prepare(rendered, planned).catch(mayFail({ fallback: rendered }))
   const placeholders = await findPlaceholders(stack.tier, { rendered: prepared, releases, target, signal })
   const checks = await target.place.preflight({
     running: expectedRelease(releases)?.rendered,

@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import { breakingMigrationOf, breakingMigrationText } from '@windlass/rollout/breaking-migration'
 import type { ChangeOptions } from '@windlass/rollout/change'
 import { change } from '@windlass/rollout/change'
@@ -165,7 +166,7 @@ async function chooseDestination(
       ...doubtfulReleaseWarnings(
         releases,
         release,
-        await readVerdicts({ records, signal }).catch(() => migratedVerdict),
+        await readVerdicts({ records, signal }).catch(mayFail({ fallback: migratedVerdict })),
       ),
       ...damaged.map(({ error }) => error.message),
       ...(flags.dryRun && !flags.restore

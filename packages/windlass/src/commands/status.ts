@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import { systemClock } from '@windlass/facts/clock'
 import type { CommandWords } from '@windlass/rollout/advice'
 import { overviewOf } from '@windlass/rollout/overview'
@@ -133,7 +134,7 @@ async function outputsAndNotes(
     // A store that does not answer is among the problems already.
     ...(health.state === 'unknown' && target.place
       ? []
-      : await recordNotes({ records: target.records, signal }).catch(() => [])),
+      : await recordNotes({ records: target.records, signal }).catch(mayFail({ fallback: [] }))),
     ...(await restoreNotes(target, health, signal)),
     ...(await replacedDataNotes(target, context)),
     ...(await rollbackNotes(target, signal)),

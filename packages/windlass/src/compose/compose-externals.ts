@@ -1,4 +1,5 @@
 import { CodedError } from '@windlass/errors/coded-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import type { Stack } from '@windlass/stack/stack'
 import type { RecordStore } from '@windlass/target/record-store'
 import type { CommandContext } from '../command.ts'
@@ -8,7 +9,7 @@ import { releasedStack } from '../load/wanted-stack.ts'
 /** Throws `WINDLASS_VOLUME_EXTERNAL` if the compose files now call a volume external that the release would delete as its own. */
 export async function refuseDeletingExternals(records: RecordStore, context: CommandContext): Promise<void> {
   // A release whose files or history are lost can still be removed.
-  const names = await newExternals(records, context).catch(() => context.interruption.drain.throwIfAborted())
+  const names = await newExternals(records, context).catch(mayFail({ signal: context.interruption.drain }))
   if (!names?.length) return
   const message = `The compose files call ${names.join(', ')} external, but the release does not know that yet.`
   throw new CodedError('WINDLASS_VOLUME_EXTERNAL', message, {

@@ -1,4 +1,5 @@
 import { hostname } from 'node:os'
+import { mayFail } from '@windlass/errors/may-fail'
 import { askValidatorKeys } from '@windlass/facts/ask-keys'
 import type { ChainFacts } from '@windlass/facts/chain-facts'
 import { externalNodes } from '@windlass/facts/chain-spec'
@@ -96,9 +97,7 @@ function addMetricsRoute({ app }: HttpServer, chain: ExternalChain, latest: () =
     const facts = latest()?.progress.latest
     const chains = facts ? [{ component, resource: component, spec, facts }] : []
     // The metrics of the nodes must arrive even if one of them hangs.
-    const seen = await askValidatorKeys({ ...chain, chains, signal: AbortSignal.timeout(keysMs) }).catch(
-      () => undefined,
-    )
+    const seen = await askValidatorKeys({ ...chain, chains, signal: AbortSignal.timeout(keysMs) }).catch(mayFail())
     setKeyMetrics(metrics.metric, seen?.keys ?? [])
     return reply.type(metrics.contentType).send(await metrics.text())
   })

@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { type RegistryCredential, registryCredentials } from '@windlass/cluster/find-image'
+import { mayFail } from '@windlass/errors/may-fail'
 import { runProgram } from '@windlass/local/run-program'
 import { z } from 'zod'
 
@@ -32,9 +33,7 @@ export async function storedLogins(
     try {
       const { auths, credsStore, credHelpers } = configSchema.parse(JSON.parse(await readFile(path, 'utf8')))
       const helper = credHelpers[host] ?? credsStore
-      const helped = helper
-        ? await askHelper(helper, host, { env: environment, signal }).catch(() => undefined)
-        : undefined
+      const helped = helper ? await askHelper(helper, host, { env: environment, signal }).catch(mayFail()) : undefined
       const token = auths[host]?.identitytoken
       const own = helped ?? (token ? { username: tokenUser, password: token } : undefined)
       const config = JSON.stringify({ auths: own ? { ...auths, [host]: own } : auths })

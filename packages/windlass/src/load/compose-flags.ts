@@ -1,5 +1,6 @@
 import { stat } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
+import { mayFail } from '@windlass/errors/may-fail'
 import { backupSecretsOf } from '@windlass/stack/backups'
 import { checkSecretsOf } from '@windlass/stack/checked-workloads'
 import {
@@ -72,8 +73,8 @@ export function hasSecretVariables(stack: Pick<Stack, 'components'>): boolean {
 
 /** A pipe can be read only once, so it is left to the loader of stack files. */
 async function holds(path: string, test: (text: string) => boolean): Promise<boolean> {
-  const stats = path === standardInput ? undefined : await stat(path).catch(() => undefined)
-  return stats?.isFile() === true && test(await stackFiles.readFile(path, {}).catch(() => ''))
+  const stats = path === standardInput ? undefined : await stat(path).catch(mayFail())
+  return stats?.isFile() === true && test(await stackFiles.readFile(path, {}).catch(mayFail({ fallback: '' })))
 }
 
 function choiceOf({ profile, envFile }: ComposeFlags): ComposeChoice {

@@ -1,4 +1,5 @@
 import { readFile } from 'node:fs/promises'
+import { mayFail } from '@windlass/errors/may-fail'
 import type { ComponentOf } from '@windlass/stack/component'
 import { parseKubernetesYaml } from '@windlass/stack/kubernetes-yaml'
 import { isRecord } from '@windlass/stack/path'
@@ -14,7 +15,7 @@ export async function readFileValues(
   const documents = valuesFiles.map((file) =>
     readFile(file, { encoding: 'utf8', signal })
       .then(parseKubernetesYaml)
-      .catch(() => []),
+      .catch(mayFail({ fallback: [] })),
   )
   return [...(await Promise.all(documents)).flat(), values ?? {}].reduce(merged, {})
 }

@@ -1,5 +1,6 @@
 import type { Capabilities } from '@windlass/cluster/capabilities'
 import type { ClusterTarget } from '@windlass/cluster/cluster-target'
+import { mayFail } from '@windlass/errors/may-fail'
 import { continuedChart, releaseNameOf, withFormerChartNames } from '@windlass/render/chart-identity'
 import type { ChartObject } from '@windlass/render/chart-objects'
 import { namespaceOf } from '@windlass/render/object/context'
@@ -100,7 +101,7 @@ async function readChart(
 /** {@link readSources} for a command that changes nothing, and that works without the right to read Secrets and records. */
 export async function readSourcesAt(stack: Stack, target: OpenedTarget, signal: AbortSignal): Promise<Stack> {
   const { capabilities, records } = target
-  const releases = await readRecentReleases({ records, signal }).catch(() => signal.throwIfAborted())
+  const releases = await readRecentReleases({ records, signal }).catch(mayFail({ signal }))
   const former = releases && latestRelease(releases)?.description
   const lastBegun = releases && (await readLastBegun({ records, signal }, releases))?.description
   return readSources(stack, { former, lastBegun, capabilities, cluster: releases ? target : undefined, signal })

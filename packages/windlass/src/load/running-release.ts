@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { CodedError } from '@windlass/errors/coded-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import { expectedRelease, latestRelease, readRecentReleases } from '@windlass/rollout/history'
 import type { Release } from '@windlass/rollout/release'
 import { parseStack, type Stack } from '@windlass/stack/stack'
@@ -65,7 +66,7 @@ async function refuseOtherStack(
     .then((releases) => (deletesData ? latestRelease(releases) : expectedRelease(releases))?.description)
     .then((description) => (description ? parseStack(description) : undefined))
     // The commands that repair or report a damaged history must still start.
-    .catch(() => signal.throwIfAborted())
+    .catch(mayFail({ signal }))
   if (!owner) return
   if (owner.name !== name)
     throw otherRelease(`the stack ${owner.name}, not ${name}`, `Otherwise pass the --home of ${name}.`, context)
@@ -91,7 +92,7 @@ export interface Running {
 
 /** Reads the release that should run. An unreadable history counts as no release, because `health` and `status` report it. */
 export async function readRunning(target: OpenedTarget, signal: AbortSignal): Promise<Running> {
-  const releases = await readRecentReleases({ records: target.records, signal }).catch(() => [])
+  const releases = await readRecentReleases({ records: target.records, signal }).catch(mayFail({ fallback: [] }))
   return { target, release: expectedRelease(releases) }
 }
 

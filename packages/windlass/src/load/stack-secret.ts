@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs'
+import { mayFail } from '@windlass/errors/may-fail'
 import { latestRelease, readIntactReleases } from '@windlass/rollout/history'
 import type { ComponentOf } from '@windlass/stack/component'
 import type { Stack } from '@windlass/stack/stack'
@@ -16,7 +17,7 @@ export async function readStackSecret(
 ): Promise<string | undefined> {
   if (source?.from === 'env') return (await readVariable(stack, source.variable, context))?.trim() || undefined
   if (source?.from !== 'file' && source?.from !== 'literal') return undefined
-  return secretReader({})(source).catch(() => undefined)
+  return secretReader({})(source).catch(mayFail())
 }
 
 async function readVariable(stack: Stack, variable: string, context: CommandContext): Promise<string | undefined> {

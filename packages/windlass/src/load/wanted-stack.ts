@@ -1,4 +1,5 @@
 import { CodedError } from '@windlass/errors/coded-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import { expectedRelease, latestRelease, readRecentReleases } from '@windlass/rollout/history'
 import type { Omissions } from '@windlass/stack/load-stack'
 import { describeProblem, invalidStack, type Problem } from '@windlass/stack/problem'
@@ -85,7 +86,7 @@ export async function loadCurrentFile(
 ): Promise<Stack | undefined> {
   if (file === '-' || released === undefined) return undefined
   const flags = { file, env: released.environment, isSourceOptional: true }
-  const loaded = await loadDescribed(flags, context).catch(() => undefined)
+  const loaded = await loadDescribed(flags, context).catch(mayFail())
   return loaded?.stack.name === released.name ? loaded.stack : undefined
 }
 

@@ -1,5 +1,6 @@
 import { developmentAccount } from '@windlass/chain/development-account'
 import type { ChainAccess } from '@windlass/dashboard/answers'
+import { mayFail } from '@windlass/errors/may-fail'
 import { chainIdOf } from '@windlass/stack/chain'
 import type { ComponentOf } from '@windlass/stack/component'
 import type { Stack } from '@windlass/stack/stack'
@@ -59,13 +60,13 @@ async function accountsOf(
   // The import is lazy, because the libraries of this module would delay the deploy.
   const { checksumAddress, fundAccounts, unlockedAccounts } = await import('@windlass/chain/fund-accounts')
   const addresses = mnemonicAccounts.map(({ address }) => address)
-  const funded = count === 0 ? [] : await fundAccounts(url, addresses, signal).catch(() => [])
+  const funded = count === 0 ? [] : await fundAccounts(url, addresses, signal).catch(mayFail({ fallback: [] }))
   const accounts = Array.from({ length: Math.min(addresses.length, count) }, (_, shown) => {
     const { address, privateKey } = developmentAccount(count - 1 - shown)
     return { address: checksumAddress(address), privateKey: `0x${Buffer.from(privateKey).toString('hex')}` }
   })
   if (funded.length < addresses.length) return { mnemonic: undefined, accounts }
-  const [sender] = await unlockedAccounts(url, signal).catch(() => [])
+  const [sender] = await unlockedAccounts(url, signal).catch(mayFail({ fallback: [] }))
   const defaultSender = accounts.find(({ address }) => address.toLowerCase() === sender?.toLowerCase())
   return { mnemonic, accounts: mnemonicAccounts, defaultSender }
 }

@@ -6,6 +6,7 @@ import { type CommandContext, type CommandResult, type ExitCode, exitCode, Faile
 import { errorLines, exitCodeOf, inEnvironment } from '../error-report.ts'
 import { listenForInterruption } from '../interruption.ts'
 import { commandWords } from '../load/command-words.ts'
+import { showIgnoredErrors } from '../reporters/ignored-errors.ts'
 import { fitLines } from '../reporters/text-layout.ts'
 import { fullDisk } from '../target/full-disk.ts'
 import { findHome, homeBeside, stackFileAt, unwritableHome } from '../target/home.ts'
@@ -81,6 +82,7 @@ export function createProgram(host: NodeJS.Process): { readonly command: Command
         timeoutSeconds: options.timeout,
         verification: { observeSeconds: options.observe, isStrict: options.strict },
       }
+      using _ignored = context.isBrief || global.json ? undefined : showIgnoredErrors(context.terminal)
       const other = (global.home ?? host.env.WINDLASS_HOME) === undefined ? homeBeside(place) : undefined
       if (other !== undefined && other !== context.home)
         context.terminal.stderr.write(

@@ -1,4 +1,5 @@
 import { EventEmitter, on } from 'node:events'
+import { mayFail } from '@windlass/errors/may-fail'
 import type { LogLine } from '@windlass/target/target'
 
 /** Yields the lines of several logs as they arrive. If one fails, its error follows the lines that have arrived. */
@@ -33,7 +34,7 @@ export async function* inTimeOrder(
       const quiet = Promise.withResolvers<undefined>()
       const timer = follow ? setTimeout(() => quiet.resolve(undefined), gatherMs) : undefined
       // If a log cannot be read, the lines gathered so far are printed before the outer loop throws the error.
-      const arrival = () => (follow ? Promise.race([next, quiet.promise]) : next).catch(() => undefined)
+      const arrival = () => (follow ? Promise.race([next, quiet.promise]) : next).catch(mayFail())
       let found = await arrival()
       while (found?.done === false) {
         const { replica } = found.value

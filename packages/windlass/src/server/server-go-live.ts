@@ -3,6 +3,7 @@ import { type CheckResult, confirms, fails, type Outcome, passes } from '@windla
 import { readCertificate } from '@windlass/cluster/read-certificate'
 import { isCodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import { keepsData } from '@windlass/interfaces/keeps-data'
 import type { LocalTarget } from '@windlass/local/local-target'
 import { expectedRelease, readRecentReleases } from '@windlass/rollout/history'
@@ -133,7 +134,7 @@ async function certificateOutcome(
 ): Promise<Outcome> {
   if (tls === undefined) return fails('it has no TLS', 'Set `tls: {acme: {}}`.')
   const roots = 'acme' in tls ? tls.acme.roots : undefined
-  const ca = roots && (await readFile(roots).catch(() => undefined))
+  const ca = roots && (await readFile(roots).catch(mayFail()))
   const address = listen?.address === undefined || listen.address === '0.0.0.0' ? '127.0.0.1' : listen.address
   const remedy = `Point ${host} at this machine and open ports 80 and 443; the log of Caddy says more.`
   try {

@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { CodedError } from '@windlass/errors/coded-error'
 import { systemCode } from '@windlass/errors/describe-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import type { ReferenceAddress } from '@windlass/interfaces/gate-spec'
 import type { Target } from '@windlass/target/target'
 
@@ -32,7 +33,7 @@ export async function urlOf(address: ReferenceAddress, environment: NodeJS.Proce
   const [written, source] =
     address.from === 'env'
       ? [environment[address.variable], `the variable ${address.variable}`]
-      : [await readFile(address.path, 'utf8').catch(() => undefined), `the file ${address.path}`]
+      : [await readFile(address.path, 'utf8').catch(mayFail()), `the file ${address.path}`]
   const url = URL.parse(written?.trim() ?? '')
   if (url !== null && /^https?:$/.test(url.protocol)) return url
   throw new CodedError('WINDLASS_LOGIN_MISSING', `${source} holds no URL`, {

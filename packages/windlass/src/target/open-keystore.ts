@@ -1,6 +1,7 @@
 import { createHash, pbkdf2, type ScryptOptions, scrypt } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { promisify } from 'node:util'
+import { mayFail } from '@windlass/errors/may-fail'
 import type { CommandSecret } from '@windlass/interfaces/gate-spec'
 import { jsonIn } from '@windlass/interfaces/json-text'
 import type { SafetyAnswer } from '@windlass/interfaces/safety-answer'
@@ -12,7 +13,7 @@ export function keystoreChecker(environment: NodeJS.ProcessEnv): NonNullable<Tar
   return async (path, source) => {
     const password = await readPassword(source, environment)
     if (password === undefined) return { state: 'unknown', reason: 'it cannot be read on this machine' }
-    const text = await readFile(path, 'utf8').catch(() => undefined)
+    const text = await readFile(path, 'utf8').catch(mayFail())
     return text === undefined
       ? { state: 'unknown', reason: 'a keystore cannot be read' }
       : failsChecksum(text, password)
@@ -22,7 +23,7 @@ export function keystoreChecker(environment: NodeJS.ProcessEnv): NonNullable<Tar
 async function readPassword(source: CommandSecret, environment: NodeJS.ProcessEnv): Promise<string | undefined> {
   if (source.from === 'literal') return source.value
   if (source.from === 'env') return environment[source.variable] || undefined
-  return await readFile(source.path, 'utf8').catch(() => undefined)
+  return await readFile(source.path, 'utf8').catch(mayFail())
 }
 
 const bytesSchema = z.hex().transform((hex) => Buffer.from(hex, 'hex'))
@@ -52,7 +53,7 @@ async function failsChecksum(text: string, password: string): Promise<SafetyAnsw
   const normalized = password.normalize('NFKD').replaceAll(/\p{Cc}/gu, '')
   // A client may trim the file, or read only its first line, so these readings pass too.
   for (const reading of new Set([normalized, normalized.trim(), password.replace(/[\r\n].*/s, '')])) {
-    const key = await deriveKey(reading, kdf).catch(() => undefined)
+    const key = await deriveKey(reading, kdf).catch(mayFail())
     if (key === undefined) return { state: 'unknown', reason: 'the key derivation of a keystore is not supported' }
     const digest = createHash('sha256').update(key.subarray(16)).update(cipher.message).digest()
     if (digest.equals(checksum.message)) return { state: 'no' }

@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { CodedError } from '@windlass/errors/coded-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import type { Target } from '@windlass/target/target'
 import { usageError } from '../command.ts'
 
@@ -14,7 +15,7 @@ export function secretReader(
     const [value, place] =
       source.from === 'env'
         ? [environment[source.variable], `The variable ${source.variable}`]
-        : [await readFile(source.path, 'utf8').catch(() => undefined), `The file ${source.path}`]
+        : [await readFile(source.path, 'utf8').catch(mayFail()), `The file ${source.path}`]
     const login = value?.trim()
     if (login && /[\r\n]/.test(login))
       throw new CodedError('WINDLASS_LOGIN_MISSING', `${place} has several lines, so it holds no login.`, {

@@ -1,4 +1,5 @@
 import { systemCode } from '@windlass/errors/describe-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import { isRecord, jsonIn } from '@windlass/interfaces/json-text'
 import { retryAfterMs } from '@windlass/interfaces/retry-after'
 import { withoutLogin } from '../target/call-reference.ts'
@@ -43,7 +44,7 @@ export async function callOutside(
   try {
     const reply = await fetch(url, { ...request, signal: AbortSignal.any([signal, late]) })
     if (!reply.ok) return await refusalIn(reply)
-    const text = await reply.text().catch(() => '')
+    const text = await reply.text().catch(mayFail({ fallback: '' }))
     // This is how healthchecks.io answers for an unknown check.
     if (text.trim() === 'OK (not found)')
       return { kind: 'wrong-address', problem: 'the service has no check with its address' }

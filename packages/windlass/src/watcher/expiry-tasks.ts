@@ -1,6 +1,7 @@
 import { isIP } from 'node:net'
 import { readCertificate } from '@windlass/cluster/read-certificate'
 import { describeError, systemCode } from '@windlass/errors/describe-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import type { Trouble } from '@windlass/rollout/troubles'
 import { timeText } from '@windlass/rollout/watch'
 import type { WatcherTask, Watching } from '@windlass/rollout/watcher-task'
@@ -45,14 +46,14 @@ export function certificateAges(watching: Watching): WatcherTask {
     everyMs: 5 * 60_000,
     async run(signal) {
       if (config.certificates.length === 0) return
-      const routes = await routesOf(watching, signal).catch(() => [])
+      const routes = await routesOf(watching, signal).catch(mayFail({ fallback: [] }))
       const notes: string[] = []
       for (const { component, host, port } of config.certificates) {
         try {
           const name = servedName(host)
           const address = routes.find((route) => route.isSecure && route.host === host)?.address
           // A pod cannot reach the address of every load balancer.
-          const atEntry = address && (await validityOf(name, address, signal).catch(() => undefined))
+          const atEntry = address && (await validityOf(name, address, signal).catch(mayFail()))
           const { fromMs, toMs } = atEntry ?? (await validityOf(name, { host: name, port }, signal))
           const leftMs = toMs - clock.nowMs()
           found.delete(component)

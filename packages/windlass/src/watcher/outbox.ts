@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import type { Clock } from '@windlass/facts/clock'
 import { namedMatches } from '@windlass/interfaces/alert-text'
 import { type TestOutcomes, toleratedRefusalMs, type WatchEvent } from '@windlass/interfaces/watcher-report'
@@ -170,7 +171,7 @@ export class Outbox {
       // The next run tries again.
       return clock
         .sleep({ ms: Math.max(ms, pauseMs), signal: AbortSignal.any([signal, wait.signal]) })
-        .catch(() => signal.throwIfAborted())
+        .catch(mayFail({ signal }))
     }
   }
 }

@@ -3,6 +3,7 @@ import { open, readFile } from 'node:fs/promises'
 import { promisify } from 'node:util'
 import { gunzipSync, gzip } from 'node:zlib'
 import { systemCode } from '@windlass/errors/describe-error'
+import { mayFail } from '@windlass/errors/may-fail'
 
 const headerBytes = 12
 
@@ -35,7 +36,7 @@ export class SlotFile {
   write(value: unknown): Promise<void> {
     const text = JSON.stringify(value)
     const written = this.#writing.then(() => this.#write(text))
-    this.#writing = written.catch(() => undefined)
+    this.#writing = written.catch(mayFail())
     return written
   }
 

@@ -1,4 +1,5 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
+import { mayFail } from '@windlass/errors/may-fail'
 import { recordKeys } from '../chain-records.ts'
 import type { ChainStore } from '../chain-store.ts'
 import type { Ledger } from '../ledger.ts'
@@ -87,7 +88,7 @@ export function startStatePruner(options: {
     if (pass || states.isInUse || startsAt < markedFrom + windowBlocks) return
     pass = prune(startsAt)
       // The disk is full or the ledger is closing: the next head starts another pass.
-      .catch(() => undefined)
+      .catch(mayFail())
       .finally(() => {
         pass = undefined
         database.watch(undefined)

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import type { BlockHeader } from '@ethereumjs/block'
 import type { TypedTransaction } from '@ethereumjs/tx'
+import { mayFail } from '@windlass/errors/may-fail'
 import { sharesOf } from '@windlass/service/clients'
 import { z } from 'zod'
 import { bytesToHex } from '../../crypto/bytes-to-hex.ts'
@@ -42,7 +43,7 @@ function followHeads(describe: (header: BlockHeader) => unknown): Follow {
 function followChanges(ledger: Ledger, report: (change: HeadChange) => Promise<void>): () => void {
   const queue = new WorkQueue()
   // A reorg can remove the receipts of a block; the next head continues.
-  return ledger.onHead((change) => void queue.run(() => report(change)).catch(() => undefined))
+  return ledger.onHead((change) => void queue.run(() => report(change)).catch(mayFail()))
 }
 
 /** Reports matching logs of new canonical blocks, and reports them again as removed if a reorg drops their block. */

@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { isCodedError } from '@windlass/errors/coded-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import type { LogLine, LogOptions } from '@windlass/target/target'
 import type { IPod } from 'kubernetes-models/v1'
 import { linesOf } from '../../api/connection/exchange.ts'
@@ -73,7 +74,7 @@ async function* followLogs(scope: NamespaceScope, options: LogOptions): AsyncGen
   const fail = (error: unknown) => {
     failures.push(error)
     // Lines that were read before are still delivered. The stream is closed already after an earlier failure.
-    writer.close().catch(() => undefined)
+    writer.close().catch(mayFail())
   }
   followRuns(scope, { ...options, signal }, { writer, fail }).catch(fail)
   try {

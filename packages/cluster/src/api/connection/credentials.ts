@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises'
 import type { RequestOptions } from 'node:https'
 import { type ConnectionOptions, getCACertificates } from 'node:tls'
 import { CodedError } from '@windlass/errors/coded-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import { omitEmpty } from '@windlass/interfaces/omit-empty'
 import type { KubeCluster, KubeContext, KubeUser } from './kubeconfig.ts'
 import { type PluginRun, runLoginPlugin } from './login-plugin.ts'
@@ -125,7 +126,7 @@ function pluginLogin(options: PluginRun): LoginSource {
   }
   return async (refused) => {
     const before = run
-    const present = await before?.catch(() => undefined)
+    const present = await before?.catch(mayFail())
     const isRefused =
       refused !== undefined &&
       refused.headers['authorization'] === present?.authorization &&

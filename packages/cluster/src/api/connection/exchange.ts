@@ -2,6 +2,7 @@ import { addAbortListener } from 'node:events'
 import type { Agent as HttpAgent, IncomingMessage } from 'node:http'
 import { request as httpsRequest } from 'node:https'
 import { text } from 'node:stream/consumers'
+import { mayFail } from '@windlass/errors/may-fail'
 import { LineBuffer } from '@windlass/interfaces/line-buffer'
 import type { Credentials } from './credentials.ts'
 
@@ -80,7 +81,7 @@ export function dateIn(reply: IncomingMessage): number {
 /** Awaits shared work until this caller aborts; the work itself continues. */
 export async function orAborted<Value>(work: Promise<Value>, signal: AbortSignal): Promise<Value> {
   // If this caller has aborted, it no longer handles a failure of the work; callers that still wait receive it.
-  work.catch(() => undefined)
+  work.catch(mayFail())
   signal.throwIfAborted()
   const { promise: aborted, reject } = Promise.withResolvers<never>()
   using _ = addAbortListener(signal, () => reject(signal.reason))

@@ -1,6 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { type CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { systemCode } from '@windlass/errors/describe-error'
+import { mayFail } from '@windlass/errors/may-fail'
 
 const awayStatuses: ReadonlySet<number> = new Set([502, 503, 504])
 /** Transient internal errors: the database or a webhook of the server is unavailable. All others are permanent. */
@@ -71,6 +72,6 @@ export async function persist<Result>(options: {
     // A webhook that hangs takes its whole time limit again: report it while the caller still waits.
     const tookMs = performance.now() - attemptedMs
     if (performance.now() - startedMs + waitMs + tookMs > patienceMs()) throw ended.error
-    await delay(waitMs, undefined, { signal }).catch(() => signal.throwIfAborted())
+    await delay(waitMs, undefined, { signal }).catch(mayFail({ signal }))
   }
 }

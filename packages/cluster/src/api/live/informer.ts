@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { isCodedError } from '@windlass/errors/coded-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import { type CollectionRequest, listCollection, watchCollection } from './collection.ts'
 import type { LiveObject } from './live-object.ts'
 
@@ -36,7 +37,7 @@ export async function* informer<Kind extends LiveObject = LiveObject>(
   const cache = new CollectionCache<Kind>(request)
   for (;;) {
     const waitMs = yield* cache.follow()
-    await delay(waitMs, undefined, { signal }).catch(() => signal.throwIfAborted())
+    await delay(waitMs, undefined, { signal }).catch(mayFail({ signal }))
   }
 }
 

@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import { z } from 'zod'
 import { orAborted } from '../connection/exchange.ts'
 import { type Collection, createObject, patchObject, readObject } from './collection.ts'
@@ -90,7 +91,7 @@ export class KindInventory {
         return this.#write(kinds)
       })
       this.#next = { kinds, written }
-      this.#lastWrite = written.catch(() => {})
+      this.#lastWrite = written.catch(mayFail())
     }
     this.#next.kinds.push(kind)
     return this.#next.written

@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { CodedError } from '@windlass/errors/coded-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import { z } from 'zod'
 import { orAborted } from '../connection/exchange.ts'
 import type { Connection } from '../connection.ts'
@@ -74,7 +75,7 @@ export class ServedKinds {
     do {
       const found = await this.find(wanted)
       if (found !== undefined) return found
-      await delay(askAgainMs, undefined, { signal: wanted.signal }).catch(() => wanted.signal.throwIfAborted())
+      await delay(askAgainMs, undefined, { signal: wanted.signal }).catch(mayFail({ signal: wanted.signal }))
     } while (performance.now() - startedMs < announcementMs)
     throw new CodedError('CLUSTER_KIND_UNKNOWN', `The cluster does not support ${wanted.apiVersion}/${wanted.kind}.`, {
       hint: 'Install the CustomResourceDefinition of this kind, or remove the components that need it.',

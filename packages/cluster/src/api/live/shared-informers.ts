@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import { orAborted } from '../connection/exchange.ts'
 import type { Connection } from '../connection.ts'
 import type { Collection, CollectionRequest } from './collection.ts'
@@ -96,7 +97,7 @@ class SharedInformer implements Disposable {
 
   constructor(connection: Connection, collection: Collection, onEnd: () => void) {
     this.#onEnd = onEnd
-    this.#listed.promise.catch(() => undefined)
+    this.#listed.promise.catch(mayFail())
     const signal = AbortSignal.any([this.#stop.signal, connection.closed])
     void this.#run({ connection, collection, signal }).catch((error) => this.#end(error))
   }
@@ -149,7 +150,7 @@ class SharedInformer implements Disposable {
     if (this.#stop.signal.aborted) return
     this.#onEnd()
     this.#stop.abort()
-    this.#change.promise.catch(() => undefined)
+    this.#change.promise.catch(mayFail())
     this.#listed.reject(error)
     this.#change.reject(error)
   }

@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { isCodedError } from '@windlass/errors/coded-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import { quantityOf } from '@windlass/interfaces/quantities'
 import type { Resource } from '@windlass/target/resource'
 import type { IStatefulSet } from 'kubernetes-models/apps/v1'
@@ -133,7 +134,7 @@ async function withinQuota(change: () => Promise<unknown>, signal: AbortSignal):
     } catch (error) {
       const waits = isCodedError(error, 'CLUSTER_QUOTA_EXCEEDED') && performance.now() - startedMs < quotaPatienceMs
       if (!waits) throw error
-      await delay(askAgainMs, undefined, { signal }).catch(() => signal.throwIfAborted())
+      await delay(askAgainMs, undefined, { signal }).catch(mayFail({ signal }))
     }
   }
 }

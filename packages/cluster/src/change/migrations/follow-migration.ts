@@ -1,4 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises'
+import { mayFail } from '@windlass/errors/may-fail'
 import { maskValues } from '@windlass/interfaces/secret-names'
 import type { CutOffAttempt, FollowedMigration, FollowMigrationOptions } from '@windlass/target/migration-job'
 import type { IJob } from 'kubernetes-models/batch/v1'
@@ -62,14 +63,14 @@ export async function followMigration(
   async function describe(pod: Live<IPod>, cause: string): Promise<CutOffAttempt> {
     const log = logs.get(pod.metadata.name)
     await Promise.race([log?.ended, delay(logEndMs, undefined, { signal })])
-    const values = await secrets.valuesOf(secretsOfPods([pod]), signal).catch(() => undefined)
+    const values = await secrets.valuesOf(secretsOfPods([pod]), signal).catch(mayFail())
     const text = values && log ? maskValues(log.lines.join('\n'), values) : ''
     const lastLines = text.split('\n').filter(Boolean).slice(-shownLines)
     return { replica: pod.metadata.name, cause, lastLines, countsAsSuccess: pod.status?.phase === 'Succeeded' }
   }
 
   // Without the watch, the counters of the Job still show a missing attempt.
-  watchPods().catch(() => undefined)
+  watchPods().catch(mayFail())
   return {
     async finish() {
       const [last, pods] = await Promise.all([
@@ -123,5 +124,5 @@ function tailLog(
     ))
       if (lines.push(line) > keptLines) lines.shift()
   }
-  return { lines, ended: read().catch(() => undefined) }
+  return { lines, ended: read().catch(mayFail()) }
 }

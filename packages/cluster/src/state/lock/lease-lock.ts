@@ -1,4 +1,5 @@
 import { CodedError } from '@windlass/errors/coded-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import type { Lease, LeaseHolder, LeaseLock, LeaseResult } from '@windlass/target/target'
 import type { Permit } from '../../api/connection/exchange.ts'
 import type { Connection } from '../../api/connection.ts'
@@ -152,7 +153,8 @@ function holdLease(api: LeaseApi, acquired: StoredLease): HeldLease {
   const check = async (found: StoredLease | undefined): Promise<void> => {
     if (found?.acquisition === acquisition) return
     const wentWithNamespace =
-      found === undefined && (await api.isNamespaceGoing(AbortSignal.timeout(lookMs)).catch(() => false))
+      found === undefined &&
+      (await api.isNamespaceGoing(AbortSignal.timeout(lookMs)).catch(mayFail({ fallback: false })))
     lose(wentWithNamespace ? namespaceGoing(holder) : leaseLost(holder, found?.holder))
   }
   const follow = async (): Promise<void> => {
@@ -190,7 +192,7 @@ function holdLease(api: LeaseApi, acquired: StoredLease): HeldLease {
     async [Symbol.asyncDispose]() {
       if (ended.signal.aborted) return
       ended.abort()
-      await api.remove(stored, AbortSignal.timeout(releaseMs)).catch(() => undefined)
+      await api.remove(stored, AbortSignal.timeout(releaseMs)).catch(mayFail())
     },
   }
 }

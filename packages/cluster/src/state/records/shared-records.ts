@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import type { RecordStore } from '@windlass/target/record-store'
 import { createObject, metadataOnly, patchObject, readIfAllowed } from '../../api/live/collection.ts'
 import type { LiveObject } from '../../api/live/live-object.ts'
@@ -37,7 +38,7 @@ export class SharedRecords implements RecordStore {
     const known = this.#decoded.get(name)
     if (known?.text === text) return known.value
     // A record that was edited counts as missing.
-    const value = await decodeRecord(Buffer.from(text, 'base64')).catch(() => undefined)
+    const value = await decodeRecord(Buffer.from(text, 'base64')).catch(mayFail())
     this.#decoded.set(name, { text, value })
     return value
   }

@@ -1,4 +1,5 @@
 import { describeError } from '@windlass/errors/describe-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import { type MonitorStatus, notAskedYet } from '@windlass/interfaces/stream-status'
 import type { FeatureSubject } from '../../read/features/feature-subject.ts'
 import { hexHeight } from '../../read/sources/block-answers.ts'
@@ -182,7 +183,7 @@ export class MonitorSight {
       } catch (error) {
         sight.unchecked = describeError(error).message
       }
-      await pause(recheckMs, signal).catch(() => {})
+      await pause(recheckMs, signal).catch(mayFail())
     }
   }
 

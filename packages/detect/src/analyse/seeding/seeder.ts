@@ -1,5 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { describeError } from '@windlass/errors/describe-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import type { Logger } from '@windlass/service/logger'
 import { BlockFiles } from '../../read/sources/block-files.ts'
 import { type Source, type SourcedBlock, workOf } from '../../read/sources/source.ts'
@@ -91,7 +92,7 @@ export class Seeder {
           if (!signal.aborted)
             this.#options.logger.error({ err: error, source: file.source.name }, 'cannot add the file to the history')
         }
-      await pause(checkEveryMs, signal).catch(() => {})
+      await pause(checkEveryMs, signal).catch(mayFail())
     }
   }
 

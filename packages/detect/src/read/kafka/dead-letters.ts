@@ -1,4 +1,5 @@
 import { type Consumer, type Message, type MessageToProduce, Producer } from '@platformatic/kafka'
+import { mayFail } from '@windlass/errors/may-fail'
 import { deadLetterTopicOf, type KafkaSource } from '../../schemas/detector-config.ts'
 import { clientOptions, isTooLarge } from './kafka-client.ts'
 import type { TopicMessage } from './partition-fetcher.ts'
@@ -70,7 +71,7 @@ export class DeadLetters implements AsyncDisposable {
     const producer = this.#producer
     this.#producer = undefined
     // Closing fails only if the connection is already lost.
-    await producer?.close(true).catch(() => {})
+    await producer?.close(true).catch(mayFail())
   }
 
   async #commit(

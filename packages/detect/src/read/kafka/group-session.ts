@@ -1,4 +1,5 @@
 import type { Consumer } from '@platformatic/kafka'
+import { mayFail } from '@windlass/errors/may-fail'
 import type { SourcePosition } from '../sources/source.ts'
 import { pause, untilAborted } from '../waiting/wait.ts'
 import { describeTopic, type JoinOptions, joinGroup, leaveGroup, type Membership } from './join-group.ts'
@@ -61,7 +62,7 @@ export class GroupSession implements AsyncDisposable {
       this.#processed.clear()
       const { partitions } = this
       const identity = identify()
-      if (partitions.length === 0) await pause(standbyPollMs, this.#signal).catch(() => {})
+      if (partitions.length === 0) await pause(standbyPollMs, this.#signal).catch(mayFail())
       else yield { partitions, isCurrent: () => !this.#hasChanged && !this.#signal.aborted && identify() === identity }
     }
   }

@@ -1,4 +1,5 @@
 import { Consumer, type MessagesStream, MessagesStreamFallbackModes, MessagesStreamModes } from '@platformatic/kafka'
+import { mayFail } from '@windlass/errors/may-fail'
 import type { KafkaSource } from '../../schemas/detector-config.ts'
 import type { TopicWork } from '../sources/source.ts'
 import { untilAborted } from '../waiting/wait.ts'
@@ -74,7 +75,7 @@ export async function joinGroup({ source, work, clientName, allTopics, signal }:
 /** Leaves the group so that another consumer takes over at once. Stops waiting after a while if the broker is down. */
 export async function leaveGroup(consumer: Consumer): Promise<void> {
   // If leaving fails, the session timeout ends the membership.
-  await untilAborted(consumer.close(true), AbortSignal.timeout(maxCloseMs)).catch(() => {})
+  await untilAborted(consumer.close(true), AbortSignal.timeout(maxCloseMs)).catch(mayFail())
 }
 
 export async function describeTopic(consumer: Consumer, name: string): Promise<Membership['topic']> {

@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import type { KafkaSource } from '../../schemas/detector-config.ts'
 import type {
   BatchSource,
@@ -124,7 +125,7 @@ export class KafkaTopic implements BatchSource {
         if (signal.aborted) return
         if (!isRebalance(error)) this.#noteFailure(error)
       }
-      await pause(retryDelayMs(this.#failures), signal).catch(() => {})
+      await pause(retryDelayMs(this.#failures), signal).catch(mayFail())
     }
   }
 

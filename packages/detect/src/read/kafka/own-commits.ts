@@ -1,4 +1,5 @@
 import { Admin, type Consumer, offsetCommitV8 } from '@platformatic/kafka'
+import { mayFail } from '@windlass/errors/may-fail'
 import { untilAborted } from '../waiting/wait.ts'
 import type { JoinOptions } from './join-group.ts'
 import { clientOptions } from './kafka-client.ts'
@@ -43,6 +44,6 @@ export async function findCommitters({
       ),
     )
   } finally {
-    await admin.close().catch(() => {})
+    await admin.close().catch(mayFail())
   }
 }

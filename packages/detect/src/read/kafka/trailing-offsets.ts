@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import type { GroupSession } from './group-session.ts'
 import type { Offsets } from './offsets.ts'
 
@@ -31,7 +32,7 @@ export class TrailingOffsets {
     if (performance.now() < this.#dueAtMs || !this.#saved.entries().some(this.#isNew)) return
     this.#dueAtMs = performance.now() + intervalMs
     // A commit may fail during a rebalance. Leaving the group for that would move the rules, so the next call tries again.
-    await this.#commit().catch(() => {})
+    await this.#commit().catch(mayFail())
   }
 
   readonly #isNew = ([partition, offset]: readonly [number, bigint]): boolean =>

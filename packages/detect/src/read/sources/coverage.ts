@@ -1,6 +1,7 @@
 import { scryptSync } from 'node:crypto'
 import { mkdir, readFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
+import { mayFail } from '@windlass/errors/may-fail'
 import { jsonIn } from '@windlass/interfaces/json-text'
 import {
   type BlockRange,
@@ -55,7 +56,9 @@ export class Coverage {
   /** A missing or damaged file must not stop the reading: the log names the unread blocks too. */
   async load(): Promise<void> {
     if (this.#path === undefined) return
-    const stored = coverageSchema.safeParse(jsonIn(await readFile(this.#path, 'utf8').catch(() => ''))).data
+    const stored = coverageSchema.safeParse(
+      jsonIn(await readFile(this.#path, 'utf8').catch(mayFail({ fallback: '' }))),
+    ).data
     this.wasRead = stored?.urlsDigest === this.#urlsDigest
     this.gaps = stored?.gaps ?? []
     this.unread = stored?.unread ?? []

@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import type { BlockRange } from '@windlass/interfaces/stream-status'
 import { pause, type Wait } from '../waiting/wait.ts'
 import type { StateReader } from './block-reader.ts'
@@ -59,7 +60,7 @@ export class GapFiller {
         events.onFailure(name, error, { isRepeated })
         isRepeated = true
       }
-      await pause(idleMs, signal).catch(() => {})
+      await pause(idleMs, signal).catch(mayFail())
     }
   }
 

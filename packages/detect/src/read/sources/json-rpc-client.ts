@@ -1,5 +1,6 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import { pause, type Wait } from '../waiting/wait.ts'
 import { RefusedMethods } from './refused-methods.ts'
 import { firstPauseMs, RequestPace } from './request-pace.ts'
@@ -195,7 +196,9 @@ export class JsonRpcClient implements Disposable {
   async switchIf(call: RpcCall, isBetter: (result: unknown) => boolean, signal: AbortSignal): Promise<boolean> {
     const others = this.#nodes.filter((node) => node !== this.#node && node.pace.pausedMs === 0)
     // The present node works, so a failure of another one does not matter yet.
-    const answers = await Promise.all(others.map((node) => this.#ask(node, [call], signal).catch(() => [])))
+    const answers = await Promise.all(
+      others.map((node) => this.#ask(node, [call], signal).catch(mayFail({ fallback: [] }))),
+    )
     const better = others.find((_, index) => isBetter(answers[index]?.[0]?.result))
     if (better !== undefined) this.#current = this.#nodes.indexOf(better)
     return better !== undefined

@@ -1,4 +1,5 @@
 import { CodedError } from '@windlass/errors/coded-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import { pause, type Wait } from '../waiting/wait.ts'
 import { headCall, headHeightIn } from './block-answers.ts'
 import { type ChainIdentity, readIdentity } from './chain-identity.ts'
@@ -52,9 +53,9 @@ export async function firstHead(
   signal: AbortSignal,
 ): Promise<Pick<OpenNode, 'identity' | 'headHeight'> | undefined> {
   while (!signal.aborted && options.isWanted()) {
-    using node = await openNode(options, signal).catch(() => undefined)
+    using node = await openNode(options, signal).catch(mayFail())
     if (node !== undefined) return { identity: node.identity, headHeight: node.headHeight }
-    await pause(options.pollIntervalMs, signal).catch(() => {})
+    await pause(options.pollIntervalMs, signal).catch(mayFail())
   }
   return undefined
 }

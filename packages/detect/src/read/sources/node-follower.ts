@@ -1,5 +1,6 @@
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import { publicChains } from '../transactions/public-chains.ts'
 import { readBlock } from '../transactions/read-block.ts'
 import type { ChainBlock } from '../transactions/transaction.ts'
@@ -161,7 +162,7 @@ export class NodeFollower implements BlockSource {
       const failures = Math.max(this.#failures, Math.floor(this.#retries.failures / this.#options.urls.length))
       const delayMs = Math.min(pollIntervalMs * 2 ** failures, Math.max(maxBackOffMs, pollIntervalMs))
       if (isHeadRead && this.#retries.failures > 0) this.#retries.noteWait(this.#head.height ?? 0, delayMs)
-      await wait(Math.max(delayMs, this.#client.pausedMs), signal).catch(() => {})
+      await wait(Math.max(delayMs, this.#client.pausedMs), signal).catch(mayFail())
     }
   }
 

@@ -1,4 +1,5 @@
 import { setTimeout as waitFor } from 'node:timers/promises'
+import { mayFail } from '@windlass/errors/may-fail'
 
 const firstDelayMs = 100
 const maxDelayMs = 5_000
@@ -45,7 +46,7 @@ export async function untilAborted<Result>(promise: Promise<Result>, signal: Abo
     return await Promise.race([promise, aborted.promise])
   } finally {
     signal.removeEventListener('abort', abort)
-    promise.catch(() => {})
+    promise.catch(mayFail())
   }
 }
 
@@ -54,7 +55,7 @@ export function oneByOne(): <Result>(action: () => Promise<Result>) => Promise<R
   let last: Promise<unknown> = Promise.resolve()
   return (action) => {
     const next = last.then(action)
-    last = next.catch(() => {})
+    last = next.catch(mayFail())
     return next
   }
 }
@@ -88,7 +89,7 @@ export async function* withPauses<Item>(items: AsyncIterable<Item>, ms: number):
   } finally {
     // An iterator closes only after its pending item, which may never come.
     const closed = iterator.return?.()
-    if (isPending) closed?.catch(() => {})
+    if (isPending) closed?.catch(mayFail())
     else await closed
   }
 }

@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { Admin, Consumer, type Message, Producer } from '@platformatic/kafka'
 import { CodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import type { SharedFiles } from '../../read/files/shared-files.ts'
 import { consume, leaveGroup } from '../../read/kafka/join-group.ts'
 import { clientOptions, createTopic, lastCause } from '../../read/kafka/kafka-client.ts'
@@ -87,7 +88,7 @@ export class ModelTopic implements SharedFiles {
 
   async settled(): Promise<void> {
     const overdue = AbortSignal.timeout(maxFirstReplayMs)
-    await untilAborted(this.#settled.promise, overdue).catch(() => {})
+    await untilAborted(this.#settled.promise, overdue).catch(mayFail())
   }
 
   /** Applies the changes of other processes until `signal` aborts. Retries while the brokers are unavailable. */
@@ -106,7 +107,7 @@ export class ModelTopic implements SharedFiles {
       if (!signal.aborted) throw error
     } finally {
       this.#settled.resolve()
-      await this.#producer?.close(true).catch(() => {})
+      await this.#producer?.close(true).catch(mayFail())
     }
   }
 
@@ -225,7 +226,7 @@ async function createCompacted(admin: Admin, topic: string): Promise<void> {
     const configs = [{ name: 'cleanup.policy', value: 'compact' }]
     await createTopic(admin, { topics: [topic], partitions: 1, configs })
   } finally {
-    await admin.close().catch(() => {})
+    await admin.close().catch(mayFail())
   }
 }
 

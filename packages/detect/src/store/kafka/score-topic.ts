@@ -6,6 +6,7 @@ import {
   ListOffsetTimestamps,
   Producer,
 } from '@platformatic/kafka'
+import { mayFail } from '@windlass/errors/may-fail'
 import { brokerAway, clientOptions, createTopic, isRejectedWith } from '../../read/kafka/kafka-client.ts'
 import { oneByOne } from '../../read/waiting/wait.ts'
 import type { KafkaSource } from '../../schemas/detector-config.ts'
@@ -108,7 +109,7 @@ export class ScoreTopic implements ScoreLog, AsyncDisposable {
       if (isRejectedWith(error, 'UNKNOWN_TOPIC_OR_PARTITION')) return undefined
       throw brokerAway(source, this.#topic, error)
     } finally {
-      await consumer.close(true).catch(() => {})
+      await consumer.close(true).catch(mayFail())
     }
   }
 
@@ -151,10 +152,10 @@ export class ScoreTopic implements ScoreLog, AsyncDisposable {
         const change = { ...retention, configOperation: IncrementalAlterConfigOperationTypes.SET }
         const resource = { resourceType: ConfigResourceTypes.TOPIC, resourceName: this.#topic, configs: [change] }
         // Without permission to alter the topic, its retention stays unchanged.
-        await admin.incrementalAlterConfigs({ resources: [resource] }).catch(() => {})
+        await admin.incrementalAlterConfigs({ resources: [resource] }).catch(mayFail())
       }
     } finally {
-      await admin.close().catch(() => {})
+      await admin.close().catch(mayFail())
     }
     const producer = new Producer({ ...options, idempotent: true })
     const { topics } = await producer.metadata({ topics: [this.#topic] })
@@ -165,7 +166,7 @@ export class ScoreTopic implements ScoreLog, AsyncDisposable {
     const writer = this.#writer
     this.#writer = undefined
     // Closing fails only if the connection is already lost.
-    await writer?.then(({ producer }) => producer.close(true)).catch(() => {})
+    await writer?.then(({ producer }) => producer.close(true)).catch(mayFail())
   }
 }
 

@@ -1,4 +1,5 @@
 import { CodedError } from '@windlass/errors/coded-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import { Redis, type RedisOptions } from 'ioredis'
 import { readSecret } from '../../read/files/read-secret.ts'
 import { tlsOptions } from '../../read/files/tls-options.ts'
@@ -63,7 +64,7 @@ function followingPassword(redis: Redis, passwordFile: string | undefined): Redi
   return redis.on('error', async ({ message }) => {
     if (!message.startsWith('WRONGPASS')) return
     const refused = redis.options.password
-    const newest = await readSecret(passwordFile).catch(() => refused)
+    const newest = await readSecret(passwordFile).catch(mayFail({ fallback: refused }))
     redis.options.password = newest === refused ? accepted : newest
   })
 }

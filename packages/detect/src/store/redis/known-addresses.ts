@@ -1,4 +1,5 @@
 import { lookup } from 'node:dns/promises'
+import { mayFail } from '@windlass/errors/may-fail'
 import type { Redis } from 'ioredis'
 
 const refreshMs = 5_000
@@ -42,7 +43,7 @@ export class KnownAddresses {
       () => {},
     )
     for (const host of this.#addresses.keys()) {
-      const found = await lookup(host, { order: 'ipv4first' }).catch(() => undefined)
+      const found = await lookup(host, { order: 'ipv4first' }).catch(mayFail())
       if (found) this.#addresses.set(host, found.address)
     }
     this.#refreshedAtMs = performance.now()

@@ -1,5 +1,6 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import type { Redis } from 'ioredis'
 import { untilAborted } from '../../read/waiting/wait.ts'
 import type { RedisConfig } from '../../schemas/detector-config.ts'
@@ -80,9 +81,9 @@ export class RedisConnection implements AsyncDisposable {
     const connection = new RedisConnection(redis, addresses, options)
     const outcome = Promise.withResolvers<void>()
     for (const event of ['ready', 'close', 'error']) redis.once(event, () => outcome.resolve())
-    await untilAborted(outcome.promise, AbortSignal.timeout(firstConnectionMs)).catch(() => {})
+    await untilAborted(outcome.promise, AbortSignal.timeout(firstConnectionMs)).catch(mayFail())
     // Other servers refuse the command.
-    const cluster = await connection.#untilClosed(redis.cluster('INFO')).catch(() => '')
+    const cluster = await connection.#untilClosed(redis.cluster('INFO')).catch(mayFail({ fallback: '' }))
     if (Number(/cluster_size:(\d+)/.exec(String(cluster))?.[1] ?? 1) === 1) return connection
     await connection[Symbol.asyncDispose]()
     throw new CodedError('DETECT_REDIS_CLUSTER', 'this Redis is a cluster of several masters', {

@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import type { Redis } from 'ioredis'
 import type { SnapshotStore } from '../snapshot-store.ts'
 import type { RedisConnection } from './redis-connection.ts'
@@ -18,14 +19,16 @@ export function redisSnapshots(connection: RedisConnection, files: SnapshotStore
     async save(source, snapshot) {
       try {
         await connection.run('store the history', async (redis) => {
-          const limit = Number(/maxmemory:(\d+)/.exec(await redis.info('memory').catch(() => ''))?.[1] ?? 0)
+          const limit = Number(
+            /maxmemory:(\d+)/.exec(await redis.info('memory').catch(mayFail({ fallback: '' })))?.[1] ?? 0,
+          )
           if (limit > 0 && snapshot.length > maxShare * limit) throw tooLarge(snapshot.length, limit)
           await setInParts(redis, keyOf(source), Buffer.from(snapshot))
         })
       } catch (error) {
         if (connection.state.phase === 'away') throw error
         await files.save(source, snapshot)
-        await connection.run('delete the old history', (redis) => redis.del(keyOf(source))).catch(() => {})
+        await connection.run('delete the old history', (redis) => redis.del(keyOf(source))).catch(mayFail())
       }
     },
   }

@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import type { RedisConnection } from './redis-connection.ts'
 
 /** Values that replicas compute once and share for a time. Without Redis, nothing is found and nothing stored. */
@@ -11,10 +12,10 @@ export interface SharedCache {
 export function redisCache(connection: RedisConnection, name: string, lifetimeSeconds: number): SharedCache {
   const keyOf = (key: string) => `${name}:${key}`
   return {
-    get: (keys) => connection.run(`return ${name}`, (redis) => redis.mget(keys.map(keyOf))).catch(() => undefined),
+    get: (keys) => connection.run(`return ${name}`, (redis) => redis.mget(keys.map(keyOf))).catch(mayFail()),
     set(values) {
       const commands = Array.from(values, ([key, value]) => ['set', keyOf(key), value, 'EX', lifetimeSeconds])
-      connection.run(`store ${name}`, (redis) => redis.pipeline(commands).exec()).catch(() => {})
+      connection.run(`store ${name}`, (redis) => redis.pipeline(commands).exec()).catch(mayFail())
     },
   }
 }

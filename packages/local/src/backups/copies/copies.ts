@@ -1,5 +1,6 @@
 import { existsSync, statSync } from 'node:fs'
 import { hostname } from 'node:os'
+import { mayFail } from '@windlass/errors/may-fail'
 import { type LocalBackup, localBackupSchema } from '@windlass/target/local-backup'
 import { type DataBreak, type FoundBackup, newerFormat, otherMachine } from '@windlass/target/volumes'
 import { z } from 'zod'
@@ -126,7 +127,7 @@ export async function bytesOfCopy(repository: Repository, id: string, run: Resti
  */
 export async function openRepository(repository: Repository, run: ResticRun): Promise<readonly Snapshot[]> {
   // Each call takes half a second to derive its key. If a lock stays, the backup reports it.
-  const unlocked = restic(repository, ['unlock'], { ...run, limitMs: answerMs }).catch(() => undefined)
+  const unlocked = restic(repository, ['unlock'], { ...run, limitMs: answerMs }).catch(mayFail())
   const snapshots = await readSnapshots(repository, run).finally(() => unlocked)
   if (snapshots !== undefined) return snapshots
   refuseAmbiguousPassword(repository.home, repository.secrets['RESTIC_PASSWORD'])

@@ -2,6 +2,7 @@ import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { addAbortListener, once } from 'node:events'
 import type { Writable } from 'node:stream'
 import { CodedError } from '@windlass/errors/coded-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import { maskSecrets } from '../../code/mask-secrets.ts'
 import { supervisorEntry } from '../../supervisor-entry.ts'
 import type { BackupContext } from '../backup-context.ts'
@@ -72,7 +73,7 @@ export function startAgent(
       if (ending.signal.aborted) return
       requestEnd()
       // The data is moved or deleted next, so nothing may write to it any more.
-      await once(child, 'close', { signal: AbortSignal.timeout(endMs) }).catch(() => undefined)
+      await once(child, 'close', { signal: AbortSignal.timeout(endMs) }).catch(mayFail())
     },
   }
 }

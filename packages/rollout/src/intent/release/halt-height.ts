@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import type { GateState } from '@windlass/facts/gate-state'
 import { listed } from '@windlass/facts/node-finding'
 import type { Rendered } from '@windlass/target/resource'
@@ -57,7 +58,7 @@ async function watchHalt({ changeContext, isDryRun, say }: PreparationFacts, hal
       say(verdict.reason)
       saidAtMs = clock.nowMs()
       // The wait may take days, and must outlast a target that does not answer for a while.
-      observation = await target.observe({ isQuick: true, signal }).catch(() => observation)
+      observation = await target.observe({ isQuick: true, signal }).catch(mayFail({ fallback: observation }))
     }
     await clock.sleep({ ms: watch.pauseMs, signal })
   }

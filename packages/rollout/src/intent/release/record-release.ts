@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import { builtCommit, version } from '@windlass/interfaces/version'
 import type { PastMigration } from '../../records/breaking-migration.ts'
 import { latestRelease, readRelease, writeRelease } from '../../records/history.ts'
@@ -46,7 +47,7 @@ export async function startRelease(
   const release: Release = { ...started, status: 'running', environment, by, createdAtMs: clock.nowMs() }
   await writeRelease({ records, signal, release })
   // No release, and above all no rollback, fails because its details cannot be stored.
-  await recordDetails(context, release, { releases, details }).catch(() => signal.throwIfAborted())
+  await recordDetails(context, release, { releases, details }).catch(mayFail({ signal }))
   const commit = details?.commit && commitText(details.commit)
   const changes = releaseChanges(release, releases)
   emit({

@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import type { Ending } from '../../change/intent.ts'
 import {
   breakingFor,
@@ -57,7 +58,7 @@ export async function readOutcome(
   const candidates = earlier.filter((one) => one !== tried && one.number <= usual && hasServed(one))
   const working = currentRelease(earlier) && lastWorking(candidates)
   const before = tried ?? (state === 'kept' ? working : currentRelease(earlier))
-  const backups = before ? await backupsFor(before.number, target.records, signal).catch(() => []) : []
+  const backups = before ? await backupsFor(before.number, target.records, signal).catch(mayFail({ fallback: [] })) : []
   const migrations = await readMigrations(context, releases)
   const breaking = before ? await breakingFor(context, before, { migrations, releases }) : []
 

@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import { hasCondition } from '@windlass/target/condition'
 import type { Observation } from '@windlass/target/observation'
 import { isSetValuesId, type Resource } from '@windlass/target/resource'
@@ -88,7 +89,7 @@ async function draftRemoval(options: RemoveOptions): Promise<Draft<Plan, Removal
     observation,
   } = prepared
   // A record that cannot be read must not keep a stack from being stopped.
-  const upgrades = await upgradesWhileDown(options, releases).catch(() => [])
+  const upgrades = await upgradesWhileDown(options, releases).catch(mayFail({ fallback: [] }))
   const situation = await readSituation(options, { releases, observation })
   const hidden = hiddenRemovalWarnings(observation, lastDeployed(releases)?.rendered.resources ?? [])
   const endedStops = options.leaves || options.volumes === 'delete' ? [] : endedStopWarnings(situation)
@@ -98,7 +99,7 @@ async function draftRemoval(options: RemoveOptions): Promise<Draft<Plan, Removal
     rules: removalRules({ changeContext: options, observation, releases }, options.leaves),
     begin: async (changeContext) => {
       if (isRemoved(prepared)) return { result: { state: 'unchanged' }, verdict: verified }
-      await forgetKeyChecks(changeContext).catch(() => changeContext.signal.throwIfAborted())
+      await forgetKeyChecks(changeContext).catch(mayFail({ signal: changeContext.signal }))
       return beginRemoval({ ...options, ...changeContext }, prepared)
     },
   }

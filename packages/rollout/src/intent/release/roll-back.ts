@@ -1,5 +1,6 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import { objectName } from '@windlass/target/object-traits'
 import type { Observation } from '@windlass/target/observation'
 import { change } from '../../change/change.ts'
@@ -131,7 +132,7 @@ async function draftRollBack(run: FailedRun): Promise<Draft<Plan, { readonly att
         rollback: { to: run.fallback?.release.number, operations: releaseOperations(plan.operations) },
       }
       // A failed write, for example because of a quota, must not prevent restoring service.
-      await writeRelease({ records: target.records, signal: lost, release }).catch(() => lost.throwIfAborted())
+      await writeRelease({ records: target.records, signal: lost, release }).catch(mayFail({ signal: lost }))
       const confirms =
         plan.obstacles.length > 0
           ? undefined

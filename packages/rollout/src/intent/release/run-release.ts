@@ -1,4 +1,5 @@
 import type { Begun, Ending } from '../../change/intent.ts'
+import { warnUnstored } from '../../change/warn-unstored.ts'
 import { recordBaseline } from '../../findings/baseline.ts'
 import { sentence } from '../../findings/finding.ts'
 import { type Aftermath, failureParagraph } from '../../findings/paragraph.ts'
@@ -101,8 +102,12 @@ export async function begunRelease(
       const ending = await completed(run, { ...remarksOn(ran.left), ...seen }, last)
       if (plan.ends === 'applied') return ending
       // The next command reads the signers from the nodes again, so an error here does not fail the release.
-      await rememberSigners({ ...run, signal: lost }, ending.result.release, plan.clearance).catch(() => undefined)
-      await recordBaseline({ ...run, signal: lost }, release, isFirst ? 'first' : 'changed').catch(() => undefined)
+      await rememberSigners({ ...run, signal: lost }, ending.result.release, plan.clearance).catch(
+        warnUnstored(run, 'the signers'),
+      )
+      await recordBaseline({ ...run, signal: lost }, release, isFirst ? 'first' : 'changed').catch(
+        warnUnstored(run, 'the baseline'),
+      )
       return ending
     },
   }

@@ -1,4 +1,5 @@
 import { describeError } from '@windlass/errors/describe-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import { objectName } from '@windlass/target/object-traits'
 import type { ObservedResource } from '@windlass/target/observation'
 import type { Resource } from '@windlass/target/resource'
@@ -25,7 +26,7 @@ export async function settleHolds(run: ReleaseRun, ending: ReleaseEnding = {}): 
     ({ id }) => id.startsWith('apps/v1/Deployment/') && plan.operations.some((one) => one.resource === id),
   )
   if (applied.length === 0) return []
-  const observation = await target.observe({ isQuick: true, signal: lost }).catch(() => lost.throwIfAborted())
+  const observation = await target.observe({ isQuick: true, signal: lost }).catch(mayFail({ signal: lost }))
   const remarks = applied.map(async (resource) => {
     const observed = observation?.resources.find(({ id }) => id === resource.id)
     if (!observed?.isOnProbation || observed.digest !== resource.digest) return []

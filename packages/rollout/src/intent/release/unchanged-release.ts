@@ -1,5 +1,7 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import type { Observation } from '@windlass/target/observation'
 import type { Settled } from '../../change/intent.ts'
+import { warnUnstored } from '../../change/warn-unstored.ts'
 import { recordBaseline } from '../../findings/baseline.ts'
 import { askRoutes } from '../../findings/route-results.ts'
 import type { Plan } from '../../plan/plan.ts'
@@ -26,7 +28,7 @@ export async function unchangedRelease(
 ): Promise<Settled<ReleaseEnd & { plan: Plan }>> {
   const { target, lost: signal } = context
   const warnings = [...plan.warnings, (await completeAdoption(target, running, signal)) ?? []].flat()
-  await recordBaseline({ ...context, signal }, running, 'unchanged').catch(() => undefined)
+  await recordBaseline({ ...context, signal }, running, 'unchanged').catch(warnUnstored(context, 'the baseline'))
   const found = plan.intent.kind === 'rollback' ? stoppedValidators(plan, observation) : []
   const run = { stage: 'unchanged', operations: [], found } as const
   const now = { ...context, signal, release: running, observation, run }
@@ -38,7 +40,7 @@ export async function unchangedRelease(
   const paragraph = withUnverified(running.paragraph, open)
   const release = remaining.length < marks.length ? withFailedChecks({ ...running, paragraph }, remaining) : running
   if (release !== running) await writeRelease({ records: target.records, signal, release })
-  await storeChecks(now, release, open).catch(() => signal.throwIfAborted())
+  await storeChecks(now, release, open).catch(mayFail({ signal }))
 
   const verdict = withUnverifiedChecks(verified, open)
   const isRetry =

@@ -1,5 +1,6 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import type { Unverified } from '@windlass/facts/gate-state'
 import { type Observation, withCondition } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
@@ -89,18 +90,16 @@ export async function verifyRelease(
   const ofRelease = withStandingFailure(judge({ ...trace, results: [] }, {}, before), judged)
   const decided = endsChange(options) ? judge(trace, {}, before) : ofRelease
   const verdict = decided.whyKept === undefined ? decided : { ...decided, next: [lookCloser] }
-  if (options.after) await recordForAction(options, options.after, verdict).catch(() => undefined)
+  if (options.after) await recordForAction(options, options.after, verdict).catch(mayFail())
   if (result.state !== 'completed') return { release, result, verdict }
   const locked = (task: () => Promise<void>) => (options.hold ? task() : withLock({ ...options, task }))
-  await recordPasses(options, { rendered: release.rendered, names: passedNames(results) }, locked).catch(
-    () => undefined,
-  )
+  await recordPasses(options, { rendered: release.rendered, names: passedNames(results) }, locked).catch(mayFail())
   if (release.status === 'applied') return { release: await settle(options, judged, verdict), result, verdict }
   const hasChanged =
     judged.paragraph !== release.paragraph || withUnverified('', latest) !== withUnverified('', unverified)
   // The verdict holds even if the user may only read, or another command has the lock.
   if (release.status === 'deployed' && hasChanged && failuresAmong(results).length === 0)
-    await recordOutcome(options, judged, ofRelease).catch(() => undefined)
+    await recordOutcome(options, judged, ofRelease).catch(mayFail())
   return { release, result, verdict }
 }
 
@@ -193,7 +192,7 @@ function settle(options: VerifyOptions, release: Release, verdict: Verdict): Pro
     if (releases.at(-1)?.number !== release.number) return release
     const deployed: Release = { ...release, status: 'deployed' }
     await writeRelease({ ...stored, release: deployed })
-    await writeVerdict(stored, deployed, verdict).catch(() => lost.throwIfAborted())
+    await writeVerdict(stored, deployed, verdict).catch(mayFail({ signal: lost }))
     const remarks = await change({ ...options, hold }, cleanupIntent(release, releases)).catch((error: unknown) => ({
       paragraph: `Objects that are no longer needed were not removed, and the next release tries again: ${describeError(error).message}`,
     }))

@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import type { Observation } from '@windlass/target/observation'
 import { readHistory, releaseAt } from '../../records/history.ts'
 import type { Release } from '../../records/release.ts'
@@ -20,7 +21,7 @@ export async function restoredMigrations(
   for (const { component, resource } of volumes.backedUp(running.rendered)) {
     if (!unready.includes(resource)) continue
     // A record that cannot be read must not block a recovery.
-    const restore = await readRestore({ records, purpose: 'restore', component, signal }).catch(() => undefined)
+    const restore = await readRestore({ records, purpose: 'restore', component, signal }).catch(mayFail())
     if (restore === undefined || restore.startedAtMs < running.createdAtMs) continue
     const backedUpAtMs = Math.min(...restore.volumes.map(({ atMs }) => atMs))
     const { releases } = await readHistory({ records, signal })

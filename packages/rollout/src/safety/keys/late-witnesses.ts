@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import type { Unverified } from '@windlass/facts/gate-state'
 import type { Holder } from '@windlass/target/claim'
 import { settleVotes } from '../../gates/own-votes.ts'
@@ -99,7 +100,7 @@ export class LateWitnesses {
   /** Runs the writes of several holders one after the other. */
   #record(write: () => Promise<void>): Promise<void> {
     const recorded = this.#recorded.then(write)
-    this.#recorded = recorded.catch(() => undefined)
+    this.#recorded = recorded.catch(mayFail())
     return recorded
   }
 

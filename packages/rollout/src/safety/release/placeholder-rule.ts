@@ -1,4 +1,5 @@
 import { CodedError } from '@windlass/errors/coded-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import { containsPlaceholder } from '@windlass/stack/placeholder'
 import { type Stack, stackSchema } from '@windlass/stack/stack'
 import type { FoundSecretKey, ReleaseQueries, SecretQuery } from '@windlass/target/release-queries'
@@ -45,7 +46,7 @@ export const placeholderWarnings: Rule<ChangeFacts> = {
     if (intent?.kind !== 'rollback' && !startsReplicas) return undefined
     const query = queryOf({ ...changeContext, rendered, releases })
     const deployed = startsReplicas ? { resources: rendered.resources, atMs: Number.POSITIVE_INFINITY } : query.deployed
-    const keys = await changeContext.target.findSecretKeys?.({ ...query, deployed }).catch(() => [])
+    const keys = await changeContext.target.findSecretKeys?.({ ...query, deployed }).catch(mayFail({ fallback: [] }))
     return { unverified: [], warnings: (keys ?? []).filter(counts).map(textOf) }
   },
 }

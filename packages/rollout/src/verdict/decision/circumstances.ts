@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import { givenNameOf } from '@windlass/target/object-traits'
 import type { ObservedResource } from '@windlass/target/observation'
 import { lateMigrationsOf } from '../../plan/data/may-migrate.ts'
@@ -44,7 +45,7 @@ async function replacesWorkingService(run: VerifiedRun, fault: Fault): Promise<b
   const breaking = facts?.breaking ?? []
   // No service works on a database that has lost its data.
   if (wayBack?.destination === undefined || breaking.length === 0 || fault.kind === 'other-data') return false
-  const observation = await target.observe({ isQuick: true, signal: lost }).catch(() => undefined)
+  const observation = await target.observe({ isQuick: true, signal: lost }).catch(mayFail())
   if (observation === undefined || breaking.some(({ broken }) => broken.length === 0)) return true
   const { resources } = wayBack.destination.rendered
   const newReplicasOf = ({ id, replicas }: ObservedResource) =>

@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import { answeringNodes } from '@windlass/facts/chain-facts'
 import { contradictedBlocksIn } from '@windlass/interfaces/block-removal'
 import { ownForkChanges } from '@windlass/stack/fork-changes'
@@ -19,7 +20,7 @@ async function isPastNewFork(run: VerifiedRun, workload: Workload): Promise<bool
   const changes = changesSince(wayBack?.destination?.description)
   if (!changes?.length) return false
   const context = { target, clock, signal }
-  const observation = await target.observe({ isQuick: true, signal }).catch(() => ({ resources: [] }))
+  const observation = await target.observe({ isQuick: true, signal }).catch(mayFail({ fallback: { resources: [] } }))
   const wanted = plan.rendered.resources.find(({ id }) => id === resource)?.digest
   const resources = observation.resources
     .filter(({ id }) => id === resource)

@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import type { Unverified } from '@windlass/facts/gate-state'
 import { storedStack } from '@windlass/stack/stored-stack'
 import { digestOf } from '@windlass/target/canonical-json'
@@ -72,7 +73,7 @@ export class DataContinuity {
     if (kind === 'exchange-volumes' || kind === 'reset-directory') return this.#write(database, undefined)
     // A record that cannot be written must not keep a database from stopping.
     if (kind === 'stop-replicas' || (kind === 'remove' && this.#run.stage === 'removal'))
-      return this.#remember(database, { wasStopped: true }).catch(() => undefined)
+      return this.#remember(database, { wasStopped: true }).catch(mayFail())
     if (kind === 'gate' || !isDeploy(this.#run)) return
     if (!this.#remembered.has(resource)) this.#remembered.set(resource, this.#remember(database))
     await this.#remembered.get(resource)
@@ -140,7 +141,7 @@ export class DataContinuity {
     const earlierCount = before.resources.find((one) => one.id === id)?.replicas.length || 1
     const replicas = resources.find((one) => one.id === id)?.replicas.filter(serves) ?? []
     const answers = replicas.slice(0, earlierCount).map(async ({ name, ordinal }) => {
-      const identity = await target.databaseIdentity?.({ id, name, signal }).catch(() => undefined)
+      const identity = await target.databaseIdentity?.({ id, name, signal }).catch(mayFail())
       return { name, ordinal, identity }
     })
     return Promise.all(answers)

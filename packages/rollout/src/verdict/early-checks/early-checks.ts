@@ -1,4 +1,5 @@
 import { describeError } from '@windlass/errors/describe-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import type { Unverified } from '@windlass/facts/gate-state'
 import type { AnyOperation } from '../../plan/action-operation.ts'
 import { isServedBy, type ReplicaRequest, unchangedRequests } from '../../routes/replica-requests.ts'
@@ -138,7 +139,7 @@ export class EarlyChecks implements AsyncDisposable {
     const { rendered } = run.plan
     const releases = { old: run.previous, next: { rendered, description: descriptionOf(run) } }
     // Routes that cannot be read must not hold up a release. The final checks report them.
-    this.#requests ??= unchangedRequests(run, run.before, releases).catch(() => [])
+    this.#requests ??= unchangedRequests(run, run.before, releases).catch(mayFail({ fallback: [] }))
     return this.#requests
   }
 }

@@ -1,4 +1,5 @@
 import { describeError } from '@windlass/errors/describe-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import { givenNameOf } from '@windlass/target/object-traits'
 import type { Resource } from '@windlass/target/resource'
 import type { AnyOperation } from '../../plan/action-operation.ts'
@@ -90,7 +91,7 @@ export class FirstReplica {
 
   /** Resolves once no part of the course runs. */
   async idle(): Promise<void> {
-    await this.#paused.catch(() => undefined)
+    await this.#paused.catch(mayFail())
   }
 
   /** Resumes the course if it waits for this moment, and resolves at its next pause. */

@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import { serviceSelects } from '@windlass/target/object-traits'
 import type { Observation, ObservedReplica } from '@windlass/target/observation'
 import type { Rendered, Resource } from '@windlass/target/resource'
@@ -53,12 +54,12 @@ export class OldVersionChecks {
     const needs = this.#run.plan.rendered.resources.find(({ id }) => id === operation.resource)?.needs ?? []
     for (const job of this.#jobs.filter((one) => needs.includes(one.resource) && hasFinished(one.resource))) {
       // A failed read leaves the job without a result, which allows no rollback.
-      const checking = this.#checking.get(job.resource) ?? this.#check(job, signal).catch(() => undefined)
+      const checking = this.#checking.get(job.resource) ?? this.#check(job, signal).catch(mayFail())
       this.#checking.set(job.resource, checking)
       await checking
     }
     if (this.#jobs.includes(operation) && !this.#workingAtStart.has(operation.resource))
-      await this.#recordWorking(operation, signal).catch(() => undefined)
+      await this.#recordWorking(operation, signal).catch(mayFail())
   }
 
   /** Tests the old version just before a job. An earlier step may have broken it, as a new port or password of the database does. */

@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import type { NamedChain } from '@windlass/facts/ask-chains'
 import type { Unverified } from '@windlass/facts/gate-state'
 import { callRpc } from '@windlass/facts/replica-call'
@@ -39,7 +40,7 @@ export async function lostContracts(now: CheckContext, stored: readonly Unverifi
     )
     .map(({ chain, job, address, mayHaveJournal }) => ({ chain, job, address, mayHaveJournal }))
   // A user who may only read can still verify.
-  if (now.run && added.length > 0) await writeKnownContracts(store, [...known, ...added]).catch(() => undefined)
+  if (now.run && added.length > 0) await writeKnownContracts(store, [...known, ...added]).catch(mayFail())
   return outputs
     .filter((output) => output.code !== 'present' && isAmong(output, known))
     .flatMap((output) =>

@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import type { Unverified } from '@windlass/facts/gate-state'
 import { canonicalJson } from '@windlass/target/canonical-json'
 import { clientFailuresOf } from '../../records/failed-checks.ts'
@@ -22,7 +23,9 @@ export async function readStoredChecks(
   release: Release | undefined,
 ): Promise<readonly Unverified[]> {
   if (release === undefined) return []
-  const verdictOf = await readVerdicts({ records: target.records, signal }).catch(() => migratedVerdict)
+  const verdictOf = await readVerdicts({ records: target.records, signal }).catch(
+    mayFail({ fallback: migratedVerdict }),
+  )
   return (verdictOf(release)?.unverified ?? [])
     .filter((check) => !isRemark(check))
     .map((check) => ({ ...check, sinceMs: check.sinceMs ?? release.finishedAtMs }))

@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import { crashLines } from '@windlass/interfaces/log-text'
 import { crashOf, hasCondition } from '@windlass/target/condition'
 import type { Observation, ObservedReplica } from '@windlass/target/observation'
@@ -35,7 +36,7 @@ function hasEnded(replica: ObservedReplica): boolean {
 
 async function isStillDown(replica: ObservedReplica, { target, signal }: TargetContext): Promise<boolean> {
   if (!hasEnded(replica)) return false
-  const { resources = [] } = (await target.observe({ isQuick: true, signal }).catch(() => undefined)) ?? {}
+  const { resources = [] } = (await target.observe({ isQuick: true, signal }).catch(mayFail())) ?? {}
   return resources.some(({ replicas }) => replicas.some((one) => one.name === replica.name && hasEnded(one)))
 }
 
@@ -43,7 +44,7 @@ async function isStillDown(replica: ObservedReplica, { target, signal }: TargetC
 export async function withLastCrash(failure: Failure, rendered: Rendered, context: TargetContext): Promise<Failure> {
   const desired = rendered.resources.find(({ id }) => id === failure.resource)
   if (failure.cause !== 'deadline' || desired === undefined || isJobWorkload(rendered, desired.id)) return failure
-  const observation = await context.target.observe({ isQuick: true, signal: context.signal }).catch(() => undefined)
+  const observation = await context.target.observe({ isQuick: true, signal: context.signal }).catch(mayFail())
   const crashed = observation?.resources
     .find(({ id }) => id === desired.id)
     ?.replicas.find((one) => one.digest === desired.digest && one.restarts > 0 && one.readiness.state === 'progressing')

@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import type { Rendered, Workload } from '@windlass/target/resource'
 import {
   type Follower,
@@ -54,7 +55,7 @@ class FollowerGate implements StartedCheck {
       for (const one of old.filter(({ resource }) => migrators.get(resource)?.kind !== 'declared'))
         if (!this.#isCurrent(one) && stateOfFollower(one) === 'keeps-up') this.#accountable.add(one.resource)
     }
-    this.#sampling = this.#keepSampling().catch(() => undefined)
+    this.#sampling = this.#keepSampling().catch(mayFail())
     return this
   }
 
@@ -96,7 +97,7 @@ class FollowerGate implements StartedCheck {
     const signal = AbortSignal.any([this.#run.signal, this.#ended.signal])
     for (;;) {
       await this.#run.clock.sleep({ ms: followerPollMs, signal })
-      await this.#sample(signal).catch(() => signal.throwIfAborted())
+      await this.#sample(signal).catch(mayFail({ signal }))
     }
   }
 

@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import type { Unverified } from '@windlass/facts/gate-state'
 import { stopLimitOf } from '@windlass/target/object-traits'
 import type { Observation } from '@windlass/target/observation'
@@ -14,7 +15,7 @@ export class KilledReplicas implements Disposable {
   constructor({ target, before }: { readonly target: Target; readonly before: Observation }) {
     this.#before = before
     // If the target cannot be watched, the gates report that.
-    if (before.resources.some(({ replicas }) => replicas.length > 0)) this.#watch(target).catch(() => undefined)
+    if (before.resources.some(({ replicas }) => replicas.length > 0)) this.#watch(target).catch(mayFail())
   }
 
   /**

@@ -1,4 +1,5 @@
 import { describeError } from '@windlass/errors/describe-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import { withDeadline } from '@windlass/facts/clock'
 import type { Unverified } from '@windlass/facts/gate-state'
 import type { Observation } from '@windlass/target/observation'
@@ -61,7 +62,7 @@ export class ObservedRun {
   async run(): Promise<RunResult> {
     const { plan, timeoutMs, observeMs } = this.#options
     const waits = plan.rendered.workloads.filter((one) => chainGateOf(one) || isRollingService(one)).length
-    this.#keepLooking().catch(() => undefined)
+    this.#keepLooking().catch(mayFail())
     try {
       const ran = await runPlan({
         ...this.#options,

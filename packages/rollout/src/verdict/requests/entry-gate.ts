@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import { isRouteObject } from '@windlass/target/object-traits'
 import { unverifiedHiddenEntries } from '../../plan/resource/hidden-resources.ts'
 import { askOnce, askWithRetries } from '../../routes/ask-routes.ts'
@@ -141,7 +142,7 @@ class EntryGate implements StartedCheck {
       samples: this.#samples,
       onResult: (asked) => this.#judgeEarly(asked),
     })
-    this.#client.run().catch(() => undefined)
+    this.#client.run().catch(mayFail())
     return this
   }
 
@@ -231,7 +232,7 @@ class EntryGate implements StartedCheck {
     if (failed === undefined) return
     this.#failedEarly.add(last.id)
     // If the decision cannot be made now, `finish` finds the same failure.
-    this.#failEarly(failed).catch(() => undefined)
+    this.#failEarly(failed).catch(mayFail())
   }
 
   /** Repeats each request until its route works or times out. */

@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import { withDeadline } from '@windlass/facts/clock'
 import { type Baseline, readBaseline, updateBaseline } from '../../gates/baseline-record.ts'
 import { failedChecksOf } from '../../records/failed-checks.ts'
@@ -68,7 +69,7 @@ export async function askRoutesBefore(run: VerifiedRun, ended: AbortSignal): Pro
     ),
   )
   // After an interruption, the deadline below ends without having awaited the requests.
-  asking.catch(() => undefined)
+  asking.catch(mayFail())
   await (isDeploy(run) ? asking : withDeadline({ clock, ms: hurriedMs, signal, task: () => asking }))
   const asked = [...results.values()]
   // A restore stops the clients of a database first. Their routes worked before that, and must work again afterwards.
@@ -143,5 +144,5 @@ async function recordRoutes(
   { target, signal }: VerifiedRun,
   changesOf: (known: Baseline) => Partial<Baseline>,
 ): Promise<void> {
-  await updateBaseline(target.records, signal, changesOf).catch(() => signal.throwIfAborted())
+  await updateBaseline(target.records, signal, changesOf).catch(mayFail({ signal }))
 }

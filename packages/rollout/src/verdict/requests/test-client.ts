@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import { storedStack } from '@windlass/stack/stored-stack'
 import type { Observation } from '@windlass/target/observation'
 import type { RunnablePlan } from '../../plan/action-operation.ts'
@@ -61,7 +62,7 @@ export class TestClient {
       this.#unanswered.add(test.id)
       this.#send(test)
         // An error of the target proves nothing about the route.
-        .catch(() => undefined)
+        .catch(mayFail())
         .finally(() => this.#unanswered.delete(test.id))
     }
   }

@@ -1,4 +1,5 @@
 import { basename, dirname } from 'node:path'
+import { mayFail } from '@windlass/errors/may-fail'
 import type { Unverified } from '@windlass/facts/gate-state'
 import type { Action } from '@windlass/rollout/action-history'
 import { chooseBackedUp } from '@windlass/rollout/choose-backups'
@@ -149,7 +150,9 @@ export async function restore(options: RestoreFlags, context: CommandContext): P
 
 /** Names the clients that an unfinished restore leaves stopped. */
 async function heldLines({ target }: OpenedBackups, { interruption }: CommandContext): Promise<readonly string[]> {
-  const clients = await readHeldClients({ records: target.records, signal: interruption.force }).catch(() => [])
+  const clients = await readHeldClients({ records: target.records, signal: interruption.force }).catch(
+    mayFail({ fallback: [] }),
+  )
   const names = clients.flatMap(({ replicas }) => replicas.map(({ name }) => name)).join(', ')
   return names ? [`These clients stay stopped until you repeat the command, or go back with --undo: ${names}.`] : []
 }

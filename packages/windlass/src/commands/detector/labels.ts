@@ -1,4 +1,5 @@
 import { labelSchema, labelsSchema, suggestionsSchema } from '@windlass/detect/label-schemas'
+import { mayFail } from '@windlass/errors/may-fail'
 import { type CommandContext, type CommandResult, done } from '../../command.ts'
 import { type DetectorFlags, explainOlder, withDetector } from '../../operate/call-detector.ts'
 import { tableLines } from '../../reporters/text-layout.ts'
@@ -50,7 +51,7 @@ export function addLabel(
       explainOlder('--author or --expires'),
     )
     // The label is stored, whether or not its effect can be read.
-    const latest = await ask({ method: 'GET', path: `${path}?limit=10`, answer: labelsSchema }).catch(() => undefined)
+    const latest = await ask({ method: 'GET', path: `${path}?limit=10`, answer: labelsSchema }).catch(mayFail())
     const lesson = latest?.labels.find((one) => one.hash === added.hash)?.lesson
     return done(added, [`${hash} is labelled ${label}`, ...(lesson ? [lesson] : [])])
   })

@@ -1,5 +1,6 @@
 import { resolve } from 'node:path'
 import type { EmbeddedNode, NodeStatus } from '@windlass/chain/run-node'
+import { mayFail } from '@windlass/errors/may-fail'
 import { systemClock } from '@windlass/facts/clock'
 import { logText } from '@windlass/interfaces/log-text'
 import { omitEmpty } from '@windlass/interfaces/omit-empty'
@@ -70,7 +71,7 @@ async function showProgress(options: {
       const lines = [...nodeLines({ status, since, nowMs }), `rpc     ${node.rpcUrl}`, '', ...log]
       screen.draw(['', ...fitLines(lines, output.stream.columns), '', 'Ctrl-C stops the node.'])
       seen.splice(0, seen.length - measuredDrawings)
-      await systemClock.sleep({ ms: redrawIntervalMs, signal }).catch(() => undefined)
+      await systemClock.sleep({ ms: redrawIntervalMs, signal }).catch(mayFail())
     }
   } finally {
     screen.keep()

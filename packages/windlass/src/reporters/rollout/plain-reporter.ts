@@ -191,6 +191,8 @@ export function eventLine(event: RolloutEvent): string | undefined {
       return failureLine(event)
     case 'evidence-lost':
       return `cannot store the evidence: ${event.detail}`
+    case 'record-lost':
+      return `warning: cannot store ${event.what}: ${event.detail}`
     case 'rollback-serving':
       return event.reason
     case 'rollback-started':

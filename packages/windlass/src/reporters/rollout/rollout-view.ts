@@ -54,6 +54,8 @@ function notesOf(event: RolloutEvent): readonly string[] {
       return [`evidence stored: ${event.evidence}`]
     case 'evidence-lost':
       return [`cannot store the evidence: ${event.detail}`]
+    case 'record-lost':
+      return [`warning: cannot store ${event.what}: ${event.detail}`]
     case 'rollback-started':
       return [event.to === undefined ? 'removing what this release started' : `rolling back to release ${event.to}`]
     case 'chain-kept':

@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import { listed } from '@windlass/facts/node-finding'
 import { currentNameOf } from '@windlass/stack/former-name'
 import { objectName } from '@windlass/target/object-traits'
@@ -25,14 +26,14 @@ export async function effectsOfFailure(
 /** Lists the effects of the releases that a rollback to the one numbered `to` leaves behind. */
 export async function effectsOfLaterReleases(run: ReleaseRun, to: number): Promise<readonly LastingEffect[]> {
   const backups = await backupsOf(run, to)
-  const migrators = await migratorsSince(run, to).catch(() => [])
+  const migrators = await migratorsSince(run, to).catch(mayFail({ fallback: [] }))
   if (!run.followsRestore) return [...migrationsOf(migrators), ...backups.map(newerData)]
   const isRestored = (name: string) => backups.some(({ component }) => component === name)
   return migrationsOf(migrators.filter(({ others }) => !others.every(isRestored)))
 }
 
 function backupsOf({ target, lost }: ReleaseRun, release: number): Promise<readonly SuitedBackup[]> {
-  return backupsFor(release, target.records, lost).catch(() => [])
+  return backupsFor(release, target.records, lost).catch(mayFail({ fallback: [] }))
 }
 
 /** Describes the last run of each component. */
