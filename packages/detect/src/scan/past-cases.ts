@@ -54,26 +54,10 @@ export async function readPastCases(options: PastCasesOptions): Promise<PastCase
   return [...labels].map(([hash, label]) => ({ hash, label, transaction: transactions?.get(hash) }))
 }
 
-async function readLabels({ file, label: wanted, signal }: PastCasesOptions) {
-  const context = new ExportContext(exportOptionsOf(file))
-  const isHeader = (row: readonly string[]) =>
-    context.cellsOf(Object.fromEntries(row.map((name) => [name, '']))).has('hash')
+async function readLabels(options: PastCasesOptions) {
   const labels = new Map<string, PastCase['label']>()
   let hasTransactions = false
-  let column: string | undefined
-  let withoutColumn: string | undefined
-  for await (const { json, origin } of readRecords(file.path, { isHeader, signal })) {
-    const record = recordSchema.safeParse(json).data ?? {}
-    column ??= Object.keys(record).find((name) => labelNames.test(name) && !isKnownColumn(name))
-    if (column === undefined) withoutColumn ??= origin
-    if (withoutColumn !== undefined && (column !== undefined || wanted === undefined))
-      throw unreadable(
-        `${withoutColumn} has no label`,
-        'Give every row a field `label`, or give none and pass --label.',
-      )
-    const label = column === undefined ? wanted : labelIn(record[column], origin)
-    if (label === undefined || label !== (wanted ?? label)) continue
-    const cells = context.cellsOf(record)
+  for await (const { cells, label, origin } of labelledRows(options)) {
     const hash = hashSchema.safeParse(cells.get('hash')).data
     if (hash === undefined) throw unreadable(`${origin} has no valid transaction hash`, 'Write 0x and 64 hex digits.')
     if ((labels.get(hash) ?? label) !== label)
@@ -81,11 +65,28 @@ async function readLabels({ file, label: wanted, signal }: PastCasesOptions) {
     hasTransactions ||= cells.has('from')
     if (labels.set(hash, label).size > maxImportedCases)
       throw unreadable(
-        `${file.path} has more than ${maxImportedCases} cases`,
+        `${options.file.path} has more than ${maxImportedCases} cases`,
         'Import only the attacks with --label attack, or split the file. Ordinary payments need no label.',
       )
   }
   return { labels, hasTransactions }
+}
+
+/** Yields the rows that have a wanted label. The first row decides whether the labels come from a column or from the option. */
+async function* labelledRows({ file, label: wanted, signal }: PastCasesOptions) {
+  const context = new ExportContext(exportOptionsOf(file))
+  const isHeader = (row: readonly string[]) =>
+    context.cellsOf(Object.fromEntries(row.map((name) => [name, '']))).has('hash')
+  const columnOf = (record: object) => Object.keys(record).find((name) => labelNames.test(name) && !isKnownColumn(name))
+  let first: { readonly column: string | undefined; readonly origin: string } | undefined
+  for await (const { json, origin } of readRecords(file.path, { isHeader, signal })) {
+    const record = recordSchema.safeParse(json).data ?? {}
+    first ??= { column: columnOf(record), origin }
+    if (first.column === undefined && (wanted === undefined || columnOf(record) !== undefined))
+      throw unreadable(`${first.origin} has no label`, 'Give every row a field `label`, or give none and pass --label.')
+    const label = first.column === undefined ? wanted : labelIn(record[first.column], origin)
+    if (label !== undefined && label === (wanted ?? label)) yield { cells: context.cellsOf(record), label, origin }
+  }
 }
 
 function labelIn(cell: unknown, origin: string): PastCase['label'] | undefined {
