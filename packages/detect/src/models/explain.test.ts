@@ -4,7 +4,7 @@ import { subjectsOf } from '../read/features/feature-subject.ts'
 import { transactionFeatures } from '../read/features/transaction-features.ts'
 import { severities, severityOf } from '../store/severity.ts'
 import { explain } from './explain.ts'
-import { scoreTransactions } from './model.ts'
+import { scoreByModel, scoreTransactions } from './model.ts'
 import { trainModel } from './train-model.ts'
 
 const subjects = (await mainnetSample()).flatMap(subjectsOf)
@@ -26,13 +26,19 @@ test('unusual features explain the score of a transaction', () => {
 
 test('a contribution is the decrease of the score if the feature is replaced with its median', () => {
   const { scores, rows } = scoreTransactions(model, subjects.slice(0, 50))
-  for (const row of scores.keys()) {
-    for (const { feature, contribution, median } of explain({ model, rows, row })) {
-      const column = transactionFeatures.findIndex(({ name }) => name === feature)
-      expect(median).toBe(model.medians[column])
-      expect(contribution).toBeGreaterThan(0)
-      expect(contribution).toBeLessThan(scores[row] as number)
-    }
+  const { features } = rows
+  const contributions = [...scores.keys()].flatMap((row) =>
+    explain({ model, rows, row }).map((one) => ({ ...one, row })),
+  )
+  expect(contributions.length).toBeGreaterThan(scores.length)
+  for (const { row, feature, contribution, median } of contributions) {
+    const column = transactionFeatures.findIndex(({ name }) => name === feature)
+    const values = rows.values.slice(row * features, (row + 1) * features)
+    values[column] = model.medians[column] as number
+    const [replaced] = scoreByModel(model, { values, features })
+    expect(median).toBe(model.medians[column])
+    expect(contribution).toBeGreaterThan(0)
+    expect(contribution).toBeCloseTo(Number(scores[row]) - Number(replaced), 6)
   }
 })
 
