@@ -40,6 +40,7 @@ const thefts: Record<string, Logs> = {
   'unstaked and forwarded': [...business.unstake(theftUsd), move(safe, thief, theftUsd)],
   'borrowed and forwarded': [...business.borrow(theftUsd), move(safe, thief, theftUsd)],
   'deposited for the thief': [move(safe, pool, theftUsd), move(zero, thief, theftUsd, pool), ran(pool)],
+  'given to a known pool, for dust of its shares': [move(safe, pool, theftUsd), move(zero, safe, 1, pool), ran(pool)],
   "for the thief's own token": [move(safe, thief, theftUsd), move(zero, safe, theftUsd, thief)],
   'own tokens sold for 1,100 dollars': [move(safe, thief, 5e6, gov), move(thief, safe, 1_100), ran(thief)],
   'a position that is one unit': [moveUnit(safe, thief, 1, positions)],

@@ -71,6 +71,11 @@ export class ChainForecast {
     this.#minSuspicion = -Math.log10((budgetShare * alertsPerDay) / (windowsPerDay * series.length))
   }
 
+  /** The time of the latest block with a transaction; 0 before the first. */
+  get latestBlockSeconds(): number {
+    return this.#window.numbers[lastAt] as number
+  }
+
   /** The latest values of the series that have enough data for a forecast. */
   get latest(): Forecast[] {
     return series.flatMap(({ name }, index) => {

@@ -2,7 +2,7 @@ import { isAtLeast } from '@windlass/interfaces/alert-choice'
 import type { AddressLimits } from '@windlass/interfaces/daily-limit'
 import type { Forecast } from '@windlass/interfaces/stream-status'
 import { type Model, scoreTransactions } from '../models/model.ts'
-import type { BlockSubject, FeatureSubject } from '../read/features/feature-subject.ts'
+import { type BlockSubject, type FeatureSubject, runsOfBlocks } from '../read/features/feature-subject.ts'
 import { typedShare } from '../read/features/typed-payment.ts'
 import { isBookkeeping } from '../read/transactions/system-transactions.ts'
 import type { Transaction } from '../read/transactions/transaction.ts'
@@ -273,7 +273,8 @@ export class Pipeline {
     const event = this.#eventOf(read)
     return this.#state.tentatively(() => {
       const subject = this.#addPayments(event)
-      const outflow = this.#addOutflows(event, { isPreview: true })
+      const asNext = { ...event, atSeconds: this.#nextSeconds(event.atSeconds) }
+      const outflow = this.#addOutflows(asNext, { isPreview: true })
       const attack = isBookkeeping(read.transaction) ? undefined : this.#rules.find(event)
       const matches = this.#monitors?.inspect(event, this.#rules.surroundings) ?? []
       const isShown = attack !== undefined && this.#isWorthShowing(attack) && !this.#rules.isDismissed(attack, event)
@@ -314,8 +315,13 @@ export class Pipeline {
     return unusualOutflow(paid, event, { ...party, outflows: this.#outflows, lessons, ...options })
   }
 
-  /** Returns the daily limits of each own address at some time. */
-  limitsAt(atSeconds: number, chainId: number | undefined): Omit<AddressLimits, 'source'>[] {
+  /** Returns the earliest time of the next block. Limits follow the time of the chain, which may be ahead of a clock. */
+  #nextSeconds(clockSeconds: number): number {
+    return Math.max(clockSeconds, this.#forecast.latestBlockSeconds)
+  }
+
+  /** Returns the daily limits of each own address for its next payment. */
+  limitsAt(clockSeconds: number, chainId: number | undefined): Omit<AddressLimits, 'source'>[] {
     if (this.#outflows === undefined) return []
     this.#readLabels()
     const { lessons } = this.#rules
@@ -323,7 +329,7 @@ export class Pipeline {
     return this.#own.listed.map(({ name, address }) => ({
       name,
       address: address.toLowerCase(),
-      limits: limitsInForce(parseAddress(address), atSeconds, context),
+      limits: limitsInForce(parseAddress(address), this.#nextSeconds(clockSeconds), context),
     }))
   }
 
@@ -387,14 +393,5 @@ export class Pipeline {
     this.#state.restore(snapshot)
     this.prices.afterRestore(this.counted.chain?.id)
     this.#rules.party.arrivals?.afterRestore()
-  }
-}
-
-/** Splits transactions wherever their block changes. */
-function* runsOfBlocks(subjects: readonly FeatureSubject[]): Generator<readonly FeatureSubject[]> {
-  for (let start = 0, end = 1; end <= subjects.length; end++) {
-    if (subjects[end]?.transaction.blockNumber === subjects[start]?.transaction.blockNumber) continue
-    yield subjects.slice(start, end)
-    start = end
   }
 }

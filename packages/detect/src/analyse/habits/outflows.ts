@@ -3,6 +3,7 @@ import type { Address } from '../history/address.ts'
 import type { Payment } from '../history/movement.ts'
 import { firstField, groupByLast, RecordTable, seenAtField } from '../history/record-table.ts'
 import { allOwnAddresses } from '../own-addresses.ts'
+import { ExchangeRates } from './exchange-rates.ts'
 import { UnpagedOutflows } from './unpaged-outflows.ts'
 
 export const hourSeconds = 3_600
@@ -70,6 +71,7 @@ export interface Day {
 /** Stores what each own address has paid in the last 24 hours and on its highest days, and what each recipient has got. */
 export class Outflows {
   readonly unpaged: UnpagedOutflows
+  readonly rates: ExchangeRates
   readonly #payers: RecordTable
   readonly #recipients: RecordTable
 
@@ -77,6 +79,7 @@ export class Outflows {
     const { least, perAddress, most } = payerRecords
     const records = Math.min(most, Math.max(least, perAddress * size.addresses))
     this.unpaged = new UnpagedOutflows(state, records)
+    this.rates = new ExchangeRates(state)
     this.#payers = new RecordTable({
       state,
       name: 'outflows-2',

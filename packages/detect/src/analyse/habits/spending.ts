@@ -12,7 +12,7 @@ const tradeShare = 0.05
 /** An exchange earns an allowance for this many of the assets that it returns. */
 const maxReturnedAssets = 4
 /** These lie beyond all addresses, so that the key of a pair is never that of a single recipient. */
-const pairOffsets = { returned: 2 ** 49, via: 2 ** 50 }
+const pairOffsets = { returned: 2 ** 49, via: 2 ** 50, overpaid: 2 ** 51 }
 
 export interface SpendingContext extends LimitContext, PartyContext {
   /** A preview has no node to ask for a balance, and no earlier page hides a payment above a limit from it. */
@@ -38,10 +38,17 @@ export interface Receipt extends OwnPayment {
   readonly recipient: ReturnType<Outflows['addToRecipient']>
   /** Whether only a trace would show the real recipients. */
   readonly isUnknown: boolean
+  /** Whether an exchange has returned less than its earlier rate supports. */
+  readonly isOverpaid: boolean
   /** What the recipient has got today beyond its allowance. */
   readonly excess: number
   /** The part of that excess which this payment has added. */
   readonly toNew: number
+}
+
+interface ReceiptContext extends SpendingContext {
+  /** For each exchange of a transaction, the share that its return does not support. */
+  readonly overpaidShares: ReadonlyMap<OwnPayment, number>
 }
 
 /** Reads the facts about the payments of a transaction, and stores nothing. */
@@ -102,7 +109,7 @@ function isOwnAct(
 }
 
 /** Adds a spending to the totals of its recipients and of its payer. Returns its payments, those to new recipients first. */
-export function addSpending(spending: Spending, event: ChainEvent, context: SpendingContext): Receipt[] {
+export function addSpending(spending: Spending, event: ChainEvent, context: ReceiptContext): Receipt[] {
   const { outflows, lessons } = context
   const { key, unitUsd, amount: paid, payments, traded, limits } = spending
   const pooled = pooledKey(key, unitUsd)
@@ -124,13 +131,14 @@ export function addSpending(spending: Spending, event: ChainEvent, context: Spen
   return receipts.sort((one, other) => other.toNew - one.toNew || other.amount - one.amount)
 }
 
-function addToRecipient(payment: OwnPayment, spending: Spending, event: ChainEvent, context: SpendingContext): Receipt {
+function addToRecipient(payment: OwnPayment, spending: Spending, event: ChainEvent, context: ReceiptContext): Receipt {
   const { outflows, lessons, assets } = context
   const { key, unitUsd, exemption } = spending
   const { to, token, amount, via, returns } = payment
   const pooled = pooledKey(key, unitUsd)
   const perUnit = unitUsd ?? 1
-  const size = exemption ? 0 : perUnit * amount
+  const overpaid = amount * (context.overpaidShares.get(payment) ?? 0)
+  const size = exemption ? 0 : perUnit * (amount - overpaid)
   const isDistrusted = [to, via].some(
     (one) => one && (lessons.tracks(one) || lessons.labelledDays.hasGainedInAttack(one)),
   )
@@ -151,7 +159,20 @@ function addToRecipient(payment: OwnPayment, spending: Spending, event: ChainEve
     (one, other) => other.allowance - other.recipient.total - (one.allowance - one.recipient.total),
   )
   const excess = exemption ? 0 : Math.max(0, best.recipient.total - Math.max(best.allowance, labelled)) / perUnit
-  return { ...payment, recipient: best.recipient, isUnknown, excess, toNew: Math.min(amount, excess) }
+  const toNew = Math.min(amount - overpaid, excess)
+  const receipt = { ...payment, recipient: best.recipient, isUnknown, isOverpaid: false, excess, toNew }
+  if (overpaid === 0) return receipt
+
+  // Anyone can take a gift out of a pool, so no earlier exchange, label of one or exemption covers the overpaid part.
+  const gifts = outflows.addToRecipient(pooled, pairOf(to, addressZero, pairOffsets.overpaid), perUnit * overpaid)
+  const ofGifts = Math.max(0, gifts.total - Math.max(0, plainAllowance - plain.total)) / perUnit
+  return {
+    ...receipt,
+    recipient: ofGifts > excess ? gifts : best.recipient,
+    isOverpaid: true,
+    excess: excess + ofGifts,
+    toNew: toNew + Math.min(overpaid, ofGifts),
+  }
 }
 
 function pairOf(one: Address, other: Address, offset: number): Address {

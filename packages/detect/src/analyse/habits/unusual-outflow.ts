@@ -60,11 +60,13 @@ interface Crossing {
 
 /** Adds what the own addresses pay in a transaction to their outflows, and compares those with their daily limits. */
 export function unusualOutflow(paid: OwnPayments, event: ChainEvent, context: OutflowContext): Outflow | undefined {
-  const { outflows, own, onUnjudged } = context
+  const { outflows, own, assets, onUnjudged } = context
   const { payments, unconfirmed } = paid
+  const overpaidShares = outflows.rates.add(payments, assets, event.atSeconds)
   const judged = spendingsOf(paid, event, context).flatMap((spending) => {
     if (spending.limits.length === 0 && !spending.exemption) onUnjudged?.(spending)
-    return judge({ ...spending, receipts: addSpending(spending, event, context) }, event, context) ?? []
+    const receipts = addSpending(spending, event, { ...context, overpaidShares })
+    return judge({ ...spending, receipts }, event, context) ?? []
   })
   for (const { owner: from, token, amount } of unconfirmed)
     if (event.subject.readings === undefined) onUnjudged?.({ from, token, amount })
@@ -223,8 +225,9 @@ function explain(
   const isHidden = receipts.some((receipt) => hidesRecipients(receipt, event))
   const hidden = isHidden ? ', whose onward payments are unknown without callTraces' : ''
   const to = `${recipientsText(names)}${hidden}`
+  const shortfall = receipts.some(({ isOverpaid }) => isOverpaid) ? ', less than at its earlier rate' : ''
   const what = got
-    ? `lost ${amount} to ${to}${isHidden ? ',' : ''} in a trade that returned ${got}`
+    ? `lost ${amount} to ${to}${isHidden ? ',' : ''} in a trade that returned ${got}${shortfall}`
     : `sent ${amount} to ${to}`
   const counted = isHidden && limit.origin === 'recipient' ? 'through that contract' : `to ${countedText(limit)}`
   const sum = `${limitAmountText(limitJson({ ...limit, size: total }, assets))} ${isCounted && (limit.origin === 'set' || !got) ? counted : 'in trades'}`

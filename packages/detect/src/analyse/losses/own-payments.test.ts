@@ -170,6 +170,46 @@ describe('exchanges', () => {
     expect(paged).toEqual([false, false, true])
   })
 
+  test.each<[string, Logs, Logs]>([
+    ['dollars for shares', business.deposit(3e5), [move(safe, pool, 4e5), move(zero, safe, 1, pool)]],
+    [
+      'dollars for shares and a token of the thief',
+      business.deposit(3e5),
+      [move(safe, pool, 4e5), move(zero, safe, 1, pool), move(pool, safe, 4e5, fake)],
+    ],
+    [
+      'a token without a price for shares',
+      [move(safe, pool, 3e5, gov), move(zero, safe, 3e5, pool)],
+      [move(safe, pool, 4e5, gov), move(zero, safe, 1, pool)],
+    ],
+    ['a small sale', business.sell(3e5, pool), [move(safe, pool, 4e5, gov), move(pool, safe, 1)]],
+    ['a small sale of bought shares', business.deposit(3e5), [move(safe, other, 4e5, pool), move(other, safe, 1)]],
+  ])('page if they return far less than at the earlier rate: %s', async (_, usual, theft) => {
+    const treasury = new Treasury({ balances: { [usd]: 5e6, [gov]: 1e7, [pool]: 1e7 } })
+    const [, repeated, page] = await treasury.pages(stepsOf(usual, usual, theft))
+    expect(repeated).toBeUndefined()
+    expect(page?.explanation).toContain('less than at its earlier rate')
+  })
+
+  test('that are overpaid add up within a day, and raise no limit', async () => {
+    const forDust = (amount: number) => [move(safe, pool, amount), move(zero, safe, 1, pool)]
+    const treasury = new Treasury()
+    await pagedOf(treasury, business.deposit(3e5))
+    const parts = [86_400, 60, 60].map((afterSeconds) => ({ logs: forDust(4_000), afterSeconds }))
+    expect((await treasury.pages(parts)).map(Boolean)).toEqual([false, false, true])
+    const later = await treasury.pages(stepsOf(forDust(1e5), forDust(1e5), forDust(1e5), [move(safe, thief, 2e4)]))
+    expect(later.map((page) => page?.limit?.amount)).toEqual([10_000, 10_000, 10_000, 10_000])
+  })
+
+  test('have no rate for positions, and need none to redeem or to sell shares at their cost', async () => {
+    const buy = (id: number, cost: number) => [move(safe, other, cost), moveUnit(zero, safe, id, positions)]
+    const treasury = new Treasury({ balances: { [usd]: 5e6, [pool]: 1e7 } })
+    await pagedOf(treasury, buy(1, 2e5), business.deposit(3e5))
+    const sale = [move(safe, farm, 4e5, pool), move(farm, safe, 3.9e5)]
+    const loss = [move(safe, zero, 4e5, pool), move(pool, safe, 1e5)]
+    expect(await pagedOf(treasury, buy(2, 3.9e5), sale, loss)).toEqual([false, false, false])
+  })
+
   test('with a price on both sides have a record of their own, which holds for any pool', async () => {
     const swap = (name: string) => business.swap(4e5, addressFrom(name), 4_000)
     const paged = await pagedOf(new Treasury(), swap('a'), swap('b'), swap('c'), [move(safe, thief, 1e5)])
@@ -297,6 +337,16 @@ describe('a label', () => {
     expect(lesson).toContain(`up to 600,000 USD a day in exchange for ${pool}`)
     expect(await pagedOf(treasury, business.deposit(5.5e5), [move(safe, pool, 5.5e5)])).toEqual([false, true])
   })
+})
+
+test('on a chain that is ahead of the clock, the status and predictions use the time of the chain', async () => {
+  const treasury = new Treasury()
+  const pay = (name: string) => [move(safe, addressFrom(name), 1e5)]
+  const { timestampSeconds } = treasury.execute({ logs: [] })
+  await pagedOf(treasury, pay('a'), pay('b'), business.unstake(1))
+  expect(treasury.pipeline.limitsAt(Number(timestampSeconds), undefined)[0]?.limits).toMatchObject([{ amount: 2e5 }])
+  const transaction = { ...treasury.execute({ logs: pay('c') }), timestampSeconds }
+  expect(treasury.pipeline.preview({ transaction })).toMatchObject({ alert: undefined, lacksRecord: false })
 })
 
 test('until a wallet has a record, a prediction compares each payment alone with the floor', async () => {

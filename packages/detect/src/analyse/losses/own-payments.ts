@@ -107,7 +107,7 @@ function partsOf(paid: Paid, proceeds: Proceeds, assets: Assets): Omit<OwnPaymen
   const exchange = {
     ...rest,
     kind: isSwap ? ('swap' as const) : ('exchange' as const),
-    returns: returns.map((one) => ({ token: one.token, amount: one.amount })),
+    returns,
     isRedemption: unitUsd === undefined && isBurnt(transfer) && returns.some((one) => assets.usdOf(one)),
   }
   const parts = [gift, isSwap && isDust(creditUsd, amount * ownShare) ? rest : exchange]

@@ -3,6 +3,8 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {
   business,
+  ether,
+  etherUsd,
   gov,
   move,
   moveUnit,
@@ -19,6 +21,7 @@ import { addressFrom } from '../../../testing/wallet-chain.ts'
 const daySeconds = 86_400
 const runs = { numRuns: generatedInputs(100) }
 const [pool, fake, router] = ['pool', 'token of the thief', 'router'].map(addressFrom) as [string, string, string]
+const pair = addressFrom('pair')
 const between = (min: number, max: number) => fc.noBias(fc.integer({ min, max }))
 
 /** The ways to give a thief some dollars. */
@@ -33,6 +36,18 @@ const thefts = {
     ran(thief),
   ],
   'for a token that it mints': (amount: number) => [move(safe, thief, amount), move(zero, safe, amount, thief)],
+  // The thief takes the surplus out with `skim`, in a transaction that does not name the Safe.
+  'through a pair, for dust of its shares': (amount: number) => [
+    move(safe, pair, amount + 2),
+    move(zero, safe, 1, pair),
+    ran(pair),
+  ],
+  'through a pair, which it skims at once': (amount: number) => [
+    move(safe, pair, amount + 2),
+    move(zero, safe, 1, pair),
+    move(pair, thief, amount),
+    ran(pair),
+  ],
   'as the beneficiary of a deposit': (amount: number) => [
     move(safe, pool, amount),
     move(zero, thief, amount, pool),
@@ -90,7 +105,9 @@ test('a theft that pages alone also pages in one batch with any ordinary busines
     fc.pre((await lastPage(options, [...past, { logs: theft.logs() }])) !== undefined)
     const logs = [...before, theft, ...after].flatMap((one) => one.logs())
     const page = await lastPage(options, [...past, { logs }])
-    expect(page?.payments?.map(({ to }) => to)).toContain(thief)
+    expect(page?.payments?.map(({ to }) => to)).toContain(
+      theft.name === 'through a pair, for dust of its shares' ? pair : thief,
+    )
   })
   await fc.assert(property, runs)
 })
@@ -99,7 +116,8 @@ test('ordinary exchanges in the history never raise what a stranger may get for 
   const { deposit, depositForSeparateShares, swapThroughUnpriced } = business
   const dearSwap = (amount: number) => business.swap(amount, addressFrom(`pool ${amount}`), 5_000)
   const otherDeposit = (amount: number) => deposit(amount, addressFrom(`vault ${amount}`))
-  const exchanges = { deposit, depositForSeparateShares, swapThroughUnpriced, dearSwap, otherDeposit }
+  const depositIntoPair = (amount: number) => deposit(amount, pair)
+  const exchanges = { deposit, depositForSeparateShares, swapThroughUnpriced, dearSwap, otherDeposit, depositIntoPair }
   const anyExchanges = fc.array(fc.tuple(actionFrom(exchanges, between(100_000, 500_000)), fc.boolean()), {
     minLength: 2,
     maxLength: 5,
@@ -112,6 +130,40 @@ test('ordinary exchanges in the history never raise what a stranger may get for 
       isBySolver ? { logs: logs(), sender: addressFrom('solver') } : { logs: logs() },
     )
     expect(await lastPage({ balances }, [...payrolls, ...trades, stolen])).toBeDefined()
+  })
+  await fc.assert(property, runs)
+})
+
+test('deposits at a drifting share price are quiet, and neither they nor small ones for dust hide a later theft', async () => {
+  const deposit = (amount: number, price: number, etherShare: number): Step => ({
+    logs: [
+      move(safe, pair, Math.round(amount * (1 - etherShare))),
+      move(safe, pair, Math.round((amount * etherShare) / etherUsd), ether),
+      move(zero, safe, Math.round(amount / price), pair),
+      ran(pair),
+    ],
+  })
+  const anyDeposit = fc.record({
+    amount: between(200_000, 300_000),
+    risePercent: between(-10, 7),
+    etherShare: fc.constantFrom(0, 0.5, 1),
+  })
+  const inputs = fc.record({
+    deposits: fc.array(anyDeposit, { minLength: 2, maxLength: 12 }),
+    decoys: fc.array(between(100, 9_000), { maxLength: 5 }),
+    stolen: between(10_100, 400_000),
+  })
+  const property = fc.asyncProperty(inputs, async ({ deposits, decoys, stolen }) => {
+    const treasury = new Treasury()
+    let price = 1
+    const steps = deposits.map(({ amount, risePercent, etherShare }) => {
+      price *= 1 + risePercent / 100
+      return deposit(amount, price, etherShare)
+    })
+    expect((await treasury.pages(steps)).slice(1).filter(Boolean)).toEqual([])
+    await treasury.pages(decoys.map((amount) => deposit(amount, amount / 100, 0)))
+    const logs = thefts['through a pair, for dust of its shares'](stolen)
+    expect((await treasury.pages([{ logs }]))[0]).toBeDefined()
   })
   await fc.assert(property, runs)
 })

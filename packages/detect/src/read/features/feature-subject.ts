@@ -92,3 +92,12 @@ export function subjectsOf(block: Pick<Block, 'baseFeePerGasWei' | 'transactions
 export function subjectOf(json: TransactionJson): FeatureSubject {
   return { transaction: transactionOf(json), baseFeePerGasWei: json.baseFeePerGas }
 }
+
+/** Splits transactions wherever their block changes. */
+export function* runsOfBlocks(subjects: readonly FeatureSubject[]): Generator<readonly FeatureSubject[]> {
+  for (let start = 0, end = 1; end <= subjects.length; end++) {
+    if (subjects[end]?.transaction.blockNumber === subjects[start]?.transaction.blockNumber) continue
+    yield subjects.slice(start, end)
+    start = end
+  }
+}
