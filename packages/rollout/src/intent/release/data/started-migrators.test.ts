@@ -1,5 +1,6 @@
 import { withCondition } from '@windlass/target/observation'
 import { expect, test } from 'vitest'
+import { type Evidence, storedEvidence } from '../../../findings/collect-evidence.ts'
 import { neverStarted } from './started-migrators.ts'
 
 test.each([
@@ -16,5 +17,7 @@ test.each([
     const replicas = [{ name: 'hook-0', ordinal: 0, digest: 'a', addresses: {}, readiness, restarts }]
     const observation = { atMs: 0, warnings: [], resources: [{ ...resource, readiness, replicas }] }
     expect(neverStarted({ kind: 'job', resource }, observation)).toBe(expected)
+    const stored = JSON.stringify(storedEvidence({ observation } as unknown as Evidence))
+    expect(neverStarted({ kind: 'job', resource }, JSON.parse(stored).observation)).toBe(expected)
   },
 )

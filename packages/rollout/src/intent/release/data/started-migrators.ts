@@ -1,5 +1,5 @@
 import { isBlockedBy } from '@windlass/target/condition'
-import type { Observation } from '@windlass/target/observation'
+import { type Observation, type ObservedReplica, withCondition } from '@windlass/target/observation'
 import { containerCountOf } from '@windlass/target/pod-traits'
 import type { Evidence } from '../../../findings/collect-evidence.ts'
 import { changedMigrators, effectiveDeclaration, type Migrator } from '../../../plan/data/may-migrate.ts'
@@ -38,20 +38,23 @@ export function neverStarted(
 ): boolean {
   const replicas = observation?.resources.find(({ id }) => id === resource.id)?.replicas ?? []
   if (kind !== 'job' || replicas.length === 0 || containerCountOf(resource) > 1) return false
-  return replicas.every((replica) => replica.restarts === 0 && isBlockedBy(replica, ...beforeStart))
+  // Stored evidence has only the reported form of a readiness.
+  const isBlocked = ({ readiness }: ObservedReplica) =>
+    isBlockedBy({ readiness: withCondition(readiness, readiness.condition) }, ...beforeStart)
+  return replicas.every((replica) => replica.restarts === 0 && isBlocked(replica))
 }
 
 /** Lists the migrators that the releases after the one numbered `to` have started, by their journals. */
 export async function migratorsSince(
-  { target: { records }, lost: signal, releases: known, release, current }: ReleaseRun,
+  { locked, releases: known, release, current }: ReleaseRun,
   to: number,
 ): Promise<readonly MigratorRun[]> {
-  const { releases } = await readHistory({ records, signal, known })
+  const { releases } = await readHistory({ ...locked, known })
   const suspects = releases.filter(
     (one) => one.number > to && one.number < release.number && changedMigrators(one, release).length > 0,
   )
   const found = suspects.map(async (later) => {
-    const { journal, evidence } = await readRelease({ records, signal, number: later.number })
+    const { journal, evidence } = await readRelease({ ...locked, number: later.number })
     return migratorsRunBy(
       later,
       release,
