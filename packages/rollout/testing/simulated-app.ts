@@ -2,10 +2,10 @@ import { CodedError } from '@windlass/errors/coded-error'
 import type { Clock } from '@windlass/facts/clock'
 import type { ClientResponse, EntryRoute, RouteReply } from '@windlass/target/entry-route'
 import type { Target } from '@windlass/target/target'
-import { change } from '../src/change/change.ts'
 import type { ChangeContext } from '../src/change/change-context.ts'
 import { backupFirst } from '../src/intent/backup-first.ts'
 import type { DeployResult } from '../src/intent/release/release-context.ts'
+import { runRelease } from '../src/intent/release/run-release.ts'
 import { releaseIntent, returnTo } from '../src/intent/release-intent.ts'
 import { rollBackWithData } from '../src/intent/roll-back-data.ts'
 import { serves } from '../src/plan/replica-state.ts'
@@ -137,7 +137,7 @@ export class SimulatedApp {
     const context = this.context()
     const releases = await this.simulation.releases()
     const to = rollbackDestination({ releases, number: 1 })
-    return change(context, releaseIntent(returnTo(to)), { isDryRun: true }).then(
+    return runRelease(context, releaseIntent(returnTo(to)), { isDryRun: true }).then(
       ({ plan }) => plan.obstacles[0]?.code,
       (error: CodedError) => error.code,
     )
@@ -149,15 +149,15 @@ export class SimulatedApp {
     if (command.name === 'deploy') {
       const options = {
         command,
-        preparations: [backupFirst],
+        precautions: [backupFirst],
         backsUp: true,
         rollbackOnFailure: subject !== '--no-rollback',
       }
-      return change(context, releaseIntent(appRelease(this.file, this.#second.fault), options), { consents })
+      return runRelease(context, releaseIntent(appRelease(this.file, this.#second.fault), options), { consents })
     }
     const to = rollbackDestination({ releases: await this.simulation.releases(), number: Number(subject) })
     const programs = (restored?: readonly string[]) => releaseIntent(returnTo(to), { command, restored })
-    if (flag !== '--restore') return change(context, programs(), { consents })
+    if (flag !== '--restore') return runRelease(context, programs(), { consents })
     const rollback = { to: to.number, destination: to.rendered, programs, report() {} }
     const result = (await rollBackWithData(context, rollback, { consents })).programs
     if (result === undefined || result.state === 'planned') throw new Error('The data was not restored.')

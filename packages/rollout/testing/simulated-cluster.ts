@@ -5,7 +5,7 @@ import { type Observation, type ObservedReplica, withCondition } from '@windlass
 import type { Rendered, Resource } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
 import type { TestPods } from '@windlass/target/test-pods'
-import { change } from '../src/change/change.ts'
+import { runRelease } from '../src/intent/release/run-release.ts'
 import { releaseIntent, returnTo } from '../src/intent/release-intent.ts'
 import { serves } from '../src/plan/replica-state.ts'
 import { rollbackDestination } from '../src/records/rollback-destination.ts'
@@ -98,7 +98,7 @@ export class SimulatedCluster {
 
   async rollBack(number: number) {
     const to = rollbackDestination({ releases: await this.simulation.releases(), number })
-    return this.#run(undefined, (context) => change(context, releaseIntent(returnTo(to))))
+    return this.#run(undefined, (context) => runRelease(context, releaseIntent(returnTo(to))))
   }
 
   #stack() {

@@ -1,7 +1,7 @@
 import type { DescribedRelease } from '@windlass/target/holders-of'
-import { change } from '../src/change/change.ts'
 import type { ChangeContext } from '../src/change/change-context.ts'
 import { type ClusterChangeContext, moveData } from '../src/intent/move-data.ts'
+import { runRelease } from '../src/intent/release/run-release.ts'
 import { releaseIntent } from '../src/intent/release-intent.ts'
 import { rolesOfFailover } from '../src/records/roles.ts'
 import type { SimulatedTarget } from './simulated-target.ts'
@@ -35,7 +35,7 @@ export async function failOver(context: ChangeContext, { release, standby, isLos
     untilReplicated: async () => [],
   })
   copyVotes?.()
-  return change(
+  return runRelease(
     inStandby,
     releaseIntent({ ...release, environment: 'test', intent: { kind: 'deploy' } }, { rollbackOnFailure: false }),
   )

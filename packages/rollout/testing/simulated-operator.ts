@@ -5,8 +5,9 @@ import { actionIntent } from '../src/intent/action-intent.ts'
 import { appliedRendered } from '../src/intent/applied-rendered.ts'
 import { planRestart, type RestartOptions } from '../src/intent/plan-restart.ts'
 import { planStart, planStop } from '../src/intent/plan-stop.ts'
+import type { ReleaseOptions } from '../src/intent/release/release-context.ts'
 import { removeRelease } from '../src/intent/release/remove-release.ts'
-import type { RollOutOptions } from '../src/intent/release/roll-out.ts'
+import { runRelease } from '../src/intent/release/run-release.ts'
 import { verifyRelease } from '../src/intent/release/verify-release.ts'
 import { releaseIntent } from '../src/intent/release-intent.ts'
 import { restoreVolumes } from '../src/intent/restore-volumes.ts'
@@ -142,7 +143,7 @@ export class SimulatedOperator {
     return { name, key, volume: volumeOf(name), stopsAfterMs, replicas: this.#pick([1, 2]) }
   }
 
-  async #deploy(file: readonly Program[], options: RollOutOptions & ChangeOptions = {}): Promise<string> {
+  async #deploy(file: readonly Program[], options: ReleaseOptions & ChangeOptions = {}): Promise<string> {
     // A workload keeps its kind, so the kind goes with the name.
     const stack = signingStack(
       file.map((one) => (one.name === 'b' ? { ...one, kind: 'Deployment', replicas: 1 } : one)),
@@ -151,7 +152,11 @@ export class SimulatedOperator {
       [name, secret, volume, behaviour].join(' '),
     )
     const end = await this.#run(`deploy [${words.join('; ')}] ${JSON.stringify(options)}`, (context) =>
-      change(context, releaseIntent({ ...stack, environment: 'test', intent: { kind: 'deploy' } }, options), options),
+      runRelease(
+        context,
+        releaseIntent({ ...stack, environment: 'test', intent: { kind: 'deploy' } }, options),
+        options,
+      ),
     )
     if (['deployed', 'applied', 'killed'].includes(end) && file.every(({ secret }) => !secret)) this.#file = file
     return end
@@ -161,7 +166,7 @@ export class SimulatedOperator {
     const good = (await this.#simulation.releases()).filter(({ status }) => status === 'deployed')
     const to = good.find((release) => release.number === number) ?? this.#pick(good)
     return this.#run(`rollback ${to.number}${recreate ? ' --emergency' : ''}`, (context) =>
-      change(
+      runRelease(
         context,
         releaseIntent({ ...to, environment: 'test', intent: { kind: 'rollback', to: to.number } }, { recreate }),
       ),

@@ -6,6 +6,7 @@ import type { ChangeContext } from '../src/change/change-context.ts'
 import type { ActionResult } from '../src/intent/action-intent.ts'
 import { backupFirst } from '../src/intent/backup-first.ts'
 import type { DeployResult, WantedRelease } from '../src/intent/release/release-context.ts'
+import { runRelease } from '../src/intent/release/run-release.ts'
 import { releaseIntent, returnTo } from '../src/intent/release-intent.ts'
 import { restartIntent, stopIntent } from '../src/intent/replica-intents.ts'
 import { restoreVolumes } from '../src/intent/restore-volumes.ts'
@@ -137,8 +138,8 @@ export class SimulatedShop {
     const [subject, flag] = command.arguments
     if (command.name === 'deploy') {
       const wanted = releaseOf(this.file)
-      const options = { command, preparations: [backupFirst], backsUp: true }
-      return (await change(changeContext, releaseIntent(wanted, options), { consents })).verdict
+      const options = { command, precautions: [backupFirst], backsUp: true }
+      return (await runRelease(changeContext, releaseIntent(wanted, options), { consents })).verdict
     }
     if (command.name === 'restart')
       return (
@@ -172,7 +173,7 @@ export class SimulatedShop {
     }
     const to = rollbackDestination({ releases: await this.simulation.releases(), number: Number(subject) })
     const programs = (restored?: readonly string[]) => releaseIntent(returnTo(to), { command, restored })
-    if (flag !== '--restore') return (await change(changeContext, programs(), { consents })).verdict
+    if (flag !== '--restore') return (await runRelease(changeContext, programs(), { consents })).verdict
     const ended = await rollBackWithData(
       changeContext,
       { to: to.number, destination: to.rendered, programs, report() {} },

@@ -1,7 +1,7 @@
 import type { Rendered } from '@windlass/target/resource'
-import { change } from '../src/change/change.ts'
 import { healthOf, type ReleaseHealth } from '../src/findings/health.ts'
 import type { DeployResult } from '../src/intent/release/release-context.ts'
+import { runRelease } from '../src/intent/release/run-release.ts'
 import { releaseIntent } from '../src/intent/release-intent.ts'
 import { readHistory } from '../src/records/history.ts'
 import type { Release } from '../src/records/release.ts'
@@ -25,7 +25,7 @@ export interface Simulation {
 }
 
 export function rollOutWith(all: RollOutArguments): Promise<DeployResult> {
-  return change(all, releaseIntent(all, all), all)
+  return runRelease(all, releaseIntent(all, all), all)
 }
 
 export function simulate(): Simulation {

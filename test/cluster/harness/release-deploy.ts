@@ -1,9 +1,9 @@
 import { expect } from 'vitest'
 import { systemClock } from '../../../packages/facts/src/clock.ts'
-import { type ChangeOptions, change } from '../../../packages/rollout/src/change/change.ts'
+import type { ChangeOptions } from '../../../packages/rollout/src/change/change.ts'
 import { healthOf, type ReleaseHealth } from '../../../packages/rollout/src/findings/health.ts'
-import type { DeployResult } from '../../../packages/rollout/src/intent/release/release-context.ts'
-import type { RollOutOptions } from '../../../packages/rollout/src/intent/release/roll-out.ts'
+import type { DeployResult, ReleaseOptions } from '../../../packages/rollout/src/intent/release/release-context.ts'
+import { runRelease } from '../../../packages/rollout/src/intent/release/run-release.ts'
 import { releaseIntent } from '../../../packages/rollout/src/intent/release-intent.ts'
 import { describePlan, type PlanDescription } from '../../../packages/rollout/src/plan/describe-plan.ts'
 import { stackOf } from '../../../packages/rollout/testing/simulated-release.ts'
@@ -16,12 +16,12 @@ const patienceMs = 200_000
 export async function deployRelease(
   { target }: ReleasePlace,
   rendered: Rendered,
-  options: RollOutOptions & ChangeOptions = {},
+  options: ReleaseOptions & ChangeOptions = {},
 ): Promise<DeployResult> {
   const deadlines = { applyMs: 60_000, replaceMs: 60_000, removeMs: 60_000, gateMs: 60_000 }
   const signal = AbortSignal.timeout(patienceMs)
   const emit = () => undefined
-  return change(
+  return runRelease(
     { target, deadlines, clock: systemClock, signal, emit, holder: 'a test' },
     releaseIntent(
       {

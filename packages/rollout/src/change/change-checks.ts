@@ -11,7 +11,7 @@ import { openChecks } from '../verdict/open-checks/open-checks.ts'
 import { isRemark, storeChecks } from '../verdict/open-checks/stored-checks.ts'
 import type { RunSettings } from './trace-run.ts'
 
-interface CheckedChange extends Pick<RunSettings, 'stage' | 'release'> {
+export interface CheckedChange extends Pick<RunSettings, 'stage' | 'release'> {
   readonly plan: RunnablePlan & Partial<Pick<Plan, 'ends'>>
   /** The release that ran before the change. */
   readonly previous: Release | undefined

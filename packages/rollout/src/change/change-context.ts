@@ -33,6 +33,24 @@ export interface Hold {
   close(): Promise<void>
 }
 
+/** A target and its records, bound to the lock. Ctrl-C does not abort this signal, so an interrupted change can still record its end. */
+export interface LockedTarget extends Pick<ChangeContext, 'target' | 'clock' | 'signal' | 'holder'> {
+  readonly records: Target['records']
+}
+
 export interface HeldChangeContext extends ChangeContext, Pick<Hold, 'lost'> {
   readonly hold: Hold
+  readonly locked: LockedTarget
+}
+
+/** Binds a context to the locks that its change holds. */
+export function holding(changeContext: ChangeContext, hold: Hold): HeldChangeContext {
+  const { target, clock, holder } = changeContext
+  const { lost } = hold
+  return { ...changeContext, hold, lost, locked: { target, records: target.records, clock, holder, signal: lost } }
+}
+
+/** Returns the context for work that has changed nothing yet, which both Ctrl-C and the loss of the lock end at once. */
+export function cancellable(held: HeldChangeContext): HeldChangeContext {
+  return { ...held, signal: AbortSignal.any([held.signal, held.lost]) }
 }

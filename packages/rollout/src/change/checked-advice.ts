@@ -6,7 +6,7 @@ import { commandOf } from '../store/command.ts'
 import { type Consent, type Consents, consentsAmong, noConsents } from '../store/consent.ts'
 import type { ChangeContext } from './change-context.ts'
 import type { ChangeHeading } from './hold-locks.ts'
-import type { Intent, ProposedStep } from './intent.ts'
+import type { ChangeRequest, Draft, ProposedStep } from './intent.ts'
 import { rehearse } from './plan-and-check.ts'
 
 /** Consents that a suggested command never includes: pasting it during an incident must not lose stake, fork a chain or break a service. */
@@ -57,7 +57,10 @@ async function neededConsents(
 }
 
 /** Returns a next step that repeats the change. */
-export function repetition<Plan extends RunnablePlan>(intent: Intent<Plan, unknown>, purpose: string): ProposedStep {
+export function repetition<Plan extends RunnablePlan>(
+  intent: ChangeRequest<Draft<Plan>, never>,
+  purpose: string,
+): ProposedStep {
   const { command } = intent
   if (command === undefined) return { kind: 'person', task: `to ${purpose}, run the same command again` }
   return {
@@ -76,7 +79,7 @@ export function correction({ command }: Pick<ChangeHeading, 'command'>): Propose
 }
 
 export function usualAdvice<Plan extends RunnablePlan>(
-  intent: Intent<Plan, unknown>,
+  intent: ChangeRequest<Draft<Plan>, never>,
   { outcome, left }: Verdict,
 ): readonly ProposedStep[] {
   if (outcome === 'failed') return [correction(intent)]

@@ -1,7 +1,7 @@
 import type { RunnablePlan } from '../plan/action-operation.ts'
 import type { NextStep, Verdict } from '../records/verdict-schema.ts'
 import type { HistoryEntry } from '../records/verdicts.ts'
-import type { Rule } from '../safety/apply-rules.ts'
+import type { Rule, RuleReport } from '../safety/apply-rules.ts'
 import type { Checked } from '../safety/check-plan.ts'
 import type { Situation } from '../safety/situation.ts'
 import type { Consents } from '../store/consent.ts'
@@ -10,19 +10,20 @@ import type { ChangeContext, HeldChangeContext } from './change-context.ts'
 import type { ChangeHeading } from './hold-locks.ts'
 import type { RunSettings } from './trace-run.ts'
 
-/** A request from a user or the watcher. An intent creates the plan and writes the history; `change` does everything else. */
-export interface Intent<Plan extends RunnablePlan, Result> extends ChangeHeading {
+/** A request from a user or the watcher, as far as it can be planned and rehearsed. */
+export interface ChangeRequest<Drafted, Result> extends ChangeHeading {
   /** Reads the target and creates a plan, without side effects. Throws if no plan is possible. */
-  draft(changeContext: ChangeContext, options: DraftOptions): Promise<Draft<Plan, Result>>
+  draft(changeContext: ChangeContext, options: DraftOptions): Promise<Drafted>
   /** Proposes next steps, the best first. By default, an interrupted change is repeated, and a failed one after its cause is corrected. */
   advise?(
     changeContext: ChangeContext,
     ending: Ending<Result>,
     verdict: Verdict,
   ): Promise<readonly ProposedStep[] | undefined>
-  /** Returns a follow-up attempt, if one is needed. It runs under the same lock, and its result replaces this one. */
-  retry?(changeContext: ChangeContext, result: Result): Intent<Plan, Result> | undefined
 }
+
+/** A request for `change`. An intent creates the plan and writes the history; `change` does everything else. */
+export type Intent<Plan extends RunnablePlan, Result> = ChangeRequest<IntentDraft<Plan, Result>, Result>
 
 export interface DraftOptions {
   readonly consents: Consents
@@ -30,19 +31,30 @@ export interface DraftOptions {
 }
 
 /** A plan that has not yet been checked against the safety rules. */
-export interface Draft<Plan extends RunnablePlan, Result> {
+export interface Draft<Plan extends RunnablePlan> {
   readonly plan: Plan
   readonly situation: Situation
   /** The `releaseRules` or `removalRules`, which need more facts than the rules that every plan passes. */
   readonly rules?: readonly Rule<Plan>[]
   /** Whether to run the `rest` of a plan if the safety rules refuse some of its workloads. Defaults to false. */
   mayRunInPart?(rest: Plan & Checked): boolean
+}
+
+export interface IntentDraft<Plan extends RunnablePlan, Result> extends Draft<Plan> {
   /** Asks the user to confirm the checked plan. Returns the final result if the user declines. */
   ask?(plan: Plan & Checked): Promise<Result | undefined>
-  /** Waits for the right moment, and takes precautions such as a backup. A dry run only returns what it would do. */
-  prepare?(changeContext: ChangeContext, plan: Plan & Checked): Promise<readonly string[]>
   /** Writes the plan into the history. If there is nothing to do, it returns the result at once. */
-  begin(changeContext: HeldChangeContext, plan: Plan & Checked): Promise<Begun<Result> | Settled<Result>>
+  record(changeContext: HeldChangeContext, plan: Plan & Checked): Promise<Recorded<Result> | Settled<Result>>
+}
+
+/** A plan that has passed the safety rules. */
+export interface Proposal<Plan extends RunnablePlan = RunnablePlan, Drafted = unknown> {
+  readonly draft: Drafted
+  readonly plan: Plan & Checked
+  readonly situation: Situation
+  readonly consents: Consents
+  readonly report: RuleReport
+  readonly checkedAtMs: number
 }
 
 export interface Settled<Result> {
@@ -51,10 +63,10 @@ export interface Settled<Result> {
 }
 
 /** A change that is in the history, and about to run. */
-export interface Begun<Result> {
+export interface Recorded<Result> {
   readonly settings: RunSettings
-  /** Rolls back a failure if appropriate, and writes the outcome to the history. */
-  end(trace: Trace): Promise<Ending<Result>>
+  /** Writes the outcome to the history. */
+  finish(trace: Trace): Promise<Ending<Result>>
 }
 
 export interface Ending<Result> extends Aftereffects {

@@ -16,7 +16,7 @@ import type { ChangeContext } from './change-context.ts'
 import type { Intent } from './intent.ts'
 
 /** Describes a change whose gate has found two nodes with one validator key. */
-export interface KeySharingChange {
+interface KeySharingChange {
   readonly rendered: Rendered
   readonly release: Release | undefined
   readonly before: Observation
@@ -54,9 +54,9 @@ export function secondSignersIntent(failed: KeySharingChange): Intent<RunnablePl
       return {
         plan: { rendered, operations, warnings: [] },
         situation,
-        begin: async () => ({
+        record: async () => ({
           settings: { stage: 'action', release, onFailure: 'go-on' },
-          async end({ ran }) {
+          async finish({ ran }) {
             if (operations.length === 0) await recordSuspects(changeContext, situation, failed.sharers)
             return { result: { hint: hintAfter(ran, operations) } }
           },

@@ -50,7 +50,7 @@ export async function traceRun(changeContext: HeldChangeContext, run: TracedRun)
 }
 
 async function traceWithEvidence(changeContext: HeldChangeContext, run: TracedRun): Promise<Trace> {
-  const { clock, lost } = changeContext
+  const { clock, lost, locked } = changeContext
   const { postponed = [], confirms, timeoutMs, disputed } = run
   const events: RolloutEvent[] = []
   const emit = (event: RolloutEvent) => {
@@ -74,7 +74,7 @@ async function traceWithEvidence(changeContext: HeldChangeContext, run: TracedRu
   if (ran.state !== 'failed' || run.evidence === undefined) return trace
 
   const failed = { plan: run.plan, failure: ran.failure, events, release: run.release?.number ?? 0 }
-  const found = await collectEvidence({ ...changeContext, ...failed, file: undefined, ...run.evidence, signal: lost })
+  const found = await collectEvidence({ ...changeContext, ...failed, file: undefined, ...run.evidence, ...locked })
   const record = await keepEvidence(changeContext, run.evidence.name, found.evidence)
   return { ...trace, explained: { ...found, record } }
 }

@@ -5,7 +5,7 @@ import type { Changed } from '../change/change.ts'
 import type { ChangeContext, HeldChangeContext, Hold } from '../change/change-context.ts'
 import { lookCloser } from '../change/checked-advice.ts'
 import type { ChangeHeading } from '../change/hold-locks.ts'
-import type { Begun, Intent, ProposedStep } from '../change/intent.ts'
+import type { Intent, ProposedStep, Recorded } from '../change/intent.ts'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
 import { storedOperation } from '../plan/operation-effect.ts'
 import { withUnverified } from '../plan/unverified.ts'
@@ -100,11 +100,11 @@ export function actionIntent(wanted: WantedAction): ActionIntent {
           isEmpty ? facts : { ...facts, wanted: { rendered: plan.rendered, description } },
         ),
         ask: async (checked) => (isEmpty || !agrees || (await agrees(checked)) ? undefined : { state: 'declined' }),
-        async begin(held, checked) {
+        async record(held, checked) {
           if (isEmpty)
             return { result: { state: 'unchanged' }, verdict: withUnverifiedChecks(verified, plan.unverified ?? []) }
           await wanted.before?.(held, { plan: checked, releases: facts.releases })
-          return beginAction(held, wanted, { plan: checked, release })
+          return recordAction(held, wanted, { plan: checked, release })
         },
       }
     },
@@ -118,20 +118,19 @@ function adviceOn(failure: Failure | undefined): ProposedStep {
     : { ...lookCloser, rehearse: async () => undefined }
 }
 
-async function beginAction(
-  { target, clock, holder: by, lost }: HeldChangeContext,
+async function recordAction(
+  { target, holder: by, clock, locked }: HeldChangeContext,
   wanted: WantedAction,
   { plan, release }: { readonly plan: RunnablePlan; readonly release: Release | undefined },
-): Promise<Begun<ActionEnd>> {
-  const stored = { records: target.records, signal: lost }
+): Promise<Recorded<ActionEnd>> {
   const hasOwnLock = wanted.lock && true
   // This command holds the lock, so any other action that is still `running` under the same lock was killed.
   const wasKilled = (other: Action) => other.status === 'running' && other.hasOwnLock === hasOwnLock
-  for (const killed of (await readActions(stored)).filter(wasKilled))
-    await writeAction(stored, { ...killed, status: 'interrupted' })
+  for (const killed of (await readActions(locked)).filter(wasKilled))
+    await writeAction(locked, { ...killed, status: 'interrupted' })
   const started: Action = {
     version: 1,
-    number: await nextActionNumber(stored),
+    number: await nextActionNumber(locked),
     status: 'running',
     what: wanted.what,
     release: release?.number,
@@ -141,19 +140,19 @@ async function beginAction(
     // The history has no need of whole objects.
     operations: plan.operations.map(withoutVersion),
   }
-  await writeAction(stored, started)
+  await writeAction(locked, started)
 
-  const journal = new Journal({ ...stored, clock, record: actionRecordName('journal', started.number) })
+  const journal = new Journal({ ...locked, record: actionRecordName('journal', started.number) })
   const evidence = { name: actionRecordName('evidence', started.number), subject: `\`${wanted.what}\`` }
   return {
     settings: { stage: 'action', release, journal, evidence },
-    async end({ ran, unverified, explained }) {
+    async finish({ ran, unverified, explained }) {
       const state = ran.state === 'completed' ? 'done' : ran.state
       const failure = explained?.evidence.failure
-      if (failedFills.has(failure?.code)) await discardFilled(plan, target, lost)
-      if (state === 'done') await wanted.afterwards?.({ target, signal: lost }, plan)
+      if (failedFills.has(failure?.code)) await discardFilled(plan, target, locked.signal)
+      if (state === 'done') await wanted.afterwards?.(locked, plan)
       const fault = state === 'done' ? await wanted.finding?.() : undefined
-      const unseen = state === 'done' ? await wanted.unverifiedChecks?.({ target, clock, signal: lost }, plan) : []
+      const unseen = state === 'done' ? await wanted.unverifiedChecks?.(locked, plan) : []
       const unverifiedChecks = state === 'done' ? [...(plan.unverified ?? []), ...(unseen ?? [])] : []
       const action: Action = {
         ...started,
@@ -162,7 +161,7 @@ async function beginAction(
         paragraph: fault ?? withUnverified(explained?.evidence.paragraph, [...unverified, ...unverifiedChecks]),
         finishedAtMs: clock.nowMs(),
       }
-      await writeAction(stored, action)
+      await writeAction(locked, action)
       return { result: { state, action }, entry: action, fault, unverified: unverifiedChecks }
     },
   }

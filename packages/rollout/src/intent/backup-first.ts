@@ -9,15 +9,15 @@ import { backUp } from './back-up.ts'
 import { skipBackupHint } from './release/data/backup-steps.ts'
 import type { BackupPlan, PlannedBackup } from './release/data/plan-backups.ts'
 import { haltsAhead } from './release/halt-height.ts'
-import type { Preparation, PreparationFacts } from './release/release-context.ts'
+import type { Precaution, PrecautionFacts } from './release/release-context.ts'
 
-type Facts = PreparationFacts & BackupPlan & { readonly volumes: Volumes }
+type Facts = PrecautionFacts & BackupPlan & { readonly volumes: Volumes }
 
 /**
  * Takes the planned backups of the components that run, and records them for a rollback. Says what happens to the others.
  * Throws `WINDLASS_BACKUP_FAILED`.
  */
-export const backupFirst: Preparation = async (given) => {
+export const backupFirst: Precaution = async (given) => {
   const { backupPlan, changeContext, isDryRun } = given
   const { volumes } = changeContext.target
   if (backupPlan === undefined || volumes === undefined) return

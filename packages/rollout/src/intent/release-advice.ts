@@ -13,17 +13,15 @@ import { commandOf, commandText } from '../store/command.ts'
 import { flagOf } from '../store/consent.ts'
 import { type Advice, advise } from '../verdict/decision/advise.ts'
 import { refusedStartAdvice } from './refused-start.ts'
+import { describedNow } from './release/gather-facts.ts'
 import type { ReleaseEnd, ReleaseIntent, WantedRelease } from './release/release-context.ts'
 import { type AdvisedRelease, readOutcome } from './release/release-outcome.ts'
-import { describedNow, type RollOutOptions } from './release/roll-out.ts'
 import { skippedBuildAdvice } from './release/rollback-jobs.ts'
 import { resyncAdvice } from './resync-advice.ts'
 import { rollBackWithData } from './roll-back-data.ts'
 
 /** A release that has just ended, and the intents that its advice may name. */
 interface EndedRelease {
-  readonly wanted: WantedRelease
-  readonly options: RollOutOptions
   readonly intent: ReleaseIntent
   readonly ending: Ending<ReleaseEnd>
   readonly verdict: Verdict
@@ -41,7 +39,8 @@ export async function releaseAdvice(context: ChangeContext, ended: EndedRelease)
 }
 
 function stepsOf(advice: Advice, ended: EndedRelease, advised: AdvisedRelease): readonly ProposedStep[] {
-  const { wanted, options, intent, rollbackTo } = ended
+  const { intent, rollbackTo } = ended
+  const { wanted, options } = intent
   const { outcome, working, before, backups } = advised
   if (advice.kind === 'repeat') return [repetition(intent, advice.purpose)]
   if (advice.kind === 'accept-new-data') {
@@ -79,9 +78,10 @@ function stepsOf(advice: Advice, ended: EndedRelease, advised: AdvisedRelease): 
 /** Lists the obstacles that a person must remove before any other step can help. */
 async function repairsOf(
   context: ChangeContext,
-  { wanted, options, intent, ending }: EndedRelease,
+  { intent, ending }: EndedRelease,
   { outcome: { state }, before, releases }: AdvisedRelease,
 ): Promise<readonly ProposedStep[]> {
+  const { wanted, options } = intent
   const { evidence } = ending.result
   if (evidence === undefined) return []
   const stopped = stoppedNeed(evidence.failure.resource, wanted.rendered, evidence.observation)

@@ -1,39 +1,24 @@
-import type { ChangeHeading } from '../change/hold-locks.ts'
 import type { Release } from '../records/release.ts'
 import { commandOf, commandText } from '../store/command.ts'
-import type { ReleaseIntent, WantedRelease } from './release/release-context.ts'
-import { draftRelease, type RollOutOptions } from './release/roll-out.ts'
-import { rerunEvent } from './release/rollback-jobs.ts'
+import { gatherFacts } from './release/gather-facts.ts'
+import { planFromState } from './release/plan-from-state.ts'
+import type { ReleaseIntent, ReleaseOptions, WantedRelease } from './release/release-context.ts'
 import { releaseAdvice } from './release-advice.ts'
 
-export type ReleaseOptions = RollOutOptions & Pick<ChangeHeading, 'command'>
-
-/**
- * Returns the intent that deploys a release, or keeps the previous one on failure. Used by `up`, `deploy`, `set` and
- * `rollback`.
- */
+/** Returns the intent that `runRelease` carries out. */
 export function releaseIntent(wanted: WantedRelease, options: ReleaseOptions = {}): ReleaseIntent {
-  const { command } = options
-  return {
+  const { command, reruns = [] } = options
+  const intent: ReleaseIntent = {
     what: command ? commandText(command) : wanted.intent.kind,
     command,
     supersedes: true,
-    draft: (changeContext, drafting) => draftRelease(changeContext, wanted, { ...options, ...drafting }),
-    advise: (changeContext, ending, verdict) =>
-      releaseAdvice(changeContext, {
-        wanted,
-        options,
-        intent: releaseIntent(wanted, options),
-        ending,
-        verdict,
-        rollbackTo,
-      }),
-    retry({ emit, clock }, { reruns = [] }) {
-      if (reruns.length === 0) return undefined
-      emit(rerunEvent(reruns, clock.nowMs()))
-      return releaseIntent(wanted, { ...options, reruns: [...(options.reruns ?? []), ...reruns] })
-    },
+    wanted,
+    options,
+    draft: async (changeContext, drafting) => planFromState(await gatherFacts(changeContext, intent, drafting)),
+    advise: (changeContext, ending, verdict) => releaseAdvice(changeContext, { intent, ending, verdict, rollbackTo }),
+    withReruns: (components) => releaseIntent(wanted, { ...options, reruns: [...reruns, ...components] }),
   }
+  return intent
 }
 
 /** Converts an earlier release into the desired state of a rollback. */

@@ -31,6 +31,7 @@ import { type ActionFacts, type ActionResult, actionIntent } from './action-inte
 import { appliedRendered } from './applied-rendered.ts'
 import { inSequence } from './plan-restore.ts'
 import type { DeployResult, ReleaseIntent } from './release/release-context.ts'
+import { runRelease } from './release/run-release.ts'
 import { verifyRelease } from './release/verify-release.ts'
 import { type ClientHandling, leaveClientsStopped, startOperations } from './restore-clients.ts'
 import { planRestores } from './restore-volumes.ts'
@@ -69,7 +70,7 @@ export async function rollBackWithData(
   if (options.isDryRun) {
     const id = restoreIdOf(open?.what === heading.what ? open : { startedAtMs: changeContext.clock.nowMs() })
     const { intent, restored } = await dataIntent(changeContext, rollback, id)
-    const programs = await change(changeContext, rollback.programs(restored), options)
+    const programs = await runRelease(changeContext, rollback.programs(restored), options)
     return { programs, data: await change(changeContext, intent, options) }
   }
 
@@ -87,7 +88,7 @@ export async function rollBackWithData(
       return { data }
     }
     await hold.open()
-    const programs = await change(held, rollback.programs(restored), { consents })
+    const programs = await runRelease(held, rollback.programs(restored), { consents })
     if (programs.state !== 'deployed' && programs.state !== 'unchanged') return { data, programs }
     const clients = await finishClients(held, rollback, components)
     if (clients && clients.state !== 'done' && clients.state !== 'unchanged') return { data: clients }

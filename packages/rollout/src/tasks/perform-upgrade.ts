@@ -3,10 +3,10 @@ import { describeError } from '@windlass/errors/describe-error'
 import { mayFail } from '@windlass/errors/may-fail'
 import { firstLine } from '@windlass/interfaces/log-text'
 import { parseStack } from '@windlass/stack/stack'
-import { change } from '../change/change.ts'
 import { observeChains } from '../findings/observe-chains.ts'
 import { backupFirst } from '../intent/backup-first.ts'
-import type { Preparation } from '../intent/release/release-context.ts'
+import type { Precaution } from '../intent/release/release-context.ts'
+import { runRelease } from '../intent/release/run-release.ts'
 import { releaseIntent } from '../intent/release-intent.ts'
 import { readRecentReleases } from '../records/history.ts'
 import {
@@ -60,25 +60,25 @@ async function deployUpgrade(
   const { watch } = watching
   const { description, rendered } = upgradedRelease(prepared, base)
   const stack = parseStack(description)
-  const announce: Preparation = () => {
+  const announce: Precaution = () => {
     const title = `The chain has halted at height ${prepared.height}, and the watcher upgrades ${Object.keys(prepared.settings).join(', ')}.`
 
     watch.announce({ type: 'release', severity: 'info', title, text: `It was prepared by ${prepared.by}.` })
   }
   using handover = untilCancelled(watching, prepared, signal)
   const backups = prepared.backsUp ? [backupIfPossible(watching, backupFirst, handover.signal)] : []
-  const preparations = hasBegun(prepared, [base]) ? [] : [announce, ...backups]
+  const precautions = hasBegun(prepared, [base]) ? [] : [announce, ...backups]
   const intent = releaseIntent(
     { description: stack, rendered, environment: base.environment, intent: { kind: 'deploy' } },
     {
-      preparations,
+      precautions,
       backsUp: prepared.backsUp,
       dueUpgrade: { prepared, base: base.number },
       say: (line) => watching.logger.info(line),
       command: commandOf('deploy'),
     },
   )
-  return (await change(actionContext(watching, handover.signal), intent)).release
+  return (await runRelease(actionContext(watching, handover.signal), intent)).release
 }
 
 /** Watches for cancellation of the upgrade. The release may wait indefinitely for its network, so this lets an operator free the lock. */
@@ -95,7 +95,7 @@ function untilCancelled(watching: Watching, prepared: PreparedUpgrade, stop: Abo
 }
 
 /** Wraps a backup so that its failure does not stop the upgrade. No operator is there to fix it, and a lagging validator is penalised. */
-function backupIfPossible({ watch }: Watching, backUp: Preparation, signal: AbortSignal): Preparation {
+function backupIfPossible({ watch }: Watching, backUp: Precaution, signal: AbortSignal): Precaution {
   return async (facts) => {
     try {
       await backUp(facts)

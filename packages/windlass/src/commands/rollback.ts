@@ -1,7 +1,6 @@
 import { mayFail } from '@windlass/errors/may-fail'
 import { breakingMigrationOf, breakingMigrationText } from '@windlass/rollout/breaking-migration'
 import type { ChangeOptions } from '@windlass/rollout/change'
-import { change } from '@windlass/rollout/change'
 import type { ChangeContext } from '@windlass/rollout/change-context'
 import type { Command } from '@windlass/rollout/command'
 import { commandOf, commandText } from '@windlass/rollout/command'
@@ -11,8 +10,7 @@ import { isHalfway, latestRelease, readHistory } from '@windlass/rollout/history
 import type { OutputReplacement } from '@windlass/rollout/plan'
 import type { Release } from '@windlass/rollout/release'
 import { backupsFor, newerDataNote, retryWarnings } from '@windlass/rollout/release-backups'
-import type { DeployResult, ReleaseIntent, WantedRelease } from '@windlass/rollout/release-context'
-import type { ReleaseOptions } from '@windlass/rollout/release-intent'
+import type { DeployResult, ReleaseIntent, ReleaseOptions, WantedRelease } from '@windlass/rollout/release-context'
 import { returnTo } from '@windlass/rollout/release-intent'
 import type { ClientHandling } from '@windlass/rollout/restore-clients'
 import { releaseToRepair, rollBackWithData } from '@windlass/rollout/roll-back-data'
@@ -21,6 +19,7 @@ import {
   doubtfulReleaseWarnings,
   rollbackDestination,
 } from '@windlass/rollout/rollback-destination'
+import { runRelease } from '@windlass/rollout/run-release'
 import { migratedVerdict, readVerdicts } from '@windlass/rollout/verdicts'
 import { currentNameOf } from '@windlass/stack/former-name'
 import { stackSchema } from '@windlass/stack/stack'
@@ -182,13 +181,13 @@ async function rollBackPrograms(rollback: Rollback): Promise<CommandResult> {
   const { flags, changeContext, changeOptions } = rollback
   const timeoutMs = flags.timeout === undefined ? undefined : flags.timeout * 1_000
   const intent = rollback.intentWith({ confirmations: confirmationsOf(rollback, flags.yes === true), timeoutMs })
-  return resultOfPrograms(rollback, await change(changeContext, intent, changeOptions))
+  return resultOfPrograms(rollback, await runRelease(changeContext, intent, changeOptions))
 }
 
 /** Performs `--emergency`: deletes and recreates every workload, without asking for confirmation. */
 async function recreatePrograms(rollback: Rollback): Promise<CommandResult> {
   const intent = rollback.intentWith({ confirmations: confirmationsOf(rollback, true), recreate: true })
-  return resultOfPrograms(rollback, await change(rollback.changeContext, intent, rollback.changeOptions))
+  return resultOfPrograms(rollback, await runRelease(rollback.changeContext, intent, rollback.changeOptions))
 }
 
 function confirmationsOf(rollback: Rollback, yes: boolean) {

@@ -2,7 +2,7 @@ import type { CommandWords } from '@windlass/rollout/advice'
 import { readHistory } from '@windlass/rollout/history'
 import { runsJob } from '@windlass/rollout/job-runs'
 import { migratorsOf } from '@windlass/rollout/may-migrate'
-import type { Preparation, PreparationFacts } from '@windlass/rollout/release-context'
+import type { Precaution, PrecautionFacts } from '@windlass/rollout/release-context'
 import { type Commit, commitText, readReleaseDetails } from '@windlass/rollout/release-details'
 import { takenBackWarnings } from '@windlass/rollout/taken-back'
 import type { CommandContext } from '../command.ts'
@@ -46,7 +46,7 @@ export function confirmOlderCheckout(
   standing: CheckoutStanding,
   deploy: { readonly commit: Commit | undefined; readonly yes: boolean; readonly words: CommandWords },
   context: CommandContext,
-): Preparation {
+): Precaution {
   return async (facts) => {
     const { plan, releases, isDryRun, say } = facts
     const lacking = lackingCommitText(standing)
@@ -64,7 +64,7 @@ export function confirmOlderCheckout(
 }
 
 /** A shallow clone knows no earlier commit, and an amended one has left the history. So only the releases can show a step back. */
-async function undoesRelease(facts: PreparationFacts, commit: Commit | undefined): Promise<boolean> {
+async function undoesRelease(facts: PrecautionFacts, commit: Commit | undefined): Promise<boolean> {
   const { changeContext, current: running, description, plan } = facts
   if (running === undefined) return false
   const stored = { records: changeContext.target.records, signal: changeContext.signal }

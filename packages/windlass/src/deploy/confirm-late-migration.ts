@@ -1,6 +1,6 @@
 import { lateMigrationAfter, readMigrations } from '@windlass/rollout/breaking-migration'
 import type { Release } from '@windlass/rollout/release'
-import type { Preparation } from '@windlass/rollout/release-context'
+import type { Precaution } from '@windlass/rollout/release-context'
 import type { CommandContext } from '../command.ts'
 import { confirmRisk } from './confirm-risk.ts'
 
@@ -9,7 +9,7 @@ export function confirmLateMigration(
   { number, releases }: { readonly number: number; readonly releases: readonly Release[] },
   yes: boolean,
   context: CommandContext,
-): Preparation {
+): Precaution {
   return async ({ changeContext, isDryRun, say }) => {
     const destination = releases.find((release) => release.number === number)
     const migrating =

@@ -1,9 +1,9 @@
 import { resolve } from 'node:path'
-import { change } from '@windlass/rollout/change'
 import { type Command, commandOf } from '@windlass/rollout/command'
 import { consentsOf } from '@windlass/rollout/consent'
 import type { DeployResult } from '@windlass/rollout/release-context'
 import type { RolloutEvent } from '@windlass/rollout/rollout-event'
+import { runRelease } from '@windlass/rollout/run-release'
 import { storedStack } from '@windlass/stack/stored-stack'
 import { confirmTakeover } from '../compose/compose-takeover.ts'
 import { commandWords } from '../load/command-words.ts'
@@ -64,7 +64,7 @@ export async function deployStack(options: DeployOptions): Promise<DeployResult>
     rollbackOnFailure: flags.rollback ?? true,
     timeoutMs: flags.timeout === undefined ? undefined : flags.timeout * 1_000,
   })
-  const result = await change({ ...changeContext, hold: options.hold }, deploy, {
+  const result = await runRelease({ ...changeContext, hold: options.hold }, deploy, {
     consents: consentsOf(flags),
     isDryRun: flags.dryRun,
   })

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { changedGenesisFiles } from '@windlass/rollout/genesis-rule'
 import { latestRelease } from '@windlass/rollout/history'
-import type { Preparation } from '@windlass/rollout/release-context'
+import type { Precaution } from '@windlass/rollout/release-context'
 import { checkedWorkloads } from '@windlass/stack/checked-workloads'
 import type { Component } from '@windlass/stack/component'
 import { backupWarnings, forgottenAlerts } from '@windlass/stack/loss-warnings'
@@ -36,7 +36,7 @@ export function chartsWithSameValues({ components }: Stack, earlier: Stack | und
 }
 
 /** Warns, in a plan and before a release begins, of what it may lose for good. */
-export function lossWarnings(stack: Stack, warn: (text: string) => void): Preparation {
+export function lossWarnings(stack: Stack, warn: (text: string) => void): Precaution {
   return ({ plan, releases, current, rendered, observation, isDryRun, say }) => {
     const latest = stackSchema.safeParse(latestRelease(releases)?.description).data
     const running = current?.rendered.resources ?? []

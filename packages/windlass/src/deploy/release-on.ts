@@ -1,8 +1,14 @@
 import { backupFirst } from '@windlass/rollout/backup-first'
 import { tryCopies } from '@windlass/rollout/copies-access'
 import { expectedRelease, readUsableReleases } from '@windlass/rollout/history'
-import type { DeployResult, Preparation, ReleaseIntent, WantedRelease } from '@windlass/rollout/release-context'
-import { type ReleaseOptions, releaseIntent } from '@windlass/rollout/release-intent'
+import type {
+  DeployResult,
+  Precaution,
+  ReleaseIntent,
+  ReleaseOptions,
+  WantedRelease,
+} from '@windlass/rollout/release-context'
+import { releaseIntent } from '@windlass/rollout/release-intent'
 import { heldPodsOf } from '@windlass/rollout/unused-changes'
 import { parseStack, stackSchema } from '@windlass/stack/stack'
 import type { CommandContext } from '../command.ts'
@@ -44,14 +50,14 @@ export async function releaseOn(
   )
     warnings.push(...permitted.standingWarnings)
   const stack = wanted.description === null ? undefined : parseStack(wanted.description)
-  const cancel: Preparation = ({ isDryRun }) => (isDryRun ? undefined : cancelUpgrade(place))
+  const cancel: Precaution = ({ isDryRun }) => (isDryRun ? undefined : cancelUpgrade(place))
   const backsUp = stack !== undefined && flags.backup !== false
-  const preparations = [
+  const precautions = [
     ...(stack ? [lossWarnings(stack, (text) => sayWarningLines([text], context))] : []),
     ...(backsUp ? [tryCopies, backupFirst] : []),
     ...(flags.cancelUpgrade ? [cancel] : []),
   ]
-  return (options) => releaseIntent({ ...wanted, rendered, warnings }, { ...options, preparations, backsUp, say })
+  return (options) => releaseIntent({ ...wanted, rendered, warnings }, { ...options, precautions, backsUp, say })
 }
 
 /** Returns the settings from which the namespace, its rules and its priority classes are made, as text. */

@@ -1,5 +1,5 @@
 import { runsJob } from '@windlass/rollout/job-runs'
-import type { Preparation } from '@windlass/rollout/release-context'
+import type { Precaution } from '@windlass/rollout/release-context'
 import { undoneJobs } from '@windlass/rollout/restored-jobs'
 import type { DescribedRelease } from '@windlass/target/holders-of'
 import type { CommandContext } from '../command.ts'
@@ -9,7 +9,7 @@ import { confirmRisk } from './confirm-risk.ts'
  * Warns before a release runs a job whose migrations a restore has taken back, and asks in a terminal. One of them may have been the
  * reason for that restore. Throws `WINDLASS_DECLINED`.
  */
-export function confirmRepeatedMigrations(yes: boolean, context: CommandContext): Preparation {
+export function confirmRepeatedMigrations(yes: boolean, context: CommandContext): Precaution {
   return async ({ changeContext, plan, rendered, description, current, releases, isDryRun, say }) => {
     const jobs = rendered.workloads
       .filter(({ component, rolling }) => rolling.kind === 'once' && runsJob(plan, component, releases))

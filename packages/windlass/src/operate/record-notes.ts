@@ -8,7 +8,6 @@ export async function recordNotes(stored: StoredRecords): Promise<readonly strin
   if (!names.every(isDefined))
     await Promise.all([
       import('@windlass/cluster/confirmations'),
-      import('@windlass/rollout/change'),
       import('@windlass/rollout/release-intent'),
       import('@windlass/rollout/release-backups'),
       import('@windlass/rollout/roles'),

@@ -5,13 +5,13 @@ import { isJobWorkload, type Rendered, type Resource } from '@windlass/target/re
 import type { Target } from '@windlass/target/target'
 import { currentRelease, isHalfway, lastWorking, readHistory } from '../../records/history.ts'
 import { refuseMissingPrograms } from '../../safety/release/program-rule.ts'
-import type { Preparation, PreparationFacts } from './release-context.ts'
+import type { Precaution, PrecautionFacts } from './release-context.ts'
 
 /**
  * Builds the release directories while the old version serves, and prunes old ones. Throws `ROLLOUT_BUILD_TIMEOUT`, and
  * `ROLLOUT_PROGRAM_MISSING` if the builds have not supplied a program.
  */
-export const buildFirst: Preparation = async (facts) => {
+export const buildFirst: Precaution = async (facts) => {
   const { changeContext, plan, isDryRun, timeoutMs, say: report } = facts
   const { builds } = changeContext.target
   if (builds === undefined || plan.intent.kind === 'rollback') return
@@ -41,7 +41,7 @@ export const buildFirst: Preparation = async (facts) => {
 }
 
 /** Returns the resources to which a rollback may lead, whether this release succeeds or fails. */
-async function rollbackTargets({ changeContext, releases: known }: PreparationFacts): Promise<readonly Resource[]> {
+async function rollbackTargets({ changeContext, releases: known }: PrecautionFacts): Promise<readonly Resource[]> {
   const { target, signal } = changeContext
   const { releases } = await readHistory({ records: target.records, signal, known })
   const good = releases.filter((release) => release.status === 'deployed' && !isHalfway(release, releases))

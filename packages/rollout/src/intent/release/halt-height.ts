@@ -6,7 +6,7 @@ import { haltHeightIn } from '../../plan/chain-gate.ts'
 import type { Release } from '../../records/release.ts'
 import { haltRefusal } from '../../safety/release/halt-rules.ts'
 import { type Halt, HaltWatch } from './halt-watch.ts'
-import type { Preparation, PreparationFacts } from './release-context.ts'
+import type { Precaution, PrecautionFacts } from './release-context.ts'
 
 /** The halts of a release that none of the recent `releases` has reached. */
 export function haltsAhead(rendered: Rendered, releases: readonly Pick<Release, 'rendered'>[]): readonly Halt[] {
@@ -18,7 +18,7 @@ export function haltsAhead(rendered: Rendered, releases: readonly Pick<Release, 
 }
 
 /** Waits until each chain with a new `upgrade` has halted at its height. Changes nothing. Throws `ROLLOUT_HALT_HEIGHT`. */
-export const awaitHaltHeights: Preparation = async (options) => {
+export const awaitHaltHeights: Precaution = async (options) => {
   const { rendered, releases, plan, isDryRun, say } = options
   // A rollback returns to a release of the history, whose chains have reached its heights.
   if (plan.intent.kind === 'rollback') return
@@ -46,7 +46,7 @@ export const awaitHaltHeights: Preparation = async (options) => {
 const sayEveryMs = 60_000
 
 /** A plan looks only once. */
-async function watchHalt({ changeContext, isDryRun, say }: PreparationFacts, halt: Halt): Promise<GateState> {
+async function watchHalt({ changeContext, isDryRun, say }: PrecautionFacts, halt: Halt): Promise<GateState> {
   const { target, clock, signal } = changeContext
   const watch = new HaltWatch(halt)
   let observation = await target.observe({ isQuick: true, signal })

@@ -1,5 +1,6 @@
 import { mayFail } from '@windlass/errors/may-fail'
 import { builtCommit, version } from '@windlass/interfaces/version'
+import type { LockedTarget } from '../../change/change-context.ts'
 import type { PastMigration } from '../../records/breaking-migration.ts'
 import { latestRelease, readRelease, writeRelease } from '../../records/history.ts'
 import type { Release } from '../../records/release.ts'
@@ -31,8 +32,7 @@ export async function startRelease(
   context: LockedContext,
   { releases, recovered, details, migrations = [], ...started }: StartedRelease,
 ): Promise<Release> {
-  const { target, clock, emit, lost: signal, environment, holder: by } = context
-  const { records } = target
+  const { clock, emit, locked, environment, holder: by } = context
   for (const killed of releases.filter(({ status }) => status === 'running')) {
     const atMs = clock.nowMs()
     const paragraph = [
@@ -40,14 +40,14 @@ export async function startRelease(
       ...migrationRemarks(migrations.filter(({ release }) => release === killed.number)),
     ].join('\n')
     const release: Release = { ...killed, status: 'interrupted', finishedAtMs: atMs, paragraph }
-    await writeRelease({ records, signal, release })
+    await writeRelease({ ...locked, release })
     emit({ type: 'release-taken-over', release: killed.number, atMs })
   }
-  if (recovered) await writeRelease({ records, signal, release: recovered })
+  if (recovered) await writeRelease({ ...locked, release: recovered })
   const release: Release = { ...started, status: 'running', environment, by, createdAtMs: clock.nowMs() }
-  await writeRelease({ records, signal, release })
+  await writeRelease({ ...locked, release })
   // No release, and above all no rollback, fails because its details cannot be stored.
-  await recordDetails(context, release, { releases, details }).catch(mayFail({ signal }))
+  await recordDetails(locked, release, { releases, details }).catch(mayFail({ signal: locked.signal }))
   const commit = details?.commit && commitText(details.commit)
   const changes = releaseChanges(release, releases)
   emit({
@@ -63,11 +63,10 @@ export async function startRelease(
 
 /** A rollback and `set` deploy no files, so they have the commit of the release that they are made from. */
 async function recordDetails(
-  { target: { records }, lost: signal }: LockedContext,
+  stored: LockedTarget,
   release: Release,
   { releases, details }: Pick<StartedRelease, 'releases' | 'details'>,
 ): Promise<void> {
-  const stored = { records, signal }
   const { intent } = release
   let origin = intent.kind === 'set' ? latestRelease(releases) : undefined
   if (intent.kind === 'rollback') origin = (await readRelease({ ...stored, number: intent.to })).release
@@ -77,9 +76,9 @@ async function recordDetails(
 
 /** Records and reports the end of a release. */
 export async function finishRelease(context: LockedContext, release: Release): Promise<Release> {
-  const { target, clock, lost, emit } = context
+  const { clock, locked, emit } = context
   const finished = { ...release, finishedAtMs: clock.nowMs() }
-  await writeRelease({ records: target.records, signal: lost, release: finished })
+  await writeRelease({ ...locked, release: finished })
   const { number, status, finishedAtMs } = finished
   emit({ type: 'release-finished', release: number, status, atMs: finishedAtMs })
   return finished

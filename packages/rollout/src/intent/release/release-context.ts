@@ -4,16 +4,21 @@ import type { Observation } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
 import type { Changed } from '../../change/change.ts'
 import type { ChangeContext, HeldChangeContext } from '../../change/change-context.ts'
-import type { DraftOptions, Intent } from '../../change/intent.ts'
+import type { ChangeHeading } from '../../change/hold-locks.ts'
+import type { ChangeRequest, Draft, DraftOptions, Proposal } from '../../change/intent.ts'
 import type { Evidence } from '../../findings/collect-evidence.ts'
 import type { Aftermath } from '../../findings/paragraph.ts'
-import type { Plan, ReleasePurpose } from '../../plan/plan.ts'
+import type { Operation, Plan, ReleasePurpose } from '../../plan/plan.ts'
 import type { FactRecorder } from '../../records/fact-recorder.ts'
+import type { UsableHistory } from '../../records/history.ts'
+import type { Journal } from '../../records/journal.ts'
 import type { Release } from '../../records/release.ts'
 import type { ReleaseDetails } from '../../records/release-details.ts'
+import type { Migrations } from '../../run/migrations.ts'
 import type { Checked } from '../../safety/check-plan.ts'
-import type { ReleaseFacts } from '../../safety/release/release-facts.ts'
+import type { DueUpgrade, ReleaseFacts } from '../../safety/release/release-facts.ts'
 import type { DecidedFault } from '../../verdict/decision/circumstances.ts'
+import type { Circumstances } from '../../verdict/decision/decide.ts'
 import type { BackupPlan } from './data/plan-backups.ts'
 
 /** A change context whose lock is held, with the environment that its releases are recorded for. */
@@ -43,6 +48,19 @@ export interface ReleaseRun extends LockedContext {
   readonly facts: FactRecorder
   /** Whether the same change has replaced data before this release began. */
   readonly followsRestore: boolean
+  /** What keeps the release from being rolled back, whatever its fault is. */
+  readonly obstacles: Pick<Circumstances, 'isPastHalt' | 'followsRestore' | 'onlyResumes' | 'isRollbackOff'>
+  readonly journal: Journal
+  readonly migrations: Migrations
+  /**
+   * The removals of obsolete resources, which run after the result is recorded. The release is final by then, so a rollback never has to
+   * recreate them. If they are interrupted, the next release completes them.
+   */
+  readonly removals: readonly Operation[]
+  /** Limits the plan and its confirmation, not a rollback. */
+  readonly timeoutMs: number | undefined
+  /** Whether no release was running before. */
+  readonly isFirst: boolean
 }
 
 /** Says how a release has ended. */
@@ -62,14 +80,74 @@ export interface ReleaseEnd {
   readonly reruns?: readonly string[] | undefined
 }
 
-export type ReleaseIntent = Intent<Plan, ReleaseEnd>
+export interface ReleaseOptions extends Pick<ChangeHeading, 'command'> {
+  /**
+   * `applied` returns once everything is applied: a failure is not rolled back, and what the release no longer contains stays
+   * until it is verified. `verified` is the default.
+   */
+  readonly until?: 'applied' | 'verified' | undefined
+  /** Roll back to the last good release if this one fails; the default. */
+  readonly rollbackOnFailure?: boolean
+  /** Steps that run before the builds. `precautions` run after them. */
+  readonly confirmations?: readonly Precaution[]
+  readonly precautions?: readonly Precaution[]
+  /** Whether to plan backups of the data that the release may migrate. The precaution `backupFirst` takes those that precede it. */
+  readonly backsUp?: boolean | undefined
+  /** Shows what the release waits for before it begins. */
+  readonly say?: ((line: string) => void) | undefined
+  /** The watcher has seen the chains of this upgrade halt, so that the release need not wait for that. */
+  readonly dueUpgrade?: DueUpgrade
+  /** The ids of resources whose data this change has restored. Such a release is not rolled back. */
+  readonly restored?: readonly string[] | undefined
+  /** A rollback runs the jobs of these components, although they are assumed to migrate. */
+  readonly reruns?: readonly string[]
+  /** Whether changed jobs keep their outputs instead of running again. */
+  readonly keepsOutputs?: boolean | undefined
+  /** Jobs that always keep their outputs, because they are returning to the version that wrote them. */
+  readonly revertedJobs?: readonly string[] | undefined
+  /** Time limit for all operations together. */
+  readonly timeoutMs?: number | undefined
+  /**
+   * Remove every workload, except its data, before it is applied. Nothing serves meanwhile, and lost replicas are given
+   * up.
+   */
+  readonly recreate?: boolean
+  /**
+   * Whether this release resumes a stopped one. If so, a failure leaves the working components running, whereas a
+   * failed first release is removed entirely.
+   */
+  readonly continues?: ((stopped: Release) => boolean) | undefined
+  /** Whether the release starts what was stopped through Docker, unless that may sign. */
+  readonly resumes?: boolean
+  /** Number of releases that the history keeps; by default 20. */
+  readonly keepReleases?: number
+}
+
+/** A request to deploy a release, or to keep the previous one on failure. `up`, `deploy`, `set` and `rollback` make one. */
+export interface ReleaseIntent extends ChangeRequest<ReleaseDraft, ReleaseEnd> {
+  readonly wanted: WantedRelease
+  readonly options: ReleaseOptions
+  /** Returns the same intent, which also runs the jobs of these components. */
+  withReruns(components: readonly string[]): ReleaseIntent
+}
+
+export interface ReleaseDraft extends Draft<Plan> {
+  /** What the safety rules and the precautions may know. */
+  readonly facts: Omit<ReleaseFacts, 'plan'>
+  readonly history: UsableHistory
+  /** The running state as a release, if the history does not describe it. */
+  readonly recovered: Release | undefined
+  readonly backupPlan: BackupPlan | undefined
+}
+
+export type ReleaseProposal = Proposal<Plan, ReleaseDraft>
 
 export type DeployResult = Changed<Plan, ReleaseEnd>
 
 /** A release does this between its check and its first operation. In a dry run it only says what it would do. */
-export type Preparation = (facts: PreparationFacts) => void | Promise<void>
+export type Precaution = (facts: PrecautionFacts) => void | Promise<void>
 
-export interface PreparationFacts extends ReleaseFacts, DraftOptions {
+export interface PrecautionFacts extends ReleaseFacts, DraftOptions {
   readonly changeContext: ChangeContext
   readonly backupPlan?: BackupPlan | undefined
   say(line: string): void

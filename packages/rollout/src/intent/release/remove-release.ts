@@ -5,7 +5,7 @@ import { isSetValuesId, type Resource } from '@windlass/target/resource'
 import { type Changed, change } from '../../change/change.ts'
 import type { ChangeContext } from '../../change/change-context.ts'
 import { headingOf } from '../../change/hold-locks.ts'
-import type { Begun, Draft } from '../../change/intent.ts'
+import type { IntentDraft, Recorded } from '../../change/intent.ts'
 import { sentence } from '../../findings/finding.ts'
 import { chainGateOf } from '../../plan/chain-gate.ts'
 import { releaseOperations } from '../../plan/operation-effect.ts'
@@ -31,9 +31,9 @@ import { forgetKeyChecks } from '../../safety/keys/unchecked-keys.ts'
 import { readSituation } from '../../safety/read-situation.ts'
 import { removalRules } from '../../safety/release/removal-rules.ts'
 import { endedStopWarnings } from '../../safety/unnamed-starts.ts'
+import { remarksOn } from './end-release.ts'
 import { finishRelease, startRelease } from './record-release.ts'
 import type { LockedContext } from './release-context.ts'
-import { remarksOn } from './run-release.ts'
 import { settledObservation } from './settled-observation.ts'
 
 export interface RemoveOptions extends ChangeContext {
@@ -81,7 +81,7 @@ export async function removeRelease(options: RemoveOptions): Promise<RemoveResul
   return change(options, { what, command, draft })
 }
 
-async function draftRemoval(options: RemoveOptions): Promise<Draft<Plan, RemovalEnd>> {
+async function draftRemoval(options: RemoveOptions): Promise<IntentDraft<Plan, RemovalEnd>> {
   const prepared = await prepareRemoval(options, options.signal)
   const {
     plan,
@@ -97,19 +97,19 @@ async function draftRemoval(options: RemoveOptions): Promise<Draft<Plan, Removal
     plan: { ...plan, warnings: [...plan.warnings, ...hidden, ...upgrades, ...endedStops] },
     situation,
     rules: removalRules({ changeContext: options, observation, releases }, options.leaves),
-    begin: async (changeContext) => {
+    record: async (changeContext) => {
       if (isRemoved(prepared)) return { result: { state: 'unchanged' }, verdict: verified }
       await forgetKeyChecks(changeContext).catch(mayFail({ signal: changeContext.signal }))
-      return beginRemoval({ ...options, ...changeContext }, prepared)
+      return recordRemoval({ ...options, ...changeContext }, prepared)
     },
   }
 }
 
-async function beginRemoval(
+async function recordRemoval(
   context: LockedContext & RemoveOptions,
   { plan, history, left }: PreparedRemoval,
-): Promise<Begun<RemovalEnd>> {
-  const { target, clock, lost } = context
+): Promise<Recorded<RemovalEnd>> {
+  const { target, lost, locked } = context
   const { releases } = history
   const release = await startRelease(context, {
     releases,
@@ -123,22 +123,22 @@ async function beginRemoval(
   // Objects that a good release has adopted stay as it left them.
   const ids = new Set(context.leaves ? lastDeployed(releases)?.rendered.resources.map(({ id }) => id) : [])
   if (ids.size > 0) await target.completeAdoption?.({ ids, signal: lost })
-  const journal = new Journal({ records: target.records, clock, signal: lost, release: release.number })
-  const finish = (changes: Partial<Release>) => finishRelease(context, { ...release, ...changes })
+  const journal = new Journal({ ...locked, release: release.number })
+  const recordEnd = (changes: Partial<Release>) => finishRelease(context, { ...release, ...changes })
   return {
     settings: { stage: 'removal', release, previous: expectedRelease(releases), journal, confirms: { ...plan, left } },
-    async end({ ran }) {
+    async finish({ ran }) {
       if (ran.state === 'completed') {
-        const entry = await finish({ status: 'removed', ...remarksOn(ran.left) })
+        const entry = await recordEnd({ status: 'removed', ...remarksOn(ran.left) })
         return { result: { state: 'removed', release: entry }, entry }
       }
       if (ran.state === 'interrupted') {
-        const entry = await finish({ status: 'interrupted' })
+        const entry = await recordEnd({ status: 'interrupted' })
         return { result: { state: 'interrupted', release: entry }, entry }
       }
       const { failure } = ran
       const hint = failure.hint ?? 'Run the command again; it continues with the rest.'
-      const entry = await finish({
+      const entry = await recordEnd({
         status: 'failed',
         failure,
         paragraph: `The removal stopped: ${sentence(failure.detail)} ${hint}`,

@@ -4,7 +4,7 @@ import { mayFail } from '@windlass/errors/may-fail'
 import { objectName } from '@windlass/target/object-traits'
 import type { Observation } from '@windlass/target/observation'
 import { change } from '../../change/change.ts'
-import type { Draft } from '../../change/intent.ts'
+import type { IntentDraft } from '../../change/intent.ts'
 import { observeChains } from '../../findings/observe-chains.ts'
 import type { Aftermath } from '../../findings/paragraph.ts'
 import { releaseOperations } from '../../plan/operation-effect.ts'
@@ -14,7 +14,6 @@ import { planRemoval } from '../../plan/release/plan-removal.ts'
 import { failedBefore, notReadyBefore, serves } from '../../plan/replica-state.ts'
 import { withUnverified } from '../../plan/unverified.ts'
 import { adoptedIn, writeRelease } from '../../records/history.ts'
-import type { Journal } from '../../records/journal.ts'
 import { changedBy, keptReason, type Release } from '../../records/release.ts'
 import type { Measurement } from '../../routes/measurement.ts'
 import type { Failure, RolloutEvent } from '../../run/rollout-event.ts'
@@ -42,9 +41,8 @@ export interface FailureEnd {
   readonly testRequests?: Measurement | undefined
 }
 
-/** A failed release, with its events and journal. */
+/** A failed release, with its events. */
 export interface FailedRun extends ReleaseRun {
-  readonly journal: Journal
   readonly events: readonly RolloutEvent[]
   readonly measuredUntilMs?: number | undefined
   /** The components whose jobs the rollback runs, even though they are assumed to be migrations. */
@@ -108,31 +106,30 @@ function failedAttempt({ release, fallback }: FailedRun, why: string, failure?: 
   return { status: 'rollback-failed', release, aftermath, isErroneous }
 }
 
-async function draftRollBack(run: FailedRun): Promise<Draft<Plan, { readonly attempt: Attempt }>> {
-  const { target, clock, emit, lost, journal } = run
-  const context = { target, clock, signal: lost }
+async function draftRollBack(run: FailedRun): Promise<IntentDraft<Plan, { readonly attempt: Attempt }>> {
+  const { clock, emit, lost, locked, journal } = run
   const restorable = run.fallback && (await restorableNow(run, run.fallback.release))
   for (const chain of restorable?.kept ?? [])
     emit({ type: 'chain-kept', component: chain.component, reason: keptReason(chain), atMs: clock.nowMs() })
 
-  const observation = await settledObservation(context, restorable?.release.rendered.resources ?? [])
+  const observation = await settledObservation(locked, restorable?.release.rendered.resources ?? [])
   const known = { wanted: restorable?.release, releases: [...run.releases, run.release], observation }
   // The release has already waited for its migrations. A new check could not tell which unresponsive replicas had
   // answered before.
-  const situation = await readSituation(context, { ...known, ignoresMigrations: true })
+  const situation = await readSituation(locked, { ...known, ignoresMigrations: true })
   const untouched = untouchedHotFixes(restorable?.release, observation)
   const differences = (observation.differences ?? []).filter(({ id }) => !untouched.has(id))
   return {
     plan: planRollBack(run, restorable, { ...situation, observation: { ...situation.observation, differences } }),
     situation,
     mayRunInPart: () => true,
-    async begin(_changeContext, plan) {
+    async record(_changeContext, plan) {
       const release = {
         ...run.release,
         rollback: { to: run.fallback?.release.number, operations: releaseOperations(plan.operations) },
       }
       // A failed write, for example because of a quota, must not prevent restoring service.
-      await writeRelease({ records: target.records, signal: lost, release }).catch(mayFail({ signal: lost }))
+      await writeRelease({ ...locked, release }).catch(mayFail({ signal: lost }))
       const confirms =
         plan.obstacles.length > 0
           ? undefined
@@ -147,7 +144,7 @@ async function draftRollBack(run: FailedRun): Promise<Draft<Plan, { readonly att
           confirms,
           measuredUntilMs: run.measuredUntilMs,
         },
-        end: async (trace) => ({
+        finish: async (trace) => ({
           result: { attempt: await endRollBack({ ...run, release, plan }, restorable, trace) },
         }),
       }
@@ -176,7 +173,7 @@ async function endRollBack(
   restorable: RestorableRelease | undefined,
   { ran, unverified, events }: Trace,
 ): Promise<Attempt> {
-  const { target, lost, release, plan } = run
+  const { locked, release, plan } = run
   const fallback = run.fallback?.release
   const to = fallback?.number
   if (plan.obstacles.length > 0) return failedAttempt(run, refusalsInWords({ ...plan, refusals: plan.obstacles }))
@@ -185,7 +182,7 @@ async function endRollBack(
   if (ran.state === 'failed') {
     const { failure } = ran
     const rollback = restorable && { destination: restorable.release, current: run.current }
-    const missedJobs = rollback ? await jobsToRerun({ target, signal: lost }, rollback, { plan, failure, events }) : []
+    const missedJobs = rollback ? await jobsToRerun(locked, rollback, { plan, failure, events }) : []
     return { ...failedAttempt(run, failure.detail, failure), missedJobs }
   }
   const kept = restorable?.kept ?? []
@@ -196,8 +193,7 @@ async function endRollBack(
   // The fallback had only been applied; now it has passed its gates.
   else if (fallback?.status === 'applied')
     await writeRelease({
-      records: target.records,
-      signal: lost,
+      ...locked,
       release: { ...fallback, status: 'deployed', paragraph: withUnverified(fallback.paragraph, unverified) },
     })
   const givenBack = plan.operations
@@ -211,9 +207,9 @@ async function endRollBack(
 }
 
 async function restorableNow(run: FailedRun, fallback: Release): Promise<RestorableRelease> {
-  const { target, clock, lost: signal, release, unfinished, events } = run
-  const observation = await target.observe({ signal })
-  const chains = () => observeChains({ target, clock, signal, rendered: release.rendered, observation })
+  const { target, locked, release, unfinished, events } = run
+  const observation = await target.observe({ signal: locked.signal })
+  const chains = () => observeChains({ ...locked, rendered: release.rendered, observation })
   const releases = [...unfinished.toReversed(), release]
   const restorable = await restorableRelease({ current: fallback, releases, observation, chains, events })
   return withKeptPrograms(run, restorable, observation)
@@ -221,7 +217,7 @@ async function restorableNow(run: FailedRun, fallback: Release): Promise<Restora
 
 /** Records the resulting state as the last good release, because later releases are compared with it. */
 async function writeMixed(run: ReleaseRun, back: Release, { intent, operations }: Plan): Promise<void> {
-  const { target, clock, lost: signal } = run
+  const { clock, locked } = run
   const { environment, description, rendered } = back
   const atMs = clock.nowMs()
   const mixed: Release = {
@@ -236,7 +232,7 @@ async function writeMixed(run: ReleaseRun, back: Release, { intent, operations }
     finishedAtMs: atMs,
     operations: releaseOperations(operations),
   }
-  await writeRelease({ records: target.records, signal, release: mixed })
+  await writeRelease({ ...locked, release: mixed })
 }
 
 /** Ids of resources that this run started to apply: one that is not observed yet may still appear. */

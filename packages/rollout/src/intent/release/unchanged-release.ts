@@ -1,6 +1,7 @@
 import { mayFail } from '@windlass/errors/may-fail'
-import type { Observation } from '@windlass/target/observation'
-import type { Settled } from '../../change/intent.ts'
+import type { Changed } from '../../change/change.ts'
+import type { HeldChangeContext } from '../../change/change-context.ts'
+import { nextSteps } from '../../change/conclude.ts'
 import { warnUnstored } from '../../change/warn-unstored.ts'
 import { recordBaseline } from '../../findings/baseline.ts'
 import { askRoutes } from '../../findings/route-results.ts'
@@ -10,7 +11,6 @@ import { clientFailuresOf, failedChecksOf, withFailedChecks, withStandingFailure
 import { writeRelease } from '../../records/history.ts'
 import type { Release } from '../../records/release.ts'
 import { verified, withUnverifiedChecks } from '../../records/verdict-schema.ts'
-import type { Checked } from '../../safety/check-plan.ts'
 import { unclearedChecks } from '../../verdict/failed-results.ts'
 import { servingIn } from '../../verdict/judge.ts'
 import { openChecks } from '../../verdict/open-checks/open-checks.ts'
@@ -18,20 +18,21 @@ import { readStoredChecks, storeChecks } from '../../verdict/open-checks/stored-
 import { stoppedValidators } from '../../verdict/open-checks/unused-changes.ts'
 import { resultOfRoute } from '../../verdict/requests/route-rules.ts'
 import { completeAdoption } from './complete-adoption.ts'
-import type { LockedContext, ReleaseEnd } from './release-context.ts'
+import type { ReleaseEnd, ReleaseIntent, ReleaseProposal } from './release-context.ts'
 
 /** Ends a deploy or rollback that has nothing to do. The retry of a failed release fails again, unless its checks pass now. */
 export async function unchangedRelease(
-  context: LockedContext,
-  running: Release,
-  { plan, observation }: { readonly plan: Plan & Checked; readonly observation: Observation },
-): Promise<Settled<ReleaseEnd & { plan: Plan }>> {
-  const { target, lost: signal } = context
+  held: HeldChangeContext,
+  intent: ReleaseIntent,
+  { plan, situation: { observation }, running }: ReleaseProposal & { readonly running: Release },
+): Promise<Changed<Plan, ReleaseEnd, false>> {
+  const { locked } = held
+  const { target, signal } = locked
   const warnings = [...plan.warnings, (await completeAdoption(target, running, signal)) ?? []].flat()
-  await recordBaseline({ ...context, signal }, running, 'unchanged').catch(warnUnstored(context, 'the baseline'))
+  await recordBaseline(locked, running, 'unchanged').catch(warnUnstored(held, 'the baseline'))
   const found = plan.intent.kind === 'rollback' ? stoppedValidators(plan, observation) : []
   const run = { stage: 'unchanged', operations: [], found } as const
-  const now = { ...context, signal, release: running, observation, run }
+  const now = { ...held, signal, release: running, observation, run }
   const open = await openChecks(now, await readStoredChecks(now, running))
 
   const marks = failedChecksOf(running)
@@ -39,16 +40,16 @@ export async function unchangedRelease(
   const remaining = unclearedChecks(marks, routes.map(resultOfRoute))
   const paragraph = withUnverified(running.paragraph, open)
   const release = remaining.length < marks.length ? withFailedChecks({ ...running, paragraph }, remaining) : running
-  if (release !== running) await writeRelease({ records: target.records, signal, release })
+  if (release !== running) await writeRelease({ ...locked, release })
   await storeChecks(now, release, open).catch(mayFail({ signal }))
 
-  const verdict = withUnverifiedChecks(verified, open)
+  const seen = withUnverifiedChecks(verified, open)
   const isRetry =
     remaining.length + clientFailuresOf(release, open).length > 0 &&
     (plan.only === undefined ||
       release.operations.some(({ kind, component }) => kind !== 'gate' && plan.only?.includes(component)))
-  return {
-    result: { state: 'unchanged', plan: { ...plan, warnings }, release },
-    verdict: isRetry ? withStandingFailure({ ...verdict, serving: servingIn(observation) }, release) : verdict,
-  }
+  const result = { state: 'unchanged', release } as const
+  const verdict = isRetry ? withStandingFailure({ ...seen, serving: servingIn(observation) }, release) : seen
+  const next = verdict.outcome === 'failed' ? await nextSteps(held, intent, { ending: { result }, verdict }) : []
+  return { ...result, plan: { ...plan, warnings }, verdict: { ...verdict, next } }
 }

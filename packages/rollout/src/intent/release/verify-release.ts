@@ -42,7 +42,7 @@ import { readStoredChecks } from '../../verdict/open-checks/stored-checks.ts'
 import { runVerified } from '../../verdict/run-verified.ts'
 import { closeByHand } from './close-by-hand.ts'
 import { completeAdoption } from './complete-adoption.ts'
-import { removeLast } from './run-release.ts'
+import { removeLast } from './end-release.ts'
 
 /**
  * Runs every gate of the running release again, without changing the release and without holding the lock.
@@ -224,7 +224,7 @@ function cleanupIntent(release: Release, releases: readonly Release[]): Intent<P
         situation: await readSituation(changeContext, { wanted: release, releases, observation }),
         rules: removalRules({ changeContext, observation, releases }),
         mayRunInPart: () => true,
-        begin: async (held, plan) => ({
+        record: async (held, plan) => ({
           result: await removeLast({ ...held, plan, stage: 'release' }),
           verdict: verified,
         }),

@@ -1,7 +1,7 @@
 import { runsJob } from '@windlass/rollout/job-runs'
 import { outdatedOutputs } from '@windlass/rollout/lost-setups'
 import type { OutputReplacement } from '@windlass/rollout/plan'
-import type { Preparation } from '@windlass/rollout/release-context'
+import type { Precaution } from '@windlass/rollout/release-context'
 import { usedOutputs } from '@windlass/stack/job-outputs'
 import { stackSchema } from '@windlass/stack/stack'
 import type { CommandContext } from '../../command.ts'
@@ -15,7 +15,7 @@ export function confirmReturningOutputs(
   returning: readonly OutputReplacement[],
   yes: boolean,
   context: CommandContext,
-): Preparation {
+): Precaution {
   return async ({ changeContext, plan, rendered, description, releases, isDryRun, say }) => {
     if (returning.length === 0) return
     const outdated = (await outdatedOutputs(changeContext, rendered, [])).map(({ subject }) => subject)

@@ -1,0 +1,130 @@
+import type { Ending } from '../../change/intent.ts'
+import { warnUnstored } from '../../change/warn-unstored.ts'
+import { recordBaseline } from '../../findings/baseline.ts'
+import { sentence } from '../../findings/finding.ts'
+import { withUnverified } from '../../plan/unverified.ts'
+import { failedChecksOf, withFailedChecks } from '../../records/failed-checks.ts'
+import { lastDeployed, writeRelease } from '../../records/history.ts'
+import type { Release } from '../../records/release.ts'
+import { migrationRemarks } from '../../records/released-sentences.ts'
+import type { Verdict } from '../../records/verdict-schema.ts'
+import { type RunPlanOptions, runPlan } from '../../run/run-plan.ts'
+import { refusalsInWords } from '../../safety/check-plan.ts'
+import { rememberSigners } from '../../safety/read-situation.ts'
+import { undoRisks } from '../../verdict/decision/undo-risks.ts'
+import { failedChecksAfter, failuresAmong } from '../../verdict/failed-results.ts'
+import { type CheckResult, unverifiedAmong } from '../../verdict/final-checks/final-check.ts'
+import type { Trace } from '../../verdict/judge.ts'
+import { mayBeNeeded } from '../../verdict/needed-resources.ts'
+import { completeAdoption } from './complete-adoption.ts'
+import { backupsOfMigrations, effectsOfLaterReleases } from './data/lasting-effects.ts'
+import { finishRelease } from './record-release.ts'
+import type { ReleaseEnd, ReleaseRun } from './release-context.ts'
+import { settleHolds } from './settle-holds.ts'
+import { untestedWorkers } from './untested-workers.ts'
+
+/** Records the end of a release that no failure has stopped. */
+export async function endRelease(run: ReleaseRun, { ran, ...seen }: Trace): Promise<Ending<ReleaseEnd>> {
+  const { plan, release, locked } = run
+  if (ran.state !== 'completed') return interrupted(run)
+  if (plan.refusals.length > 0) return partlyRefused(run)
+  const ending = await completed(run, { ...remarksOn(ran.left), ...seen })
+  if (plan.ends === 'applied') return ending
+  // The next command reads the signers from the nodes again, so an error here does not fail the release.
+  await rememberSigners(locked, ending.result.release, plan.clearance).catch(warnUnstored(run, 'the signers'))
+  await recordBaseline(locked, release, run.isFirst ? 'first' : 'changed').catch(warnUnstored(run, 'the baseline'))
+  return ending
+}
+
+/** Records a release whose plan has completed. It runs from now on, even if it has failed a check. */
+async function completed(
+  run: ReleaseRun,
+  seen: Remarks & Pick<Trace, 'unverified' | 'results' | 'checks' | 'decided'>,
+): Promise<Ending<ReleaseEnd>> {
+  const { target, clock, lost, locked, plan, removals } = run
+  const status = plan.ends === 'applied' ? 'applied' : 'deployed'
+  const { results = [], checks } = seen
+  // If one deploy makes several releases, a check that failed in an earlier one also fails the later ones.
+  const isContinuation = plan.intent.kind === 'deploy' && plan.intent.completes !== undefined
+  const earlier = failedChecksOf(lastDeployed(run.releases)).map((check) =>
+    isContinuation ? check : { ...check, isInherited: true },
+  )
+  const ofMigration = migrationRemarks(run.facts.own)
+  const ended = (remark: string | undefined, later: readonly CheckResult[] = []): Release => {
+    const unverified = [...seen.unverified, ...unverifiedAmong(later)]
+    const paragraph = withUnverified([remark ?? [], ofMigration].flat().join('\n'), unverified)
+    return withFailedChecks({ ...run.release, status, paragraph }, failedChecksAfter(earlier, [...results, ...later]))
+  }
+  if (removals.length > 0)
+    await writeRelease({
+      ...locked,
+      release: { ...ended(seen.paragraph), finishedAtMs: clock.nowMs() },
+    })
+  const last = { ...plan, warnings: [], operations: removals }
+  const removing = { ...run, migrations: undefined, stage: 'release', plan: last } as const
+  const remark = (await removeLast(removing)).paragraph ?? seen.paragraph
+  lost.throwIfAborted()
+  const removed = status === 'deployed' ? removals : []
+  const repeated = removed.some((one) => mayBeNeeded(one, run.release)) ? await checks?.afterDeletions() : undefined
+  const later = repeated?.results ?? []
+  const entry = await finishRelease(run, ended(remark, later))
+  // The adoption is completed last, because the release must be able to restore adopted objects until its success is
+  // recorded.
+  const incomplete = status === 'deployed' ? await completeAdoption(target, entry, lost) : undefined
+  const remarks = [remark ?? [], ofMigration, incomplete ?? []].flat()
+  const decided = seen.decided ?? repeated?.decided
+  const hasFailed = failuresAmong([...results, ...later]).length > 0
+  const ofRollback = plan.intent.kind === 'rollback' ? await effectsOfLaterReleases(run, plan.intent.to) : undefined
+  return {
+    result: { state: status, release: entry, remarks, decided },
+    entry,
+    stays: ofRollback ?? (hasFailed ? await backupsOfMigrations(run) : []),
+    unverified: [...unverifiedAmong(later), ...untestedWorkers(run.release, run.current, ofRollback ?? [])],
+    rechecked: { results: [...results, ...later], decided, testRequests: checks?.measurement() },
+    left: hasFailed ? leftForWorkflows(run) : undefined,
+  }
+}
+
+/** Returns `left` for a failed release that is too risky to undo. Workflows from 0.4.0 roll back unless it is `migrating`. */
+export function leftForWorkflows(run: ReleaseRun): Verdict['left'] {
+  const isRisky = run.facts.breaking.length > 0 || Object.values(undoRisks(run, [])).some(Boolean)
+  return isRisky ? 'migrating' : undefined
+}
+
+/** Removes obsolete resources. A failed removal causes only a remark, because the next release tries again. */
+export async function removeLast(options: RunPlanOptions): Promise<Remarks> {
+  const { plan } = options
+  if (plan.operations.length === 0) return {}
+  const began = new Set(plan.operations.map(({ id }) => id))
+  const operations = plan.operations.map((one) => ({ ...one, after: one.after.filter((id) => began.has(id)) }))
+  const ran = await runPlan({ ...options, plan: { ...plan, operations }, onFailure: 'go-on' })
+  if (ran.state === 'interrupted')
+    return { paragraph: 'Not everything that is no longer needed was removed. The next release removes the rest.' }
+  if (ran.state === 'completed') return remarksOn(ran.left)
+  const { resource, detail } = ran.failure
+  const paragraph = `${resource ?? 'An object that is no longer needed'} could not be removed, and the next release tries again: ${sentence(detail)}`
+  return { paragraph }
+}
+
+type Remarks = Pick<Release, 'paragraph'>
+
+/** Names the deleted objects that still exist, if there are any. */
+export function remarksOn(left: ReadonlyMap<string, readonly string[]> | undefined): Remarks {
+  return left ? { paragraph: `${[...left.values()].flat().join('. ')}.` } : {}
+}
+
+/** Ends a rollback that has restored everything except the workloads that the safety rules have refused. */
+async function partlyRefused(run: ReleaseRun): Promise<Ending<ReleaseEnd>> {
+  const { plan } = run
+  const paragraph = `The other components were rolled back, but ${refusalsInWords(plan)}`
+  const release = await finishRelease(run, { ...run.release, status: 'failed', paragraph })
+  return { result: { state: 'failed', release, remarks: [paragraph] }, entry: release, fault: paragraph }
+}
+
+async function interrupted(run: ReleaseRun): Promise<Ending<ReleaseEnd>> {
+  const remarks = [...(await settleHolds(run)), ...migrationRemarks(run.facts.own)]
+  const paragraph = [`Release ${run.release.number} was interrupted by the user.`, ...remarks].join('\n')
+  const release = await finishRelease(run, { ...run.release, status: 'interrupted', paragraph })
+  const result = { state: 'interrupted', release, remarks } as const
+  return { result, entry: release, left: 'partial', stays: await backupsOfMigrations(run) }
+}

@@ -1,0 +1,97 @@
+import type { Ending } from '../../change/intent.ts'
+import { type Aftermath, failureParagraph } from '../../findings/paragraph.ts'
+import { withUnverified } from '../../plan/unverified.ts'
+import { migrationRemarks } from '../../records/released-sentences.ts'
+import type { Verdict } from '../../records/verdict-schema.ts'
+import type { DecidedFault } from '../../verdict/decision/circumstances.ts'
+import { decide } from '../../verdict/decision/decide.ts'
+import { isTouched, type Trace } from '../../verdict/judge.ts'
+import { backupsOfMigrations, effectsOfFailure, withAttempts } from './data/lasting-effects.ts'
+import { outlastMigrations } from './data/outlast-migrations.ts'
+import { leftForWorkflows } from './end-release.ts'
+import { finishRelease } from './record-release.ts'
+import type { ReleaseEnd, ReleaseRun } from './release-context.ts'
+import type { FailedRun, FailureEnd } from './roll-back.ts'
+import { jobsToRerun } from './rollback-jobs.ts'
+import { settleHolds } from './settle-holds.ts'
+import { untestedWorkers } from './untested-workers.ts'
+
+const leftBy: Readonly<Record<Aftermath['kind'], Verdict['left']>> = {
+  'nothing-changed': 'unchanged',
+  'rolled-back': 'rolled-back',
+  migrating: 'migrating',
+  left: 'partial',
+  continued: 'partial',
+  'rollback-failed': 'partial',
+  'rollback-interrupted': 'partial',
+}
+
+type Explanation = NonNullable<Trace['explained']>
+
+/** A release that a failure has stopped, with its diagnosis and the table's first decision. */
+interface FailedRelease extends FailedRun, Explanation {
+  readonly decided: DecidedFault
+}
+
+/** Returns the failure that has stopped a release, if there is one, and reports its evidence. */
+export function failureOf(run: ReleaseRun, trace: Trace): FailedRelease | undefined {
+  const { explained, decided, events, measuredUntilMs } = trace
+  if (explained === undefined || decided === undefined) return undefined
+  const { evidence, record } = explained
+  const { diagnosis, failure, paragraph } = evidence
+  if (record)
+    run.emit({ type: 'evidence-written', evidence: record, cause: diagnosis.cause, paragraph, atMs: run.clock.nowMs() })
+  const release = { ...run.release, failure, runbook: diagnosis.runbook, evidence: record }
+  return { ...run, ...explained, release, events, decided, measuredUntilMs }
+}
+
+/**
+ * Decides whether a failed release is undone, and otherwise returns how it ends. The table is asked a second time, because only a
+ * wait shows whether a replica is still migrating.
+ */
+export async function decideOnRollback(run: FailedRelease): Promise<'undo' | FailureEnd> {
+  const { release } = run
+  const { fault, circumstances, decision } = run.decided
+  if (!isTouched(run) && run.unfinished.length === 0 && !run.followsRestore)
+    return { status: 'rolled-back', release, aftermath: { kind: 'nothing-changed' } }
+  if (circumstances.onlyResumes) return { status: 'failed', release, aftermath: { kind: 'continued' } }
+  const mayBeMigrating = decision.action === 'undo' || release.failure?.cause === 'deadline'
+  const migrating = mayBeMigrating ? await outlastMigrations(run) : undefined
+  const { action } = decide(fault, { ...circumstances, isMigrating: migrating !== undefined })
+  return action === 'undo' ? action : { status: 'failed', release, aftermath: migrating ?? { kind: 'left' } }
+}
+
+/** Records how a failed release has ended, with what stays of it. */
+export async function recordFailure(run: FailedRelease, end: FailureEnd): Promise<Ending<ReleaseEnd>> {
+  const { plan, release, decided, evidence, input } = run
+  const { diagnosis, failure } = evidence
+  const ending = { fault: decided.fault, isMigrating: end.aftermath.kind === 'migrating' }
+  const settled = end.status === 'rolled-back' ? [] : await settleHolds(run, ending)
+  const attempt = { events: run.events, evidence, isRolledBack: end.status === 'rolled-back' }
+  const stays =
+    end.aftermath.kind === 'nothing-changed' || end.aftermath.kind === 'migrating' || !run.fallback
+      ? []
+      : (await effectsOfFailure(run, run.fallback.release.number, attempt)).map((one) => withAttempts(one, evidence))
+  const aftermath = { ...end.aftermath, keepsData: stays.length > 0 }
+  const unverified =
+    aftermath.kind === 'rolled-back'
+      ? [...(aftermath.unverified ?? []), ...untestedWorkers(run.fallback?.release, release, stays)]
+      : []
+  const summary = failureParagraph({
+    release: release.number,
+    operations: plan.operations,
+    diagnosis,
+    input,
+    aftermath,
+  })
+  const remarks = [summary, ...settled, ...migrationRemarks(run.facts.own)]
+  const stored = withUnverified([...remarks, ...stays.map(({ what }) => what)].join('\n'), unverified)
+  const entry = await finishRelease(run, { ...end.release, status: end.status, paragraph: stored })
+  const rollback = { destination: release, current: run.current }
+  const mayRetry = plan.intent.kind === 'rollback' && aftermath.kind !== 'migrating' && !run.signal.aborted
+  const reruns = mayRetry ? await jobsToRerun(run, rollback, { ...run, failure }) : []
+  const result = { state: end.status, release: entry, remarks, evidence, aftermath, reruns, decided }
+  const left = (decided.decision.reason === undefined ? undefined : leftForWorkflows(run)) ?? leftBy[aftermath.kind]
+  const backups = aftermath.kind === 'migrating' ? await backupsOfMigrations(run) : []
+  return { result, entry, left, stays: [...stays, ...backups], unverified, testRequests: end.testRequests }
+}

@@ -1,0 +1,127 @@
+import type { DescribedRelease } from '@windlass/target/holders-of'
+import type { ChangeContext } from '../../change/change-context.ts'
+import type { DraftOptions } from '../../change/intent.ts'
+import { observeChains } from '../../findings/observe-chains.ts'
+import { withResumed } from '../../plan/resource/outside-stops.ts'
+import {
+  adoptedIn,
+  adoptedResources,
+  expectedRelease,
+  readHistory,
+  readUsableReleases,
+  unfinishedReleases,
+} from '../../records/history.ts'
+import type { Release } from '../../records/release.ts'
+import { readSituation } from '../../safety/read-situation.ts'
+import type { ReleaseFacts } from '../../safety/release/release-facts.ts'
+import { recoverRelease } from './fallback-release.ts'
+import { findOutputJobs } from './output-jobs.ts'
+import { planJobs } from './plan-jobs.ts'
+import type { ReleaseIntent, WantedRelease } from './release-context.ts'
+import { restorableRelease } from './restorable-release.ts'
+import { resumedStops } from './resumed-stops.ts'
+import { settledObservation } from './settled-observation.ts'
+
+export type GatheredFacts = Awaited<ReturnType<typeof gatherFacts>>
+
+/** Reads the history and the target for the plan of a release. A release whose command was killed is taken over. */
+export async function gatherFacts(
+  context: ChangeContext,
+  { wanted, options }: Pick<ReleaseIntent, 'wanted' | 'options'>,
+  drafting: DraftOptions,
+) {
+  const { target, clock, signal } = context
+  const { rendered, description, intent } = wanted
+  const { keepsOutputs = false, revertedJobs = [], timeoutMs, dueUpgrade } = options
+  const history = await readUsableReleases({ records: target.records, signal })
+  const { releases } = history
+  const running = expectedRelease(releases)
+  const unfinished = unfinishedReleases(releases)
+  const previous = [running ?? [], unfinished].flat().flatMap((release) => release.rendered.resources)
+  const seen = options.resumes
+    ? await settledObservation(context, rendered.resources)
+    : await target.observe({ wanted: rendered.resources, previous, signal })
+  const recovery = await recoverRelease(
+    { ...context, environment: wanted.environment },
+    { history, observation: seen, rendered, intent },
+  )
+  // Under `up --watch`, treat an unresponsive program as a bug in the last edit, not as a migration.
+  const ignoresMigrations = context.observe?.cutShort !== undefined
+  const asSeen = await readSituation(context, { wanted, releases, observation: seen, ignoresMigrations })
+  const resumed = options.resumes
+    ? await resumedStops(context, asSeen, { wanted: rendered, running: running?.rendered })
+    : undefined
+  const observation = resumed ? withResumed(seen, resumed.names) : seen
+
+  const rollback = { destination: wanted, current: describedNow(wanted, releases) }
+  const plannedJobs = await planJobs(context, rollback, { ...options, ...drafting, releases, observation })
+  const outputFacts = { target, signal, rendered, releases, observation, keepsOutputs, revertedJobs }
+  const outputJobs =
+    intent.kind === 'rollback' ? [] : await findOutputJobs({ ...outputFacts, forced: plannedJobs.jobs.rerunJobs })
+  const adopted = new Set([
+    ...adoptedResources(releases, observation),
+    ...(await adoptedSince(context, releases, wanted)),
+  ])
+
+  const chains = once(() => observeChains({ target, clock, signal, rendered, observation }))
+  // Chains may already follow the rules of a later, unfinished release instead of those of the current one.
+  const restorable = running && (await restorableRelease({ current: running, releases, observation, chains }))
+  const facts: Omit<ReleaseFacts, 'plan'> = {
+    changeContext: context,
+    situation: { ...asSeen, observation },
+    rendered,
+    description,
+    observation,
+    releases,
+    chains,
+    current: restorable?.release,
+    timeoutMs,
+    dueUpgrade,
+    followsRestore: options.restored !== undefined,
+  }
+  return {
+    ...drafting,
+    context,
+    wanted,
+    options,
+    facts,
+    history,
+    running,
+    unfinished,
+    recovery,
+    resumed,
+    plannedJobs,
+    outputJobs,
+    adopted,
+  }
+}
+
+/** Returns what the user describes now: the stack file, or else the newest release that is not a rollback. */
+export function describedNow(wanted: WantedRelease, releases: readonly Release[]): DescribedRelease {
+  const newest = [...releases, wanted].findLast(({ intent }) => intent.kind === 'deploy' || intent.kind === 'set')
+  const { rendered, description } = newest ?? wanted
+  return { rendered, description: wanted.fileDescription ?? description }
+}
+
+/**
+ * Returns the ids of the resources that were adopted after the release to which a rollback returns. They ran without
+ * Windlass at that time, so the rollback leaves them to their owners.
+ */
+async function adoptedSince(
+  { target, signal }: ChangeContext,
+  known: readonly Release[],
+  { intent, rendered }: WantedRelease,
+): Promise<readonly string[]> {
+  if (intent.kind !== 'rollback') return []
+  const { releases } = await readHistory({ records: target.records, signal, known })
+  const later = releases.filter(({ number }) => number > intent.to)
+  return [...adoptedIn(later)].filter((id) => !rendered.resources.some((resource) => resource.id === id))
+}
+
+function once<T>(task: () => Promise<T>): () => Promise<T> {
+  let result: Promise<T> | undefined
+  return () => {
+    result ??= task()
+    return result
+  }
+}
