@@ -32,6 +32,7 @@ test('an adopted process is supervised like any other: restarted when it dies, s
   const [before] = await suite.instances(resource, [0])
   await place.killSupervisor()
   await place.target.supervise({ signal: suite.signal() })
+  await suite.until(resource, ({ replicas }) => replicas[0]?.readiness.reason === 'Ready')
   process.kill(pidOf(before), 'SIGKILL')
   await suite.until(resource, ({ replicas, readiness }) => readiness.state === 'ready' && replicas[0]?.restarts === 1)
   await place.killSupervisor()

@@ -76,15 +76,17 @@ test('the next apply starts a supervisor, which adopts the running processes and
   expect(await suite.revisions(resource, [0, 1])).toEqual(['b', 'b'])
 })
 
-test('a process that died without a supervisor is restarted by the next one', async () => {
+test('a process that died without a supervisor is started by the next one, and has not crashed', async () => {
   await using place = await makeLocalPlace()
   const { suite } = place
   const resource = await suite.keep({ replicas: 2 })
   const before = await suite.instances(resource, [0, 1])
   await place.killSupervisor()
   process.kill(pidOf(before[0]), 'SIGKILL')
+  await suite.until(resource, ({ replicas }) => replicas[0]?.readiness.reason === 'Stopped')
   await place.target.supervise({ signal: suite.signal() })
-  await suite.until(resource, ({ replicas, readiness }) => readiness.state === 'ready' && replicas[0]?.restarts === 1)
+  const { replicas } = await suite.ready(resource)
+  expect(replicas[0]).toMatchObject({ restarts: 0, lastEnd: undefined })
   const after = await suite.instances(resource, [0, 1])
   expect(after[0]).not.toBe(before[0])
   expect(after[1]).toBe(before[1])

@@ -91,5 +91,5 @@ export function endInWords(exit: ProcessExit): string {
   if (exit.cause === 'live-probe') return 'stopped answering and was restarted'
   if (exit.signal !== null) return `was killed by ${exit.signal}`
   if (exit.code !== null) return `exited with code ${exit.code}`
-  return 'exited while no supervisor was running, so its exit code is unknown'
+  return 'exited (an earlier supervisor had started it, so its exit code is unknown)'
 }

@@ -9,7 +9,7 @@ import { inheritedByVersion } from '../releases/release-programs.ts'
 import { restoreSharedLinks } from '../releases/shared-paths.ts'
 import { stopContainer } from '../state/container-records.ts'
 import { type DesiredReplica, isOwnProgram, type Launch } from '../state/desired-set.ts'
-import { forgetFinished, hasFinished, recordFinished } from '../state/finished-jobs.ts'
+import { forgetFinished, hasFinished } from '../state/finished-jobs.ts'
 import { recordSetupRepeated } from '../state/lost-setups.ts'
 import { withSecretVariables } from '../state/secret-files.ts'
 import { exitedDetail, type ProcessExit, type ReplicaStatus } from '../state/set-status.ts'
@@ -29,6 +29,7 @@ import { hasCrashedWithoutNeed } from './needs-return.ts'
 import { followOutsideEnd } from './outside-stops.ts'
 import { prepareProgram } from './prepare-program.ts'
 import { ProgramPlace } from './program-place.ts'
+import { recordCompletion } from './record-completion.ts'
 import { resumeRun } from './resume-run.ts'
 import {
   adoptProcess,
@@ -89,16 +90,12 @@ export class ReplicaRunner {
     this.#status = options.status
     const { name, process, revision, readiness } = options.status
     this.#place = new ProgramPlace(options.context, name)
-    const sinceMs = Date.now()
     this.#job = new JobSchedule(options.context, options.status)
     if (process === null) this.#restUntilMs = restsForGood(readiness) ? forever : 0
-    // The end of the machine is no crash of the program.
-    else if (!isOfThisBoot(process)) {
-      const finding = isMigration(options.context.home, options.setId) ? interrupted : starting
-      this.#status = { ...options.status, process: null, startedAtMs: null, readiness: { ...finding, sinceMs } }
-      this.#restUntilMs = restsForGood(finding) ? forever : 0
-    } else {
-      this.#status = { ...options.status, readiness: { ...unprobed, sinceMs } }
+    else if (!isOfThisBoot(process)) this.#status = { ...options.status, ...this.#afterUnseenEnd(options.setId) }
+    else {
+      // What a dead process has left behind in this boot must still be stopped.
+      this.#status = { ...options.status, readiness: { ...unprobed, sinceMs: Date.now() } }
       this.#attach(adoptProcess(process, logPathOf(options.context.home, name)), revision, undefined)
       this.#place.adopt()
     }
@@ -128,7 +125,7 @@ export class ReplicaRunner {
     const again = (options.retry && state !== 'ready') || isFound || (before && before.care.schedule !== schedule)
     if (this.#run === undefined && (changed || again)) this.#begin(wanted)
     else if (!changed) this.#update({ digest: wanted.digest, stopGraceMs, stopSignal })
-    if (before === undefined) this.#recordFinished()
+    if (before === undefined) recordCompletion(this.#context, this.#set, this.#status)
     // A process of another revision is about to be stopped.
     if (this.#run === undefined || changed || this.#draining) return
     if (this.#run.launch === undefined) resumeRun(this.#context, this.#run, { set: this.#set, wanted })
@@ -316,7 +313,7 @@ export class ReplicaRunner {
     const graceMs = Math.max(stopGraceMs, this.#wanted?.care.stopGraceMs ?? 0)
     this.#draining = true
     const detail = cause === 'exited' ? exitedDetail : `is draining, and has ${graceMs / 1000} s to stop`
-    this.#find({ state: 'progressing', reason: 'Draining', detail })
+    this.#find(run.handle.hasEndedUnseen ? starting : { state: 'progressing', reason: 'Draining', detail })
     if (cause === 'stopped') this.#context.plannedStops.noteStop(this.#set.id, name)
     if (cause === 'exited') void recordEngineOutage(this.#context, run.launch, this.#status.startedAtMs ?? Date.now())
     if (cause === 'stopped' && run.wasReady && !isStopped(home, name)) await leaveEntry(home, this.#set.id)
@@ -338,12 +335,16 @@ export class ReplicaRunner {
     const { name, revision } = this.#status
     const exit = exitOf(this.#status, { ...end, pid: run.handle.identity.pid, cause })
     this.#context.log('ended', { replica: name, ...exit })
-    const exits = [...this.#status.exits, exit].slice(-keptExits)
+    const exits = run.handle.hasEndedUnseen ? this.#status.exits : [...this.#status.exits, exit].slice(-keptExits)
     const changes = { process: null, exits }
     const wanted = this.#wanted
     const isHeld = isStopped(this.#context.home, name) && !this.#job.isManual
     if (cause === 'stopped' || isHeld || wanted?.revision !== revision) {
       this.#find({ state: 'progressing', reason: 'Stopped', detail: 'was stopped' }, changes)
+      return
+    }
+    if (run.handle.hasEndedUnseen) {
+      this.#update(this.#afterUnseenEnd(this.#set.id))
       return
     }
     const counted = exits.filter(
@@ -367,18 +368,14 @@ export class ReplicaRunner {
       ...changes,
       restarts,
     })
-    this.#recordFinished()
+    recordCompletion(this.#context, this.#set, this.#status)
   }
 
-  #recordFinished(): void {
-    const { name, revision, readiness } = this.#status
-    const { id, needs } = this.#set
-    if (readiness.reason !== completed.reason) return
-    try {
-      recordFinished(this.#context.home, name, { id, revision, needs: [...needs] })
-    } catch (error) {
-      this.#context.log('cannot record finished job', { replica: name, error: describeError(error) })
-    }
+  /** Returns the status after an end that no supervisor has seen, as in a power cut. That is no crash of the program. */
+  #afterUnseenEnd(setId: string): Partial<ReplicaStatus> {
+    const finding = isMigration(this.#context.home, setId) ? interrupted : starting
+    this.#restUntilMs = restsForGood(finding) ? forever : 0
+    return { process: null, startedAtMs: null, readiness: { ...finding, sinceMs: Date.now() } }
   }
 
   #find(found: HealthFinding, changes: Partial<ReplicaStatus> = {}): void {

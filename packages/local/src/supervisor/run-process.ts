@@ -71,6 +71,8 @@ export interface EndOfProcess {
 export interface ProcessHandle {
   readonly identity: ProcessIdentity
   readonly ended: Promise<EndOfProcess>
+  /** Whether it had already ended when this supervisor started. */
+  readonly hasEndedUnseen?: boolean
 }
 
 /** A running process and the observations about it. */
@@ -154,9 +156,10 @@ const adoptedLookMs = 250
 
 /** Adopts a process that another supervisor started. */
 export function adoptProcess(identity: ProcessIdentity, logPath: string): ProcessHandle {
+  const hasEndedUnseen = !isRunning(identity)
   const ended = endOfAdopted(identity)
   void recordTimes(logPath, ended, false)
-  return { identity, ended }
+  return { identity, ended, hasEndedUnseen }
 }
 
 /** Only the parent is notified of the end of a process; any other process must poll. */

@@ -98,7 +98,7 @@ async function startAsAtBoot({ target, context }: DeployOptions): Promise<void> 
   }
 }
 
-/** The end of a process in the power cut counts as a crash, so only a crash loop shows that a replica will not start. */
+/** A single crash may pass, so only a crash loop shows that a replica will not start. */
 function isStarting(replica: ObservedReplica): boolean {
   const isStuck = crashOf(replica)?.phase === 'looping' || hasCondition(replica, 'blocked')
   return replica.readiness.state !== 'ready' && !isStuck
