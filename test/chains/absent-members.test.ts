@@ -36,6 +36,13 @@ async function startPair(first: Place, second: Place, count: number): Promise<vo
   await Promise.all([first.done(up), second.done(up)])
 }
 
+async function cutPower(...places: readonly Place[]): Promise<void> {
+  for (const place of places) {
+    for (const pid of processesIn(place.directory)) process.kill(pid, 'SIGKILL')
+    await place.expectNothingLeft()
+  }
+}
+
 test.concurrent('a signer whose data has vanished waits for its chain', async () => {
   await using first = await Place.make()
   await using second = await Place.make()
@@ -77,6 +84,8 @@ test.concurrent('the start after a resync of a stopped node counts the blocks th
   await second.done(up)
   const lost = /has lost \d+ confirmed block.*ledger\.replaced-/
   expect((await outcomeOf(first, ['start', 'node', '--observe', '1']))[1]).toMatch(lost)
+  const { stdout } = await first.run(['status'], { environment: { WINDLASS_VERBOSE: '0' } })
+  expect(stdout.replaceAll(/\s+/g, ' ')).toMatch(lost)
 })
 
 test.concurrent('a withdrawn vote is announced, and the first member after a power cut is not rolled back', async () => {
@@ -87,11 +96,24 @@ test.concurrent('a withdrawn vote is announced, and the first member after a pow
   await first.done(['set', 'config', 'node', `${vote}=false`, '--write', 'windlass.yaml', '--observe', '1'])
   expect((await outcomeOf(first, ['rollback', '--dry-run']))[1]).toContain(`${vote}=true`)
 
-  for (const place of [first, second]) {
-    for (const pid of processesIn(place.directory)) process.kill(pid, 'SIGKILL')
-    await place.expectNothingLeft()
-  }
+  await cutPower(first, second)
   const [, text] = await outcomeOf(first, up)
   expect(text).toContain('nothing to roll back')
   expect(text).toContain('--accept-stalled-network')
+})
+
+test.concurrent('the first member after a power cut returns by the advice, although its file lacks a setting', async () => {
+  await using first = await Place.make()
+  await using second = await Place.make()
+  await startPair(first, second, 2)
+  await first.done(['set', 'config', 'node', 'targetGasLimit=40000000', '--observe', '1'])
+  await cutPower(first, second)
+
+  const [, text] = await outcomeOf(first, up)
+  const [, flag = '', command = ''] =
+    /or add (--\S+) to the next command.*?`windlass (?:--home \S+ )?([^`]+)`/.exec(text) ?? expect.fail(text)
+  await first.done([...command.split(' '), flag])
+  const height = await heightOf(first)
+  await second.done(up)
+  await expect.poll(() => heightOf(first), patiently).toBeGreaterThan(height)
 })

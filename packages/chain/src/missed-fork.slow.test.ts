@@ -1,4 +1,4 @@
-import { mkdir, readdir, rename, writeFile } from 'node:fs/promises'
+import { mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { rewindConsentFile } from '@windlass/interfaces/rewind-consent'
 import { expect, onTestFinished, test } from 'vitest'
@@ -37,6 +37,7 @@ async function consortium() {
   const dataDir = join(path, 'member')
   return {
     dataDir,
+    fill,
     start,
     startPartner: async () => opened.use(await start('partner', withFork)).network.addresses,
     consentTo: ({ config }: Genesis) => writeFile(join(dataDir, rewindConsentFile), JSON.stringify(config)),
@@ -82,6 +83,18 @@ test('a rewind for a mistyped fork is undone by the old genesis', async () => {
   await using member = await start('member', withoutFork)
   expect(await member.status()).toMatchObject({ height: 5 })
   expect(await removedData()).toEqual([])
+})
+
+test('a node reports its return to a former chain beside the loss, until the user deletes the copy', async () => {
+  const { dataDir, fill, start, consentTo, removedData } = await consortium()
+  await consentTo(withFork)
+  await fill('member', withFork, 7n)
+  await consentTo(withoutFork)
+  await using member = await start('member', withoutFork)
+  const [copy = ''] = await removedData()
+  expect((await member.status()).details?.removals).toMatchObject([{ lostFrom: 4, to: 7, returnedTo: 5, copy }])
+  await rm(join(dataDir, copy))
+  expect((await member.status()).details?.removals).toBeUndefined()
 })
 
 test.each([

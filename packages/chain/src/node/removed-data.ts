@@ -49,7 +49,9 @@ export type RemovedData = Awaited<ReturnType<typeof openRemovedData>>
  */
 export async function openRemovedData(options: RemovedDataOptions) {
   const { ledger, logger, clock } = options
+  const rewoundTo = ledger.head.header.number
   const copies = await copiesAfterTakingBack(options)
+  const returnedTo = ledger.head.header.number
   const kept = new Set(copies)
   const ledgers = copies.filter(({ hash }) => hash !== undefined)
   const awaited = await openAwaitedHead(options, ledgers)
@@ -78,11 +80,17 @@ export async function openRemovedData(options: RemovedDataOptions) {
     waitEndedAgeMs:
       copy === ledgers.at(-1) && awaited.reachedAtMs !== undefined ? clock() - awaited.reachedAtMs : undefined,
     lostFrom: kept.has(copy) ? Number(await firstLostHeight(copy, ledger)) : undefined,
+    returnedTo:
+      copy.hash === undefined && rewoundTo < copy.from && copy.from <= returnedTo ? Number(returnedTo) : undefined,
   })
+  const describeAll = async (): Promise<Removal[]> => {
+    const names = kept.size > 0 ? await readdir(options.dataDir) : []
+    return Promise.all(copies.filter((copy) => !kept.has(copy) || names.includes(basename(copy.path))).map(describe))
+  }
   return {
     awaited,
-    /** Describes the copies that the node had at its start. */
-    removals: (): Promise<Removal[]> => queue.run(() => Promise.all(copies.map(describe))),
+    /** Describes the copies that the node had at its start, without those that the user has deleted. */
+    removals: (): Promise<Removal[]> => queue.run(describeAll),
     async [Symbol.asyncDispose](): Promise<void> {
       unsubscribe()
       await queue.close()

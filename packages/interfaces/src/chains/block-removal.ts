@@ -59,6 +59,8 @@ export const removalSchema = z.object({
   waitEndedAgeMs: z.number().optional(),
   /** The first of them that no peer has supplied or replaced. If omitted, the network had a chain in their place, and the copy is deleted. */
   lostFrom: z.int().optional(),
+  /** The last block of the former chain that the node has taken back in their place from an earlier copy, at its present start. */
+  returnedTo: z.int().optional(),
 })
 
 export type Removal = z.infer<typeof removalSchema>
@@ -74,6 +76,11 @@ export const copyNames = {
 export function blocksInWords(from: number | bigint, to: number | bigint): string {
   const count = Number(to) - Number(from) + 1
   return count === 1 ? `1 confirmed block (${to})` : `${count} confirmed blocks (${from} to ${to})`
+}
+
+/** `its former blocks 150 to 264` */
+export function formerBlocksInWords(from: number, to: number): string {
+  return from === to ? `its former block ${to}` : `its former blocks ${from} to ${to}`
 }
 
 /** Begins the error of a node that does not start, because its blocks contradict its genesis. */

@@ -1,6 +1,7 @@
 import { mayFail } from '@windlass/errors/may-fail'
 import { answeringNodes, askStatuses } from '@windlass/facts/chain-facts'
 import type { Unverified } from '@windlass/facts/gate-state'
+import { describeLoss } from '@windlass/facts/lost-blocks'
 import { blocksInWords, ledgerDirectory, type Removal } from '@windlass/interfaces/block-removal'
 import type { ChainGateSpec } from '@windlass/interfaces/gate-spec'
 import { chainsOf } from '../findings/observe-chains.ts'
@@ -35,21 +36,17 @@ export async function withRemovedBlocks(
   const observation = await target.observe({ isQuick: true, signal }).catch(mayFail({ fallback: { resources: [] } }))
   for (const { component, spec, nodes: replicas } of chainsOf({ rendered: plan.rendered, observation })) {
     const nodes = await askStatuses({ target, clock, signal, component, spec, replicas })
-    for (const { name, status } of answeringNodes({ nodes })) {
-      const { removals = [], awaitedHeight } = status.details ?? {}
-      const isPending = awaitedHeight !== undefined || status.syncing
+    for (const node of answeringNodes({ nodes })) {
+      const { name, status } = node
+      const { removals = [] } = status.details ?? {}
       const isRecent = (ageMs: number | undefined) => ageMs !== undefined && ageMs <= clock.nowMs() - startedAtMs
       const isOfChange = ({ ageMs, waitEndedAgeMs, to }: Removal) =>
         isRecent(waitEndedAgeMs) || (mayRemove && (isRecent(ageMs) || to === plan.givenUpHeight))
       for (const removal of removals.filter(isOfChange)) {
-        if (removal.lostFrom === undefined) notes.push(replacedInWords(name, removal))
+        const what = describeLoss(node, removal)
+        if (what === undefined) notes.push(replacedInWords(name, removal))
         else
-          unverified.push({
-            ...lossOf(name, removal, isPending),
-            kind: 'lost-blocks',
-            subject: component,
-            replica: name,
-          })
+          unverified.push({ what, command: 'windlass status', kind: 'lost-blocks', subject: component, replica: name })
       }
     }
   }
@@ -63,12 +60,4 @@ function isOwnChain(spec: ChainGateSpec | undefined): boolean {
 
 function replacedInWords(name: string, { from, to, copy }: Removal): string {
   return `${name} has set ${blocksInWords(from, to)} aside, and has the chain of its peers in their place, so it has deleted the copy ${copy}`
-}
-
-function lossOf(name: string, { from, lostFrom = from, to, copy }: Removal, isPending: boolean) {
-  const [blocks, kept] = [blocksInWords(lostFrom, to), `the copy is ${copy} in its data directory`]
-  const what = isPending
-    ? `${name} still lacks ${blocks}; ${kept}`
-    : `${name} has lost ${blocks} with their transactions, because no peer had a chain in their place; ${kept}`
-  return { what, command: 'windlass status' }
 }

@@ -1,5 +1,6 @@
 import { mayFail } from '@windlass/errors/may-fail'
 import type { ObservedChain } from '@windlass/facts/ask-chains'
+import { lostBlockNotes } from '@windlass/facts/lost-blocks'
 import { sharedKeyRisk } from '@windlass/facts/shared-keys'
 import type { ValidatorKey } from '@windlass/facts/validator-key'
 import { omitEmpty } from '@windlass/interfaces/omit-empty'
@@ -139,6 +140,7 @@ export function judgeHealth(snapshot: ReleaseSnapshot, history: readonly Release
         .filter(({ cause, state }) => state === 'healthy' && causes[cause].whileHealthy)
         .map(({ facts }) => facts),
       ...(snapshot.upgrades?.notices ?? []).map((notice) => [`${notice.facts}.`, ...outlookOf(notice)].join(' ')),
+      ...lostBlockNotes(chains),
       ...scheduledNotes(expected?.rendered, snapshot.observation),
       ...memoryKillNotes(snapshot.observation),
       ...notesOnStops(snapshot),

@@ -92,16 +92,18 @@ async function repairsOf(
   const hasOldFailed = state === 'rollback-failed' || (wanted.intent.kind === 'rollback' && !options.restored)
   const rollback = before && { destination: before, current: describedNow(wanted, releases) }
   const task = hasOldFailed && rollback && skippedBuildAdvice(rollback, releases)
+  // In any other state, the way back from the change comes first.
+  const mayAwaitMembers = state === 'rolled-back' || (options.resumes && state === 'stopped')
   return [
     ...refusedStartAdvice(evidence, intent.command),
     ...(options.resumes ? await startsByName(context, intent) : []),
-    ...(options.resumes && state === 'stopped' ? awaitedMembers(evidence, wanted, intent) : []),
+    ...(mayAwaitMembers ? awaitedMembers(evidence, wanted, intent) : []),
     ...(task ? [{ kind: 'person', task, afterwards: commandOf('rollback', before?.number) } as const] : []),
     ...(state === 'rollback-failed' ? await resyncAdvice(context, wanted.rendered) : []),
   ]
 }
 
-/** Suggests waiting if a chain with members outside the stack is stalled at its start. One of them is always the first. */
+/** Suggests waiting if a chain with members outside the stack is stalled. After a power cut, one of them is always the first. */
 function awaitedMembers(
   { failure }: NonNullable<ReleaseEnd['evidence']>,
   { rendered }: WantedRelease,
@@ -109,7 +111,7 @@ function awaitedMembers(
 ): readonly ProposedStep[] {
   const spec = chainGateOf(rendered.workloads.find(({ resource }) => resource === failure.resource))
   if (failure.excuse !== 'stalled-network' || !spec?.outsidePeers?.length) return []
-  const task = `wait until enough other members run, or add ${flagOf('stalled-network')}`
+  const task = `if other members are down, wait until enough of them run, or add ${flagOf('stalled-network')} to the next command. Otherwise correct the cause`
   return [{ kind: 'person', task, afterwards: command }]
 }
 

@@ -1,6 +1,7 @@
 import { heightAfter, secondsUntil } from '@windlass/facts/block-pace'
 import { followChain } from '@windlass/facts/follow-chain'
 import { judgeChain } from '@windlass/facts/judge-chain'
+import { lostBlockNotes } from '@windlass/facts/lost-blocks'
 import { ownNodeFindings } from '@windlass/facts/own-node-findings'
 import { type Leaving, type Member, whyEveryRestartPauses, whyNeeded } from '@windlass/facts/quorum'
 import { consensusRulesSchema } from '@windlass/interfaces/consensus-rules'
@@ -116,6 +117,18 @@ test.each<[number, Partial<NodeDetails>, object[]]>([
   const facts = recorded(0, [answering(0, { height: 9, peers, status: { details: { otherChains: [], ...details } } })])
   const chain = { component: 'node', resource: 'node', spec: { ...spec, outsidePeers: ['partner'] }, facts }
   expect(ownNodeFindings(chain)).toMatchObject(findings)
+})
+
+const removal = { from: 1, to: 9, copy: 'ledger.replaced-a', ageMs: 0 }
+
+test.each<[Partial<NodeDetails>, string[]]>([
+  [{ removals: [{ ...removal, lostFrom: 7 }] }, ['has lost 3 confirmed blocks (7 to 9)']],
+  [{ removals: [{ ...removal, from: 7, lostFrom: 7, returnedTo: 8 }] }, ['has taken its former blocks 7 to 8 back']],
+  [{ removals: [{ ...removal, lostFrom: 7 }], awaitedHeight: 9 }, []],
+  [{ removals: [removal] }, []],
+])('the notes on lost blocks of a node with %j', (details, notes) => {
+  const facts = recorded(0, [answering(0, { height: 12, status: { details: { otherChains: [], ...details } } })])
+  expect(lostBlockNotes([{ facts }])).toEqual(notes.map((note) => expect.stringContaining(note)))
 })
 
 test('the time until a height follows recent blocks, and then the scheduled difficulty', () => {

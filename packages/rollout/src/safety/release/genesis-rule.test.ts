@@ -3,6 +3,7 @@ import type { CallOptions } from '@windlass/interfaces/caller'
 import { loadStack } from '@windlass/stack/load-stack'
 import { expect, test } from 'vitest'
 import { applyRule } from '../../../testing/apply-rule.ts'
+import { recordName } from '../../records/release.ts'
 import { changedGenesisFiles, genesisRule } from './genesis-rule.ts'
 import type { ReleaseFacts } from './release-facts.ts'
 
@@ -47,20 +48,22 @@ async function deploy(
   from: Version,
   to: Version,
   nodes: readonly object[] = [nodeWith({})],
-  outsidePeers: readonly string[] = [],
+  { outsidePeers = [], releases = [] }: { outsidePeers?: readonly string[]; releases?: readonly object[] } = {},
 ) {
   const { description, rendered } = await releaseOf(to)
   const spec = { blockTimeSeconds: 5, outsidePeers }
-  const chains = async () => [{ resource: 'nodes', spec, facts: { nodes, atMs: nowSeconds * 1_000 } }]
+  const chains = async () => [
+    { component: 'node', resource: 'nodes', spec, facts: { nodes, atMs: nowSeconds * 1_000 } },
+  ]
   return applyRule(genesisRule, {
     stack: description,
     changeContext: {
       clock: { ...systemClock, nowMs: () => nowSeconds * 1_000 },
-      target: { call },
+      target: { call, records: { list: async () => releases.map((_, index) => recordName('release', index + 1)) } },
       signal: new AbortController().signal,
     },
     plan: { intent: { kind: 'deploy' } },
-    releases: [],
+    releases,
     current: await releaseOf(from),
     rendered,
     chains,
@@ -162,10 +165,33 @@ test('the consent is named where the network has the other chain, or cannot be a
     message: expect.stringContaining('its peers would replace 51 confirmed blocks'),
     hint: expect.stringContaining('pass --accept-consensus-risk'),
   })
-  await expect(deploy(...change, [nodeWith({})], ['/ip4/127.0.0.1/tcp/1'])).rejects.toMatchObject({
+  await expect(deploy(...change, [nodeWith({})], { outsidePeers: ['/ip4/127.0.0.1/tcp/1'] })).rejects.toMatchObject({
     message: expect.stringContaining('No peer can be asked'),
     hint: expect.stringMatching(/Schedule a fork.*Only if .* --accept-consensus-risk/),
   })
+})
+
+test('the return to the genesis of a kept copy names the blocks that come back, and the consent', async () => {
+  const [former, present] = [ownNode({}), ownNode({ homesteadBlock: 50 })]
+  const deployedAt = async (version: Version, number: number, agoSeconds: number) => ({
+    ...(await releaseOf(version)),
+    number,
+    status: 'deployed',
+    intent: { kind: 'deploy' },
+    finishedAtMs: (nowSeconds - agoSeconds) * 1_000,
+  })
+  const releases = [await deployedAt(former, 1, 900), await deployedAt(present, 2, 200)]
+  const removals = [{ from: 50, lostFrom: 50, to: 70, copy: 'removed-a-to-70.rlp', ageMs: 250_000 }]
+  const nodes = [{ name: 'node-0', ...nodeWith({ details: { removals } }) }]
+  await expect(deploy(present, former, nodes, { releases })).rejects.toMatchObject({
+    message: expect.stringMatching(
+      /take its former blocks 50 to 70 back from removed-a-to-70.* \(50 to 100\) would be lost/,
+    ),
+    hint: expect.stringContaining('To return to the former chain, pass --accept-consensus-risk'),
+  })
+  await expect(deploy(present, ownNode({ homesteadBlock: 60 }), nodes, { releases })).rejects.toThrow(
+    'The network has no chain with that genesis',
+  )
 })
 
 test('a halted chain gets the height after that of its highest member, which then passes', async () => {

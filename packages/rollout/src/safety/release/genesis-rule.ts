@@ -18,7 +18,13 @@ import { chainGateOf, haltUpgradeOf } from '../../plan/chain-gate.ts'
 import { lastDeployed, unfinishedReleases } from '../../records/history.ts'
 import type { Release } from '../../records/release.ts'
 import { newChainHint } from './consensus-rule.ts'
-import { contradictionInWords, firstContradicted, heightAfterHalt, stoppedNodeWarnings } from './passed-forks.ts'
+import {
+  contradictionInWords,
+  describeReturn,
+  firstContradicted,
+  heightAfterHalt,
+  stoppedNodeWarnings,
+} from './passed-forks.ts'
 import type { ReleaseFacts, StackRule } from './release-facts.ts'
 import { rolloutEndOf } from './rule-changes.ts'
 
@@ -68,9 +74,10 @@ async function riskOfRunningChain(workload: Workload, facts: Facts): Promise<Cod
 
   const later = `Schedule a fork well after height ${end.height} or Unix time ${end.timeSeconds}`
   const from = ownChanges && (await firstContradicted(changeContext, chain, ownChanges))
+  const returning = from === undefined ? undefined : await describeReturn(facts, chain, from)
   const schedule = scheduleHint(facts, { later, freeHeight })
   const { effect, hint } = ownChanges
-    ? contradictionInWords(chain, { from, head: end.head, schedule })
+    ? contradictionInWords(chain, { from, head: end.head, schedule, returning })
     : {
         effect: undefined,
         hint: `${later}, or pass --accept-consensus-risk. To change all nodes together, run \`windlass down\` first.`,

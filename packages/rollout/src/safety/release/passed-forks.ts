@@ -3,9 +3,17 @@ import { type AnsweringNode, answeringNodes, isOutvoted } from '@windlass/facts/
 import { whyNotJoined } from '@windlass/facts/outside-peers'
 import { callRpc } from '@windlass/facts/replica-call'
 import { isBlockOverdue } from '@windlass/facts/voting-power'
-import { blocksInWords, copyNames, ledgerDirectory, reportedHeadFile } from '@windlass/interfaces/block-removal'
-import { type ForkChanges, firstContradictedHeight } from '@windlass/stack/fork-changes'
+import {
+  blocksInWords,
+  copyNames,
+  formerBlocksInWords,
+  ledgerDirectory,
+  reportedHeadFile,
+} from '@windlass/interfaces/block-removal'
+import { type ForkChanges, firstContradictedHeight, ownForkChanges } from '@windlass/stack/fork-changes'
+import type { Stack } from '@windlass/stack/stack'
 import { z } from 'zod'
+import { lastDeployed, readHistory } from '../../records/history.ts'
 import { flagOf } from '../../store/consent.ts'
 import type { TargetContext } from '../../store/target-context.ts'
 import type { ReleaseFacts } from './release-facts.ts'
@@ -44,16 +52,42 @@ async function timestampAt(
   return BigInt(block?.timestamp ?? node.status.headTimestampSeconds ?? 0)
 }
 
+/** Says which blocks a node would take back from `from` on, if it keeps a copy that was made under the wanted genesis. */
+export async function describeReturn(
+  {
+    changeContext,
+    releases: known,
+    stack,
+  }: Pick<ReleaseFacts, 'changeContext' | 'releases'> & { readonly stack: Stack },
+  { component, facts }: ObservedChain,
+  from: number,
+): Promise<string | undefined> {
+  const copies = answeringNodes(facts).flatMap(({ name, status }) =>
+    (status.details?.removals ?? [])
+      .filter((removal) => removal.lostFrom === from && !removal.copy.startsWith(ledgerDirectory))
+      .map((removal) => ({ name, ...removal })),
+  )
+  if (copies.length === 0) return undefined
+  const { releases } = await readHistory({ records: changeContext.target.records, signal: changeContext.signal, known })
+  const fitting = copies.findLast(({ ageMs }) => {
+    const before = releases.filter(({ finishedAtMs }) => finishedAtMs && finishedAtMs <= facts.atMs - ageMs)
+    return ownForkChanges(component, lastDeployed(before)?.description, stack)?.length === 0
+  })
+  return fitting && `${fitting.name} would take ${formerBlocksInWords(from, fitting.to)} back from ${fitting.copy}`
+}
+
 interface Contradiction {
   /** The first block that contradicts the new genesis; `undefined` if the chain may only reach the fork during the rollout. */
   readonly from: number | undefined
   readonly head: number
   /** A sentence that suggests a future height. */
   readonly schedule: string
+  /** The result of {@link describeReturn}. */
+  readonly returning: string | undefined
 }
 
-/** Says what would become of the blocks, and what to do. The consent is advised only where the network has the other chain. */
-export function contradictionInWords(chain: ObservedChain, { from, head, schedule }: Contradiction) {
+/** Says what would become of the blocks, and what to do. The consent is advised only where the other chain exists. */
+export function contradictionInWords(chain: ObservedChain, { from, head, schedule, returning }: Contradiction) {
   const blocks = from === undefined ? undefined : blocksInWords(from, head)
   if (isOutvoted(chain.facts))
     return {
@@ -61,6 +95,11 @@ export function contradictionInWords(chain: ObservedChain, { from, head, schedul
       hint: `Its peers follow other rules. If this is their genesis, pass ${consent}: the nodes then return to the fork, and sync again.`,
     }
   if (blocks === undefined) return { effect: undefined, hint: schedule }
+  if (returning !== undefined)
+    return {
+      effect: `${returning}. In exchange, ${blocks} would be lost for everybody who follows it. Each node would keep only ${copy}.`,
+      hint: `To return to the former chain, pass ${consent}; every member must do the same. Otherwise: ${schedule}`,
+    }
   if (whyNotJoined(chain) === undefined)
     return {
       effect: `The network has no chain with that genesis, so ${blocks} would be lost for everybody. Each node would keep only ${copy}.`,
