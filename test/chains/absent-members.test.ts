@@ -111,8 +111,8 @@ test.concurrent('the first member after a power cut returns by the advice, altho
 
   const [, text] = await outcomeOf(first, up)
   const [, flag = '', command = ''] =
-    /or add (--\S+) to the next command.*?`windlass (?:--home \S+ )?([^`]+)`/.exec(text) ?? expect.fail(text)
-  await first.done([...command.split(' '), flag])
+    /or add (--\S+) to the next command.*then run: windlass (?:--home \S+ )?(.+)/.exec(text) ?? expect.fail(text)
+  await first.done([...command.trim().split(' '), flag])
   const height = await heightOf(first)
   await second.done(up)
   await expect.poll(() => heightOf(first), patiently).toBeGreaterThan(height)

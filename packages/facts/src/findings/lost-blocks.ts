@@ -8,7 +8,7 @@ export function lostBlockNotes(chains: readonly Pick<ObservedChain, 'facts'>[]):
     .flatMap(({ facts }) => answeringNodes(facts))
     .filter((node) => !mayRegainBlocks(node))
     .flatMap((node) => (node.status.details?.removals ?? []).flatMap((removal) => describeLoss(node, removal) ?? []))
-    .map((loss) => `${loss}. Deleting the copy ends this note.`)
+    .map((loss) => `${loss}. This note stays until you delete the copy.`)
 }
 
 /** Says which blocks of a removal a node lacks; `undefined` if the network had a chain in their place. */

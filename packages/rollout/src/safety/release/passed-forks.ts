@@ -98,7 +98,7 @@ export function contradictionInWords(chain: ObservedChain, { from, head, schedul
   if (returning !== undefined)
     return {
       effect: `${returning}. In exchange, ${blocks} would be lost for everybody who follows it. Each node would keep only ${copy}.`,
-      hint: `To return to the former chain, pass ${consent}; every member must do the same. Otherwise: ${schedule}`,
+      hint: `${schedule} To return to the former chain, pass ${consent}; every member must do the same.`,
     }
   if (whyNotJoined(chain) === undefined)
     return {
