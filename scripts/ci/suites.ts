@@ -249,7 +249,7 @@ export const suites: readonly Suite[] = [
     name: 'second-signer',
     minutes: 14,
     waits: true,
-    sources: ['packages/facts/src/keys', 'packages/rollout/src/check', 'packages/local/src/supervisor'],
+    sources: ['packages/facts/src/keys', 'packages/rollout/src/safety', 'packages/local/src/supervisor'],
     project: 'chains',
     tests: ['test/chains/second-signer'],
     needs: ['minid'],
