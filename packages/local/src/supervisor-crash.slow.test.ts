@@ -86,7 +86,7 @@ test('a process that died without a supervisor is started by the next one, and h
   await suite.until(resource, ({ replicas }) => replicas[0]?.readiness.reason === 'Stopped')
   await place.target.supervise({ signal: suite.signal() })
   const { replicas } = await suite.ready(resource)
-  expect(replicas[0]).toMatchObject({ restarts: 0, lastEnd: undefined })
+  expect(replicas[0]).toMatchObject({ restarts: 0, lastEnd: { atMs: expect.any(Number) } })
   const after = await suite.instances(resource, [0, 1])
   expect(after[0]).not.toBe(before[0])
   expect(after[1]).toBe(before[1])

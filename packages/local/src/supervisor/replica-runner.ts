@@ -335,7 +335,7 @@ export class ReplicaRunner {
     const { name, revision } = this.#status
     const exit = exitOf(this.#status, { ...end, pid: run.handle.identity.pid, cause })
     this.#context.log('ended', { replica: name, ...exit })
-    const exits = run.handle.hasEndedUnseen ? this.#status.exits : [...this.#status.exits, exit].slice(-keptExits)
+    const exits = [...this.#status.exits, exit].slice(-keptExits)
     const changes = { process: null, exits }
     const wanted = this.#wanted
     const isHeld = isStopped(this.#context.home, name) && !this.#job.isManual
@@ -344,7 +344,9 @@ export class ReplicaRunner {
       return
     }
     if (run.handle.hasEndedUnseen) {
-      this.#update(this.#afterUnseenEnd(this.#set.id))
+      // The exit stays on record, because the vote guard needs its time.
+      this.#budgetFromMs = exit.endedAtMs + 1
+      this.#update({ ...this.#afterUnseenEnd(this.#set.id), exits })
       return
     }
     const counted = exits.filter(
