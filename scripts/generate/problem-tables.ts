@@ -1,6 +1,6 @@
 import { errorCatalogue } from '../../packages/errors/src/catalogue.ts'
+import { decisionTable, grounds } from '../../packages/rollout/src/decision/decide.ts'
 import { causes } from '../../packages/rollout/src/findings/causes.ts'
-import { decisionTable } from '../../packages/rollout/src/verdict/decision/decide.ts'
 import { checkTable } from '../../packages/rollout/src/verdict/open-checks/check-table.ts'
 import { table } from './markdown-table.ts'
 
@@ -40,9 +40,15 @@ export function openChecksTable(): string {
 
 /** Returns the answer to "Will it roll back?". */
 export function decisionsTable(): string {
-  const words = { undo: '**rolled back**', keep: 'stays', stop: 'stops' }
-  return table(
-    ['if', 'the release'],
-    decisionTable.map(({ when, action }) => [when, words[action]]),
-  )
+  const words = {
+    undo: '**is rolled back**',
+    keep: 'fails, but completes',
+    stop: 'fails, and goes no further',
+    excuse: 'is not verified',
+  }
+  const rows = Object.entries(grounds).flatMap(([ground, heading]) => [
+    [`**${heading}**`, ''],
+    ...decisionTable.filter((row) => row.ground === ground).map(({ when, action }) => [when, words[action]]),
+  ])
+  return table(['if', 'the release'], rows)
 }

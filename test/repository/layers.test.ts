@@ -69,6 +69,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     'gates',
     'capacity',
     'plan',
+    'decision',
     'store',
   ],
   'rollout/intent': ['.', 'release'],

@@ -131,3 +131,11 @@ export const secretSourcesAnnotation = 'windlass.dev/secret-sources'
 export function isJobWorkload({ workloads }: Rendered, id: string): boolean {
   return workloads.some(({ resource, rolling }) => resource === id && rolling.kind === 'once')
 }
+
+/** Returns a text that is equal for two releases if they have the same resources in the same versions. */
+export function versionsOf({ resources }: Rendered): string {
+  return resources
+    .map(({ id, digest }) => `${id} ${digest}`)
+    .toSorted()
+    .join()
+}

@@ -155,6 +155,8 @@ test('an edit of a .env that the releases leave out is shown, and so is a variab
   for (const command of ['status', 'restart api']) expect(await windlass(command)).toMatch(/Not deployed: \.env/i)
   expect(await windlass('deploy')).toMatch(/^0 .*No component receives ADDED from \.env.*sets FIXED under/s)
   expect(await windlass('deploy')).not.toContain('ADDED')
+  place.write('.env', 'USED=fourth-value\nADDED=third-value\nLATER=fifth-value\n')
+  expect(await windlass('deploy')).toMatch(/^0 .*No component receives LATER from/s)
   expect(await windlass('status')).not.toContain('.env')
 })
 

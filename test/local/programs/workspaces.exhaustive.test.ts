@@ -40,6 +40,9 @@ test('a member of a workspace gets the root and its dependencies, and nothing el
   expect(await get()).toBe('two')
   expect(await windlass('rollback')).toContain('is verified')
   expect(await get()).toBe('one')
+
+  describe({ prepare: [['cat', '../libs/other/index.js']] })
+  expect(await windlass('deploy')).toMatch(/leaves out these members of the workspace: \.\.\/libs\/other.*`files`/s)
 })
 
 test('a build is made again if it is missing, and only its own project deletes it', async () => {

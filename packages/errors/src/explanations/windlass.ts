@@ -165,7 +165,7 @@ export const windlassErrors = {
   ],
   WINDLASS_ONLY_STARTED: [
     'After a power cut, `up` neither repeats an unfinished migration, nor deploys files that were rolled back. It has started',
-    'what ran before, unless the stack has a signer. Check the data or fix the files, and run `windlass deploy`.',
+    'what ran before. Check the data or fix the files, and run `windlass deploy`.',
   ],
   WINDLASS_OTHER_ACTIVE: [
     'The release was made before a failover, and would start or stop programs in the wrong cluster. Nothing was',

@@ -33,6 +33,12 @@ export const replicaCauses = {
     run('See what the last releases changed.', 'history'),
     run('Or roll back to the previous release.', 'rollback'),
   ),
+  'migration-interrupted': row(
+    { severity: 'degraded', notify: 'if-lasting', runbook: null },
+    'The machine went down during a migration job, which may have changed a part of the data.',
+    run('Read how far it got, and check the data.', 'logs', workload),
+    run('Then run it again from its beginning.', 'deploy'),
+  ),
   'run-failed': row(
     { severity: 'degraded', notify: 'if-lasting', runbook: null, effectRank: 5 },
     'The program ended with an error, or ran out of time. This is reported until a later run succeeds.',

@@ -1,7 +1,10 @@
 import type { ObservedResource } from '@windlass/target/observation'
-import type { Rendered } from '@windlass/target/resource'
+import { isJobWorkload, type Rendered } from '@windlass/target/resource'
 import { headingOf } from '../change/hold-locks.ts'
 import type { RunnablePlan } from '../plan/action-operation.ts'
+import { withoutOperations } from '../plan/operation-graph.ts'
+import type { Operation } from '../plan/plan.ts'
+import { planRelease } from '../plan/release/plan-release.ts'
 import { latestRelease } from '../records/history.ts'
 import { forgetMissedHalts } from '../records/missed-halts.ts'
 import { readSituation } from '../safety/read-situation.ts'
@@ -81,6 +84,22 @@ export function startAllIntent(
       const { free, held } = await unnamedStarts(context, await readSituation(context, { ...facts, wanted }))
       onHeld(held)
       return planStart({ rendered, observation: facts.observation }, free)
+    },
+  })
+}
+
+/** Starts the versions that ran when the machine lost its power. It makes no release, and runs no job. */
+export function resumeIntent(): ActionIntent {
+  return actionIntent({
+    what: 'start after a power cut',
+    plan(facts) {
+      if (facts.lostRelease) throw facts.lostRelease.error
+      const rendered = appliedRendered(facts)
+      const plan = planRelease({ rendered, observation: facts.observation, intent: { kind: 'deploy' } })
+      const ran = new Set(facts.observation.resources.map(({ id }) => id))
+      const isOtherWork = ({ kind, resource }: Operation) =>
+        kind === 'remove' || !ran.has(resource) || isJobWorkload(rendered, resource)
+      return { rendered, operations: withoutOperations(plan.operations, isOtherWork), warnings: [] }
     },
   })
 }

@@ -15,6 +15,8 @@ const detailsSchema = z.object({
   startedAtMs: z.number().optional(),
   /** The release has only run the jobs of a first deploy, so it has never served the whole stack. */
   isFirstPart: z.literal(true).optional(),
+  /** The variables of `.env` that had no effect. A deploy names each only once. */
+  unusedVariables: z.array(z.string()).optional(),
   /** The Git commit that was checked out. `hasEdits` says that tracked files differed from it. */
   commit: z.object({ hash: z.string(), subject: z.string(), hasEdits: z.boolean() }).optional(),
 })

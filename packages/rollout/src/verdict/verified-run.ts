@@ -1,6 +1,7 @@
 import { hasCondition } from '@windlass/target/condition'
 import type { Observation } from '@windlass/target/observation'
 import { z } from 'zod'
+import type { Circumstances } from '../decision/decide.ts'
 import type { RunnablePlan } from '../plan/action-operation.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { FactRecorder } from '../records/fact-recorder.ts'
@@ -8,7 +9,6 @@ import type { Release } from '../records/release.ts'
 import { patienceMsOf } from '../run/deadlines.ts'
 import type { RunPlanOptions } from '../run/run-plan.ts'
 import { ChangeReach } from './change-reach.ts'
-import type { Circumstances } from './decision/decide.ts'
 
 /** These settings say how long new replicas must stay up. Without them, replicas are not observed. */
 export interface ObserveSettings {

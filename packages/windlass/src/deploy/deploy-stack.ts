@@ -27,7 +27,7 @@ import { confirmRepeatedMigrations } from './repeated-migrations.ts'
 export async function deployStack(options: DeployOptions): Promise<DeployResult> {
   const { target, command, intent, flags, context } = options
   const signal = context.interruption.drain
-  const { stack, prepared, composeFiles, isWholeFile, warnings } = await prepareRelease(options)
+  const { stack, prepared, composeFiles, isWholeFile, warnings, unusedVariables } = await prepareRelease(options)
   await confirmTakeover({ target, stack }, flags, context)
   const file = intent.kind === 'deploy' ? (flags.file ?? stackFileHere(context)) : undefined
   const checkout = intent.kind === 'deploy' ? (file ?? composeFiles[0]) : undefined
@@ -42,7 +42,7 @@ export async function deployStack(options: DeployOptions): Promise<DeployResult>
     followsRunning: standing?.relation === 'included',
     only: options.only,
     file: file && resolve(context.directory, file),
-    details: { startedAtMs: options.startedAtMs, commit, isFirstPart: options.isFirstPart },
+    details: { startedAtMs: options.startedAtMs, commit, isFirstPart: options.isFirstPart, unusedVariables },
     environment: stack.environment,
     intent,
   }

@@ -18,7 +18,7 @@ import { outdatedCaches } from './outdated-pods.ts'
 import { withRunningSecrets } from './running-secrets.ts'
 import { startRulesOf } from './start-rules.ts'
 import { unreadSecretsWarning } from './unread-secrets.ts'
-import { unusedVariableWarnings } from './unused-variables.ts'
+import { unusedVariables } from './unused-variables.ts'
 
 interface PreparedRelease {
   /** The stack with all that it refers to: compose projects, charts and manifests. */
@@ -29,6 +29,7 @@ interface PreparedRelease {
   /** Whether the release deploys all of a stack file, and not some components or a setting. */
   readonly isWholeFile: boolean
   readonly warnings: readonly string[]
+  readonly unusedVariables: string[] | undefined
 }
 
 /** Reads what a stack refers to, renders it, and lets the target add the code and the secrets. */
@@ -56,13 +57,14 @@ export async function prepareRelease(options: DeployOptions): Promise<PreparedRe
   }
   const prepared = await target.prepare(rendered, { missing, code, only: options.only, signal })
   const unused =
-    isLocal && isWholeFile ? await unusedVariableWarnings(stack, context, { records: target.records, signal }) : []
+    isLocal && isWholeFile ? await unusedVariables(stack, context, { records: target.records, signal }) : undefined
   return {
     stack,
     prepared: withRunningSecrets(prepared, running?.rendered),
     composeFiles: compose.paths,
     isWholeFile,
-    warnings: [...(unread ? [unread] : []), ...unused],
+    warnings: [...(unread ? [unread] : []), ...(unused?.warnings ?? [])],
+    unusedVariables: unused?.names,
   }
 }
 

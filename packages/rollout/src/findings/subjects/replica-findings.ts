@@ -57,6 +57,7 @@ export function explainCondition(condition: Condition): Explanation | undefined 
     case 'blocked':
       return blockers[condition.by]
     case 'crashed':
+      if (condition.isInterrupted) return { cause: 'migration-interrupted', does: 'has not completed' }
       return condition.isOutOfMemory
         ? { cause: 'out-of-memory', since: 'it needs more memory than its limit' }
         : crashes

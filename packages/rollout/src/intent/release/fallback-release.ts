@@ -1,5 +1,5 @@
 import type { Observation, ObservedResource } from '@windlass/target/observation'
-import type { Rendered } from '@windlass/target/resource'
+import { type Rendered, versionsOf } from '@windlass/target/resource'
 import type { ChangeContext } from '../../change/change-context.ts'
 import type { Operation, Plan } from '../../plan/plan.ts'
 import { planRelease } from '../../plan/release/plan-release.ts'
@@ -74,13 +74,6 @@ export function stoppedFallback(
   if (![release, ...attempts].every(isWanted) || !(isDown || attempts.length > 0)) return undefined
   const fallback = fallbackRelease(options)
   return fallback && { ...fallback, isContinued: true }
-}
-
-function versionsOf({ resources }: Rendered): string {
-  return resources
-    .map(({ id, digest }) => `${id} ${digest}`)
-    .toSorted()
-    .join()
 }
 
 /**

@@ -1,5 +1,6 @@
 import { mayFail } from '@windlass/errors/may-fail'
 import type { Ending } from '../../change/intent.ts'
+import type { Fault, FaultKind } from '../../decision/fault.ts'
 import {
   breakingFor,
   lateMigrationAfter,
@@ -15,7 +16,6 @@ import type { Verdict } from '../../records/verdict-schema.ts'
 import { withoutPort } from '../../routes/test-request.ts'
 import type { TargetContext } from '../../store/target-context.ts'
 import type { ReleaseOutcome } from '../../verdict/decision/advise.ts'
-import type { Fault, FaultKind } from '../../verdict/decision/fault.ts'
 import { undoRisks } from '../../verdict/decision/undo-risks.ts'
 import { type DescribedRun, reachOf } from '../../verdict/verified-run.ts'
 import type { ReleaseEnd } from './release-context.ts'

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { goodBody, simulatedResource } from '../../../testing/simulated-body.ts'
 import { simulate } from '../../../testing/simulation.ts'
+import { whyNotPutBack } from '../../decision/decide.ts'
 import type { RolloutEvent } from '../../run/rollout-event.ts'
-import { whyNotPutBack } from '../../verdict/decision/decide.ts'
 
 const apiOf = (version: number) =>
   simulatedResource({ id: 'apps/v1/Deployment/api', body: { ...goodBody, replicas: 1, version } })

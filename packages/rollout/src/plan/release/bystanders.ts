@@ -3,6 +3,7 @@ import { firstLine } from '@windlass/interfaces/log-text'
 import { canonicalJson } from '@windlass/target/canonical-json'
 import { crashOf } from '@windlass/target/condition'
 import { isJobWorkload, type Resource } from '@windlass/target/resource'
+import { decide } from '../../decision/decide.ts'
 import { chainGateOf } from '../chain-gate.ts'
 import { fieldDifference } from '../field-difference.ts'
 import type { Operation } from '../plan.ts'
@@ -26,10 +27,7 @@ export function bystandersOf(context: PlanContext, operations: readonly Operatio
   return new Set(rendered.resources.filter(isBystander).map(({ id }) => id))
 }
 
-/**
- * Finds the services that were crashing before a deploy which also changes a healthy workload, and that nothing needs. A rollback would
- * not repair them, and would take the other change back.
- */
+/** Finds the crashing services whose failure the table of decisions excuses. A rollback would not repair them. */
 function crashingWorkers(context: PlanContext): readonly string[] {
   const { rendered, observed, previous, runsOneTimeSteps } = context
   const services = rendered.workloads.filter((one) => one.rolling.kind !== 'once' && chainGateOf(one) === undefined)
@@ -38,14 +36,18 @@ function crashingWorkers(context: PlanContext): readonly string[] {
     const isLastGood = previous?.resources.some((one) => one.id === id && one.digest === digest) === true
     return isLastGood && !context.unproven.has(id) && replicas.length > 0 && replicas.every((one) => crashOf(one))
   }
-  const changesHealthy = rendered.resources.some(
+  const changesHealthyService = rendered.resources.some(
     (one) => services.some(({ resource }) => resource === one.id) && !wasCrashing(one.id) && isChanged(context, one),
   )
-  if (!runsOneTimeSteps || !changesHealthy) return []
+  const isExcused = (id: string) => {
+    const wasCrashingAlone = wasCrashing(id) && !rendered.resources.some(({ needs }) => needs.includes(id))
+    return decide({ kind: 'gate', wasCrashingAlone }, { change: 'deploy', changesHealthyService }).action === 'excuse'
+  }
+  if (!runsOneTimeSteps) return []
   return services
     .filter(({ gates }) => gates.every(({ kind }) => kind !== 'validator-duties'))
     .map(({ resource }) => resource)
-    .filter((id) => wasCrashing(id) && !rendered.resources.some(({ needs }) => needs.includes(id)))
+    .filter(isExcused)
 }
 
 /** These objects act on all pods of a namespace. */

@@ -1,5 +1,5 @@
-import type { Decision } from './decide.ts'
-import type { FaultKind } from './fault.ts'
+import type { Decision } from '../../decision/decide.ts'
+import type { FaultKind } from '../../decision/fault.ts'
 
 /** How a release has ended, as far as the next step depends on it. */
 export interface ReleaseOutcome {

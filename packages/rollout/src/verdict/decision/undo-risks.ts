@@ -6,6 +6,7 @@ import { choosesProgram } from '@windlass/target/object-fields'
 import { serviceSelects } from '@windlass/target/object-traits'
 import { processSetSchema } from '@windlass/target/process-set'
 import type { Rendered, Resource } from '@windlass/target/resource'
+import type { UndoRisks } from '../../decision/decide.ts'
 import type { AnyOperation } from '../../plan/action-operation.ts'
 import { chainGateOf } from '../../plan/chain-gate.ts'
 import { changesOnlyVariables } from '../../plan/data/changed-variables.ts'
@@ -13,7 +14,6 @@ import { migratorsOf } from '../../plan/data/may-migrate.ts'
 import { isRepeatedMigration, podImagesOf } from '../../plan/data/repeated-migration.ts'
 import type { Backend, Migration } from '../../records/known-facts.ts'
 import { type DescribedRun, descriptionOf, reachOf } from '../verified-run.ts'
-import type { UndoRisks } from './decide.ts'
 
 /** Finds what makes it risky to undo a release for a `failing` backend. A rollback takes back the whole release. Pure. */
 export function undoRisks(run: DescribedRun, migrations: readonly Migration[], failing?: Backend): UndoRisks {

@@ -1,10 +1,10 @@
 import type { Unverified } from '@windlass/facts/gate-state'
 import type { Observation } from '@windlass/target/observation'
+import type { Fault } from '../../decision/fault.ts'
 import type { Backend } from '../../records/known-facts.ts'
 import type { Measurement } from '../../routes/measurement.ts'
 import type { Failure, RolloutEvent } from '../../run/rollout-event.ts'
 import type { ChangeTimeline } from '../change-timeline.ts'
-import type { Fault } from '../decision/fault.ts'
 import type { VerifiedRun } from '../verified-run.ts'
 
 /** The result for one subject of a final check. Its `name` identifies the subject across releases, as the URL of a route does. */

@@ -1,5 +1,6 @@
 import { mayFail } from '@windlass/errors/may-fail'
 import { isRouteObject } from '@windlass/target/object-traits'
+import type { Fault } from '../../decision/fault.ts'
 import { unverifiedHiddenEntries } from '../../plan/resource/hidden-resources.ts'
 import { askOnce, askWithRetries } from '../../routes/ask-routes.ts'
 import { failsOften, furtherSamplingMs } from '../../routes/frequent-failures.ts'
@@ -19,7 +20,6 @@ import {
 } from '../../routes/test-request.ts'
 import type { RolloutEvent } from '../../run/rollout-event.ts'
 import { ChangeReach } from '../change-reach.ts'
-import type { Fault } from '../decision/fault.ts'
 import { failuresAmong } from '../failed-results.ts'
 import {
   type CheckResult,

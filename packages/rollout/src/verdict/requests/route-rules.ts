@@ -1,9 +1,9 @@
 import type { Unverified } from '@windlass/facts/gate-state'
+import type { Fault, FaultKind } from '../../decision/fault.ts'
 import { afterSuccess, faultStatuses, isFailure, isWithdrawn, provesWork, works } from '../../routes/route-history.ts'
 import type { AskedRoute } from '../../routes/send-request.ts'
 import { serviceOf } from '../../routes/test-request.ts'
 import type { ChangeReach } from '../change-reach.ts'
-import type { Fault, FaultKind } from '../decision/fault.ts'
 import type { CheckResult } from '../final-checks/final-check.ts'
 import { hasUnprobedCallee, isWrongResponse, mayBeStarting } from './wrong-responses.ts'
 

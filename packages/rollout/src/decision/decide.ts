@@ -31,18 +31,32 @@ export interface Circumstances extends UndoRisks {
   /** Whether the release only starts a stopped one again. */
   readonly onlyResumes?: boolean | undefined
   readonly isRollbackOff?: boolean | undefined
+  readonly changesHealthyService?: boolean | undefined
 }
 
 export interface Decision {
-  /** `keep` lets a change complete, unless its first new replica has failed. `stop` leaves it as it is at that moment. */
-  readonly action: 'undo' | 'keep' | 'stop'
+  /**
+   * `keep` lets a failed change complete, unless its first new replica has failed. `stop` leaves it as it is at that moment.
+   * `excuse` does not fail the change, which is then not verified. The planner asks for that in advance.
+   */
+  readonly action: 'undo' | 'keep' | 'stop' | 'excuse'
   /** Says why a rollback would do harm, after the word "because". The last rows of the table only say that there is none. */
   readonly reason?: string | undefined
 }
 
 type Case = Fault & Circumstances
 
+/** The headings under which the manual lists the rows, in this order. */
+export const grounds = {
+  noBetter: 'The old version may be no better',
+  harm: 'Data or keys could suffer',
+  doubt: 'The release may not be at fault',
+  noWayBack: 'There is no way back, or you have closed it',
+  none: 'Otherwise',
+}
+
 interface Row {
+  readonly ground: keyof typeof grounds
   /** The manual's words for the row. */
   readonly when: string
   readonly action: Decision['action']
@@ -50,11 +64,17 @@ interface Row {
   readonly applies: (it: Case) => string | boolean | undefined
 }
 
-const row = (when: string, action: Row['action'], applies: Row['applies']): Row => ({ when, action, applies })
-const isCheck = ({ kind }: Case) => ['check', 'unreachable', 'unavailable', 'silent'].includes(kind)
+const rowsOf =
+  (action: Row['action']) =>
+  (ground: Row['ground'], when: string, applies: Row['applies']): Row => ({ ground, when, action, applies })
+const excuse = rowsOf('excuse')
+const keep = rowsOf('keep')
+const stop = rowsOf('stop')
+const undo = rowsOf('undo')
+const isRequest = ({ kind }: Case) => ['check', 'unreachable', 'unavailable', 'silent'].includes(kind)
 
 const because = {
-  notDeploy: 'only a deploy is rolled back for a failed check',
+  notDeploy: 'only a deploy is rolled back for a failed test request',
   deleted: 'it failed only after the release had deleted what it drops',
   failedBefore: 'the previous release fails there too',
   unavailable: 'a 503 may be a maintenance page, or a program that is still starting',
@@ -81,28 +101,29 @@ const because = {
 /** The first row that applies decides. After you edit one, run `npm run docs` to update the manual. */
 // biome-ignore format: One line for each row keeps the table on one screen.
 export const decisionTable: readonly Row[] = [
-  row('Most real clients of a service get errors, although no check fails', 'keep', (it) => it.kind === 'client-errors' && because.clients(it)),
-  row('A check fails only after the release has deleted what you removed', 'keep', (it) => it.followsDeletion && because.deleted),
-  row('The previous release fails in the same place', 'keep', (it) => it.failedBefore && because.failedBefore),
-  row('A check gets 503 at the end of the release', 'keep', (it) => it.kind === 'unavailable' && because.unavailable),
-  row('A check gets no response at the end of the release', 'keep', (it) => it.kind === 'silent' && because.silent),
-  row('A check or the ingress fails in a rollback, restart or restore', 'keep', (it) => (isCheck(it) || it.kind === 'ingress') && it.change !== 'deploy' && because.notDeploy),
-  row('A check fails, and the old version fails on the migrated data', 'keep', (it) => isCheck(it) && (because.breaking(it) || (it.replacesWorkingService && because.oldVersion))),
-  row('A check fails, and the old version has begun to fail a request that the new one passes', 'keep', (it) => isCheck(it) && because.outdated(it)),
-  row('A check fails, and the release has changed a node or a signer', 'keep', (it) => isCheck(it) && (because.node(it) || because.signer(it))),
-  row('A check fails, and a database, or another container with data that is not at fault, has a new image', 'keep', (it) => isCheck(it) && because.store(it)),
-  row('A check fails, and a service with `migrates: true` has changed in more than its variables and secrets', 'keep', (it) => isCheck(it) && because.program(it)),
-  row('A check fails, and the old version was not tested on the data of a changed migration job', 'keep', (it) => it.kind === 'check' && because.untested(it)),
-  row('PostgreSQL has started on other data, in another major version', 'stop', (it) => it.kind === 'other-major-version' && because.majorVersion),
-  row('A rollback would replace a working service with a version that fails on the migrated data', 'stop', (it) => it.replacesWorkingService && because.oldVersion),
-  row('The old version of a service has begun to fail a request that the new one passes, and another component fails', 'stop', (it) => it.component !== it.outdated?.component && because.outdated(it)),
-  row('A hook fails after a migration in a post-upgrade hook', 'stop', because.late),
-  row('A node of Windlass may have blocks under its new genesis that the old one contradicts', 'stop', because.fork),
-  row('A replica may still be migrating its data', 'stop', (it) => it.isMigrating),
-  row('The release upgrades a chain at its halt height', 'stop', (it) => it.isPastHalt),
-  row('The change is a restart or a restore, or starts a stopped stack again', 'stop', (it) => it.change === 'other' || it.followsRestore || it.onlyResumes),
-  row('You have passed `--no-rollback` or `--wait=false`', 'stop', (it) => it.isRollbackOff),
-  row('Anything else fails: a replica, a job, a check, the ingress, an indexer, or a step on the target', 'undo', () => true),
+  excuse('noBetter', 'A service that nothing needs was crashing already, and the release also changes a healthy one', (it) => it.wasCrashingAlone && it.changesHealthyService),
+  keep('doubt', 'Most real clients of a service get errors, but every test request passes', (it) => it.kind === 'client-errors' && because.clients(it)),
+  keep('noWayBack', 'A test request fails only after the release has deleted what you removed', (it) => it.followsDeletion && because.deleted),
+  keep('noBetter', 'The previous release fails the same test request', (it) => it.failedBefore && because.failedBefore),
+  keep('doubt', 'A test request gets 503 after all replicas are replaced', (it) => it.kind === 'unavailable' && because.unavailable),
+  keep('doubt', 'A test request gets no response after all replicas are replaced', (it) => it.kind === 'silent' && because.silent),
+  keep('noWayBack', 'A test request fails in a rollback, restart or restore', (it) => (isRequest(it) || it.kind === 'ingress') && it.change !== 'deploy' && because.notDeploy),
+  keep('noBetter', 'A test request fails, and the old version fails on the migrated data', (it) => isRequest(it) && (because.breaking(it) || (it.replacesWorkingService && because.oldVersion))),
+  keep('noBetter', 'A test request fails, and the old version has begun to fail another, which the new one passes', (it) => isRequest(it) && because.outdated(it)),
+  keep('harm', 'A test request fails, and the release has changed a node or a signer', (it) => isRequest(it) && (because.node(it) || because.signer(it))),
+  keep('harm', 'A test request fails, and a database has a new image, or another container with data has one and passes', (it) => isRequest(it) && because.store(it)),
+  keep('harm', 'A test request fails, and a service with `migrates: true` has changed in more than its variables and secrets', (it) => isRequest(it) && because.program(it)),
+  keep('harm', 'A test request gets a wrong response, and no check has tested the old version after a changed migration job', (it) => it.kind === 'check' && because.untested(it)),
+  stop('harm', 'PostgreSQL has started on other data, in another major version', (it) => it.kind === 'other-major-version' && because.majorVersion),
+  stop('noBetter', 'A replica or a job fails, but a new service works whose old version fails on the migrated data', (it) => it.replacesWorkingService && because.oldVersion),
+  stop('noBetter', 'A replica or a job fails, but another service passes a test request that its old version has begun to fail', (it) => it.component !== it.outdated?.component && because.outdated(it)),
+  stop('harm', 'A hook fails after a migration in a post-upgrade hook', because.late),
+  stop('harm', 'A node of Windlass may have blocks under its new genesis that the old one contradicts', because.fork),
+  stop('harm', 'A replica may still be migrating its data', (it) => it.isMigrating),
+  stop('noWayBack', 'The release upgrades a chain at its halt height', (it) => it.isPastHalt),
+  stop('noWayBack', 'The change is a restart or a restore, or starts a stopped stack again', (it) => it.change === 'other' || it.followsRestore || it.onlyResumes),
+  stop('noWayBack', 'You have passed `--no-rollback` or `--wait=false`', (it) => it.isRollbackOff),
+  undo('none', 'A replica, a job, a test request, an indexer, or a step on the target fails', () => true),
 ]
 
 /** Decides what happens to a change that has failed. Every failure passes through this function. Pure. */

@@ -1,16 +1,14 @@
-import type { Backend } from '../../records/known-facts.ts'
-
-/** A check reports what has gone wrong, and never what to do about it. */
+/** A gate or a test request reports what has gone wrong, and never what to do about it. */
 export type FaultKind =
   /** A replica crashes or does not become ready, a job fails, or the target refuses a step. */
   | 'gate'
-  /** The application fails a route or a check. */
+  /** The application fails a test request. */
   | 'check'
   /** No client reaches the application at all. */
   | 'unreachable'
-  /** A check gets 503 at the end of a change. */
+  /** A test request gets 503 at the end of a change. */
   | 'unavailable'
-  /** A check gets no response at the end of a change. */
+  /** A test request gets no response at the end of a change. */
   | 'silent'
   /** The stack's own ingress fails a route. */
   | 'ingress'
@@ -25,12 +23,17 @@ export type FaultKind =
   /** It has done so in another major version. */
   | 'other-major-version'
 
-export interface Fault extends Backend {
+export interface Fault {
   readonly kind: FaultKind
+  readonly component?: string | undefined
+  /** The Service of a chart that the failed request has reached. */
+  readonly service?: string | undefined
   /** The id of the resource at fault, if it is known. */
   readonly resource?: string | undefined
   /** Whether the previous release fails in the same place. */
   readonly failedBefore?: boolean | undefined
+  /** Whether all replicas of the service were crashing before the release, and nothing needs it. */
+  readonly wasCrashingAlone?: boolean | undefined
   /** Whether it has shown only after the release had deleted what it drops. */
   readonly followsDeletion?: boolean | undefined
 }
