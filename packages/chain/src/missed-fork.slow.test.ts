@@ -41,7 +41,8 @@ async function consortium() {
     start,
     startPartner: async () => opened.use(await start('partner', withFork)).network.addresses,
     consentTo: ({ config }: Genesis) => writeFile(join(dataDir, rewindConsentFile), JSON.stringify(config)),
-    removedData: async () => (await readdir(dataDir)).filter((name) => /^(removed-|ledger\.replaced-)/.test(name)),
+    removedData: async () =>
+      (await readdir(dataDir)).filter((name) => /^(removed-.*\.rlp$|ledger\.replaced-)/.test(name)),
   }
 }
 
@@ -95,6 +96,18 @@ test('a node reports its return to a former chain beside the loss, until the use
   expect((await member.status()).details?.removals).toMatchObject([{ lostFrom: 4, to: 7, returnedTo: 5, copy }])
   await rm(join(dataDir, copy))
   expect((await member.status()).details?.removals).toBeUndefined()
+})
+
+test('a longer chain that the node takes back does not count as that of its peers, also after a restart', async () => {
+  const { fill, start, consentTo, removedData } = await consortium()
+  await consentTo(withFork)
+  await fill('member', withFork, 4n)
+  await consentTo(withoutFork)
+  for (const _ of ['return', 'restart']) {
+    await using member = await start('member', withoutFork)
+    expect((await member.status()).details?.removals).toMatchObject([{ lostFrom: 4, to: 4, returnedTo: 5 }])
+    expect(await removedData()).toHaveLength(1)
+  }
 })
 
 test.each([

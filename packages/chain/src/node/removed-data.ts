@@ -1,9 +1,10 @@
-import { readdir } from 'node:fs/promises'
+import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { RLP } from '@ethereumjs/rlp'
 import { bigIntMax, bigIntMin, bytesToBigInt, equalsBytes } from '@ethereumjs/util'
 import { deleteOwn } from '@windlass/data/own-files'
 import { describeError } from '@windlass/errors/describe-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import type { Removal } from '@windlass/interfaces/block-removal'
 import { keccak256 } from '../crypto/keccak256.ts'
 import { headerOfSerialized } from '../ledger/encoding/block-encoding.ts'
@@ -22,6 +23,8 @@ interface Copy {
   readonly height: bigint
   /** A chain file has the time of its first block that the rules refuse. */
   readonly firstSeconds?: bigint
+  /** The height up to which the node has taken its own earlier blocks back in the place of a chain file. */
+  readonly returnedTo?: bigint | undefined
   /** A whole ledger has the hash of its head. */
   readonly hash?: Uint8Array
 }
@@ -50,8 +53,8 @@ export type RemovedData = Awaited<ReturnType<typeof openRemovedData>>
 export async function openRemovedData(options: RemovedDataOptions) {
   const { ledger, logger, clock } = options
   const rewoundTo = ledger.head.header.number
-  const copies = await copiesAfterTakingBack(options)
-  const returnedTo = ledger.head.header.number
+  const found = await copiesAfterTakingBack(options)
+  const copies = await Promise.all(found.map((copy) => withReturn(copy, rewoundTo, ledger.head.header.number)))
   const kept = new Set(copies)
   const ledgers = copies.filter(({ hash }) => hash !== undefined)
   const awaited = await openAwaitedHead(options, ledgers)
@@ -62,7 +65,7 @@ export async function openRemovedData(options: RemovedDataOptions) {
     for (const copy of kept) {
       if (!(await isReplaced(copy, ledger))) continue
       kept.delete(copy)
-      deleteOwn(copy.path)
+      deleteCopy(copy)
       logger.info({ path: copy.path }, 'deleted removed data: the peers have supplied a chain in its place')
     }
   }
@@ -80,8 +83,7 @@ export async function openRemovedData(options: RemovedDataOptions) {
     waitEndedAgeMs:
       copy === ledgers.at(-1) && awaited.reachedAtMs !== undefined ? clock() - awaited.reachedAtMs : undefined,
     lostFrom: kept.has(copy) ? Number(await firstLostHeight(copy, ledger)) : undefined,
-    returnedTo:
-      copy.hash === undefined && rewoundTo < copy.from && copy.from <= returnedTo ? Number(returnedTo) : undefined,
+    returnedTo: copy.returnedTo === undefined ? undefined : Number(copy.returnedTo),
   })
   const describeAll = async (): Promise<Removal[]> => {
     const names = kept.size > 0 ? await readdir(options.dataDir) : []
@@ -98,6 +100,26 @@ export async function openRemovedData(options: RemovedDataOptions) {
   }
 }
 
+/** This file keeps `returnedTo` for later starts. */
+const returnPathOf = ({ path }: Copy) => `${path}.returned-to`
+
+/** Records the return to a former chain if this start has raised the head into a chain file, and otherwise reads that record. */
+async function withReturn(copy: Copy, rewoundTo: bigint, head: bigint): Promise<Copy> {
+  if (copy.hash !== undefined) return copy
+  if (rewoundTo < copy.from && copy.from <= head) {
+    // A full disk must not keep the node from starting.
+    await writeFile(returnPathOf(copy), String(head), { flush: true }).catch(mayFail())
+    return { ...copy, returnedTo: head }
+  }
+  const text = await readFile(returnPathOf(copy), 'utf8').catch(mayFail({ fallback: '' }))
+  return { ...copy, returnedTo: /^\d+$/.test(text) ? BigInt(text) : undefined }
+}
+
+function deleteCopy(copy: Copy): void {
+  deleteOwn(copy.path)
+  deleteOwn(returnPathOf(copy))
+}
+
 /** Whether the network already had the present chain when the blocks were removed. */
 async function isReplaced(copy: Copy, ledger: Ledger): Promise<boolean> {
   const block = await ledger.blockByNumber(copy.height)
@@ -105,9 +127,11 @@ async function isReplaced(copy: Copy, ledger: Ledger): Promise<boolean> {
   if (copy.hash !== undefined && equalsBytes(block.hash(), copy.hash)) return true
   // Signers that were all rewound by the same mistake soon have a longer chain too, but one of new blocks.
   if (!predates(block.header.timestamp, copy)) return false
-  // A chain that was taken back from an earlier copy is old too, but had ended before these blocks began.
   const newest = await ledger.blockByNumber((await firstHeightSince(copy, ledger)) - 1n)
-  return newest !== undefined && newest.header.timestamp >= (copy.firstSeconds ?? 0n)
+  // The blocks that this node has taken back are old too, but say nothing about the network.
+  if (newest === undefined || newest.header.number <= (copy.returnedTo ?? -1n)) return false
+  // A chain that a peer has taken back had ended before these blocks began.
+  return newest.header.timestamp >= (copy.firstSeconds ?? 0n)
 }
 
 async function firstLostHeight(copy: Copy, ledger: Ledger): Promise<bigint> {
@@ -138,7 +162,7 @@ async function copiesAfterTakingBack(options: RemovedDataOptions): Promise<reado
     if (height === undefined) {
       const head = await reportedHeadIn(copy.path)
       if (head !== undefined) copies.push({ ...copy, ...head })
-    } else if (await takeBack(copy.path, options)) deleteOwn(copy.path)
+    } else if (await takeBack(copy.path, options)) deleteCopy(copy)
     else copies.push({ ...copy, height: BigInt(height), ...(await firstMissingBlock(copy.path, options.ledger)) })
   }
   return copies

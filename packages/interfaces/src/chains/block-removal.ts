@@ -59,7 +59,7 @@ export const removalSchema = z.object({
   waitEndedAgeMs: z.number().optional(),
   /** The first of them that no peer has supplied or replaced. If omitted, the network had a chain in their place, and the copy is deleted. */
   lostFrom: z.int().optional(),
-  /** The last block of the former chain that the node has taken back in their place from an earlier copy, at its present start. */
+  /** The last block of the former chain that the node has taken back in their place from an earlier copy. */
   returnedTo: z.int().optional(),
 })
 
