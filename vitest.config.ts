@@ -15,11 +15,12 @@ const reporters = [suppressedErrors, earlyFailures, expensiveFiles, 'default']
 /** Tests of the whole product run it as installed, which takes half the time. */
 const bundled = 'test/support/vitest/bundled-product.ts'
 const fixedSeed = 'test/support/vitest/fixed-seed.ts'
+const verboseCommands = 'test/support/vitest/verbose-commands.ts'
 const onCluster = {
   globalSetup: [bundled, 'test/cluster/harness/api-proxy.ts'],
   // What the tests share they ask from the cluster, and no file changes a module for the next.
   isolate: false,
-  setupFiles: ['test/cluster/harness/needs-cluster.ts', 'test/cluster/harness/cluster-polls.ts'],
+  setupFiles: ['test/cluster/harness/needs-cluster.ts', 'test/cluster/harness/cluster-polls.ts', verboseCommands],
   // Pods take minutes on a machine that runs all nodes of a cluster, a broker among others more than three.
   testTimeout: 900_000,
   hookTimeout: 900_000,
@@ -74,9 +75,14 @@ const suiteProjects: Record<Project, Settings> = {
   slow: withCommand,
   browser: withCommand,
   changes: withCommand,
-  exhaustive: { ...withLongWaits, sequence: { groupOrder: 1 }, ...watchful },
-  chains: { ...withLongWaits, ...patient },
-  released: { ...withLongWaits, ...patient },
+  exhaustive: {
+    ...withLongWaits,
+    sequence: { groupOrder: 1 },
+    ...watchful,
+    setupFiles: [...watchful.setupFiles, verboseCommands],
+  },
+  chains: { ...withLongWaits, ...patient, setupFiles: [verboseCommands] },
+  released: { ...withLongWaits, ...patient, setupFiles: [verboseCommands] },
   guides: {
     globalSetup: ['test/guides/runner/installed-command.ts'],
     // Guides use fixed ports, and wait as long as users do.
@@ -109,8 +115,6 @@ const ofNpmTest = (name: string, folders: string, settings: Settings): Settings 
 process.env.NODE_COMPILE_CACHE ??= join(import.meta.dirname, 'node_modules/.cache/compile')
 // Commands inherit this. Only the tests of the time of observation wait for it.
 process.env.WINDLASS_OBSERVE_SECONDS = '0'
-// Tests read the steps and details of a command. Those of the short output set this to 0.
-process.env.WINDLASS_VERBOSE = '1'
 // Where a step may fail, a programming error still fails the test.
 process.env.WINDLASS_THROW_BUGS = '1'
 // Release directories would otherwise stay in the user's home directory.

@@ -116,7 +116,7 @@ test.each(['package.json', 'foundry.toml'])(
 test('check warns of the pods that a rule would hit, and refuses a port that the nodes lack', async () => {
   const files = { kind: 'manifests', path: 'geth.yaml' }
   await write({ 'geth.yaml': geth, 'windlass.yaml': stackOf(files, { podSecurity: 'restricted', limits: true }) })
-  const { stdout } = await run('check')
+  const { stdout } = await run('check', '--verbose')
   expect(stdout).toMatch(/warning: StatefulSet geth: is refused by the level restricted: .*may run as root/)
   expect(stdout).toContain('warning: StatefulSet geth: gets 256Mi')
   expect(stdout).toMatch(/note: StatefulSet geth .* with defaultDeny it is cut off/)

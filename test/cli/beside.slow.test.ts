@@ -30,9 +30,9 @@ describe('while a release runs in the background', () => {
 
   test('windlass up --detach starts windlass.yaml, returns once all gates have passed and leaves everything running', () => {
     const lines = up.stdout.trimEnd().split('\n')
-    const [first, second, ...next] = lines
+    const [first, ...next] = lines
     expect(first).toBe('windlass up windlass.yaml → local (home)')
-    expect(second).toMatch(/^release 1 runs on local \(.*\): all gates passed in \d/)
+    expect(up.stdout).toMatch(/^Release 1 is verified \(\d/m)
     expect(next).toContain(`node: JSON-RPC for a wallet at http://127.0.0.1:${place.ports.rpc}, chain ID 1337`)
     expect(next.join('\n')).toContain(`http://127.0.0.1:${place.ports.api}/api/v1/anomalies`)
     expect(next.at(-1)).toBe('`windlass status` shows it, `windlass down` stops it')
@@ -40,11 +40,11 @@ describe('while a release runs in the background', () => {
     expect(Object.keys(replicaProcesses(place.home)).toSorted()).toEqual(replicas.toSorted())
   })
 
-  test('it reports the result of each gate: heights, peers, one hash, scored transactions', () => {
-    expect(up.stderr).toMatch(
-      /node: pass: heights \d+, \d+, \d+ · peers 2, 2, 2 · one hash 0x[0-9a-f]+…[0-9a-f]+ at \d+/,
-    )
-    expect(up.stderr).toMatch(/detector: pass: [1-9]\d* transactions scored/)
+  test('--verbose adds the result of each gate: heights, peers, one hash, scored transactions', async () => {
+    const { stdout, stderr } = await place.done(['verify', '--verbose'])
+    expect(stdout).toMatch(/\nrelease 1 runs on local \(.*\): all gates passed in \d.*\nRelease 1 is verified/s)
+    expect(stderr).toMatch(/node: pass: heights \d+, \d+, \d+ · peers 2, 2, 2 · one hash 0x[0-9a-f]+…[0-9a-f]+ at \d+/)
+    expect(stderr).toMatch(/detector: pass: [1-9]\d* transactions scored/)
   })
 
   test('a wallet can use the printed accounts', async () => {
@@ -74,8 +74,18 @@ describe('while a release runs in the background', () => {
   describeExportedMetrics(() => place)
 
   describe('windlass status', () => {
-    test('lists every replica with its state, release, height, peers and addresses', async () => {
-      const { stdout } = await place.done(['status'])
+    test('lists every replica with its state, address, height and peers', async () => {
+      const [first, header, ...rows] = (await place.done(['status'])).stdout.split('\n')
+      expect(first).toMatch(/^local \(local\) is healthy: release 1, /)
+      expect(header).toMatch(/^NAME +STATE +FOR +RESTARTS +ADDRESS$/)
+      expect(rows[0]).toMatch(
+        new RegExp(`^node-0 +running .*127\\.0\\.0\\.1:${place.ports.rpc}, height \\d+, .*peers 2$`),
+      )
+    })
+
+    test('--verbose adds the release, the memory and all addresses of each replica', async () => {
+      const { stdout } = await place.done(['status', '--verbose'])
+      expect(stdout).toMatch(/^NAME +STATE/m)
       const [first, judgement, , header, ...rows] = stdout.trimEnd().split('\n')
       expect(first).toBe(`windlass status → local (home)`)
       expect(judgement).toBe('healthy: release 1 (local) is deployed')
@@ -105,8 +115,8 @@ describe('while a release runs in the background', () => {
 
   test('windlass verify runs every gate again, and changes nothing', async () => {
     const { stdout, stderr } = await place.done(['verify'])
-    expect(stdout).toMatch(/\nrelease 1 runs on local \(.*\): all gates passed in \d/)
-    expect(stderr).toMatch(/node: pass: heights .* one hash 0x/)
+    expect(stdout).toMatch(/^Release 1 is verified \(\d/m)
+    expect(stderr).not.toContain('pass:')
     expect((await place.run(['verify', '--timeout', '0.001'])).exitCode).toBe(1)
     expect((await json<{ releases: readonly unknown[] }>(place, ['history'])).releases).toHaveLength(1)
   })
@@ -186,10 +196,13 @@ describe('while a release runs in the background', () => {
   describe('windlass history', () => {
     test('lists the releases', async () => {
       const { stdout } = await place.done(['history'])
-      expect(stdout.split('\n')[1]).toMatch(/^RELEASE +STATUS +WHEN +TOOK +WHAT +BY$/)
-      expect(stdout.split('\n')[2]).toMatch(
-        /^1 +deployed, verified +20\S+Z +\d+\.\d s +deploy +windlass up by .+ \(process \d+\)$/,
-      )
+      expect(stdout.split('\n')[1]).toMatch(/^RELEASE +STATUS +WHEN +WHAT +BY$/)
+      expect(stdout.split('\n')[2]).toMatch(/^1 +deployed, verified +\d.* ago +deploy +\S+ on \S+$/)
+    })
+
+    test('--verbose adds the exact times', async () => {
+      const { stdout } = await place.done(['history', '--verbose'])
+      expect(stdout).toMatch(/^ +created 20\S+Z by windlass up by .+ \(process \d+\), took \d+\.\d s$/m)
     })
 
     test('shows one release', async () => {
@@ -290,15 +303,15 @@ describe('while a release runs in the background', () => {
     const escapeCode = '\u001b['
 
     test('are omitted if the output is not a terminal', async () => {
-      expect((await place.done(['status'])).stdout).not.toContain(escapeCode)
+      expect((await place.done(['history'])).stdout).not.toContain(escapeCode)
       expect(up.stdout + up.stderr).not.toContain(escapeCode)
     })
 
     test('can be forced, unless NO_COLOR or --no-color is set', async () => {
       const forced = { environment: { FORCE_COLOR: '1' } }
-      expect((await place.run(['status'], forced)).stdout).toContain(escapeCode)
-      expect((await place.run(['status', '--no-color'], forced)).stdout).not.toContain(escapeCode)
-      expect((await place.run(['status'], { environment: { NO_COLOR: '1' } })).stdout).not.toContain(escapeCode)
+      expect((await place.run(['history'], forced)).stdout).toContain(escapeCode)
+      expect((await place.run(['history', '--no-color'], forced)).stdout).not.toContain(escapeCode)
+      expect((await place.run(['history'], { environment: { NO_COLOR: '1' } })).stdout).not.toContain(escapeCode)
     })
   })
 

@@ -81,7 +81,7 @@ describe('changing a running release', () => {
     const end = await place.done(['set', 'config', 'node', 'mining.maxHashesPerSecond=600', upgrade])
     expect(fewestAnswering(await watch.stop())).toBe(2)
 
-    expect(end.stdout).toMatch(/release \d+ runs on .*: all gates passed/)
+    expect(end.stdout).toMatch(/^Release \d+ is verified/m)
     const after = replicaProcesses(place.home)
     for (const node of nodes) expect(after[node]).not.toBe(before[node])
     expect(after['traffic-0']).toBe(before['traffic-0'])
@@ -93,7 +93,7 @@ describe('changing a running release', () => {
   test('set config --write also changes the file, and keeps the rest of it', async () => {
     const text = place.read(stack)
     const end = await place.done(['set', 'config', 'traffic', 'transfersPerSecond=4', '--write', stack])
-    expect(end.stdout).toMatch(/\nwrote stack\.yaml\nno passing request to traffic\n$/)
+    expect(end.stdout).toMatch(/, with no passing request to traffic\.\nwrote stack\.yaml\n$/)
     expect(place.read(stack)).toBe(text.replace('transfersPerSecond: 2', 'transfersPerSecond: 4'))
   })
 

@@ -34,7 +34,7 @@ describe.skipIf(!existsSync(browserPath))('the web page of a running stack', () 
     const up = place.start(['up', writeStack()], { maxRunMs: 280_000 })
     browser = await openBrowser()
     await browser.page.goto(addressIn(await up.line(/^dashboard: http/)))
-    await up.line(/all gates passed/)
+    await up.line(/^Release 1 is verified/)
   })
 
   afterAll(async () => {
@@ -194,7 +194,7 @@ describe.skipIf(!existsSync(browserPath))('the web page of a running stack', () 
   })
 
   test.each([
-    ['Verify', /all gates passed/],
+    ['Verify', /Release 5 is (otherwise )?verified/],
     ['Diagnose', /problems? found/],
   ])('%s shows its result', async (action, result) => {
     await press(action)

@@ -52,7 +52,7 @@ describe('every command that deletes leaves the files of others alone', () => {
     await place.done(['deploy', 'one.json'])
     await place.done(['rollback'])
     await place.done(['history', '--prune', '0'])
-    expect((await place.done(['status'])).stdout).toMatch(/two-0 +ready/)
+    expect((await place.done(['status'])).stdout).toMatch(/^two +running/m)
     await place.done(['down', '--yes'])
     expectAll()
     await place.done(['up', '--detach', 'both.json'])

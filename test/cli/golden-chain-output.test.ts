@@ -6,8 +6,8 @@ import { overviewOf } from '../../packages/rollout/src/verdict/overview.ts'
 import { chainRelease, type RollOutArguments, stackOf } from '../../packages/rollout/testing/simulated-release.ts'
 import { simulate } from '../../packages/rollout/testing/simulation.ts'
 import { deployResult } from '../../packages/windlass/src/deploy/deploy-result.ts'
-import { briefStatusLines } from '../../packages/windlass/src/reporters/brief-status.ts'
-import { briefReporter } from '../../packages/windlass/src/reporters/rollout/brief-reporter.ts'
+import { rolloutReporter } from '../../packages/windlass/src/reporters/rollout/rollout-reporter.ts'
+import { statusLines } from '../../packages/windlass/src/reporters/status-lines.ts'
 import { withVerdictShown } from '../../packages/windlass/src/reporters/verdict-report.ts'
 import { recordedTerminal } from '../../packages/windlass/testing/recorded-terminal.ts'
 import { expectGoldenScreen } from '../support/harness/golden-screen.ts'
@@ -23,9 +23,9 @@ test('releases of a simulated chain are reported as in their golden files, in fe
   const simulation = simulate()
   const deploy = async (name: string, parts: Parameters<typeof chainRelease>[0], more?: Partial<RollOutArguments>) => {
     const { terminal, stderr } = recordedTerminal()
-    using reporter = briefReporter(terminal)
+    using reporter = rolloutReporter({ terminal })
     const ended = await simulation.deploy(chainRelease(parts), { ...settings, emit: reporter.emit, ...more })
-    const { lines, exitCode } = withVerdictShown(deployResult(ended, simulation.target, { isBrief: true }), windlass)
+    const { lines, exitCode } = withVerdictShown(deployResult(ended, simulation.target), windlass)
     const command = more?.rollbackOnFailure === false ? 'deploy --no-rollback' : 'deploy'
     const screen = { command, stdout: `${lines.join('\n')}\n`, stderr: stderr(), exitCode }
     // A simulated release has no stack file, whose settings would be named here.
@@ -37,7 +37,7 @@ test('releases of a simulated chain are reported as in their golden files, in fe
   await deploy('02-fork', { node: { version: 3, node: { forksAt: 1 } } })
   await deploy('03-left-as-it-failed', { node, app: { behaviour: 'crash' } }, { rollbackOnFailure: false })
 
-  const lines = briefStatusLines(await overviewOf({ ...simulation, signal: new AbortController().signal }), {
+  const lines = statusLines(await overviewOf({ ...simulation, signal: new AbortController().signal }), {
     windlass,
   })
   const screen = { command: 'status', stdout: `${lines.join('\n')}\n`, stderr: '', exitCode: 0 }
@@ -48,7 +48,7 @@ test('releases of a simulated chain are reported as in their golden files, in fe
 
 test('a first deploy is no risk in the text, but stays not verified for --json and --strict', async () => {
   const { deploy, target } = simulate()
-  const result = deployResult(await deploy(chainRelease({}), settings), target, { isBrief: true })
+  const result = deployResult(await deploy(chainRelease({}), settings), target)
   const usual = withVerdictShown(result, windlass)
   expect(usual).toMatchObject({ exitCode: 0, data: { outcome: 'not-verified' } })
   expect(usual.lines.join('\n')).not.toContain('verified')
@@ -59,7 +59,7 @@ test('a first deploy is no risk in the text, but stays not verified for --json a
 test('status names a halt of the chain in its second line', async () => {
   const simulation = simulate()
   const secondLine = async () =>
-    briefStatusLines(await overviewOf({ ...simulation, signal: new AbortController().signal }), { windlass })[1]
+    statusLines(await overviewOf({ ...simulation, signal: new AbortController().signal }), { windlass })[1]
   await simulation.deploy(chainRelease({}), settings)
   expect(await secondLine()).toMatch(/^NAME/)
   simulation.world.network.stalledFromMs = simulation.clock.nowMs()

@@ -15,15 +15,15 @@ test('the words that people know from compose and kubectl work', async () => {
   await place.done(['check', '-f', 'windlass.yaml'])
 
   const up = await place.run(['up', '-d', '--timeout', '4m30s'], { environment: { WINDLASS_PROGRESS: 'json' } })
-  expect(up.stdout).toContain('all gates passed')
+  expect(up.stdout).toContain('Release 1 is verified')
   expect(
     up.stderr
       .trim()
       .split('\n')
       .map((line) => JSON.parse(line).type),
   ).toContain('operation-started')
-  expect((await place.done(['ps'])).stdout).toMatch(/web-0 +ready/)
-  expect((await place.done(['status', 'windlass.yaml'])).stdout).toMatch(/web-0 +ready/)
+  expect((await place.done(['ps'])).stdout).toMatch(/^web +running/m)
+  expect((await place.done(['status', 'windlass.yaml'])).stdout).toMatch(/^web +running/m)
   expect((await place.run(['down', 'web', '--yes'])).stderr).toContain('run `windlass stop web`')
   expect((await place.run(['scale', 'web', '0'])).stderr).toContain('use `windlass stop web`')
   expect(await place.run(['status', 'windlass.yaml', '--file', 'other.yaml'])).toMatchObject({ exitCode: 64 })
@@ -53,8 +53,8 @@ test('the words that people know from compose and kubectl work', async () => {
   expect((await place.run(['exec', 'web', 'ls'])).stderr).toContain('web does not run')
   place.write('web.cjs', `${program}\n// changed`)
   expect((await place.done(['deploy'])).stderr).toContain('Stopped until `windlass start web`: web-0.')
-  expect((await place.done(['ps'])).stdout).toMatch(/^stopped.*web-0 +stopped/ms)
-  expect((await place.done(['start', 'web'])).stdout).toContain('started web-0')
+  expect((await place.done(['ps'])).stdout).toMatch(/^shop \(local\) is stopped.*^web +stopped/ms)
+  expect((await place.done(['start', 'web'])).stdout).toContain('`start web` is verified')
   await place.done(['down', '-v', '--yes'])
 })
 

@@ -46,7 +46,7 @@ describe('jobs of a release on this machine', () => {
 
   test('run once, in order with the components before and after them', async () => {
     const { stderr } = await place.done(['deploy', stackOf({ version: '1' })])
-    const applied = [...stderr.matchAll(/^\w+ +(\w+) is created/gm)].map(([, component]) => component)
+    const applied = [...stderr.matchAll(/^ {2}(\w+) +(?:started|done) in /gm)].map(([, component]) => component)
     expect(applied).toEqual(['migrate', 'api', 'smoke'])
     expect((await place.done(['health'])).stdout).toContain('healthy: release 1 (local) is deployed')
     expect((await place.done(['logs', 'migrate'])).stdout).toMatch(/^migrate-0 \| \S+ migrated to 1\n$/)
@@ -63,11 +63,32 @@ describe('jobs of a release on this machine', () => {
     const { exitCode, stdout } = await place.run(['deploy', stackOf({ version: '3', migration: 'bad' })])
     expect(exitCode, stdout).toBe(3)
     // It has no retries.
-    expect(stdout).toMatch(/migrate-0 failed: it exited with code 5.*"migrate must complete"/s)
-    expect(stdout).toMatch(/^Its last lines:\n {2}migrated to 3$/m)
+    expect(stdout).toContain('Release 3 failed: migrate-0 failed: it exited with code 5.\n  migrated to 3\n')
     expect(stdout).toMatch(
-      /Every program was rolled back to release 2 and verified.*migrate ran in release \d+, and any changes that it made stay/s,
+      /The programs of release 2 run again.*migrate ran in release \d+, and any changes that it made stay/s,
     )
     expect((await place.done(['health'])).stdout).toContain('healthy: release 2 (local) is deployed')
+  })
+
+  test('--verbose keeps the lines of a failure, and adds the steps and the whole report', async () => {
+    const deploy = async (...flags: string[]) => {
+      const { stdout, stderr } = await place.run(['deploy', 'jobs.json', ...flags])
+      return `${stderr}${stdout}`.replaceAll(/\d+/g, 'N').split('\n')
+    }
+    const usual = await deploy()
+    const verbose = await deploy('--verbose')
+    expect(verbose).toEqual(expect.arrayContaining(usual))
+    expect(verbose.filter((line) => !usual.includes(line)).join('\n')).toMatch(
+      /migrate: FAILED.*^release N failed and was rolled back$.*"migrate must complete".*^evidence: /ms,
+    )
+  })
+
+  test('--verbose names an error after which the command goes on', async () => {
+    const record = 'home/records/release-000002.json'
+    const intact = place.read(record)
+    using _ = { [Symbol.dispose]: () => place.write(record, intact) }
+    place.write(record, 'damaged')
+    expect((await place.run(['status'])).stderr).toBe('')
+    expect((await place.run(['status', '--verbose'])).stderr).toMatch(/^ignored: /m)
   })
 })

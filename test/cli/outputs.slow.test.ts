@@ -103,7 +103,7 @@ test('a plan shows no output that a job will replace, and a deploy does not warn
 
   await place.done(['down', '--yes'])
   const again = await place.done(['up', '--detach'])
-  expect(again.stdout).toContain('release 8 runs')
+  expect(again.stdout).toContain('Release 8 is verified')
   expect(again.stdout + again.stderr).not.toContain('takes back what release 7')
 })
 

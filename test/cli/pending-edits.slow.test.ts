@@ -8,7 +8,7 @@ test('status shows a pending edit after another component was scaled, but not th
     place.write('windlass.yaml', JSON.stringify({ name: 'app', components: { api: { ...idle, env }, worker: idle } }))
   const statusAfterScaling = async (replicas: string) => {
     await place.done(['scale', 'worker', replicas])
-    return (await place.done(['status'], { environment: { WINDLASS_VERBOSE: '0' } })).stdout
+    return (await place.done(['status'])).stdout
   }
   write({})
   await place.done(['up', '--detach'])

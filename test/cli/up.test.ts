@@ -13,7 +13,7 @@ describe('windlass up in the foreground', () => {
     place = await Place.make()
     stack = place.writeStack({ components: [{ traffic: { enabled: false }, detector: { enabled: false } }] })
     const up = place.start(['up', stack])
-    await up.line(/all gates passed/)
+    await up.line(/^Release 1 is verified/)
     await up.line(/^healthy: release 1/)
     known = await settledBlock(place.node(0))
     up.signal('SIGINT')
@@ -24,7 +24,7 @@ describe('windlass up in the foreground', () => {
 
   test('shows its target, and that all gates have passed', () => {
     expect(end.stdout.split('\n')[0]).toBe(`windlass up ${stack} → local (home)`)
-    expect(end.stdout).toMatch(/release 1 runs on local \(.*\): all gates passed in \d/)
+    expect(end.stdout).toMatch(/^Release 1 is verified \(\d/m)
   })
 
   test('stops everything at the first Ctrl-C and exits 0', async () => {
@@ -36,7 +36,7 @@ describe('windlass up in the foreground', () => {
 
   test('continues the same chain after a restart, and kills everything at the second Ctrl-C', async () => {
     const up = place.start(['up', stack])
-    await up.line(/all gates passed/)
+    await up.line(/^Release \d+ is verified/)
     expect((await headOf(place.node(0))).number).toBeGreaterThan(known.number)
     expect(await blockAt(place.node(0), known.number)).toEqual(known)
 

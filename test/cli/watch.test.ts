@@ -43,7 +43,7 @@ test('up --watch observes an edit until a newer one follows, and rolls back a cr
   await answers('second')
   place.write('api.mjs', `${program('third')}setTimeout(() => process.exit(1), 4000)`)
   await up.line(/a new edit ended the wait|a newer edit follows/)
-  await up.line(/rolled back/i)
+  await up.line(/^Release \d+ serves again/)
   await answers('second')
 })
 

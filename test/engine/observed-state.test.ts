@@ -304,7 +304,7 @@ test.each([
     if (noise !== undefined) world.observe = () => withNoise(observe(), noise)
     await deploy(chainRelease({}))
     const result = await deploy(chainRelease({ app: { version: 2, ...fault } }))
-    const { exitCode } = deployResult(result, target, { isBrief: true })
+    const { exitCode } = deployResult(result, target)
     const plan = result.plan.operations.map(({ id }) => id)
     return { exitCode, plan, cause: 'verdict' in result ? result.verdict?.cause?.kind : undefined }
   }

@@ -19,7 +19,7 @@ test.each([
     'new',
     /not verified: web .*release: the rollback left address\.json, which.*`files`(?!.*`prepare`)/,
   ],
-  ['restores', ['web.cjs', 'address.json'], 'old', /^(?!.*not verified).*all gates passed/s],
+  ['restores', ['web.cjs', 'address.json'], 'old', /^(?!.*not verified).*, is verified/s],
 ])('a rollback %s the file that a skipped job has written for a service', async (_, files, served, verdict) => {
   await using place = await Place.make()
   const visit = async () =>

@@ -26,7 +26,7 @@ test('a scheduled job runs only by name, and only a success ends its failure', {
 
   await place.done(['stop', 'billing'])
   expect(await outputOf('restart', 'billing')).toContain('The run of billing has succeeded')
-  expect(await outputOf('start', 'billing')).toContain('started billing-0')
+  expect(await outputOf('start', 'billing')).toContain('`start billing` is verified')
   expect(await outputOf('health')).not.toContain('no run of billing')
   expect(place.read('home/data/billing-0/runs')).toBe('4\n0\n')
 

@@ -14,15 +14,16 @@ test('a program is verified only after it has stayed up', async () => {
   const environments = { local: { target: 'local', timeouts: { observeSeconds: 40 } } }
   place.write('windlass.yaml', JSON.stringify({ name: 'late', components: { api }, environments }))
   place.write('api.cjs', lateServer(''))
-  const first = await place.done(['up', '--detach'])
+  const first = await place.done(['up', '--detach', '--verbose'])
+  expect(first.stdout).toContain('A fresh start skips the observation period.\nRelease 1 has passed its gates')
   expect(first.stdout).toMatch(
     /^not verified: a first deploy does not wait .* 40 s; run `windlass --home \S+ verify`$/m,
   )
-  expect((await place.done(['history'])).stdout).toContain('deployed, not verified')
+  expect((await place.done(['history', '--verbose'])).stdout).toContain('not verified: a first deploy')
   expect((await place.run(['deploy', '--strict'])).exitCode).toBe(1)
   const verified = await place.done(['verify', '--strict', '--observe', '1', '--json'])
   expect(JSON.parse(verified.stdout)).toMatchObject({ outcome: 'verified', unverified: [] })
-  expect((await place.done(['history'])).stdout).not.toContain('not verified')
+  expect((await place.done(['history', '--verbose'])).stdout).not.toContain('not verified')
 
   place.write('api.cjs', lateServer(lateFaults.crash))
   const crashed = await place.run(['deploy'])

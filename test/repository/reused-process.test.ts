@@ -15,5 +15,5 @@ test('a command that exceeds its time limit is reported, and the next one runs',
   place.write('windlass.yaml', 'name: shop\ncomponents: { idle: { kind: service, run: [sleep, "600"] } }\n')
   await place.done(['up', '--detach'])
   await expect(place.run(['logs', '--follow'], { maxRunMs: 100 })).rejects.toThrow('logs --follow ran for over 0.1 s')
-  expect((await place.done(['status'])).stdout).toContain('idle-0')
+  expect((await place.done(['status'])).stdout).toMatch(/^idle +running/m)
 })

@@ -31,8 +31,8 @@ export interface CommandContext {
   readonly environment: NodeJS.ProcessEnv
   readonly home: string
   readonly format: 'text' | 'json'
-  /** Whether the text is the short one, which users get without `--verbose`. */
-  readonly isBrief?: boolean | undefined
+  /** Whether the text also has the steps and the details. */
+  readonly isVerbose?: boolean | undefined
   /** The stack file that the command names. */
   readonly stackFile?: string | undefined
   /** The values of `--env-file`. */
@@ -61,19 +61,31 @@ export interface CommandResult<Data extends CommandData = CommandData> {
   readonly data: Data
   /** The result in words, line by line. */
   readonly lines: readonly string[]
+  /** The lines that `--verbose` adds before these. Scripts may read them, so their words stay. */
+  readonly details?: readonly string[] | undefined
   /** A change or a verification has a verdict, from which `withVerdictShown` completes the other fields. */
   readonly verdict?: Verdict | undefined
   /** The plan of a command that makes a release. The dashboard shows it. */
   readonly releasePlan?: PlanDescription | undefined
   /** The plan from the dry run of an action, such as a restart. The dashboard shows it. */
   readonly actionPlan?: RunnablePlan | undefined
-  /** This is set if the lines are the short ones. `more` lists commands that show what they leave out, such as `history 3`. */
-  readonly brief?: { readonly more: readonly string[] } | undefined
+  /** Whether the lines state the outcome, so that only the risks of the verdict follow them. */
+  readonly statesOutcome?: boolean | undefined
+  /** The commands that tell more about a failure, such as `history 3`. */
+  readonly detailCommands?: readonly string[] | undefined
 }
 
 /** The result of a command that has succeeded. */
 export function done<Data extends CommandData>(data: Data, lines: readonly string[] = []): CommandResult<Data> {
   return { exitCode: exitCode.done, data, lines }
+}
+
+/** Returns the text of a result, with its details if they are wanted. */
+export function shownLines(
+  { lines, details = [] }: Pick<CommandResult, 'lines' | 'details'>,
+  { isVerbose }: Pick<CommandContext, 'isVerbose'>,
+): readonly string[] {
+  return isVerbose ? [...details, ...lines] : lines
 }
 
 /** Runs a command with its options. */

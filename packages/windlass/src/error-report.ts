@@ -49,12 +49,12 @@ function causes(description: ErrorDescription): string[] {
 const releaseCommand =
   /`(windlass (?:deploy|rollback|restore|resync|restart|stop|start|down|status|health|verify|logs|diagnose|history)\b[^`]*)`/g
 
-/** Adds `--env` to the commands that a short error advises. Without it, they would act on another release. */
+/** Adds `--env` to the commands that the text of an error advises. Without it, they would act on another release. */
 export function inEnvironment(
   text: string,
-  { stackEnvironment, isBrief }: Pick<CommandContext, 'stackEnvironment' | 'isBrief'>,
+  { stackEnvironment, format }: Pick<CommandContext, 'stackEnvironment' | 'format'>,
 ): string {
-  if (stackEnvironment === undefined || !isBrief) return text
+  if (stackEnvironment === undefined || format === 'json') return text
   return text.replaceAll(releaseCommand, (whole, command: string) =>
     command.includes('--env') ? whole : `\`${command} --env ${stackEnvironment}\``,
   )

@@ -71,7 +71,7 @@ describe('a release with a standby', () => {
     expect((await ends(0, 'deploy')).match(/nothing to do/g)).toHaveLength(2)
     expect(await running(eu)).toEqual([])
     expect(await ends(1, 'rollback', '--env', 'test/eu')).toContain('WINDLASS_OTHER_ACTIVE')
-    expect(await ends(0, 'status')).toMatch(/^eu is healthy.*^us is healthy.*^CLUSTER +REPLICA.*^us +\S*db-0 +ready/ms)
+    expect(await ends(0, 'status')).toMatch(/^eu is healthy.*^us is healthy.*^\S*db-0 +ready/ms)
     expect(await ends(0, 'history')).toMatch(/^eu +us +WHEN.*\n1 \w+ +1 \w+ +\S+ +deploy /m)
     expect(await ends(0, 'health')).toMatch(/this is a standby; us is the active cluster.*Active cluster: us/s)
   })

@@ -10,6 +10,9 @@ import { Place } from '../../support/harness/place.ts'
 
 const node = 'docker.io/library/node:24-bookworm-slim'
 
+/** These tests follow the steps of a command, and read the whole report of a failure. */
+const surroundings = { ownProcess: true, environment: { WINDLASS_VERBOSE: '1' } }
+
 /** Answers with its configuration, its password, and whether it reaches the database by its name. */
 const server = `
 const settings = JSON.parse(require('fs').readFileSync('/app/settings.json', 'utf8'))
@@ -26,7 +29,7 @@ const sleeper = (image: string) =>
 test('a project that compose runs is taken over with its rows, and a bad image and bad settings are rolled back', async (context) => {
   requireCompose(context)
   const postgres = runnableImage(context, ['docker.io/library/postgres:17', 'docker.io/library/postgres:15'])
-  await using place = await Place.make({ ownProcess: true })
+  await using place = await Place.make(surroundings)
   const { project, docker, compose } = engineOf(place)
   const file = (image: string) => `
 services:
@@ -126,7 +129,7 @@ volumes: { dumps: {} }
 test('a takeover is refused if the files would leave data behind, or start a second copy on it', async (context) => {
   requireCompose(context)
   const image = runnableImage(context, [node])
-  await using place = await Place.make({ ownProcess: true })
+  await using place = await Place.make(surroundings)
   const { project, docker, compose } = engineOf(place)
   const planned = async (service: string, mounts: string) => {
     write(service, mounts)
@@ -157,7 +160,7 @@ test('a takeover is refused if the files would leave data behind, or start a sec
 
 test('containers of a description know each other by name, share a volume, and get files and secrets', async (context) => {
   runnableImage(context, [node])
-  await using place = await Place.make({ ownProcess: true })
+  await using place = await Place.make(surroundings)
   const { api, rpc, p2p } = place.ports
   const program = `
 const { readFileSync } = require('fs')
@@ -194,7 +197,7 @@ require('http').createServer(async ({ url }, reply) => {
   place.write('server.js', program)
   place.write('password', 'hunter2\n')
   const { stdout } = await place.done(['up', '--detach'])
-  expect(stdout).toContain(`open to the network:\n  second 0.0.0.0:${rpc}/tcp, 0.0.0.0:${rpc}/udp\n\n`)
+  expect(stdout).toMatch(new RegExp(`open to the network:\n  second 0.0.0.0:${rpc}/tcp, 0.0.0.0:${rpc}/udp\n\\S`))
   expect(await (await fetch(`http://127.0.0.1:${rpc}/`)).text()).toBe('second-0 block-0 db://hunter2@host')
   // Podman resolves names only with a program that not every installation has.
   if (spawnSync('docker', ['ps']).status === 0)
@@ -204,7 +207,7 @@ require('http').createServer(async ({ url }, reply) => {
 test('a service that shares the network of another one is restarted with it', async (context) => {
   requireCompose(context)
   const service = sleeper(runnableImage(context, [node]))
-  await using place = await Place.make({ ownProcess: true })
+  await using place = await Place.make(surroundings)
   const { project, docker } = engineOf(place)
   place.write(
     'compose.yaml',
@@ -226,7 +229,7 @@ test('a service that shares the network of another one is restarted with it', as
 test('a service that crashes or hangs late is rolled back, and a changed secret file is not verified', async (context) => {
   requireCompose(context)
   const image = runnableImage(context, [node])
-  await using place = await Place.make({ ownProcess: true })
+  await using place = await Place.make(surroundings)
   const probe = ['CMD', 'node', '-e', "require('http').get('http://127.0.0.1:8080', () => process.exit())"]
   const api = {
     image,
@@ -249,7 +252,7 @@ test('a service that crashes or hangs late is rolled back, and a changed secret 
 test('a rare health check is run again after the observation, and a stop during it is rolled back', async (context) => {
   requireCompose(context)
   const image = runnableImage(context, [node])
-  await using place = await Place.make({ ownProcess: true })
+  await using place = await Place.make(surroundings)
   const { project, docker } = engineOf(place)
   // With the mode `once`, only the first check passes.
   const healthcheck = { test: 'mkdir /tmp/checked || test $$MODE != once', interval: '1h' }
@@ -277,7 +280,7 @@ test('a rare health check is run again after the observation, and a stop during 
 test('a takeover needs the files that compose had, and down names what stays with compose', async (context) => {
   requireCompose(context)
   const service = sleeper(runnableImage(context, [node]))
-  await using place = await Place.make({ ownProcess: true })
+  await using place = await Place.make(surroundings)
   const { project, docker, compose } = engineOf(place)
   place.write(
     'compose.yaml',
@@ -308,7 +311,7 @@ test('a takeover needs the files that compose had, and down names what stays wit
 test('compose finds an anonymous volume that Windlass made, and down deletes one that compose has replaced', async (context) => {
   requireCompose(context)
   const service = sleeper(runnableImage(context, [node]))
-  await using place = await Place.make({ ownProcess: true })
+  await using place = await Place.make(surroundings)
   const { project, docker, compose } = engineOf(place)
   const volumes = () => docker('volume', 'ls', '--quiet')
   const before = volumes()
@@ -331,8 +334,8 @@ test('compose finds an anonymous volume that Windlass made, and down deletes one
 test('a paused container, exchanged data, a copied home and a volume in use are reported as they are', async (context) => {
   requireCompose(context)
   const image = runnableImage(context, [node])
-  await using place = await Place.make({ ownProcess: true })
-  await using copy = await Place.make({ ownProcess: true })
+  await using place = await Place.make(surroundings)
+  await using copy = await Place.make(surroundings)
   const { project, docker } = engineOf(place)
   // Docker 20.10 can hang for good if it pauses a container while a health check starts in it.
   const service = `image: "${image}", init: true, command: sleep 600`
@@ -370,7 +373,7 @@ test('a paused container, exchanged data, a copied home and a volume in use are 
 test('what a program writes to its settings after a rollback is not dropped unasked', async (context) => {
   requireCompose(context)
   const service = sleeper(runnableImage(context, [node])).replace('sleep 600', 'sh /start.sh')
-  await using place = await Place.make({ ownProcess: true })
+  await using place = await Place.make(surroundings)
   const { project, docker } = engineOf(place)
   place.write('compose.yaml', `services:\n  app: { ${service}, volumes: ["./start.sh:/start.sh"] }`)
   place.write('start.sh', 'exec sleep 600\n')
@@ -391,7 +394,7 @@ test('what a program writes to its settings after a rollback is not dropped unas
 test('a takeover names variables that change, and a renamed service never runs beside its former self', async (context) => {
   requireCompose(context)
   const service = sleeper(runnableImage(context, [node]))
-  await using place = await Place.make({ ownProcess: true })
+  await using place = await Place.make(surroundings)
   const { project, docker, compose } = engineOf(place)
   const settings = 'stop_grace_period: 2m, volumes: ["./keys:/keys"], environment: [NETWORK=$NETWORK, SAME=1, GRAFFITI]'
   const write = (name: string) => place.write('compose.yaml', `services:\n  ${name}: { ${service}, ${settings} }`)
@@ -413,7 +416,7 @@ test('a takeover names variables that change, and a renamed service never runs b
 test('a rollback brings back settings, but no key that was removed', async (context) => {
   requireCompose(context)
   const service = sleeper(runnableImage(context, [node]))
-  await using place = await Place.make({ ownProcess: true })
+  await using place = await Place.make(surroundings)
   const { project, docker } = engineOf(place)
   const mounts = '["./keystore.json:/keystore.json:ro", "./app.toml:/app.toml:ro"]'
   place.write('compose.yaml', `services:\n  app: { ${service}, volumes: ${mounts} }`)
@@ -429,7 +432,7 @@ test('a rollback brings back settings, but no key that was removed', async (cont
 test('data outlives a forgotten project name, a deleted home, and down after its volume became external', async (context) => {
   requireCompose(context)
   const service = sleeper(runnableImage(context, [node]))
-  await using place = await Place.make({ ownProcess: true })
+  await using place = await Place.make(surroundings)
   const { project, docker } = engineOf(place)
   const write = (volume: string) =>
     place.write(
@@ -457,7 +460,7 @@ test('data outlives a forgotten project name, a deleted home, and down after its
 
 test('a takeover starts a stopped replica before it stops one that runs', async (context) => {
   requireCompose(context)
-  await using place = await Place.make({ ownProcess: true })
+  await using place = await Place.make(surroundings)
   const { project, docker, compose } = engineOf(place)
   place.write('compose.yaml', `services:\n  app: { ${sleeper(runnableImage(context, [node]))}, scale: 2 }`)
   compose('up', '--detach')
@@ -474,7 +477,7 @@ test('a takeover starts a stopped replica before it stops one that runs', async 
 test('after a takeover, a stop by compose lasts, and a signer never gets a second container', async (context) => {
   requireCompose(context)
   const service = sleeper(runnableImage(context, [node]))
-  await using place = await Place.make({ ownProcess: true })
+  await using place = await Place.make(surroundings)
   const { project, docker, compose } = engineOf(place)
   place.write(
     'compose.yaml',
@@ -511,7 +514,7 @@ test('a stop through Docker is reported once, and `up` and `start` end it for al
   requireCompose(context)
   const service = `{ image: "${runnableImage(context, [node])}", init: true, command: sleep 600 }`
   using receiver = await messageReceiver()
-  await using place = await Place.make({ ownProcess: true })
+  await using place = await Place.make(surroundings)
   const { project, docker, compose } = engineOf(place)
   const notify = [{ kind: 'webhook', url: { from: 'file', path: 'hook' } }]
   const watcher = { kind: 'watcher', notify, afterSeconds: 5, ports: { api: place.ports.metrics } }
@@ -548,7 +551,7 @@ test('a stop through Docker is reported once, and `up` and `start` end it for al
 
 test('a kept container in the network of the host cannot start until Windlass has left', async (context) => {
   requireCompose(context)
-  await using place = await Place.make({ ownProcess: true })
+  await using place = await Place.make(surroundings)
   const { docker, compose } = engineOf(place)
   const service = `${sleeper(node)}, network_mode: host`
   place.write('compose.yaml', `services:\n  free: { ${service} }\n  limited: { ${service}, cpus: 0.7 }`)
@@ -568,7 +571,7 @@ test('a kept container in the network of the host cannot start until Windlass ha
 
 test('neither Docker nor compose starts a stopped node whose last vote has gone back', async (context) => {
   requireCompose(context)
-  await using place = await Place.make({ ownProcess: true })
+  await using place = await Place.make(surroundings)
   const { project, docker, compose } = engineOf(place)
   const program = `fs.appendFileSync('/data/starts', '.'); process.on('SIGTERM', process.exit)
 http.createServer(({ url }, reply) => reply.end(JSON.stringify({ height: Math.floor(Date.now() / 1000), hash: url }))).listen(8080)`
@@ -615,7 +618,7 @@ http.createServer(({ url }, reply) => reply.end(JSON.stringify({ height: Math.fl
 test('the volume and the directory of a service get backups without a restart, and are drilled and restored', async (context) => {
   requireCompose(context)
   if (spawnSync('restic', ['version']).status !== 0) context.skip('restic is not installed')
-  await using place = await Place.make({ ownProcess: true })
+  await using place = await Place.make(surroundings)
   const { project, docker } = engineOf(place)
   place.write(
     'compose.yaml',
@@ -674,7 +677,7 @@ volumes: { rows: {}, pages: {} }`,
 
 test('a job that compose has run runs again when it changes, and a backup from before it repairs its damage', async (context) => {
   requireCompose(context)
-  await using place = await Place.make({ ownProcess: true })
+  await using place = await Place.make(surroundings)
   const { project, docker, compose } = engineOf(place)
   const describe = (command: string) =>
     place.write(

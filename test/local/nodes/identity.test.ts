@@ -72,7 +72,7 @@ test('renamed components keep their data, outputs and backups, also through a se
   expect((await place.done(['deploy'])).stdout).toContain('store is backed up first')
   expect(await answerOf(place)).toEqual({ ...restarted, version: 2 })
 
-  const rollback = await place.done(['rollback', '2'])
+  const rollback = await place.done(['rollback', '2', '--verbose'])
   expect(rollback.stderr).toContain('migrate is put back without running again')
   expect(rollback.stdout).toMatch(
     /migrate ran in release \d+, and any changes that it made to vault stay.*db was backed up before the migration/s,
@@ -102,7 +102,7 @@ test('a moved project runs no job again and can be rolled back, and outputs that
   place.write('server.cjs', server(2))
   expect((await place.done(['up', '--detach'])).stderr).not.toContain('replaces its outputs')
   expect(await answerOf(place)).toEqual({ ...first, version: 2 })
-  await place.done(['rollback', '2'])
+  await place.done(['rollback', '2', '--verbose'])
   expect(await answerOf(place)).toEqual(first)
 
   place.write('job.cjs', `${drawing} // changed`)

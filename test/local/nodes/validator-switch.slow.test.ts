@@ -70,7 +70,7 @@ test('a real doppelganger keeps the validator stopped, and its rollback is not v
   await windlass({ client: 'lodestar' }, 'deploy')
   const unverifiedCheck = 'not verified: staker-0 has found a doppelganger, and signs nothing'
   const output = await windlass({ client: 'prysm', env: { SECOND_SIGNER: '1' } }, 'deploy')
-  expect(output).toMatch(/^3 .*rolled back to release 1, but not verified/s)
+  expect(output).toMatch(/^3 .*Release 1 runs again, but is not verified/s)
   expect(output).toContain(unverifiedCheck)
   expect(await windlass({ client: 'lodestar' }, 'rollback', '1')).toContain(unverifiedCheck)
   expect(existsSync(join(place.home, 'data/staker-0/doppelganger'))).toBe(true)

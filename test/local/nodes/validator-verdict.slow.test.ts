@@ -37,7 +37,7 @@ async function deploy(place: Place, settings: object = {}): Promise<string> {
     ...settings,
   }
   place.write('windlass.yaml', JSON.stringify({ name: 'staking', components: { staker } }))
-  const { stdout, stderr } = await place.done(['deploy'], { environment: { WINDLASS_VERBOSE: '0' } })
+  const { stdout, stderr } = await place.done(['deploy'])
   return stderr + stdout
 }
 

@@ -49,7 +49,7 @@ interface StoppedRelease {
 export async function stoppedAtFirstNode(place: Place, words: readonly string[]): Promise<StoppedRelease> {
   const before = replicaProcesses(place.home)
   const watch = new ChainWatch([0, 1, 2].map((ordinal) => place.node(ordinal)))
-  const end = await place.run(words)
+  const end = await place.run([...words, '--verbose'])
   expectServed(await watch.stop())
 
   expect(end.exitCode, end.stderr).toBe(3)

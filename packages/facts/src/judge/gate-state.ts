@@ -13,7 +13,7 @@ export interface GateState {
 export const standstillCondition = 'StandsStill'
 export const noPeersCondition = 'NoPeers'
 
-/** The facts behind a verdict, small enough for a live view. */
+/** The facts behind a verdict, small enough for one line. */
 export type GateFacts =
   | { readonly kind: 'replicas'; readonly replicas: readonly ReplicaFact[] }
   /** Numbers of replicas. They are only queried once all of them are ready. */

@@ -94,11 +94,17 @@ export async function statusOf(
       readonly depth?: SnapshotOptions['depth']
     },
 ): Promise<ReleaseStatusReport> {
-  const seen = await takeSnapshot({ depth: 'replicas', asksDetectors: true, ...options })
+  return await statusWithReleases(await takeSnapshot({ depth: 'replicas', asksDetectors: true, ...options }), options)
+}
+
+/** Returns the status in a snapshot, and reads older releases if a replica stems from one of them. */
+export async function statusWithReleases(
+  seen: ReleaseSnapshot,
+  { target, signal }: TargetContext,
+): Promise<ReleaseStatusReport> {
   const recent = seen.releases ?? []
   if (replicaRows(seen, recent).every(({ release }) => release !== undefined)) return statusIn(seen)
   // If old releases cannot be read, report the status without their numbers.
-  const { target, signal } = options
   const all = await readHistory({ records: target.records, signal, known: recent }).catch(mayFail({ signal }))
   return statusIn(seen, all?.releases)
 }

@@ -6,7 +6,7 @@ import { isBlockOverdue } from '@windlass/facts/voting-power'
 import { hasTrait } from '../findings/causes.ts'
 import type { Finding } from '../findings/finding.ts'
 import { type SnapshotOptions, takeSnapshot } from '../findings/snapshot.ts'
-import { type ReleaseStatusReport, statusIn } from '../findings/status.ts'
+import { type ReleaseStatusReport, statusWithReleases } from '../findings/status.ts'
 import { brokenOffRelease, expectedRelease, latestRelease } from '../records/history.ts'
 import type { Release } from '../records/release.ts'
 import type { Verdict } from '../records/verdict-schema.ts'
@@ -45,7 +45,7 @@ export async function overviewOf(context: TargetContext & Pick<SnapshotOptions, 
     readChecks: openChecksIn,
   })
   const { releases = [] } = seen
-  const status = statusIn(seen)
+  const status = await statusWithReleases(seen, context)
   const brokenOff = brokenOffRelease(releases)
   const release = brokenOff && brokenOff.intent.kind !== 'remove' ? brokenOff : latestRelease(releases)
   const newest = releases.at(-1)

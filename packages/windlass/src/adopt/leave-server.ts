@@ -154,7 +154,6 @@ async function removeProjects({ target, context, release, rest }: Departure): Pr
     ? deployResult(
         await deployStack({ ...shared, stack: rest, intent: { kind: 'deploy' }, flags: { component: [] } }),
         target,
-        context,
       )
     : await removeStack({ ...shared, environment: release.environment, volumes: 'keep', signal })
   if (result.exitCode !== exitCode.done) return result

@@ -19,7 +19,7 @@ export async function leave(
   if (!(await agrees('Let go of all objects, and forget the history? Everything keeps running.', options.yes, context)))
     return { exitCode: exitCode.failed, data: { state: 'declined' }, lines: ['nothing was changed'] }
   const signal = context.interruption.drain
-  using reporter = await chooseReporter(context)
+  using reporter = chooseReporter(context)
   const result = await removeRelease({
     ...procedureOf('down', target, context, reporter),
     volumes: 'keep',

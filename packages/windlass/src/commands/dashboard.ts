@@ -8,7 +8,7 @@ import { openRunningTarget } from '../load/running-release.ts'
 import { clustersOf } from '../load/stack-file.ts'
 import { loadWanted } from '../load/wanted-stack.ts'
 import { authorizationOf, type DetectorFlags } from '../operate/call-detector.ts'
-import { healthLines } from '../reporters/status-lines.ts'
+import { healthLines } from '../reporters/status-details.ts'
 import { openTarget, sayTarget } from '../target/open-target.ts'
 import { type ClusterRows, servePage } from './dashboard/serve-page.ts'
 

@@ -67,14 +67,14 @@ export async function deploy(options: DeployArguments, context: CommandContext):
   const release = result.state === 'deployed' || result.state === 'unchanged' ? result.release : undefined
   const outputs = outputsInUse(await readPublicOutputs(target, release, signal), release)
   const completed = (shown: CommandResult) => withImageLines(withOutputsShown(shown, outputs), images)
-  if (result.state !== 'deployed') return completed(deployResult(result, target, context))
-  if (stack.target !== 'local')
-    return completed(deployResult(result, target, { ...context, addresses: routeLines(stack) }))
+  if (result.state !== 'deployed') return completed(deployResult(result, target))
+  if (stack.target !== 'local') return completed(deployResult(result, target, routeLines(stack)))
   const { resources } = await target.observe({ signal })
   const services = serviceAddresses(stack, resources)
-  const named = context.isBrief ? serviceAddresses(stack, worthNaming(stack, result.plan, resources)) : services
-  const shown = deployResult(result, target, { ...context, addresses: serviceAddressLines(named) })
-  return completed({ ...shown, data: { ...shown.data, services } })
+  const named = serviceAddressLines(serviceAddresses(stack, worthNaming(stack, result.plan, resources)))
+  const shown = deployResult(result, target, named)
+  const details = [...(shown.details ?? []), ...serviceAddressLines(services)]
+  return completed({ ...shown, details, data: { ...shown.data, services } })
 }
 
 /** Shows what a deploy would change. */

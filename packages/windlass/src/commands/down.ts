@@ -14,7 +14,7 @@ import { commandWords } from '../load/command-words.ts'
 import { openRunningTarget, type RunningFlags } from '../load/running-release.ts'
 import { agrees } from '../operate/agrees.ts'
 import { removeStack } from '../operate/remove-stack.ts'
-import { startLine } from '../reporters/brief-result.ts'
+import { startLine } from '../reporters/outcome-lines.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
 
 /** Drains and stops the release, but only after confirmation. Keeps the data unless `volumes` is set. */
@@ -46,7 +46,7 @@ export async function down(
   const notes = [...(target.notes?.(context.directory) ?? []), ...endedStops, ...replaced, ...kept]
   const isResumable = result.exitCode === exitCode.done && !options.volumes && resources.length > 0
   const { windlass } = commandWords(options, undefined, context)
-  const next = context.isBrief && isResumable ? [startLine(windlass, target.place !== undefined)] : []
+  const next = isResumable ? [startLine(windlass, target.place !== undefined)] : []
   return { ...result, lines: [...result.lines, ...notes.map((note) => `note: ${note}`), ...next] }
 }
 

@@ -13,7 +13,7 @@ import { type CommandContext, type CommandResult, exitCode } from '../command.ts
 import { exitCodeOf } from '../error-report.ts'
 import { commandWords } from '../load/command-words.ts'
 import { openRunningTarget, type RunningFlags, stackOfRunning } from '../load/running-release.ts'
-import { healthLines } from '../reporters/status-lines.ts'
+import { healthLines } from '../reporters/status-details.ts'
 import { tableLines } from '../reporters/text-layout.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
 

@@ -18,7 +18,7 @@ import { readPublicOutputs } from '@windlass/rollout/public-outputs'
 import type { Release } from '@windlass/rollout/release'
 import { readReleaseDetails, wholeTimeMs } from '@windlass/rollout/release-details'
 import { withUnverified } from '@windlass/rollout/unverified'
-import { type Verdict, versionLines } from '@windlass/rollout/verdict-schema'
+import type { Verdict } from '@windlass/rollout/verdict-schema'
 import { readVerdicts } from '@windlass/rollout/verdicts'
 import { type CommandContext, type CommandResult, done, type Execute } from '../command.ts'
 import { jobRunLine } from '../deploy/outputs/kept-outputs.ts'
@@ -26,10 +26,8 @@ import { onEveryCluster } from '../failover/every-cluster.ts'
 import { jointHistoryLines } from '../failover/joint-history.ts'
 import { openRunningTarget, type RunningFlags } from '../load/running-release.ts'
 import { outputLines } from '../operate/shown-outputs.ts'
-import { briefHistoryLines, commitLines, statusWithOutcome } from '../reporters/brief-history.ts'
 import { buildLines } from '../reporters/build-lines.ts'
-import { durationText } from '../reporters/duration-text.ts'
-import { tableWithNotes } from '../reporters/text-layout.ts'
+import { commitLines, entryTable, historyLines } from '../reporters/history-lines.ts'
 
 type ActionSummary = Omit<Action, 'operations'> & { readonly verdict: Verdict | undefined }
 
@@ -52,13 +50,15 @@ function chooseCommand({ prune, action, release }: HistoryFlags): Execute<Runnin
   if (prune !== undefined) return onEveryCluster((flags, context) => pruneHistory(prune, flags, context))
   if (action !== undefined) return onEveryCluster((flags, context) => showAction(action, flags, context))
   if (release !== undefined) return onEveryCluster((flags, context) => showRelease(release, flags, context))
-  return onEveryCluster(listHistory, { join: joinedLines })
+  return (flags, context) => onEveryCluster(listHistory, { join: (all) => joinedLines(all, context) })(flags, context)
 }
 
-function joinedLines(clusters: ReadonlyMap<string, ListedHistory>): readonly string[] {
+function joinedLines(clusters: ReadonlyMap<string, ListedHistory>, context: CommandContext): readonly string[] {
   return [
     ...jointHistoryLines(new Map([...clusters].map(([name, { releases }]) => [name, releases]))),
-    ...[...clusters].flatMap(([name, { actions = [] }]) => actionTable(actions, `ACTION IN ${name}`)),
+    ...[...clusters].flatMap(([name, { actions }]) =>
+      actions ? ['', ...entryTable(`ACTION IN ${name}`, actions, context)] : [],
+    ),
     ...[...clusters].flatMap(([name, { damaged = [] }]) => damaged.map(({ reason }) => `warning: ${name}: ${reason}`)),
   ]
 }
@@ -136,55 +136,14 @@ async function listHistory(flags: RunningFlags, context: CommandContext): Promis
       damaged: damaged.length > 0 ? damaged.map(({ record, error }) => ({ record, reason: error.message })) : undefined,
     },
     [
-      ...(context.isBrief
-        ? briefHistoryLines(rows, actions, Date.now())
-        : [...releaseTable(rows), ...actionTable(actions)]),
+      ...historyLines(rows, actions, context),
       ...outputs.map(jobRunLine),
       ...outputLines(outputsInUse(current, latestRelease(releases))),
       ...(deploy ? [`Not finished: ${deploy.summary}.`] : []),
-      ...builds.flatMap((build) => buildLines(build, !context.isBrief || !build.isSuperseded)),
+      ...builds.flatMap((build) => buildLines(build, context.isVerbose || !build.isSuperseded)),
       ...damagedLines(damaged),
     ],
   )
-}
-
-function releaseTable(releases: readonly (ReleaseSummary & Pick<ActionSummary, 'verdict'>)[]): readonly string[] {
-  if (releases.length === 0) return ['no release yet']
-  const rows = releases.map(
-    ({ number, status, isBroken, createdAtMs, tookMs, what, by, commit, verdict, changes = [] }) => ({
-      cells: [
-        String(number),
-        statusWithOutcome({ status, verdict, isBroken }),
-        new Date(createdAtMs).toISOString(),
-        tookMs === undefined ? '-' : durationText(tookMs),
-        what,
-        by,
-      ],
-      notes: [
-        ...commitLines({ commit }),
-        ...changes,
-        ...versionLines(verdict?.versions),
-        ...measurementLines(verdict?.testRequests),
-      ],
-    }),
-  )
-  return tableWithNotes(['RELEASE', 'STATUS', 'WHEN', 'TOOK', 'WHAT', 'BY'], rows)
-}
-
-function actionTable(actions: readonly ActionSummary[], heading = 'ACTION'): readonly string[] {
-  if (actions.length === 0) return []
-  const rows = actions.map(({ number, status, createdAtMs, finishedAtMs, what, by, verdict }) => ({
-    cells: [
-      String(number),
-      statusWithOutcome({ status, verdict }),
-      new Date(createdAtMs).toISOString(),
-      finishedAtMs === undefined ? '-' : durationText(finishedAtMs - createdAtMs),
-      what,
-      by,
-    ],
-    notes: measurementLines(verdict?.testRequests),
-  }))
-  return ['', ...tableWithNotes([heading, 'STATUS', 'WHEN', 'TOOK', 'WHAT', 'BY'], rows)]
 }
 
 function actionLines({ number, status, what, by, createdAtMs, paragraph, operations }: Action): readonly string[] {

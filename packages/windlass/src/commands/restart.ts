@@ -13,11 +13,11 @@ import { undeployedEdits } from '../deploy/undeployed-edits.ts'
 import { commandWords } from '../load/command-words.ts'
 import { openRunningTarget, type RunningFlags } from '../load/running-release.ts'
 import { runningStack } from '../load/wanted-stack.ts'
-import { actionResult, withBriefEnd } from '../operate/action-result.ts'
+import { actionResult, withOutcome } from '../operate/action-result.ts'
 import { procedureOf } from '../operate/procedure.ts'
-import { startLine } from '../reporters/brief-result.ts'
-import { undeployedLines } from '../reporters/brief-status.ts'
+import { startLine } from '../reporters/outcome-lines.ts'
 import { chooseReporter } from '../reporters/rollout/choose-reporter.ts'
+import { undeployedLines } from '../reporters/status-lines.ts'
 import { type Selection, selection } from './logs.ts'
 
 interface RestartFlags extends RunningFlags {
@@ -34,7 +34,7 @@ export async function restart(options: RestartFlags, context: CommandContext): P
   const stack = target.place && (await runningStack(target.records, context.interruption.drain).catch(ignoreDamage))
   if (stack) sayWarningLines(forgottenAlerts(stack, names.length > 0 ? names : Object.keys(stack.components)), context)
   if (stack && !isDryRun) await awaitCachePasswords(target, stack, context)
-  using reporter = await chooseReporter(context)
+  using reporter = chooseReporter(context)
   const intent = restartIntent(names, replicaSelection, options.backup === false ? undefined : { report: reporter.say })
   const changeContext = procedureOf('restart', keepingOutputs(target), context, reporter)
   const result = await change(changeContext, intent, { consents: consentsOf(options), isDryRun })
@@ -55,7 +55,7 @@ export async function restart(options: RestartFlags, context: CommandContext): P
   const next = isDown ? [startLine(words.windlass, target.place !== undefined)] : undeployedLines(undeployed, words)
   const lines = [summary, ...runs.map(({ component }) => `The run of ${component} has succeeded.`), ...notes, ...next]
   const data = { target: target.description, restarted, undeployed: undeployed.length > 0 ? undeployed : undefined }
-  return withBriefEnd(actionResult(result, target, done(data, lines)), result, context)
+  return withOutcome(actionResult(result, target, done(data, lines)), result)
 }
 
 interface SelectableResource extends Pick<ObservedResource, 'id' | 'component' | 'stopped'> {

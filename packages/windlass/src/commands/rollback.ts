@@ -98,7 +98,7 @@ export async function rollBackTarget(flags: RollbackFlags, context: CommandConte
   if (flags.cancelUpgrade && !isDryRun) await interruptUpgrade({ target, context })
   if (!isDryRun) for (const { warning } of replacedOutputs) sayWarningLines([warning], context)
 
-  using reporter = await chooseReporter(context)
+  using reporter = chooseReporter(context)
   const { say } = reporter
   // Skip the backup with `--restore`, which keeps the current data anyway, and with `--emergency`, which cannot wait
   // for unreachable replicas or a migration.
@@ -251,11 +251,11 @@ async function resultOfPrograms(rollback: Rollback, result: DeployResult): Promi
   // that case, the next deploy should offer the new outputs again.
   const isIntermediate = releases.some(({ intent }) => intent.kind === 'deploy' && intent.completes === number)
   settleOutputs(target, result, isIntermediate || flags.dryRun ? [] : replaced.map(({ component }) => component))
-  const isBriefSuccess = context.isBrief && result.state === 'deployed'
-  const addresses = isBriefSuccess ? await addressesOf(wanted.description, target, context) : []
+  const isDeployed = result.state === 'deployed'
+  const addresses = isDeployed ? await addressesOf(wanted.description, target, context) : []
   const noted = await withTargetNotes(flags.dryRun ? withReplacements(result, replaced) : result, target, context)
-  const { data, lines, ...rest } = deployResult(noted, target, { ...context, addresses })
-  const next = isBriefSuccess
+  const { data, lines, ...rest } = deployResult(noted, target, addresses)
+  const next = isDeployed
     ? [`The rollback did not change your files. Fix or revert them, then run: ${windlass('deploy')}`]
     : []
   const hasOlder = releases.some((one) => one.number < number && one.status === 'deployed' && !isHalfway(one, releases))
@@ -263,7 +263,7 @@ async function resultOfPrograms(rollback: Rollback, result: DeployResult): Promi
     next.push(
       `Release ${number} is the same as what runs. Choose an older one from \`${windlass('history')}\`, then run: ${windlass('rollback NUMBER')}`,
     )
-  if (isBriefSuccess && (isIntermediate || replaced.length > 0))
+  if (isDeployed && (isIntermediate || replaced.length > 0))
     next.push('To keep the outputs that serve now, such as a contract, add --keep-outputs.')
   const secrets =
     flags.keepSecrets && result.state === 'deployed' ? ['The secrets have kept their present values.'] : []

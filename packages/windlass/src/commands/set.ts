@@ -86,7 +86,7 @@ export async function set(options: SetOptions, context: CommandContext): Promise
   const deploy = { stack, target, command: 'set', intent, flags: options, context, only }
   const upgrade = await findUpgrade(deploy)
   const result = await settleUpgrade(deploy, upgrade, await deployStack({ ...deploy, stack: upgrade.stackForNow }))
-  const deployed = deployResult(result, target, context)
+  const deployed = deployResult(result, target)
   const notes = changes.flatMap(({ kind, component }) => (kind === 'replicas' ? standbyNotes(stack, component) : []))
   const shown = { ...deployed, lines: [...deployed.lines, ...notes.map((note) => `note: ${note}`)] }
   if (write === undefined || written === undefined) return shown

@@ -2,13 +2,12 @@ import { mayFail } from '@windlass/errors/may-fail'
 import { systemClock } from '@windlass/facts/clock'
 import type { CommandWords } from '@windlass/rollout/advice'
 import { overviewOf } from '@windlass/rollout/overview'
-import { checksBesideProblems, openChecksIn } from '@windlass/rollout/shown-checks'
+import { openChecksIn } from '@windlass/rollout/shown-checks'
 import { type ReleaseStatusReport, statusOf } from '@windlass/rollout/status'
-import { unverifiedLine, withCommandWords } from '@windlass/rollout/unverified'
 import { objectName } from '@windlass/target/object-traits'
 import { withoutCondition } from '@windlass/target/observation'
 import { replacedDataNotes } from '../backups/replaced-data-notes.ts'
-import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
+import { type CommandContext, type CommandResult, done, shownLines, usageError } from '../command.ts'
 import { type CheckoutStanding, checkoutStanding, lackingCommitText } from '../deploy/checkout-standing.ts'
 import { outdatedPodNotes } from '../deploy/outdated-pods.ts'
 import { rollbackNotes } from '../deploy/rollback-notes.ts'
@@ -19,30 +18,28 @@ import { openRunningTarget, type RunningFlags, readRunning, stackOfRunning } fro
 import { clustersOf, stackFileHere } from '../load/stack-file.ts'
 import { recordNotes } from '../operate/record-notes.ts'
 import { outputLines, runningOutputs } from '../operate/shown-outputs.ts'
-import { briefStatusLines, undeployedLines } from '../reporters/brief-status.ts'
-import { buildLines } from '../reporters/build-lines.ts'
-import { jointStatusLines, statusLines } from '../reporters/status-lines.ts'
+import { statusDetails } from '../reporters/status-details.ts'
+import { statusLines, undeployedLines } from '../reporters/status-lines.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
 import { restoreNotes } from './health.ts'
 
-/** Shows the replicas of the running release. With `--verbose`, those of all its clusters share one table. */
+/** Shows the replicas of the running release, in each of its clusters. */
 export async function status(
   options: RunningFlags & { readonly watch: boolean },
   context: CommandContext,
 ): Promise<CommandResult> {
   if (options.watch) return await watchStatus(options, context)
-  if (context.isBrief) return await onEveryCluster(briefStatus, { join: linesOfEach })(options, context)
-  return await onEveryCluster(fullStatus, { join: jointStatusLines })(options, context)
+  if (context.format === 'json') return await onEveryCluster(statusData)(options, context)
+  return await onEveryCluster(statusText, { join: (clusters) => linesOfEach(clusters, context) })(options, context)
 }
 
-function linesOfEach(clusters: ReadonlyMap<string, { readonly lines: readonly string[] }>): readonly string[] {
-  return [...clusters].flatMap(
-    ([
-      name,
-      {
-        lines: [first, ...rest],
-      },
-    ]) => [`${name}: ${first}`, ...rest],
+function linesOfEach(
+  clusters: ReadonlyMap<string, Pick<CommandResult, 'lines' | 'details'>>,
+  context: CommandContext,
+): readonly string[] {
+  const after = (start: string, lines: readonly string[]) => lines.with(0, start + lines[0])
+  return [...clusters].flatMap(([name, { lines, details }]) =>
+    shownLines({ lines: after(`${name}: `, lines), details: details && after(`${name} is `, details) }, context),
   )
 }
 
@@ -51,7 +48,7 @@ async function watchStatus(options: RunningFlags, context: CommandContext): Prom
   const clusters = await clustersOf(options, context)
   if (env !== undefined && clusters.length > 0)
     throw usageError('--watch shows one cluster.', `Name it, --env ${env}/CLUSTER, or use \`windlass dashboard\`.`)
-  await using target = await openRunningTarget(options, context, ...(context.isBrief ? [] : ['status']))
+  await using target = await openRunningTarget(options, context, ...(context.isVerbose ? ['status'] : []))
   const { drain } = context.interruption
   const signal = AbortSignal.any([drain, context.terminal.stdout.abandoned])
   const { showUntil } = await import('../operate/show-until.ts')
@@ -66,8 +63,8 @@ async function watchStatus(options: RunningFlags, context: CommandContext): Prom
   return done(undefined)
 }
 
-async function fullStatus(options: RunningFlags, context: CommandContext) {
-  await using target = await openRunningTarget(options, context, 'status')
+async function statusData(options: RunningFlags, context: CommandContext) {
+  await using target = await openRunningTarget(options, context)
   const report = await statusOf({
     depth: 'everything',
     readChecks: openChecksIn,
@@ -90,31 +87,25 @@ async function fullStatus(options: RunningFlags, context: CommandContext) {
     deploy: report.deploy,
     outputs,
   }
-  const lines = [
-    ...statusLines(report),
-    ...(report.deploy ? [`note: ${report.deploy.summary}`, ...buildLines(report.deploy.build)] : []),
-    ...checksBesideProblems(report.health).map((check) => withCommandWords(unverifiedLine(check), words.windlass)),
-    ...outputLines(data.outputs),
-  ]
-  if (notes.length === 0) return done(data, lines)
-  return done({ ...data, notes }, [...lines, '', ...notes.map((note) => `note: ${note}`)])
+  return done(notes.length === 0 ? data : { ...data, notes })
 }
 
-async function briefStatus(flags: RunningFlags, context: CommandContext) {
-  await using target = await openRunningTarget(flags, context)
+async function statusText(flags: RunningFlags, context: CommandContext) {
+  await using target = await openRunningTarget(flags, context, ...(context.isVerbose ? ['status'] : []))
   const overview = await overviewOf({ target, clock: systemClock, signal: context.interruption.drain })
   const words = commandWords(flags, await stackOfRunning(flags, target, context), context)
   const { outputs, notes, edits } = await outputsAndNotes(overview, { flags, target, words }, context)
   const lines = [
-    ...briefStatusLines(overview, words),
+    ...statusLines(overview, words),
     ...outputLines(outputs),
     ...notes.map((note) => `note: ${note}`),
     ...undeployedLines(edits, words),
   ]
-  return done({ lines }, lines)
+  const details = statusDetails(overview)
+  return { ...done({ lines, details }, lines), details }
 }
 
-/** Reads what a status shows below its table. Only the brief one lists undeployed edits. */
+/** Reads what a status shows below its table. Only the text lists undeployed edits. */
 async function outputsAndNotes(
   { health, deploy, pausedUpdates = [] }: ReleaseStatusReport,
   {
@@ -127,9 +118,10 @@ async function outputsAndNotes(
   const signal = context.interruption.drain
   const running = await readRunning(target, signal)
   const standing = await checkoutStanding(flags.file ?? stackFileHere(context), running, context)
-  const edits = context.isBrief && !deploy?.isRunning ? await editsSince({ ...running, standing }, flags, context) : []
+  const isText = context.format === 'text'
+  const edits = isText && !deploy?.isRunning ? await editsSince({ ...running, standing }, flags, context) : []
   const { outputs, notes: outputNotes } = await runningOutputs(running, signal)
-  const briefRepeats = edits.length > 0 ? 'never' : 'once'
+  const editNotes = edits.length > 0 ? 'never' : 'once'
   const notes = [
     // A store that does not answer is among the problems already.
     ...(health.state === 'unknown' && target.place
@@ -142,7 +134,7 @@ async function outputsAndNotes(
     ...pausedUpdates.map(pausedUpdateNote),
     ...checkoutNotes(standing),
     ...(await outdatedPodNotes(running, words.windlass, signal)),
-    ...(target.notes?.(context.directory, context.isBrief ? briefRepeats : undefined) ?? []),
+    ...(target.notes?.(context.directory, isText ? editNotes : 'per-replica') ?? []),
   ]
   return { outputs, notes, edits }
 }

@@ -6,11 +6,11 @@ import { type CommandContext, type CommandResult, done, exitCode } from '../comm
 import { undeployedEdits } from '../deploy/undeployed-edits.ts'
 import { commandWords } from '../load/command-words.ts'
 import { openRunningTarget, type RunningFlags } from '../load/running-release.ts'
-import { actionResult, throwFailure, withBriefEnd } from '../operate/action-result.ts'
+import { actionResult, throwFailure, withOutcome } from '../operate/action-result.ts'
 import { procedureOf } from '../operate/procedure.ts'
-import { servingLine, startLine } from '../reporters/brief-result.ts'
-import { undeployedLines } from '../reporters/brief-status.ts'
+import { servingLine, startLine } from '../reporters/outcome-lines.ts'
 import { chooseReporter } from '../reporters/rollout/choose-reporter.ts'
+import { undeployedLines } from '../reporters/status-lines.ts'
 import { replicaSelection } from './restart.ts'
 
 interface StopFlags extends RunningFlags {
@@ -40,7 +40,7 @@ async function stopOrStart(command: keyof typeof commands, options: StopFlags, c
   const { component: named, dryRun: isDryRun } = options
   const { intentOf, outcome, unchanged } = commands[command]
   await using target = await openRunningTarget(options, context, command, ...named)
-  using reporter = await chooseReporter(context)
+  using reporter = chooseReporter(context)
   const procedure = procedureOf(command, target, context, reporter)
   const removed =
     command === 'stop' && (await stopRemoved(procedure, { names: named, select: replicaSelection, isDryRun }))
@@ -80,7 +80,7 @@ async function stopOrStart(command: keyof typeof commands, options: StopFlags, c
   const again = words.windlass(`start ${named.join(' ')}`)
   const serving = result.state === 'done' ? [servingLine(result.verdict)] : []
   const lasting = `The stop persists across deploys and reboots. To undo it: ${again}`
-  const next = command === 'stop' && context.isBrief ? [...serving, lasting] : undeployedLines(edits, words)
+  const next = command === 'stop' ? [...serving, lasting] : undeployedLines(edits, words)
   const left = [...held].map(([replica, why]) => ({
     what: `${replica} stays stopped, because ${why}`,
     command: `windlass start ${replica}`,
@@ -95,9 +95,5 @@ async function stopOrStart(command: keyof typeof commands, options: StopFlags, c
     },
     [summary, ...(result.plan.notes ?? []), ...next],
   )
-  return withBriefEnd(
-    actionResult(result, target, { ...shown, unverifiedChecks: [...left, ...others] }),
-    result,
-    context,
-  )
+  return withOutcome(actionResult(result, target, { ...shown, unverifiedChecks: [...left, ...others] }), result)
 }

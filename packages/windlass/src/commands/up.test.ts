@@ -26,5 +26,5 @@ test('the time limits of the environment apply', async () => {
       interruption: { drain: signal, force: signal, [Symbol.dispose]() {} },
     },
   )
-  expect(result.lines.join('\n')).toContain('not done within 1 s')
+  expect(result.details?.join('\n')).toContain('not done within 1 s')
 })

@@ -2,7 +2,7 @@ import { resolve } from 'node:path'
 import type { CodedError } from '@windlass/errors/coded-error'
 import { commandOf } from '@windlass/rollout/command'
 import type { Stack } from '@windlass/stack/stack'
-import { type CommandContext, type CommandResult, exitCode, usageError } from '../command.ts'
+import { type CommandContext, type CommandResult, exitCode, shownLines, usageError } from '../command.ts'
 import { deployFile } from '../deploy/deploy-file.ts'
 import type { DeployFlags } from '../deploy/deploy-options.ts'
 import { deployResult } from '../deploy/deploy-result.ts'
@@ -87,9 +87,11 @@ export async function up(flags: UpFlags, context: CommandContext): Promise<Comma
   if (options.detach)
     return { ...started, lines: [...started.lines, '`windlass status` shows it, `windlass down` stops it'] }
   killAtSecondInterrupt()
-  if (hasPage) terminal.stdout.write(`${[...started.lines, `dashboard: ${(await page()).url}`].join('\n')}\n`)
+  if (hasPage)
+    terminal.stdout.write(`${[...shownLines(started, context), `dashboard: ${(await page()).url}`].join('\n')}\n`)
   await stayInForeground({ flags: { ...options, file }, untilChanged, watchCode }, target, context)
-  if (!interruption.drain.aborted) return { ...started, lines: ['another command has stopped the release'] }
+  if (!interruption.drain.aborted)
+    return { ...started, details: [], lines: ['another command has stopped the release'] }
   return await drain(started, { stack, target, context })
 }
 
@@ -99,7 +101,7 @@ async function outcomeOf(
   target: OpenedTarget,
   context: CommandContext,
 ): Promise<CommandResult> {
-  const outcome = deployResult(result, target, context)
+  const outcome = deployResult(result, target)
   if (result.state !== 'unchanged') return outcome
   const verification = await verifyRunning(target, context)
   const { data } = verification.exitCode === exitCode.done ? outcome : verification
@@ -124,7 +126,7 @@ async function drain(
     signal: context.interruption.force,
     context,
   })
-  return drained.exitCode === exitCode.done ? { ...deployed, lines: drained.lines } : drained
+  return drained.exitCode === exitCode.done ? { ...deployed, details: [], lines: drained.lines } : drained
 }
 
 /** The page is opened again after the deploy, where the same error ends the command. */

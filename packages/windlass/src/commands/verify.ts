@@ -5,11 +5,10 @@ import { heldPodsOf } from '@windlass/rollout/unused-changes'
 import { failed, withUnverifiedChecks } from '@windlass/rollout/verdict-schema'
 import { type VerifyOptions, verifyRelease } from '@windlass/rollout/verify-release'
 import { type CommandContext, type CommandResult, done, exitCode } from '../command.ts'
-import { passedLine } from '../deploy/held-pods.ts'
+import { gatesLine } from '../deploy/gates-line.ts'
 import { openRunningTarget, type RunningFlags } from '../load/running-release.ts'
 import { procedureOf } from '../operate/procedure.ts'
-import { successLines } from '../reporters/brief-result.ts'
-import { durationText } from '../reporters/duration-text.ts'
+import { successLines } from '../reporters/outcome-lines.ts'
 import { chooseReporter } from '../reporters/rollout/choose-reporter.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
 
@@ -36,7 +35,7 @@ export async function verifyRunning(
     readonly unverifiedChecks?: readonly Unverified[]
   } = {},
 ): Promise<CommandResult> {
-  using reporter = await chooseReporter(context)
+  using reporter = chooseReporter(context)
   const startedMs = systemClock.nowMs()
   const {
     release,
@@ -57,12 +56,13 @@ export async function verifyRunning(
       if (problems.length > 0)
         return { exitCode: exitCode.failed, data: { ...data, problems }, lines: problems, verdict: failed }
       const held = await heldPodsOf(release.rendered, target, signal)
-      const runs = `release ${number} runs on ${target.description}`
-      const line =
-        verdict.outcome === 'failed' ? `${runs}, but has failed` : passedLine(runs, durationText(tookMs), held)
-      const shown = { ...done({ ...data, heldPods: held.length > 0 ? held : undefined }, [line]), verdict }
-      if (!context.isBrief) return shown
-      return { ...shown, lines: successLines(`Release ${number}`, verdict, { tookMs }), brief: { more: [] } }
+      const lines = successLines(`Release ${number}`, verdict, { tookMs })
+      return {
+        ...done({ ...data, heldPods: held.length > 0 ? held : undefined }, lines),
+        details: [gatesLine(`release ${number} runs on ${target.description}`, verdict, { tookMs, heldPods: held })],
+        verdict,
+        statesOutcome: true,
+      }
     }
     case 'interrupted':
       return { exitCode: exitCode.interrupted, data, lines: [`the verification of release ${number} was interrupted`] }

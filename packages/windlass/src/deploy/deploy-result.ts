@@ -1,14 +1,13 @@
 import { runbookCommand } from '@windlass/rollout/advice'
-import { adoptionInWords, describePlan, type PlanDescription } from '@windlass/rollout/describe-plan'
+import { describePlan, type PlanDescription } from '@windlass/rollout/describe-plan'
 import { shortenedChange, withoutDigests } from '@windlass/rollout/field-difference'
 import type { FieldChange } from '@windlass/rollout/plan'
 import type { DeployResult } from '@windlass/rollout/release-context'
 import { withUnverified } from '@windlass/rollout/unverified'
 import { type CommandResult, type ExitCode, exitCode } from '../command.ts'
-import { durationText } from '../reporters/duration-text.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
-import { briefReleaseLines, detailCommands, rollbackInWords } from './brief-release.ts'
-import { passedLine } from './held-pods.ts'
+import { gatesLine } from './gates-line.ts'
+import { detailCommands, type EndedRelease, outcomeLines, rollbackInWords } from './release-outcome.ts'
 import type { UpgradingResult } from './upgrade/deploy-upgrade.ts'
 
 const exitCodes: Readonly<Record<DeployResult['state'], ExitCode>> = {
@@ -26,7 +25,7 @@ const exitCodes: Readonly<Record<DeployResult['state'], ExitCode>> = {
 export function deployResult(
   result: UpgradingResult,
   target: Pick<OpenedTarget, 'description' | 'apiRequests'>,
-  { isBrief, addresses = [] }: { readonly isBrief?: boolean | undefined; readonly addresses?: readonly string[] } = {},
+  addresses: readonly string[] = [],
 ): CommandResult {
   const releasePlan = describePlan(result.plan)
   const shown = {
@@ -43,15 +42,19 @@ export function deployResult(
       ...releaseData(result),
       apiRequests: target.apiRequests?.(),
     },
-    lines: [...resultLines(result, target.description), ...preparedLines(result), ...addresses],
     releasePlan,
   }
-  if (result.state === 'planned') return shown
-  const { verdict } = result
-  if (!isBrief) return { ...shown, verdict }
-  const told = briefReleaseLines(result, addresses)
-  const lines = told ? [...preparedLines(result), ...told] : shown.lines
-  return { ...shown, verdict, lines, brief: { more: detailCommands(result) } }
+  if (result.state === 'planned') return { ...shown, lines: [...planLines(releasePlan), ...preparedLines(result)] }
+  const outcome = outcomeLines(result, addresses)
+  const state = stateLines(result, target.description)
+  return {
+    ...shown,
+    lines: outcome ? [...preparedLines(result), ...outcome] : [...state, ...preparedLines(result)],
+    details: outcome && state,
+    verdict: result.verdict,
+    statesOutcome: true,
+    detailCommands: detailCommands(result),
+  }
 }
 
 function preparedLines({ state, plan, prepared }: UpgradingResult): readonly string[] {
@@ -75,10 +78,9 @@ function releaseData(result: DeployResult): object {
   return { release: { number, status, intent, paragraph, runbook, evidence, failure, createdAtMs, finishedAtMs } }
 }
 
-function resultLines(result: UpgradingResult, target: string): readonly string[] {
+/** Says in which state a release has left its target. These lines are details if the release has an outcome to tell. */
+function stateLines(result: EndedRelease, target: string): readonly string[] {
   switch (result.state) {
-    case 'planned':
-      return planLines(describePlan(result.plan))
     case 'unchanged':
       return [
         `release ${result.release.number} runs on ${target} as described${result.verdict.outcome === 'failed' ? ', but has failed' : ': nothing to do'}`,
@@ -86,30 +88,22 @@ function resultLines(result: UpgradingResult, target: string): readonly string[]
       ]
     case 'deployed': {
       const { number, intent, createdAtMs, finishedAtMs = createdAtMs } = result.release
-
-      const took = durationText(finishedAtMs - (result.startedAtMs ?? createdAtMs))
+      const tookMs = finishedAtMs - (result.startedAtMs ?? createdAtMs)
       const like = intent.kind === 'rollback' ? `, ${rollbackInWords(intent.to, result.plan)}` : ''
-      const { adoption } = describePlan(result.plan)
-      return [
-        result.verdict.outcome === 'failed'
-          ? `release ${number} runs on ${target}${like}, but has failed`
-          : passedLine(`release ${number} runs on ${target}${like}`, took, result.plan.heldPods),
-        ...(result.plan.leftBehind ?? []).map((warning) => `warning: ${warning}`),
-        ...(adoption === undefined ? [] : [`it ${adoptionInWords(adoption)}`]),
-        ...(result.remarks ?? []).map((remark) => `warning: ${remark}`),
-      ]
+      const runs = `release ${number} runs on ${target}${like}`
+      return [gatesLine(runs, result.verdict, { tookMs, heldPods: result.plan.heldPods })]
     }
     case 'applied':
       return [`release ${result.release.number} was applied to ${target}, but not verified`]
     case 'interrupted':
-      return [`release ${result.release.number} was interrupted and is incomplete`, ...(result.remarks ?? [])]
+      return [`release ${result.release.number} was interrupted and is incomplete`]
     case 'failed':
     case 'rolled-back':
     case 'rollback-failed': {
       const { number, runbook, evidence } = result.release
 
       return [
-        `release ${number} failed${outcome[result.state]}`,
+        `release ${number} failed${endings[result.state]}`,
         ...(result.remarks ?? []).flatMap((remark) => ['', remark]),
         ...(evidence === undefined ? [] : ['', `evidence: windlass history ${number} --json`]),
         ...(runbook === undefined ? [] : [`what to do: ${runbookCommand(runbook)}`]),
@@ -118,7 +112,7 @@ function resultLines(result: UpgradingResult, target: string): readonly string[]
   }
 }
 
-const outcome = {
+const endings = {
   failed: ' and was not rolled back',
   'rolled-back': ' and was rolled back',
   'rollback-failed': ', and its rollback failed too',

@@ -33,7 +33,7 @@ export async function deployStack(options: DeployOptions): Promise<DeployResult>
   const checkout = intent.kind === 'deploy' ? (file ?? composeFiles[0]) : undefined
   const commit = await commitAround(checkout, context)
   const standing = commit && (await checkoutStanding(checkout, await readRunning(target, signal), context))
-  using reporter = await chooseReporter(context)
+  using reporter = chooseReporter(context)
   const wanted = {
     rendered: prepared,
     description: stack,

@@ -13,7 +13,7 @@ import { heldPodsOf } from '@windlass/rollout/unused-changes'
 import { parseStack, stackSchema } from '@windlass/stack/stack'
 import type { CommandContext } from '../command.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
-import { heldPodsInWords } from './held-pods.ts'
+import { heldPodsInWords } from './gates-line.ts'
 import { lossWarnings, sayWarningLines } from './loss-warnings.ts'
 import { cancelUpgrade } from './upgrade/cancel-upgrade.ts'
 
@@ -81,7 +81,7 @@ export async function withTargetNotes(
   const notes = [
     ...(givenBack ?? []),
     ...(['planned', 'unchanged', 'deployed', 'applied'].includes(result.state) ? (result.plan.keptFields ?? []) : []),
-    ...(target.notes?.(context.directory, context.isBrief ? 'once' : 'per-replica') ?? []),
+    ...(target.notes?.(context.directory, context.format === 'json' ? 'per-replica' : 'once') ?? []),
   ]
   const hasPassed = result.state === 'deployed' || result.state === 'unchanged'
   const held = hasPassed ? await heldPodsOf(result.plan.rendered, target, signal) : []

@@ -6,6 +6,7 @@ import {
   type Execute,
   type ExitCode,
   exitCode,
+  shownLines,
 } from '../command.ts'
 import { errorLines, exitCodeOf } from '../error-report.ts'
 import { commandWords } from '../load/command-words.ts'
@@ -40,7 +41,7 @@ export function onEveryCluster<Options extends RunningFlags, Data extends Comman
       runs.push(run)
       const hasFailed = run.result.exitCode !== exitCode.done
       if (context.format === 'text' && (across.join === undefined || hasFailed))
-        context.terminal.stdout.write(`${cluster}: ${run.result.lines.join('\n')}\n\n`)
+        context.terminal.stdout.write(`${cluster}: ${shownLines(run.result, context).join('\n')}\n\n`)
       if (context.interruption.drain.aborted || (across.isChanging && hasFailed)) break
     }
     const left = clusters.filter((cluster) => !runs.some((run) => run.cluster === cluster))

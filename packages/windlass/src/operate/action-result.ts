@@ -2,8 +2,8 @@ import type { Unverified } from '@windlass/facts/gate-state'
 import type { ActionResult } from '@windlass/rollout/action-intent'
 import type { RunnablePlan } from '@windlass/rollout/action-operation'
 import { withUnverifiedChecks } from '@windlass/rollout/verdict-schema'
-import { type CommandContext, type CommandResult, done, exitCode, FailedAction } from '../command.ts'
-import { failureLines, successLines } from '../reporters/brief-result.ts'
+import { type CommandResult, done, exitCode, FailedAction } from '../command.ts'
+import { failureLines, successLines } from '../reporters/outcome-lines.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
 
 /** The result of a command whose action was only planned, or did not succeed; `undefined` if it is done. */
@@ -56,22 +56,23 @@ export function actionResult(
   return undoneResult(result, target) ?? { ...success, verdict }
 }
 
-/** Tells the end of an action in few lines, if the short text is wanted. These replace the summary, which is its first line. */
-export function withBriefEnd(
-  shown: CommandResult,
-  result: ActionResult,
-  { isBrief }: Pick<CommandContext, 'isBrief'>,
-): CommandResult {
-  if (!isBrief || (result.state !== 'failed' && result.state !== 'done')) return shown
+/** Tells the outcome of an action. Its summary, which is the first line, becomes a detail, as does the report of a failure. */
+export function withOutcome(shown: CommandResult, result: ActionResult): CommandResult {
+  if (result.state !== 'failed' && result.state !== 'done') return shown
   const { number, what, failure, createdAtMs, finishedAtMs = createdAtMs } = result.action
   if (result.state === 'done') {
     const told = successLines(`\`${what}\``, shown.verdict ?? result.verdict, { tookMs: finishedAtMs - createdAtMs })
-    return { ...shown, lines: [...told, ...shown.lines.slice(1)], brief: { more: [] } }
+    return {
+      ...shown,
+      lines: [...told, ...shown.lines.slice(1)],
+      details: shown.lines.slice(0, 1),
+      statesOutcome: true,
+    }
   }
   // The hint of an error with a code is the next step.
   const handled = failure?.hint && !failure.code ? [failure.hint] : []
   const lines = failureLines(`\`${what}\``, result.verdict, { handled })
-  return { ...shown, lines, brief: { more: [`history --action ${number}`] } }
+  return { ...shown, lines, details: shown.lines, statesOutcome: true, detailCommands: [`history --action ${number}`] }
 }
 
 /** Throws the error that made an action fail, if it has a code. `sequel` follows its hint. */

@@ -50,6 +50,6 @@ export async function prepareOneOff(
       })
     return oneOff({ replica, command, isExclusive })
   }
-  using reporter = await chooseReporter(context)
+  using reporter = chooseReporter(context)
   return await withLock({ ...procedureOf('exec', target, context, reporter), task })
 }

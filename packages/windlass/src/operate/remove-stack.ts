@@ -21,7 +21,7 @@ export async function removeStack(options: {
   readonly context: CommandContext
 }): Promise<CommandResult> {
   const { target, command, environment, volumes, signal, context } = options
-  using reporter = await chooseReporter(context)
+  using reporter = chooseReporter(context)
   const remains = target.remains?.()
   const result = await removeRelease({
     ...procedureOf(command, target, context, reporter),

@@ -2,12 +2,12 @@ import { systemClock } from '@windlass/facts/clock'
 import type { ReleaseHealth } from '@windlass/rollout/health'
 import { overviewOf } from '@windlass/rollout/overview'
 import { statusOf } from '@windlass/rollout/status'
-import type { CommandContext } from '../command.ts'
+import { type CommandContext, shownLines } from '../command.ts'
 import { commandWords } from '../load/command-words.ts'
 import { type RunningFlags, stackOfRunning } from '../load/running-release.ts'
-import { briefStatusLines } from '../reporters/brief-status.ts'
-import { liveScreen } from '../reporters/rollout/live-screen.ts'
-import { healthLines, statusLines } from '../reporters/status-lines.ts'
+import { liveScreen } from '../reporters/live-screen.ts'
+import { healthLines, statusDetails } from '../reporters/status-details.ts'
+import { statusLines } from '../reporters/status-lines.ts'
 import { fitLines } from '../reporters/text-layout.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
 import type { Output } from '../terminal.ts'
@@ -39,8 +39,7 @@ export async function showUntil(options: {
   // `up` has just verified its release.
   let thoroughAtMs = supervising ? systemClock.nowMs() + thoroughIntervalMs : 0
   try {
-    const words =
-      screen && context.isBrief ? commandWords(flags, await stackOfRunning(flags, target, context), context) : undefined
+    const words = screen && commandWords(flags, await stackOfRunning(flags, target, context), context)
     while (!signal.aborted) {
       if (supervising) await target.supervise({ signal })
       const isThorough = systemClock.nowMs() >= thoroughAtMs
@@ -49,9 +48,10 @@ export async function showUntil(options: {
       const overview = words && (await overviewOf(asking))
       const report = overview ?? (await statusOf(asking))
       if (isThorough && report.health.state === 'healthy') thoroughAtMs = systemClock.nowMs() + thoroughIntervalMs
-      const lines = words && overview ? briefStatusLines(overview, words) : statusLines(report)
-      if (screen !== undefined) screen.draw(['', ...fitLines(lines, output.stream.columns), '', ending])
-      else {
+      if (screen && words && overview) {
+        const lines = shownLines({ lines: statusLines(overview, words), details: statusDetails(overview) }, context)
+        screen.draw(['', ...fitLines(lines, output.stream.columns), '', ending])
+      } else {
         const news = healthNews(report.health, context.format)
         if (news !== shown) output.write(`${news}\n`)
         shown = news

@@ -2,7 +2,14 @@ import { CodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
 import { version } from '@windlass/interfaces/version'
 import { Command, CommanderError } from 'commander'
-import { type CommandContext, type CommandResult, type ExitCode, exitCode, FailedAction } from '../command.ts'
+import {
+  type CommandContext,
+  type CommandResult,
+  type ExitCode,
+  exitCode,
+  FailedAction,
+  shownLines,
+} from '../command.ts'
 import { errorLines, exitCodeOf, inEnvironment } from '../error-report.ts'
 import { listenForInterruption } from '../interruption.ts'
 import { commandWords } from '../load/command-words.ts'
@@ -48,7 +55,7 @@ export function createProgram(host: NodeJS.Process): { readonly command: Command
       'state directory of the local release (default: the nearest .windlass, or WINDLASS_HOME)',
     )
     .option('--json', 'print the result as JSON', false)
-    .option('--verbose', 'print every step and detail; WINDLASS_VERBOSE=1 does the same', false)
+    .option('--verbose', 'also print the steps and details; WINDLASS_VERBOSE=1 does the same', false)
     .option('--no-color', 'print without colours')
     .exitOverride()
     .configureHelp(helpLayout)
@@ -73,7 +80,7 @@ export function createProgram(host: NodeJS.Process): { readonly command: Command
         environment: host.env,
         home: findHome({ flag: global.home, environment: host.env, ...place }),
         format: global.json ? 'json' : 'text',
-        isBrief: !global.json && !global.verbose && ['', '0', 'false'].includes(host.env.WINDLASS_VERBOSE ?? ''),
+        isVerbose: global.verbose || !['', '0', 'false'].includes(host.env.WINDLASS_VERBOSE ?? ''),
         terminal: processTerminal({ color: global.color, streams: host }),
         interruption,
         stackFile: place.file,
@@ -82,7 +89,7 @@ export function createProgram(host: NodeJS.Process): { readonly command: Command
         timeoutSeconds: options.timeout,
         verification: { observeSeconds: options.observe, isStrict: options.strict },
       }
-      using _ignored = context.isBrief || global.json ? undefined : showIgnoredErrors(context.terminal)
+      using _ignored = context.isVerbose && !global.json ? showIgnoredErrors(context.terminal) : undefined
       const other = (global.home ?? host.env.WINDLASS_HOME) === undefined ? homeBeside(place) : undefined
       if (other !== undefined && other !== context.home)
         context.terminal.stderr.write(
@@ -192,7 +199,7 @@ export async function runCommand(
   try {
     const result = await execute(context)
     const columns = terminal.stdout.isTerminal ? terminal.stdout.stream.columns : undefined
-    const lines = format === 'json' ? documentLines(result.data) : fitLines(result.lines, columns)
+    const lines = format === 'json' ? documentLines(result.data) : fitLines(shownLines(result, context), columns)
     if (lines.length > 0) terminal.stdout.write(`${lines.join('\n')}\n`)
     return result.exitCode
   } catch (error) {

@@ -1,106 +1,151 @@
-import type { HealthReason, ReleaseHealth } from '@windlass/rollout/health'
-import { idleStateOf, type ReleaseStatusReport, type ReplicaStatus } from '@windlass/rollout/status'
-import { versionLines } from '@windlass/rollout/verdict-schema'
-import { type ReportedReadiness, stoppedReason } from '@windlass/target/observation'
-import { durationText } from './duration-text.ts'
+import { adviceOn, type CommandWords, isUncheckedRollback, nextSteps } from '@windlass/rollout/advice'
+import type { Overview } from '@windlass/rollout/overview'
+import { partsOfFinding } from '@windlass/rollout/paragraph'
+import { checksBesideProblems } from '@windlass/rollout/shown-checks'
+import { idleStateOf, type ReplicaStatus, stateOf } from '@windlass/rollout/status'
+import { isRemark } from '@windlass/rollout/stored-checks'
+import { withCommandWords } from '@windlass/rollout/unverified'
+import { verdictLines, verified, versionLines } from '@windlass/rollout/verdict-schema'
+import type { Condition } from '@windlass/target/condition'
+import { buildLines } from './build-lines.ts'
+import { roughDurationText } from './duration-text.ts'
 import { keyLines } from './key-lines.ts'
 import { limitLines } from './limit-lines.ts'
 import { monitorLines } from './monitor-lines.ts'
 import { networkLines } from './network-lines.ts'
+import { startLine } from './outcome-lines.ts'
+import { healthLines } from './status-details.ts'
 import { tableLines } from './text-layout.ts'
 
-const bytesPerMiB = 2 ** 20
-const header = ['REPLICA', 'STATE', 'RELEASE', 'FOR', 'RESTARTS', 'MEMORY', 'HEIGHT', 'PEERS', 'ADDRESSES']
+const header = ['NAME', 'STATE', 'FOR', 'RESTARTS', 'ADDRESS']
+const shownFiles = 5
 
-/** The replicas as a table, below the health of the release. */
-export function statusLines(report: ReleaseStatusReport): readonly string[] {
-  const { health, replicas, workloads = [], monitors = [], limits = [] } = report
-  const workloadRows = workloads.map((workload) => {
-    const { name, kind, component, readiness, serving, pods, desired } = workload
-    const isDown = readiness?.state === 'ready' && pods.length === 0 && desired > 0
-    const state = readiness === undefined || isDown ? idleStateOf(workload) : stateText(readiness)
-    return [name, kind, component, state, kind === 'CronJob' ? '-' : `${serving} of ${Math.max(pods.length, desired)}`]
-  })
-  const tables = [
-    [header, ...replicas.map(replicaCells)],
-    [['WORKLOAD', 'KIND', 'COMPONENT', 'STATE', 'SERVING'], ...workloadRows],
+/** Shows the state and the release, one row for each replica, and each problem with its next step. */
+export function statusLines(overview: Overview, words: CommandWords): readonly string[] {
+  const { health, release, replicas, workloads = [], monitors = [], limits = [], rolledBack, deploy } = overview
+  const name = release && `${Object(release.description).name ?? 'The stack'} (${release.environment})`
+  if (release && overview.isStopped && !deploy) {
+    const start = startLine(words.windlass, words.kubectl !== undefined)
+    return [`${name} is stopped: release ${release.number} ran last`, start]
+  }
+  const rows = [
+    ...replicas.map((replica) => replicaCells(replica, replicas)),
+    ...workloads
+      .filter(({ kind, pods, isStopped }) => kind === 'CronJob' || (pods.length === 0 && !isStopped))
+      .map((workload) => [workload.name, idleStateOf(workload)]),
   ]
+  const state = health.isStopped ? 'stopped' : health.state === 'unknown' ? 'in an unknown state' : health.state
+  const unverified = checksBesideProblems(health)
   return [
-    ...healthLines(health),
-    ...alarmLines(report),
-    ...tables.flatMap((rows) => (rows.length > 1 ? ['', ...tableLines(rows)] : [])),
-    ...(health.versions ? ['', ...versionLines(health.versions)] : []),
-    ...(report.networks ? ['', ...networkLines(report)] : []),
+    name ? `${name} is ${state}: ${releaseText(overview)}` : `${health.state}: ${releaseText(overview)}`,
+    ...overview.halts.map(haltLine),
+    ...(rows.length > 0 ? tableLines([header, ...rows]) : []),
+    ...versionLines(health.versions),
+    ...networkLines(overview),
     ...keyLines(health.keys),
-    ...(monitors.length > 0 ? ['', ...monitorLines(monitors)] : []),
-    ...(limits.length > 0 ? ['', ...limitLines(limits)] : []),
-    ...(report.topics ? ['', ...report.topics] : []),
+    ...monitorLines(monitors),
+    ...limitLines(limits),
+    ...(overview.topics ?? []),
+    ...(overview.alarms ?? []).map((title) => `alarm: ${title}`),
+    ...health.notes.map((note) => `note: ${withCommandWords(note, words.windlass)}`),
+    ...verdictLines({ ...verified, unverified }, words.windlass),
+    ...(rolledBack
+      ? [`Release ${rolledBack} failed and was rolled back: ${words.windlass(`history ${rolledBack}`)}`]
+      : []),
+    ...buildLines(deploy?.build),
+    // Before its first release, a running deploy would be advised to start.
+    ...(deploy?.isRunning && health.release === undefined ? [] : allProblemLines(overview, words)),
   ]
 }
 
-/** A replica as `--json` has it. */
-type Row = Omit<ReplicaStatus, 'readiness'> & { readonly readiness: ReportedReadiness }
-
-/** The health of each cluster, and the replicas of all of them as one table. */
-export function jointStatusLines(
-  clusters: ReadonlyMap<string, { readonly health: ReleaseHealth; readonly rows: readonly Row[] }>,
-): readonly string[] {
-  const states = [...clusters].map(([name, { health }]) => `${name} is ${healthLines(health).join('\n')}`)
-  const cells = [...clusters].flatMap(([name, { rows }]) => rows.map((row) => [name, ...replicaCells(row)]))
-  return cells.length === 0 ? states : [...states, '', ...tableLines([['CLUSTER', ...header], ...cells])]
+/** Names the edited files that do not run, if there are any. */
+export function undeployedLines(files: readonly string[], { windlass }: CommandWords): readonly string[] {
+  if (files.length === 0) return []
+  const more = files.length > shownFiles ? ` and ${files.length - shownFiles} more` : ''
+  return [`Not deployed: ${files.slice(0, shownFiles).join(', ')}${more}. To apply your edits: ${windlass('deploy')}`]
 }
 
-/** The state in one line, then every reason. */
-export function healthLines(health: ReleaseHealth): readonly string[] {
-  const { state, release, reasons } = health
-  const [only, ...others] = reasons
-  if (health.isStopped) return [`stopped: ${only?.reason ?? 'all components were stopped with `windlass stop`'}`]
-  if (release === undefined && only && others.length === 0) return [`${state}: ${only.reason}`]
-  return [healthLine(health), ...reasons.map(reasonLine)]
+function haltLine({ component, height, forMs, isCertain }: Overview['halts'][number]): string {
+  const age = forMs === undefined ? '' : `, whose block is ${roughDurationText(forMs)} old`
+  return `The chain of ${component} ${isCertain ? 'has' : 'may have'} halted at height ${height}${age}.`
 }
 
-export function alarmLines({ alarms = [] }: ReleaseStatusReport): readonly string[] {
-  return alarms.map((title) => `alarm: ${title}`)
+function releaseText({ deploy, health, release, verdict }: Overview): string {
+  if (health.release === 'unseen') return 'cannot read the releases'
+  if (deploy && release?.status !== 'running') return deploy.summary
+  if (health.release === undefined || release === undefined) return 'no release'
+  const { number, status, finishedAtMs } = release
+  if (finishedAtMs === undefined) return `release ${number}, not finished`
+  // The stored verdict may be older than the open checks. Only its remarks still count.
+  const isVerified = status === 'deployed' && health.unverified === undefined && !verdict?.unverified.some(isRemark)
+  const end = status === 'deployed' && verdict?.outcome === 'failed' ? 'failed' : isVerified ? 'verified' : status
+  return `release ${number}, ${end} ${roughDurationText(health.atMs - finishedAtMs)} ago`
 }
 
-/** `healthy: release 3 (local) is deployed` */
-function healthLine(health: ReleaseHealth): string {
-  const { release } = health
-  if (release === undefined) return `${health.state}: no release`
-  if (release === 'unseen') return `${health.state}: cannot read the releases`
-  return `${health.state}: release ${release.number} (${release.environment}) is ${release.status}`
+function replicaCells(replica: ReplicaStatus, all: readonly ReplicaStatus[]): readonly string[] {
+  const { component, readiness, restarts, ageMs, height, lagBlocks, peers } = replica
+  const isOnly = all.filter((other) => other.component === component).length === 1
+  const name = isOnly && replica.replica === `${component}-0` ? component : replica.replica
+  const shown = stateOf(replica)
+  const state = wordsByCondition[readiness.condition.kind] ?? wordsByState[shown] ?? shown
+  if (state === 'done' || state === 'stopped') return [name, state, roughDurationText(ageMs)]
+  const facts = [
+    addressOf(replica),
+    height !== undefined && `height ${height}`,
+    lagBlocks !== undefined && `lag ${lagBlocks}`,
+    peers !== undefined && `peers ${peers}`,
+  ]
+  const ofProcess = readiness.condition.kind === 'external' ? ['-', '-'] : [roughDurationText(ageMs), String(restarts)]
+  return [name, state, ...ofProcess, facts.filter(Boolean).join(', ')]
 }
 
-function reasonLine({ state, component, reason }: HealthReason): string {
-  return `  ${state}: ${component === undefined ? '' : `${component}: `}${reason.replaceAll('\n', '\n    ')}`
+const wordsByState: Readonly<Record<string, string>> = { ready: 'running', progressing: 'starting' }
+
+/** These conditions say more than the state of a replica. */
+const wordsByCondition: Partial<Record<Condition['kind'], string>> = {
+  down: 'stopped',
+  'job-running': 'running',
+  draining: 'stopping',
+  exited: 'stopping',
+  terminating: 'stopping',
+  crashed: 'failed',
+  'probe-fails': 'not ready',
 }
 
-function stateText({ state, reason }: ReportedReadiness): string {
-  if (reason === stoppedReason) return 'stopped'
-  return state === 'ready' ? 'ready' : `${state} (${reason})`
+/** Returns the address that clients most likely use. Only the name of a port tells its protocol. */
+function addressOf({ addresses, urls }: ReplicaStatus): string | undefined {
+  if (urls?.length) return urls.join(', ')
+  const scheme = ['https', 'http'].find((port) => port in addresses)
+  return scheme
+    ? `${scheme}://${addresses[scheme]}`
+    : (addresses['rpc'] ?? addresses['api'] ?? Object.values(addresses)[0])
 }
 
-function replicaCells(replica: Row): string[] {
-  const { readiness, release, restarts, memoryBytes, height, lagBlocks, peers, addresses } = replica
+function allProblemLines({ health, problems, release, verdict }: Overview, words: CommandWords): readonly string[] {
+  if (problems.length === 0) return healthLines(health).slice(1)
+  const lines = problems.flatMap((problem) => {
+    const [told = '', ...advice] = problemLines(problem, words)
+    if (problem.cause !== 'release-failed' || !verdict?.next.length) return [told, ...advice]
+    // A release that has broken off knows its next steps, and its cause may still be among the other problems.
+    const { cause, left } = verdict
+    const isRepeated =
+      left !== 'migrating' && problems.some((one) => one.cause === cause?.kind && one.component === cause.component)
+    return [...(isRepeated ? [] : [told]), ...verdictLines({ ...verdict, unverified: [] }, words.windlass)]
+  })
+  // A release that has failed and stays is no problem of its own.
+  const next = release?.status === 'deployed' && verdict?.outcome === 'failed' ? verdict.next : []
+  return [...lines, ...verdictLines({ ...verified, next }, words.windlass)]
+}
+
+function problemLines(problem: Overview['problems'][number], words: CommandWords): readonly string[] {
+  const { what } = partsOfFinding({ finding: problem.facts })
+  const { component } = problem
+  // Only `diagnose` finds out whether a rollback is possible.
+  const helpful = nextSteps(problem).filter((one) => !isUncheckedRollback(one) && one.command?.name !== 'status')
+  const [step] = adviceOn(problem, words, helpful).steps
+  const next = step?.command ? `${step.what.replace(/\.$/, '')}: ${step.command}` : step?.what
   return [
-    replica.replica,
-    stateText(readiness),
-    ...(readiness.reason === 'External'
-      ? ['-', '-', '-']
-      : [String(release ?? 'unknown'), durationText(replica.ageMs), String(restarts)]),
-    memoryBytes === undefined ? '-' : `${Math.round(memoryBytes / bytesPerMiB)} MiB`,
-    height === undefined ? '-' : `${height}${lagBlocks === undefined ? '' : ` (lag ${lagBlocks})`}`,
-    peers === undefined ? '-' : String(peers),
-    addressText(addresses),
+    `problem: ${component === undefined || what.includes(component) ? '' : `${component}: `}${what}`,
+    `  → ${next ?? words.windlass('diagnose')}`,
   ]
-}
-
-/** `127.0.0.1 p2p 8545, rpc 8546`: the host only once if all ports share it. */
-function addressText(addresses: Readonly<Record<string, string>>): string {
-  const entries = Object.entries(addresses)
-  const hostOf = (address: string) => address.slice(0, address.lastIndexOf(':'))
-  const [host, ...others] = new Set(entries.map(([, address]) => hostOf(address)))
-  if (host === undefined || others.length > 0) return entries.map(([name, address]) => `${name} ${address}`).join(', ')
-  const ports = entries.map(([name, address]) => `${name} ${address.slice(host.length + 1)}`)
-  return `${host} ${ports.join(', ')}`
 }

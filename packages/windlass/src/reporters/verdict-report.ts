@@ -1,33 +1,35 @@
 import { measurementLines, untestedLines } from '@windlass/rollout/measurement'
 import { isRisk } from '@windlass/rollout/unverified'
-import { nextStepLine, type Verdict, verdictLines } from '@windlass/rollout/verdict-schema'
+import { nextStepLine, type Verdict, verdictLines, verified } from '@windlass/rollout/verdict-schema'
 import { type CommandResult, exitCode } from '../command.ts'
-import { servingLine, unquotedLogLines } from './brief-result.ts'
+import { servingLine, unquotedLogLines } from './outcome-lines.ts'
 
 /**
  * Adds the verdict of a result to its text, its data and its exit code. `windlass` gives a command the options that select the same
  * release. `--strict` turns what is not verified into a failure.
  */
 export function withVerdictShown(
-  { verdict, brief, ...result }: CommandResult,
+  { verdict, statesOutcome, detailCommands = [], ...result }: CommandResult,
   windlass: (command: string) => string,
   isStrict = false,
 ): CommandResult {
   if (verdict === undefined) return result
   const { outcome, unverified, untestedServices } = verdict
   const isFailure = outcome === 'failed' || (isStrict && failsStrict(verdict))
-  const shown = brief ? { ...verdict, unverified: unverified.filter(isStrict ? countsForStrict : isRisk) } : verdict
-  const more = brief?.more.map((command) => (command.startsWith('windlass ') ? command : windlass(command))) ?? []
+  const matters = isStrict ? countsForStrict : isRisk
+  const shown = statesOutcome ? unverified.filter(matters) : unverified
+  const harmless = unverified.filter((check) => !shown.includes(check))
+  const more = detailCommands.map((command) => (command.startsWith('windlass ') ? command : windlass(command)))
   return {
     exitCode: isFailure && result.exitCode === exitCode.done ? exitCode.failed : result.exitCode,
     data: { ...result.data, outcome, unverified, verdict },
+    details: [...(result.details ?? []), ...verdictLines({ ...verified, unverified: harmless }, windlass)],
     lines: [
       ...result.lines,
-      // The short text names them in its line with the verdict.
-      ...(!brief && untestedServices ? [`no passing request to ${untestedServices.join(', ')}`] : []),
+      ...(!statesOutcome && untestedServices ? [`no passing request to ${untestedServices.join(', ')}`] : []),
       ...measurementLines(verdict.testRequests),
       ...(outcome === 'failed' ? [] : untestedLines(verdict.testRequests)),
-      ...verdictLines({ ...shown, next: [] }, windlass),
+      ...verdictLines({ ...verdict, unverified: shown, next: [] }, windlass),
       ...unquotedLogLines(verdict, result.lines),
       ...(verdict.whyKept === undefined ? [] : [servingLine(verdict)]),
       ...(more.length > 0 ? [`details: ${more.join('; ')}`] : []),

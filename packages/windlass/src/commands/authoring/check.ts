@@ -54,9 +54,10 @@ export async function check(options: CheckFlags, context: CommandContext): Promi
   }
   const findings = inFileOrder([described, ...sources].flatMap((found) => found.problems))
   const problems = findings.filter(({ isNote }) => !isNote)
+  const hasDetails = context.isVerbose || context.format === 'json'
   const notes = [
     ...new Set([described, ...sources].flatMap((found) => found.notes)),
-    ...new Set(context.isBrief ? [] : sources.flatMap(({ details = [] }) => details)),
+    ...new Set(hasDetails ? sources.flatMap(({ details = [] }) => details) : []),
     ...findings.filter(({ isNote }) => isNote).map(({ severity: _, ...note }) => describeProblem(note)),
   ]
   const errors = problems.filter(isError).length

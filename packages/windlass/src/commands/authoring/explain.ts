@@ -10,7 +10,7 @@ import { shippedFile } from '../../load/text-file.ts'
 export async function explain({ code }: { readonly code: string }, context: CommandContext): Promise<CommandResult> {
   const runbook = await readRunbook(code)
   if (runbook !== undefined) {
-    const isLocal = context.isBrief && (await hasOnlyThisMachine(context))
+    const isLocal = !context.isVerbose && context.format === 'text' && (await hasOnlyThisMachine(context))
     return done({ code, explanation: runbook }, [isLocal ? withoutClusters(runbook) : runbook])
   }
   const wanted = code.toUpperCase()

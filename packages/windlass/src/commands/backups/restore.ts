@@ -28,7 +28,8 @@ import { throwFailure, undoneResult } from '../../operate/action-result.ts'
 import { agrees } from '../../operate/agrees.ts'
 import { procedureOf } from '../../operate/procedure.ts'
 import { durationText } from '../../reporters/duration-text.ts'
-import { restoreReporter } from '../../reporters/rollout/restore-reporter.ts'
+import { chooseReporter } from '../../reporters/rollout/choose-reporter.ts'
+import { stepLines } from '../../reporters/rollout/step-reporter.ts'
 import { verifyRunning } from '../verify.ts'
 
 interface RestoreFlags extends BackupFlags, ConsentFlags {
@@ -81,7 +82,7 @@ export async function restore(options: RestoreFlags, context: CommandContext): P
   const { releases } = await readHistory({ records: target.records, signal })
   const wholes = chosen.filter(({ component }) => (name ?? component) === component)
   if (!options.undo) sayWarningLines(restoreWarnings(opened, wholes, releases), context)
-  using reporter = restoreReporter(context)
+  using reporter = chooseReporter(context, stepLines)
   const mode = options.undo ? 'undo' : options.beside ? 'beside' : 'restore'
   const { result, restores, hasStoppedStore } = await restoreVolumes(
     procedureOf('restore', target, context, reporter),
@@ -100,22 +101,20 @@ export async function restore(options: RestoreFlags, context: CommandContext): P
       toolImage: options.toolImage,
       clients: options.clients,
       isDryRun: options.dryRun,
-      report: reporter.step,
+      report: reporter.note,
       async agrees(planned, { warnings, operations }) {
         if (!options.yes) {
           sayWarningLines(warnings, context)
           reporter.omit(warnings)
         }
-        if (mode !== 'undo') for (const line of backupLines(planned, volumes.nowMs())) reporter.step(line)
+        if (mode !== 'undo') for (const line of backupLines(planned, volumes.nowMs())) reporter.note(line)
         for (const { kind, reason } of operations)
-          if (kind === 'stop-replicas' && !options.yes) reporter.step(`plan: ${reason}`)
-        reporter.rest()
+          if (kind === 'stop-replicas' && !options.yes) reporter.note(`plan: ${reason}`)
         const startsOnly = planned.every(({ restore }) => mode === 'restore' && restore.state === 'restored')
         return !opened.release.isApplied || mode === 'beside' || startsOnly || confirm(planned, options, context)
       },
     },
   )
-  reporter.rest()
   const held = result.state === 'failed' || result.state === 'interrupted' ? await heldLines(opened, context) : []
   throwFailure(result, held.join(' '))
   const undone = undoneResult(result, target)

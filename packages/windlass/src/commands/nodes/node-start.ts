@@ -7,7 +7,7 @@ import { omitEmpty } from '@windlass/interfaces/omit-empty'
 import { type CommandContext, type CommandResult, done } from '../../command.ts'
 import { untilAborted } from '../../interruption.ts'
 import { durationText } from '../../reporters/duration-text.ts'
-import { liveScreen } from '../../reporters/rollout/live-screen.ts'
+import { liveScreen } from '../../reporters/live-screen.ts'
 import { fitLines } from '../../reporters/text-layout.ts'
 import type { Output } from '../../terminal.ts'
 

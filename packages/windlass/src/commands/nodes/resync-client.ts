@@ -12,15 +12,15 @@ import { openRunningTarget } from '../../load/running-release.ts'
 import { actionResult, throwFailure } from '../../operate/action-result.ts'
 import { agrees } from '../../operate/agrees.ts'
 import { procedureOf } from '../../operate/procedure.ts'
-import { briefReporter } from '../../reporters/rollout/brief-reporter.ts'
-import { stepReporter } from '../../reporters/rollout/step-reporter.ts'
+import { chooseReporter } from '../../reporters/rollout/choose-reporter.ts'
+import { stepLines } from '../../reporters/rollout/step-reporter.ts'
 import type { ResyncFlags } from './resync-source.ts'
 
 /** Lets Windlass's own node or one client of an Ethereum node sync again, or gives it its old database back. */
 export async function resyncClient(options: ResyncFlags, context: CommandContext): Promise<CommandResult> {
   const { replica: node, client, undo: isUndo } = options
   await using target = await openRunningTarget(options, context, 'resync', node)
-  using reporter = context.isBrief ? briefReporter(context.terminal) : stepReporter(context)
+  using reporter = chooseReporter(context, stepLines)
   const changeContext = procedureOf('resync', target, context, reporter)
   const intent = clientResyncIntent(changeContext, {
     ...options,

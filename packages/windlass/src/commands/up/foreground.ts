@@ -1,4 +1,4 @@
-import type { CommandContext } from '../../command.ts'
+import { type CommandContext, shownLines } from '../../command.ts'
 import { deployFile } from '../../deploy/deploy-file.ts'
 import type { DeployFlags } from '../../deploy/deploy-options.ts'
 import { deployResult } from '../../deploy/deploy-result.ts'
@@ -115,10 +115,10 @@ async function deployChanges(
     const result = await deployFile({ stack, target, command: 'up', intent, flags: options, context })
     const isOvertaken =
       result.state === 'deployed' && context.verification?.cutShort?.aborted && !result.remarks?.length
-    if (context.isBrief && isOvertaken && result.verdict.unverified.every(({ kind }) => kind === 'unobserved'))
+    if (isOvertaken && result.verdict.unverified.every(({ kind }) => kind === 'unobserved'))
       return [`Release ${result.release.number} runs, and a newer edit follows.`]
-    return withVerdictShown(deployResult(result, target, context), commandWords(options, undefined, context).windlass)
-      .lines
+    const { windlass } = commandWords(options, undefined, context)
+    return shownLines(withVerdictShown(deployResult(result, target), windlass), context)
   } catch (error) {
     return context.interruption.drain.aborted ? [] : errorLines(error)
   }

@@ -9,8 +9,8 @@ import { nextStepLines, nextSteps, peerPortLines } from '../../operate/next-step
 import { serviceAddresses, serviceAddressLines } from '../../operate/service-addresses.ts'
 import { outputLines, runningOutputs } from '../../operate/shown-outputs.ts'
 import { startedMonitors } from '../../operate/started-monitors.ts'
-import { servingLine } from '../../reporters/brief-result.ts'
 import { monitorLines } from '../../reporters/monitor-lines.ts'
+import { servingLine } from '../../reporters/outcome-lines.ts'
 import type { OpenedTarget } from '../../target/opened-target.ts'
 
 interface Start {
@@ -26,7 +26,7 @@ export async function withStartedStack(
   outcome: CommandResult,
   { stack, omissions, unit, result }: Start,
   target: OpenedTarget,
-  { interruption, isBrief }: CommandContext,
+  { interruption }: CommandContext,
 ): Promise<CommandResult> {
   const signal = interruption.drain
   const { resources } = await target.observe({ signal })
@@ -35,11 +35,9 @@ export async function withStartedStack(
   const services = serviceAddresses(stack, resources)
   const { outputs } = await runningOutputs(await readRunning(target, signal), signal)
   const open = openPorts((await runningStack(target.records, signal)) ?? stack)
-  const gap = isBrief ? [] : ['']
   const lines = [
     ...outcome.lines,
-    ...gap,
-    ...(isBrief && result.state === 'deployed' && services.length === 0 ? [servingLine(result.verdict)] : []),
+    ...(result.state === 'deployed' && services.length === 0 ? [servingLine(result.verdict)] : []),
     ...serviceAddressLines(services),
     ...outputLines(outputs),
     ...nextStepLines(next),
@@ -48,7 +46,6 @@ export async function withStartedStack(
     ...(open.length === 0 ? [] : ['open to the network:', ...open.map((line) => `  ${line}`)]),
     ...omissionLines(stack, omissions),
     ...(unit ? [`${unit} continues it after a reboot`] : []),
-    ...gap,
   ]
   const data = { next, monitors, services, outputs, openPorts: open, unit, omitted: omissions?.components }
   return { ...outcome, data: { ...outcome.data, ...data }, lines }

@@ -1,6 +1,7 @@
 import type { RolloutEvent } from '@windlass/rollout/rollout-event'
 import { durationText } from '../duration-text.ts'
 import { type ProgressContext, wantsEventLines } from '../event-lines.ts'
+import { type DetailLines, noticeLine } from './rollout-reporter.ts'
 
 /** Prints the steps of a recovery on stderr. */
 export interface StepReporter extends Disposable {
@@ -21,7 +22,7 @@ const repeatMs = 25_000
 const countMs = 5_000
 
 /**
- * One line for each step, and no live view, which would draw over a question. With `--json` the events of plans are JSON
+ * One line for each step. With `--json` the events of plans are JSON
  * lines. A step that takes long is repeated, so that no wait is silent.
  */
 export function stepReporter(context: ProgressContext): StepReporter {
@@ -35,40 +36,41 @@ export function stepReporter(context: ProgressContext): StepReporter {
     const sinceMs = Date.now()
     timer = setInterval(() => write(`${text} (for ${durationText(Date.now() - sinceMs)})`), repeatMs).unref()
   }
-  /** Maps each operation to its last progress without the numbers, and to the time when that was printed. */
-  const printed = new Map<string, { readonly words: string; readonly atMs: number }>()
-  const isCounting = (event: RolloutEvent) => {
-    if (event.type !== 'operation-progress') return false
-    const words = event.verdict.reason.replaceAll(/(?<![\w-])\d[\d.]* /g, '')
-    const last = printed.get(event.operation)
-    if (last?.words === words && event.atMs - last.atMs < countMs) return true
-    printed.set(event.operation, { words, atMs: event.atMs })
-    return false
-  }
+  const stepOf = followSteps()
   let omitted: readonly string[] = []
   const omit = (warnings: readonly string[]) => {
     omitted = warnings
   }
   const emitter = (place?: string) => (event: RolloutEvent) => {
     if (wantsEventLines(context)) return write(JSON.stringify(event))
-    if (isCounting(event)) return
-    for (const line of linesOf(event, omitted)) step(place === undefined ? line : `${place}: ${line}`)
+    for (const line of [...noticeLines(event, omitted), ...stepOf(event)])
+      step(place === undefined ? line : `${place}: ${line}`)
   }
   return { step, omit, emitter, emit: emitter(), rest, [Symbol.dispose]: rest }
 }
 
-function linesOf(event: RolloutEvent, omitted: readonly string[]): readonly string[] {
-  switch (event.type) {
-    case 'plan-started':
-      return event.warnings.filter((warning) => !omitted.includes(warning)).map((warning) => `warning: ${warning}`)
-    case 'follower-progress':
-    case 'route-progress':
-    case 'plan-delayed':
-    case 'operation-started':
-      return [event.reason]
-    case 'operation-progress':
-      return [`${event.component}: ${event.verdict.reason}`]
-    default:
-      return []
+/** Writes the lines that `--verbose` adds to a restore or a resync, whose short steps all matter. */
+export const stepLines: DetailLines = (write) => {
+  const stepOf = followSteps()
+  return { emit: (event) => stepOf(event).forEach(write), [Symbol.dispose]() {} }
+}
+
+/** Returns a function that gives the line of an operation that starts or makes progress. */
+function followSteps(): (event: RolloutEvent) => readonly string[] {
+  /** Maps each operation to its last progress without the numbers, and to the time when that was printed. */
+  const printed = new Map<string, { readonly words: string; readonly atMs: number }>()
+  return (event) => {
+    if (event.type === 'operation-started') return [event.reason]
+    if (event.type !== 'operation-progress') return []
+    const words = event.verdict.reason.replaceAll(/(?<![\w-])\d[\d.]* /g, '')
+    const last = printed.get(event.operation)
+    if (last?.words === words && event.atMs - last.atMs < countMs) return []
+    printed.set(event.operation, { words, atMs: event.atMs })
+    return [`${event.component}: ${event.verdict.reason}`]
   }
+}
+
+function noticeLines(event: RolloutEvent, omitted: readonly string[]): readonly string[] {
+  if (event.type !== 'plan-started') return [noticeLine(event) ?? []].flat()
+  return event.warnings.filter((warning) => !omitted.includes(warning)).map((warning) => `warning: ${warning}`)
 }

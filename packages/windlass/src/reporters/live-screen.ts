@@ -1,7 +1,7 @@
 import { stripVTControlCharacters } from 'node:util'
 import cliTruncate from 'cli-truncate'
 import { createLogUpdate } from 'log-update'
-import type { Output } from '../../terminal.ts'
+import type { Output } from '../terminal.ts'
 
 /** A part of the terminal that is redrawn in place. */
 export function liveScreen(output: Output) {

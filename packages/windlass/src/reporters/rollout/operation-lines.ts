@@ -1,54 +1,26 @@
 import { firstLine } from '@windlass/interfaces/log-text'
 import type { RolloutEvent } from '@windlass/rollout/rollout-event'
 import { type Condition, decodeReason } from '@windlass/target/condition'
-import type { Terminal } from '../../terminal.ts'
-import { durationText } from '../duration-text.ts'
 import { factsText } from '../facts-text.ts'
-import type { RolloutReporter } from './rollout-reporter.ts'
 
 /** A reason that does not last this long is not printed. */
 const patienceMs = 2_000
-/** Operations that run are named again after this time without output. */
-const repeatMs = 25_000
 /** Longest reason in characters: registries and webhooks answer at any length. */
 const longestReason = 200
 /** For this long, it is no news that a new replica does not answer. */
 const usualStartMs = 20_000
 
 /**
- * Prints what changes and what has passed, and one line per new reason to wait, however often the reasons alternate. If objects
- * of a component are applied in succession, only the last one is printed, with the number of the others. No wait is silent
- * for long. The result of the command says why a release failed.
+ * Writes the lines that `--verbose` adds to a rollout: what changes, what has passed or failed, and each new reason to wait, however
+ * often the reasons alternate. Objects of a component that are applied in succession share the line of the last one.
  */
-export function plainReporter(terminal: Terminal): RolloutReporter {
+export function operationLines(write: (line: string) => void): Disposable & { emit(event: RolloutEvent): void } {
+  const startedAtMs = new Map<string, number>()
   const reported = new Map<string, { readonly shapes: ReadonlySet<string>; readonly atMs: number }>()
   /** Timers of reasons that have not lasted long enough yet, by operation. */
   const held = new Map<string, NodeJS.Timeout>()
   /** Applied objects of each component since its last printed line. */
   const applied = new Map<string, readonly Started[]>()
-  /** Operations that run, with what they do or wait for. */
-  const running = new Map<string, RunningOperation>()
-  let silence: NodeJS.Timeout | undefined
-  /** The failure of the release, until that has ended with a result that explains it. */
-  let unexplained: Failed | undefined
-  const write = (line: string): void => {
-    terminal.stderr.write(`${line}\n`)
-    clearTimeout(silence)
-    silence = setTimeout(sayRunning, repeatMs).unref()
-  }
-  const sayRunning = (): void => {
-    silence = undefined
-    const [longest] = running.values()
-    if (longest !== undefined) write(runningLine(longest, running.size - 1))
-  }
-  const follow = (event: RolloutEvent): void => {
-    if (!('operation' in event)) return
-    const known = running.get(event.operation)
-    if (event.type === 'operation-started') running.set(event.operation, { ...event, sinceMs: Date.now() })
-    else if (event.type !== 'operation-progress') running.delete(event.operation)
-    else if (known) running.set(event.operation, { ...known, reason: event.verdict.reason })
-    silence ??= setTimeout(sayRunning, repeatMs).unref()
-  }
   const sayApplied = (components: readonly string[]): void => {
     for (const component of components) {
       const events = applied.get(component) ?? []
@@ -58,22 +30,13 @@ export function plainReporter(terminal: Terminal): RolloutReporter {
     }
   }
   const say = (event: RolloutEvent): void => {
-    if (event.type === 'operation-failed' && event.stage === 'release' && !event.isExcused) {
-      // Several gates of a component may see the same fault.
-      if (unexplained?.component === event.component) return
-      unexplained ??= event
-    }
-    if (event.type === 'release-finished') unexplained = undefined
-    const text =
-      event === unexplained
-        ? line(event.phase, `${event.component}: FAILED; the reason follows below`)
-        : eventLine(event)
+    const text = operationLine(event)
     if (text === undefined && event.type === 'operation-finished') return
     sayApplied('component' in event ? [event.component] : [...applied.keys()])
     if (text !== undefined) write(text)
   }
   const sayWaiting = (event: Progress): void => {
-    const isEarly = event.atMs - (running.get(event.operation)?.atMs ?? event.atMs) < usualStartMs
+    const isEarly = event.atMs - (startedAtMs.get(event.operation) ?? event.atMs) < usualStartMs
     const reason = isEarly ? withoutUsualStart(event) : event.verdict.reason
     if (reason === undefined) return
     const shape = reasonShape(reason)
@@ -90,18 +53,18 @@ export function plainReporter(terminal: Terminal): RolloutReporter {
   }
   return {
     emit(event) {
-      follow(event)
       if ('operation' in event) clearTimeout(held.get(event.operation))
       if (event.type === 'operation-progress') return sayWaiting(event)
-      if (event.type === 'operation-started') reported.set(event.operation, { shapes: new Set(), atMs: event.atMs })
+      if (event.type === 'operation-started') {
+        startedAtMs.set(event.operation, event.atMs)
+        reported.set(event.operation, { shapes: new Set(), atMs: event.atMs })
+      }
       if (event.type !== 'operation-started' || event.kind !== 'apply') return say(event)
       applied.set(event.component, [...(applied.get(event.component) ?? []), event])
     },
-    say: (text) => terminal.stdout.write(`${text}\n`),
     [Symbol.dispose]() {
       sayApplied([...applied.keys()])
-      if (unexplained) write(failureLine(unexplained))
-      for (const timer of [silence, ...held.values()]) clearTimeout(timer)
+      for (const timer of held.values()) clearTimeout(timer)
     },
   }
 }
@@ -109,16 +72,6 @@ export function plainReporter(terminal: Terminal): RolloutReporter {
 type Progress = Extract<RolloutEvent, { type: 'operation-progress' }>
 type Failed = Extract<RolloutEvent, { type: 'operation-failed' }>
 type Started = Extract<RolloutEvent, { type: 'operation-started' }>
-
-type RunningOperation = Pick<Started, 'phase' | 'component' | 'reason' | 'atMs'> & { readonly sinceMs: number }
-
-function runningLine({ phase, component, reason, sinceMs }: RunningOperation, others: number): string {
-  const more = others === 0 ? '' : ` (and for ${others} other ${others === 1 ? 'step' : 'steps'})`
-  return line(
-    phase,
-    `${component}: still waiting after ${durationText(Date.now() - sinceMs)}${more}: ${shortened(reason)}`,
-  )
-}
 
 /** A reason without the failed probes of a replica that starts; `undefined` if nothing else is left. */
 function withoutUsualStart({ verdict, facts }: Progress): string | undefined {
@@ -163,49 +116,20 @@ function reasonShape(reason: string): string {
   return reason.replaceAll(/0x[0-9a-f…]+|\d+(\.\d+)?/g, '#')
 }
 
-/** An event in words; `undefined` if it tells the reader nothing new. */
-export function eventLine(event: RolloutEvent): string | undefined {
+function operationLine(event: RolloutEvent): string | undefined {
   switch (event.type) {
-    case 'release-started':
-      if (event.intent.kind === 'remove') return undefined
-      return [`release ${event.release}`, ...(event.changes ?? [])].join('\n  ')
-    case 'release-taken-over':
-      return `release ${event.release} was interrupted; continuing from the running state`
-    case 'follower-progress':
-    case 'route-progress':
-    case 'plan-delayed':
-      return event.reason
-    case 'plan-started':
-      return event.warnings.length === 0 ? undefined : event.warnings.map((text) => `warning: ${text}`).join('\n')
     case 'operation-started':
       return event.kind === 'gate' ? undefined : changeLine(event)
     case 'operation-progress':
       return line(event.phase, `${event.component}: ${event.verdict.state}: ${shortened(event.verdict.reason)}`)
     case 'operation-finished':
-      if (event.left) return event.left.map((text) => line(event.phase, `warning: ${text}`)).join('\n')
       if (event.kind !== 'gate' || event.facts === undefined) return undefined
       // The line about the ready replicas says nearly the same.
       if (event.facts.kind === 'endpoint') return undefined
       return line(event.phase, `${event.component}: pass: ${factsText(event.facts)}`)
     case 'operation-failed':
       return failureLine(event)
-    case 'evidence-lost':
-      return `cannot store the evidence: ${event.detail}`
-    case 'record-lost':
-      return `warning: cannot store ${event.what}: ${event.detail}`
-    case 'rollback-serving':
-      return event.reason
-    case 'rollback-started':
-      return event.to === undefined
-        ? `rolling back release ${event.from}: there is no earlier release, so it is removed`
-        : `rolling back release ${event.from} to release ${event.to}`
-    case 'chain-kept':
-      return `${event.component} ${event.reason}`
-    case 'phase-started':
-    case 'phase-finished':
-    case 'operation-stopped':
-    case 'evidence-written':
-    case 'release-finished':
+    default:
       return undefined
   }
 }

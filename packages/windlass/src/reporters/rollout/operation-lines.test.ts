@@ -3,14 +3,14 @@ import type { RolloutEvent } from '@windlass/rollout/rollout-event'
 import { afterEach, describe, expect, test, vi } from 'vitest'
 import { ofNode } from '../../../testing/of-node.ts'
 import { recordedTerminal } from '../../../testing/recorded-terminal.ts'
-import { plainReporter } from './plain-reporter.ts'
+import { rolloutReporter } from './rollout-reporter.ts'
 
 type Failed = Extract<RolloutEvent, { type: 'operation-failed' }>
 
 function linesOf(events: readonly RolloutEvent[]): readonly string[] {
   const { terminal, stdout, stderr } = recordedTerminal()
   {
-    using reporter = plainReporter(terminal)
+    using reporter = rolloutReporter({ terminal, isVerbose: true })
     for (const event of events) reporter.emit(event)
   }
   expect(stdout()).toBe('')
@@ -26,13 +26,13 @@ const waiting = (atMs: number, reason: string, facts?: GateFacts): RolloutEvent 
   facts,
 })
 
-describe('plain lines', () => {
+describe('the lines of --verbose', () => {
   afterEach(() => void vi.useRealTimers())
 
   test('report what a gate waits for after some time, even without new events', () => {
     vi.useFakeTimers()
     const { terminal, stderr } = recordedTerminal()
-    using reporter = plainReporter(terminal)
+    using reporter = rolloutReporter({ terminal, isVerbose: true })
     const { atMs } = started
     reporter.emit(started)
     reporter.emit(waiting(atMs + 100, 'node-1 is starting'))
@@ -41,22 +41,6 @@ describe('plain lines', () => {
     expect(stderr()).toBe('')
     vi.advanceTimersByTime(200)
     expect(stderr()).toMatch(/^core +node: waiting: node-2 does not answer\n$/)
-  })
-
-  test('name a running operation again before 30 s of silence, and none that has ended', () => {
-    vi.useFakeTimers()
-    const { terminal, stderr } = recordedTerminal()
-    using reporter = plainReporter(terminal)
-    reporter.emit(started)
-    vi.advanceTimersByTime(29_000)
-    expect(stderr()).toMatch(/^core +node: still waiting after 25.* s: node must be ready\n$/)
-    reporter.emit(waiting(started.atMs + 29_000, 'node-1 is stopping'))
-    vi.advanceTimersByTime(29_000)
-    expect(stderr()).toMatch(/node: still waiting after 54.* s: node-1 is stopping\n$/)
-    reporter.emit({ type: 'operation-finished', ...ofNode, tookMs: 58_000 })
-    const printed = stderr()
-    vi.advanceTimersByTime(60_000)
-    expect(stderr()).toBe(printed)
   })
 
   test('report each reason for waiting once and briefly, even if two alternate', () => {
@@ -94,11 +78,10 @@ describe('plain lines', () => {
       ]),
     ).toEqual([
       'release 2 was interrupted; continuing from the running state',
-      'release 3',
-      '  node: image 1 → 2',
+      'release 3, changes node: image 1 → 2',
       'warning: Make sure that it is off.',
       'core           node changes',
-      'core           node: FAILED; the reason follows below',
+      'core           node: FAILED: node-0 has failed',
       'rolling back release 3 to release 1',
     ])
   })
@@ -130,12 +113,6 @@ describe('plain lines', () => {
       'core           node: Ingress node is created',
       'core           entry is created',
     ])
-  })
-
-  test('give the reason of a failure if the command ends without a result', () => {
-    const failure: Failed['failure'] = { ordinals: [0], cause: 'gate-failed', detail: 'node-0 has forked', atMs: 0 }
-    const lines = linesOf([started, { type: 'operation-failed', ...ofNode, tookMs: 900, failure }])
-    expect(lines.at(-1)).toBe('core           node: FAILED: node-0 has forked')
   })
 
   test('name the failed probes of a new replica only once its start takes long', () => {

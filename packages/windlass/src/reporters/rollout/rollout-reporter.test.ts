@@ -3,9 +3,9 @@ import { failed, verified, withUnverifiedChecks } from '@windlass/rollout/verdic
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { ofNode } from '../../../testing/of-node.ts'
 import { recordedTerminal } from '../../../testing/recorded-terminal.ts'
-import { failureLines, successLines } from '../brief-result.ts'
-import { briefReporter } from './brief-reporter.ts'
-import { plainReporter } from './plain-reporter.ts'
+import { failureLines, successLines } from '../outcome-lines.ts'
+import { rolloutReporter } from './rollout-reporter.ts'
+import { stepReporter } from './step-reporter.ts'
 
 beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())
@@ -14,7 +14,7 @@ const started: RolloutEvent = { type: 'operation-started', ...ofNode, reason: 'n
 
 test('a pipe gets a sign of life while something is awaited', () => {
   const { terminal, stderr } = recordedTerminal()
-  using reporter = briefReporter(terminal)
+  using reporter = rolloutReporter({ terminal })
   reporter.emit(started)
   vi.advanceTimersByTime(40_000)
   reporter.emit({ type: 'operation-finished', ...ofNode, tookMs: 0 })
@@ -29,7 +29,7 @@ test.each([
   ['has never been ready', false, '  node  rolled back, down for up to 22 s\n'],
 ])('the downtime of a rollback after a version that %s', (_, hasServed, line) => {
   const { terminal, stderr } = recordedTerminal()
-  using reporter = briefReporter(terminal)
+  using reporter = rolloutReporter({ terminal })
   const components = [{ component: 'node', effect: 'updated', operations: 1, hasOutage: true }] as const
   const replace = (stage: 'release' | 'rollback', atMs: number, isFinished: boolean) => {
     reporter.emit({ type: 'plan-started', stage, operations: 1, components, warnings: [], atMs })
@@ -43,7 +43,7 @@ test.each([
 
 test('the downtime begins after the wait for a proposal', () => {
   const { terminal, stderr } = recordedTerminal()
-  using reporter = briefReporter(terminal)
+  using reporter = rolloutReporter({ terminal })
   const components = [{ component: 'node', effect: 'updated', operations: 1, hasOutage: true }] as const
   const verdict = { state: 'waiting', reason: 'node changes' } as const
   reporter.emit({ type: 'plan-started', stage: 'release', operations: 1, components, warnings: [], atMs: 0 })
@@ -55,7 +55,7 @@ test('the downtime begins after the wait for a proposal', () => {
 
 test('a terminal gets one line, which makes room for a warning', () => {
   const { terminal, stderr } = recordedTerminal()
-  using reporter = briefReporter({ ...terminal, stderr: { ...terminal.stderr, isTerminal: true } })
+  using reporter = rolloutReporter({ terminal: { ...terminal, stderr: { ...terminal.stderr, isTerminal: true } } })
   reporter.emit(started)
   vi.advanceTimersByTime(2_000)
   expect(stderr()).toMatch(/^[^\n]*waiting for node \(2 s\)[^\n]*$/)
@@ -65,10 +65,18 @@ test('a terminal gets one line, which makes room for a warning', () => {
 
 test('trouble that does not fail the release is not called a failure with --verbose either', () => {
   const { terminal, stderr } = recordedTerminal()
-  using reporter = plainReporter(terminal)
+  using reporter = rolloutReporter({ terminal, isVerbose: true })
   const failure = { cause: 'gate-failed' as const, detail: 'it hangs', ordinals: [], atMs: 0 }
   reporter.emit({ type: 'operation-failed', ...ofNode, tookMs: 0, failure, isExcused: true })
   expect(stderr()).toBe('core           node: in trouble, which does not fail this release: it hangs\n')
+})
+
+test.each([rolloutReporter, stepReporter])('a record that cannot be stored is a warning of %o', (reporterOf) => {
+  const { terminal, stderr } = recordedTerminal()
+  const context = { terminal, format: 'text' } as const
+  using reporter = reporterOf(context)
+  reporter.emit({ type: 'record-lost', what: 'the verdict', detail: 'the disk is full', atMs: 0 })
+  expect(stderr()).toBe('warning: cannot store the verdict: the disk is full\n')
 })
 
 test('the log gives way to notes, but keeps its decisive line', () => {

@@ -1,15 +1,15 @@
 import { runbookCommand } from '@windlass/rollout/advice'
-import { aftermathLines } from '@windlass/rollout/brief-failure'
+import { aftermathLines } from '@windlass/rollout/aftermath-lines'
 import { adoptionInWords, describePlan } from '@windlass/rollout/describe-plan'
 import { type Plan, skippedJobs } from '@windlass/rollout/plan'
 import { isOfCompose } from '@windlass/target/object-traits'
-import { failureLines, servingLine, successLines } from '../reporters/brief-result.ts'
+import { failureLines, servingLine, successLines } from '../reporters/outcome-lines.ts'
 import type { UpgradingResult } from './upgrade/deploy-upgrade.ts'
 
-type Ended = Exclude<UpgradingResult, { state: 'planned' }>
+export type EndedRelease = Exclude<UpgradingResult, { state: 'planned' }>
 
-/** Tells the end of a release in few lines. Returns `undefined` if the detailed text is as short. */
-export function briefReleaseLines(result: Ended, addresses: readonly string[]): readonly string[] | undefined {
+/** Tells the end of a release. Returns `undefined` if its state says all, as when nothing has changed. */
+export function outcomeLines(result: EndedRelease, addresses: readonly string[]): readonly string[] | undefined {
   const { state, release, plan, verdict, evidence, aftermath, remarks = [] } = result
   const { number, intent, createdAtMs, finishedAtMs = createdAtMs } = release
   const subject = `Release ${number}`
@@ -41,6 +41,6 @@ export function rollbackInWords(to: number, plan: Plan): string {
 }
 
 /** Lists the commands that tell more about a failure. */
-export function detailCommands({ release: { number, runbook }, evidence }: Ended): readonly string[] {
+export function detailCommands({ release: { number, runbook }, evidence }: EndedRelease): readonly string[] {
   return evidence ? [`history ${number}`, ...(runbook ? [runbookCommand(runbook)] : [])] : []
 }
