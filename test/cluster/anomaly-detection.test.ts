@@ -1,6 +1,6 @@
 import { streamStatusPath, streamStatusSchema } from '@windlass/interfaces/stream-status'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { askEntry, askEntryUntilThere, entryAddress } from './harness/clients/ask-entry.ts'
+import { askEntryUntilThere, askIngress, entryAddress } from './harness/clients/ask-ingress.ts'
 import { askPod } from './harness/clients/forwarded-port.ts'
 import { stranger } from './harness/clients/stranger.ts'
 import { CommandPlace } from './harness/command-place.ts'
@@ -127,7 +127,7 @@ describe('the anomaly detection', () => {
   }, async () => {
     const transactions = Array.from({ length: 400 }, (_, index) => transaction(index + 1))
     const address = await entryAddress(place.namespace)
-    const { status } = await askEntry({ address, host, path: '/api/v1/predict/batch', body: { transactions } })
+    const { status } = await askIngress({ address, host, path: '/api/v1/predict/batch', body: { transactions } })
     expect(status).toBe(200)
     await kubectl(place.namespace, 'scale', 'statefulset', 'anomaly-detection-redis', '--replicas=0')
     // New consumers cannot load the history, so the rules stay behind.

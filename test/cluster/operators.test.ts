@@ -9,7 +9,7 @@ import { keccak256, stringToHex } from 'viem'
 import { privateKeyToAccount } from 'viem/accounts'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { apiServer, complaints } from './harness/api-server.ts'
-import { entryAddress } from './harness/clients/ask-entry.ts'
+import { entryAddress } from './harness/clients/ask-ingress.ts'
 import { CommandPlace } from './harness/command-place.ts'
 import { registryImage } from './harness/registry-image.ts'
 

@@ -1,6 +1,6 @@
 import { nodeStatusPath, nodeStatusSchema } from '@windlass/interfaces/node-status'
 import { expect, test } from 'vitest'
-import { askEntryUntilThere } from './harness/clients/ask-entry.ts'
+import { askEntryUntilThere } from './harness/clients/ask-ingress.ts'
 import { askPod } from './harness/clients/forwarded-port.ts'
 import { stranger } from './harness/clients/stranger.ts'
 import { expectReady, podsOf } from './harness/pods.ts'

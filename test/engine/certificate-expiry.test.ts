@@ -21,7 +21,10 @@ test('the watcher warns of an expiring certificate whose host has no DNS record'
   const setFound = vi.fn()
   const watching = {
     config: { certificates: [{ component: 'entry', host, port: 443 }] },
-    target: { observe: async () => ({ resources: [] }), entryRoutes: async () => [{ host, isSecure: true, address }] },
+    target: {
+      observe: async () => ({ resources: [] }),
+      ingressRoutes: async () => [{ host, isSecure: true, address }],
+    },
     watch: { setFound },
     words: { windlass: String },
     // The certificate lasts for 48 hours.

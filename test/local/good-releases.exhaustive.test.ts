@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto'
-import type { RouteReply } from '@windlass/target/entry-route'
+import type { RouteReply } from '@windlass/target/ingress-route'
 import { expect, test } from 'vitest'
 import { type SiteState, simulatedSite } from '../../packages/rollout/testing/simulated-site.ts'
 

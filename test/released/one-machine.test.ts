@@ -24,7 +24,7 @@ async function ask(port: number, path = '/'): Promise<string> {
   return (await reply.text()).trim()
 }
 
-async function askEntry(path = '/'): Promise<string> {
+async function askIngress(path = '/'): Promise<string> {
   return (await fetch(`http://localhost:8080${path}`, { headers: { connection: 'close' } })).text()
 }
 
@@ -240,7 +240,7 @@ test('bf53fb6e: stops, open checks, an incident and builds outside the home surv
 
   await upWithStoredModel(project)
   for (const stoppedPort of [8092, 26_657]) await expect(ask(stoppedPort)).rejects.toThrow('fetch failed')
-  expect(await askEntry()).toMatch(/^hello 2, build \d+, contract 0xc0dedea4, shell-word/)
+  expect(await askIngress()).toMatch(/^hello 2, build \d+, contract 0xc0dedea4, shell-word/)
   const health = await outputOf('health')
   for (const finding of [/by root on released/, /had code/, /\/docs answers 404 instead of 200/, /nightly.*code 7/])
     expect(health).toMatch(finding)
@@ -257,7 +257,7 @@ test('bf53fb6e: stops, open checks, an incident and builds outside the home surv
   await ask(8545, '/refill')
   await expect.poll(() => webhook.messages).toContainEqual(recovery)
   await project.done('rollback', '2', '--yes')
-  expect(await askEntry()).toMatch(/^hello 1, build 438405602,/)
+  expect(await askIngress()).toMatch(/^hello 1, build 438405602,/)
 })
 
 test('6358a677: a vote, a spare slot, a stopped database and a breaking migration survive a power cut', async () => {
@@ -273,15 +273,15 @@ test('6358a677: a vote, a spare slot, a stopped database and a breaking migratio
   await upWithStoredModel(project)
   expect(await outputOf('health')).toContain('no node is connected to a peer outside this stack')
   await expect(ask(8092)).rejects.toThrow('fetch failed')
-  expect(await askEntry()).toBe('hello 2 on port 8100')
+  expect(await askIngress()).toBe('hello 2 on port 8100')
   await expectChainGoesOn(8545, 20n, /^0x3caba45c.*40656$/)
   const node = http('http://127.0.0.1:8545')({})
   expect(await node.request({ method: 'clique_proposals' })).toEqual({ [`0x${'aa'.padStart(40, '0')}`]: false })
 
   expect(await outputOf('rollback', '1', '--yes')).toContain('ROLLOUT_MIGRATED_DATA')
   await project.done('rollback', '2', '--yes')
-  expect(await askEntry()).toMatch(/^hello 1 /)
-  expect(await askEntry('/api')).toMatch(/^api 2 /)
+  expect(await askIngress()).toMatch(/^hello 1 /)
+  expect(await askIngress('/api')).toMatch(/^api 2 /)
 
   writeFileSync(project.path('.windlass/data/archive-0/global/pg_control'), 'replaced')
   expect(await outputOf('start', 'archive')).toContain('another database')
@@ -325,8 +325,8 @@ test('abbfc6c2: PostgreSQL, its dumps, a job that has run and a rewound chain su
   expect(await outputOf('rollback', '8', '--dry-run')).toContain('ROLLOUT_MIGRATED_DATA')
 
   await project.done(...up)
-  expect(await askEntry()).toMatch(/^hello 3, ticket 7082974, first-word/)
-  expect(await askEntry('/api')).toMatch(/^api 5: one two three/)
+  expect(await askIngress()).toMatch(/^hello 3, ticket 7082974, first-word/)
+  expect(await askIngress('/api')).toMatch(/^api 5: one two three/)
   await expectChainGoesOn(8545, 100n, /^0x0c88f2d5.*094d9$/)
   const status = await outputOf('status')
   expect(status).toMatch(/31,?000,?000/)
@@ -334,8 +334,8 @@ test('abbfc6c2: PostgreSQL, its dumps, a job that has run and a rewound chain su
   expect(await labelOf(project, /^0xae6e1421.*f247b$/)).toMatchObject({ label: 'benign' })
 
   await project.done('rollback', '8', '--accept-migrated-data', '--yes')
-  expect(await askEntry()).toMatch(/^hello 2/)
-  expect(await askEntry('/api')).toMatch(/^api 3/)
+  expect(await askIngress()).toMatch(/^hello 2/)
+  expect(await askIngress('/api')).toMatch(/^api 3/)
   await project.done('restore', 'db', '--machine', 'released', '--yes')
 
   writeFileSync(file, readFileSync(file, 'utf8').replace(', londonBlock: 20', ''))

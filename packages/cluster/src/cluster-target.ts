@@ -5,10 +5,10 @@ import type { SignerSearch } from '@windlass/target/ethereum-operations'
 import type { PodChoice, Rendered, Resource } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
 import type { IPod } from 'kubernetes-models/v1'
-import { entryRoutes, lacksClassOf, lacksGateway } from './access/entry-routes.ts'
 import { evidenceOf } from './access/evidence/evidence-of.ts'
 import { type ExistingObjects, existingObjects } from './access/existing-objects.ts'
 import { type ForwardEvent, type ForwardOptions, forwardPort } from './access/forward/forward-port.ts'
+import { ingressRoutes, lacksClassOf, lacksGateway } from './access/ingress-routes.ts'
 import { inspectData } from './access/inspect-data.ts'
 import { readLogs } from './access/logs/read-logs.ts'
 import { readOutputs } from './access/read-outputs.ts'
@@ -206,7 +206,7 @@ export function createClusterTarget(options: ClusterTargetOptions): ClusterTarge
       backendState: (signal) => backendState(scope, { name, port }, signal),
     }),
     loadBalancerHost: (name, signal) => loadBalancerHost(scope, name, signal),
-    entryRoutes: (observation, signal) => entryRoutes(sharing, observation, signal),
+    ingressRoutes: (observation, signal) => ingressRoutes(sharing, observation, signal),
     lacksGateway: (gateway, signal) => lacksGateway(scope, gateway, signal),
     lacksClassOf: (object, signal) => lacksClassOf(scope, object, signal),
     databaseIdentity: (replica) => readDatabaseIdentity(scope, replica),

@@ -96,7 +96,7 @@ export interface Component {
   readonly downWorkloads?: readonly string[] | undefined
   /** Whether more replicas would share its work. Those of a database would each have other data. */
   readonly canScale: boolean
-  /** A browser reaches it at these addresses, those of the entry first. */
+  /** A browser reaches it at these addresses, those of the ingress first. */
   readonly links: readonly string[]
   /** The outputs of a job that are not secret, by name. */
   readonly outputs?: Readonly<Record<string, string>> | undefined

@@ -1,5 +1,5 @@
 import type { Unverified, UnverifiedKind } from '@windlass/facts/gate-state'
-import type { EntryRoute } from '@windlass/target/entry-route'
+import type { IngressRoute } from '@windlass/target/ingress-route'
 import { change } from '../src/change/change.ts'
 import { actionIntent } from '../src/intent/action-intent.ts'
 import { appliedRendered } from '../src/intent/applied-rendered.ts'
@@ -247,7 +247,7 @@ export const checkScenarios: Partial<Record<UnverifiedKind, CheckScenario>> = {
   route: {
     async open(stack) {
       const resource = 'networking.k8s.io/v1/Ingress/entry'
-      const route: EntryRoute = {
+      const route: IngressRoute = {
         resource,
         host: 'shop.test',
         path: '/',
@@ -260,12 +260,12 @@ export const checkScenarios: Partial<Record<UnverifiedKind, CheckScenario>> = {
         issuerError: async () => undefined,
       }
       stack.extendTarget({
-        entryRoutes: async () => [route],
+        ingressRoutes: async () => [route],
         callRoute: async () => ({ kind: 'answer', status: 200, body: '' }),
       })
       await stack.edit(resource, { body: { replicas: undefined } }).deploy()
       return () =>
-        stack.extendTarget({ entryRoutes: async () => [{ ...route, address: { host: '192.0.2.1', port: 443 } }] })
+        stack.extendTarget({ ingressRoutes: async () => [{ ...route, address: { host: '192.0.2.1', port: 443 } }] })
     },
   },
   service: {

@@ -68,8 +68,8 @@ export function appRelease(file: AppFile, planned: AppFile['fault']): WantedRele
     environment: { FILE: String(version) },
   })
   const worker = program('worker', [api], crashesIf('worker crashes'))
-  const entryBody = { ...goodBody, version: fault === 'ingress fails' ? version : 1 }
-  const entry = { ...simulatedResource({ id: ingressId, body: entryBody, phase: 'edge' }), component: 'entry' }
+  const ingressBody = { ...goodBody, version: fault === 'ingress fails' ? version : 1 }
+  const entry = { ...simulatedResource({ id: ingressId, body: ingressBody, phase: 'edge' }), component: 'entry' }
   const extra = extraFor(planned, version)
   const workloads: Workload[] = [
     workload(db, 1),

@@ -1,6 +1,6 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import type { Clock } from '@windlass/facts/clock'
-import type { ClientResponse, EntryRoute, RouteReply } from '@windlass/target/entry-route'
+import type { ClientResponse, IngressRoute, RouteReply } from '@windlass/target/ingress-route'
 import type { Target } from '@windlass/target/target'
 import type { ChangeContext } from '../src/change/change-context.ts'
 import { backupFirst } from '../src/intent/backup-first.ts'
@@ -24,7 +24,7 @@ export interface Interruption {
 
 export type Ended = Exclude<DeployResult, { state: 'planned' }> | 'killed'
 
-const route: EntryRoute = {
+const route: IngressRoute = {
   resource: ingressId,
   host: 'shop.test',
   path: '/',
@@ -203,7 +203,7 @@ export class SimulatedApp {
     const observe = simulated.observe.bind(simulated)
     const head = () => Math.floor(clock.nowMs() / 2_000)
     const behaviour: Partial<Target> = {
-      entryRoutes: async () => [route],
+      ingressRoutes: async () => [route],
       clientResponses: async () => this.#logClients(),
       missingImageOf: async ({ body }) => ((body as AppBody).version === 2 ? 'report:typo' : undefined),
       evidence: async ({ component }) => {

@@ -1,5 +1,5 @@
 import type { CallOptions } from '@windlass/interfaces/caller'
-import type { ClientResponse, EntryRoute, RouteReply } from '@windlass/target/entry-route'
+import type { ClientResponse, IngressRoute, RouteReply } from '@windlass/target/ingress-route'
 import type { Resource, Workload } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
 import { serves } from '../src/plan/replica-state.ts'
@@ -65,7 +65,7 @@ export async function simulatedMachine(
     const replica = admitted[(turns.get(path) ?? 0) % admitted.length]
     return replica ? answerOf(replica.name, path) : { status: 502, body: 'entry' }
   }
-  const route: EntryRoute = {
+  const route: IngressRoute = {
     resource: ingress,
     host: 'shop.test',
     path: '/',
@@ -79,7 +79,7 @@ export async function simulatedMachine(
   }
   const { call } = target
   const behaviour: Partial<Target> = {
-    entryRoutes: async () => [route],
+    ingressRoutes: async () => [route],
     async callRoute(_, { path }, { timeoutMs, signal }): Promise<RouteReply> {
       busyUntilMs = Math.max(busyUntilMs, clock.nowMs()) + (options.workMs ?? 0)
       const waitMs = busyUntilMs - clock.nowMs()

@@ -1,6 +1,6 @@
 import type { CallOptions } from '@windlass/interfaces/caller'
 import { storedStack } from '@windlass/stack/stored-stack'
-import type { EntryRoute, RouteRequest } from '@windlass/target/entry-route'
+import type { IngressRoute, RouteRequest } from '@windlass/target/ingress-route'
 import { healthOf } from '../src/findings/health.ts'
 import { verifyRelease } from '../src/intent/release/verify-release.ts'
 import { goodBody, type SimulatedBody, simulatedResource } from './simulated-body.ts'
@@ -38,8 +38,8 @@ export async function simulatedPlatform(components: object, respond: Respond) {
     if (status instanceof Error) throw status
     return { status, body: '' }
   }
-  const entryRoutes = routes.map(
-    ({ path, component }): EntryRoute => ({
+  const ingressRoutes = routes.map(
+    ({ path, component }): IngressRoute => ({
       resource: ingressId,
       host,
       path,
@@ -54,8 +54,8 @@ export async function simulatedPlatform(components: object, respond: Respond) {
   )
   const { call } = target
   Object.assign(target, {
-    entryRoutes: async () => entryRoutes,
-    callRoute: async ({ backends }: EntryRoute, { path }: RouteRequest) => ({
+    ingressRoutes: async () => ingressRoutes,
+    callRoute: async ({ backends }: IngressRoute, { path }: RouteRequest) => ({
       kind: 'answer',
       ...answer(backends.join(), path),
     }),

@@ -1,4 +1,4 @@
-import type { EntryRoute, RouteReply, RouteRequest } from '@windlass/target/entry-route'
+import type { IngressRoute, RouteReply, RouteRequest } from '@windlass/target/ingress-route'
 import type { Rendered } from '@windlass/target/resource'
 import { healthOf } from '../src/findings/health.ts'
 import { goodBody, simulatedResource } from './simulated-body.ts'
@@ -14,7 +14,7 @@ export interface SiteState {
   readonly components: readonly string[]
   readonly request: RouteRequest
   /** The route of the request. One that goes directly to a replica has none. */
-  readonly route: EntryRoute | undefined
+  readonly route: IngressRoute | undefined
 }
 
 interface SiteOptions {
@@ -22,7 +22,7 @@ interface SiteOptions {
   readonly settings?: Readonly<Record<string, object>>
   /** The descriptions of what is `beside` the site. */
   readonly components?: Readonly<Record<string, object>>
-  readonly route?: Partial<EntryRoute>
+  readonly route?: Partial<IngressRoute>
   readonly paths?: readonly string[]
   /** The paths of the versions that have other ones. A version without paths has no entry. */
   readonly pathsByVersion?: Readonly<Record<number, readonly string[]>>
@@ -61,7 +61,7 @@ export async function simulatedSite(respond: (state: SiteState) => number | Rout
     })
   const routesOf = (version: number) =>
     pathsOf(version).map(
-      (path): EntryRoute => ({
+      (path): IngressRoute => ({
         resource: ingress,
         host: 'shop.test',
         path,
@@ -80,7 +80,7 @@ export async function simulatedSite(respond: (state: SiteState) => number | Rout
   const appliedVersion = () => versions.get(world.observe().resources.find(({ id }) => id === 'sim/api')?.digest) ?? 0
   const requestTimesMs: number[] = []
   let current = { version: 0, sinceMs: 0 }
-  const callRoute = async (route: EntryRoute | undefined, request: RouteRequest): Promise<RouteReply> => {
+  const callRoute = async (route: IngressRoute | undefined, request: RouteRequest): Promise<RouteReply> => {
     const { resources } = world.observe()
     const components = resources.map(({ component }) => component)
     const version = appliedVersion()
@@ -89,7 +89,7 @@ export async function simulatedSite(respond: (state: SiteState) => number | Rout
     const reply = respond({ version, ageMs: clock.nowMs() - current.sinceMs, components, request, route })
     return typeof reply === 'number' ? { kind: 'answer', status: reply, body: '' } : reply
   }
-  const askReplicas: EntryRoute['askReplicas'] = async (request, signal, onSent) => {
+  const askReplicas: IngressRoute['askReplicas'] = async (request, signal, onSent) => {
     const reply = await callRoute(undefined, request)
     if (reply.kind === 'answer') return [reply]
     if (reply.kind !== 'silent') throw new Error(reply.detail)
@@ -97,7 +97,7 @@ export async function simulatedSite(respond: (state: SiteState) => number | Rout
     await clock.sleep({ ms: 600_000, signal })
     return []
   }
-  Object.assign(target, { entryRoutes: async () => routesOf(appliedVersion()), callRoute })
+  Object.assign(target, { ingressRoutes: async () => routesOf(appliedVersion()), callRoute })
 
   const deploy = (version: number, more: Parameters<typeof simulation.deploy>[1] = {}) => {
     const api = apiOf(version)

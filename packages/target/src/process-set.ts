@@ -123,7 +123,7 @@ export type ProcessReplica = z.infer<typeof processReplicaSchema>
 export type ProcessSecret = z.infer<typeof processSecretSchema>
 
 /** Caddy takes a new configuration at this socket in its data directory, which only its user can open. */
-export const entryAdminSocket = 'admin.sock'
+export const ingressAdminSocket = 'admin.sock'
 
 interface CaddyBody {
   readonly program?: ProcessSet['program']
@@ -133,7 +133,7 @@ interface CaddyBody {
 /** Whether the body of a resource is a Caddy that takes another configuration without a restart. */
 export function reloadsConfig(body: unknown): boolean {
   const { program, config } = (body ?? {}) as CaddyBody
-  return program === 'caddy' && config?.admin?.listen === `unix/${entryAdminSocket}`
+  return program === 'caddy' && config?.admin?.listen === `unix/${ingressAdminSocket}`
 }
 
 /** Whether the body of a resource is a single replica whose new version can start beside the old one. */

@@ -3,8 +3,8 @@ import type { Builds } from './builds.ts'
 import type { Claim, DataState, RunningPod } from './claims/claim.ts'
 import type { DatabaseIdentity } from './database-identity.ts'
 import type { FieldOwner } from './difference.ts'
-import type { ClientResponse, EntryRoute, RouteEndpoint, RouteReply, RouteRequest } from './entry-route.ts'
 import type { NodeTask, SignerSearch } from './ethereum-operations.ts'
+import type { ClientResponse, IngressRoute, RouteEndpoint, RouteReply, RouteRequest } from './ingress-route.ts'
 import type { FollowedMigration, FollowMigrationOptions, MigrationJob } from './migration-job.ts'
 import type { Observation } from './observation.ts'
 import type { RecordStore } from './records/record-store.ts'
@@ -148,13 +148,13 @@ export interface Target extends Caller, ReleaseQueries {
   probeService?(name: string, signal: AbortSignal): Promise<ProbeAnswer>
 
   /** Returns access to the pods behind a port of a Service. Requests go to the named pod, or else to any ready one. */
-  serviceBackend?(name: string, port: number | string, pod?: string): Pick<EntryRoute, 'askReplicas' | 'backendState'>
+  serviceBackend?(name: string, port: number | string, pod?: string): Pick<IngressRoute, 'askReplicas' | 'backendState'>
 
   /** Returns the address or host name that a LoadBalancer Service has been given. */
   loadBalancerHost?(name: string, signal: AbortSignal): Promise<string | undefined>
 
   /** Lists the routes of the observed ingresses, including those of manifests and charts. */
-  entryRoutes?(observation: Observation, signal: AbortSignal): Promise<readonly EntryRoute[]>
+  ingressRoutes?(observation: Observation, signal: AbortSignal): Promise<readonly IngressRoute[]>
   /** Sends a request through a route, as a client does. Throws only the reason of `signal`. */
   callRoute?(
     route: RouteEndpoint,

@@ -6,7 +6,7 @@ import type { GoLiveResult } from '../../../packages/windlass/src/commands/go-li
 import type { Surroundings } from '../../support/harness/running-command.ts'
 import { prometheusOf } from '../fixtures/prometheus.ts'
 import { writeCertificate } from '../harness/certificate.ts'
-import { entryAddress } from '../harness/clients/ask-entry.ts'
+import { entryAddress } from '../harness/clients/ask-ingress.ts'
 import { CommandPlace } from '../harness/command-place.ts'
 import { goLiveChecks } from '../harness/go-live-checks.ts'
 import { kubectl } from '../harness/kubectl.ts'

@@ -1,4 +1,4 @@
-import { type EntryRoute, strippedPathsAnnotation } from '@windlass/target/entry-route'
+import { type IngressRoute, strippedPathsAnnotation } from '@windlass/target/ingress-route'
 import type { IIngress } from 'kubernetes-models/networking.k8s.io/v1'
 import type { Live, LiveObject } from '../api/live/live-object.ts'
 import type { Backend } from './route-backends.ts'
@@ -40,7 +40,7 @@ export interface HttpRoute extends LiveObject {
 }
 
 /** Both forms of an ingress say this about a route. */
-export interface DeclaredRoute extends Pick<EntryRoute, 'host' | 'path' | 'isSecure' | 'address'> {
+export interface DeclaredRoute extends Pick<IngressRoute, 'host' | 'path' | 'isSecure' | 'address'> {
   readonly backend: Backend
   readonly stripsPrefix?: true | undefined
   readonly tlsSecret: string | undefined
@@ -52,22 +52,28 @@ export interface DeclaredRoute extends Pick<EntryRoute, 'host' | 'path' | 'isSec
 export function routesOfIngress(ingress: Live<IIngress>): readonly DeclaredRoute[] {
   const { rules, tls = [], defaultBackend = {} } = ingress.spec ?? {}
   const [reported] = ingress.status?.loadBalancer?.ingress ?? []
-  const entryHost = reported?.ip ?? reported?.hostname
+  const ingressHost = reported?.ip ?? reported?.hostname
   const stripped = ingress.metadata.annotations?.[strippedPathsAnnotation]?.split(',') ?? []
   const defaultRule = { host: '', http: { paths: [{ path: '/', pathType: 'Prefix', backend: defaultBackend }] } }
   return (rules ?? [defaultRule]).flatMap((rule) => {
-    const host = rule.host || entryHost
+    const host = rule.host || ingressHost
     if (host === undefined) return []
     const secured = tls.find(({ hosts = [host] }) => hosts.some((name) => coversHost(name, host)))
-    const entry = {
-      ...entryAt(entryHost, secured !== undefined),
+    const endpoint = {
+      ...endpointAt(ingressHost, secured !== undefined),
       tlsSecret: secured?.secretName,
       namesIssuer: namesIssuer(ingress),
     }
     return (rule.http?.paths ?? []).flatMap(({ path = '/', backend: { service } }) => {
       if (service === undefined) return []
       const backend = { name: service.name, port: service.port?.number ?? service.port?.name }
-      return { ...entry, host, path: literalPrefix(path), backend, stripsPrefix: stripped.includes(path) || undefined }
+      return {
+        ...endpoint,
+        host,
+        path: literalPrefix(path),
+        backend,
+        stripsPrefix: stripped.includes(path) || undefined,
+      }
     })
   })
 }
@@ -75,15 +81,15 @@ export function routesOfIngress(ingress: Live<IIngress>): readonly DeclaredRoute
 /** Lists the routes of an HTTPRoute through its first parent, which is `gateway`. */
 export function routesOfHttpRoute({ spec }: HttpRoute, gateway: Gateway | undefined): readonly DeclaredRoute[] {
   const [parent] = spec.parentRefs ?? []
-  const entryHost = gateway?.status?.addresses?.[0]?.value
+  const ingressHost = gateway?.status?.addresses?.[0]?.value
   const listeners = (gateway?.spec.listeners ?? []).filter(({ name }) => name === (parent?.sectionName ?? name))
-  const hosts = spec.hostnames?.length ? spec.hostnames : [listeners[0]?.hostname ?? entryHost ?? []].flat()
+  const hosts = spec.hostnames?.length ? spec.hostnames : [listeners[0]?.hostname ?? ingressHost ?? []].flat()
   return hosts.flatMap((host) => {
     const secured = listeners.find(
       ({ protocol, hostname = host }) => protocol === 'HTTPS' && coversHost(hostname, host),
     )
-    const entry = {
-      ...entryAt(entryHost, gateway ? secured !== undefined : parent?.sectionName === 'https'),
+    const endpoint = {
+      ...endpointAt(ingressHost, gateway ? secured !== undefined : parent?.sectionName === 'https'),
       tlsSecret: secured?.tls?.certificateRefs?.[0]?.name,
       namesIssuer: gateway !== undefined && namesIssuer(gateway),
     }
@@ -91,7 +97,7 @@ export function routesOfHttpRoute({ spec }: HttpRoute, gateway: Gateway | undefi
     return spec.rules.flatMap(({ matches: [match] = [], backendRefs: [backend] = [], filters = [] }) =>
       backend && !match?.headers && !match?.method && !match?.queryParams
         ? {
-            ...entry,
+            ...endpoint,
             host,
             path: literalPrefix(match?.path?.value ?? '/'),
             backend: serviceOf(backend, parent?.name),
@@ -102,7 +108,7 @@ export function routesOfHttpRoute({ spec }: HttpRoute, gateway: Gateway | undefi
   })
 }
 
-function entryAt(host: string | undefined, isSecure: boolean): Pick<DeclaredRoute, 'address' | 'isSecure'> {
+function endpointAt(host: string | undefined, isSecure: boolean): Pick<DeclaredRoute, 'address' | 'isSecure'> {
   return { isSecure, address: host === undefined ? undefined : { host, port: isSecure ? 443 : 80 } }
 }
 

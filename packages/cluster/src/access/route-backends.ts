@@ -1,5 +1,5 @@
 import type { CallReply, CallRequest } from '@windlass/interfaces/caller'
-import type { BackendState } from '@windlass/target/entry-route'
+import type { BackendState } from '@windlass/target/ingress-route'
 import { selects } from '@windlass/target/label-selector'
 import { podLabelsOf } from '@windlass/target/object-traits'
 import type { IDeployment } from 'kubernetes-models/apps/v1'

@@ -1,4 +1,4 @@
-import type { ClientResponse } from '@windlass/target/entry-route'
+import type { ClientResponse } from '@windlass/target/ingress-route'
 import { expect, test } from 'vitest'
 import { TrafficReader } from './traffic-reader.ts'
 

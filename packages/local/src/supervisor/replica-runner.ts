@@ -24,7 +24,7 @@ import { findHold, findStartObstacle } from './guards/start-obstacle.ts'
 import { guardVotes } from './guards/vote-guard.ts'
 import { completed, interrupted, judgeEnd, restsForGood } from './judge-end.ts'
 import { withLastLines } from './last-lines.ts'
-import { leaveEntry } from './leave-entry.ts'
+import { leaveIngress } from './leave-ingress.ts'
 import { hasCrashedWithoutNeed } from './needs-return.ts'
 import { followOutsideEnd } from './outside-stops.ts'
 import { prepareProgram } from './prepare-program.ts'
@@ -316,7 +316,7 @@ export class ReplicaRunner {
     this.#find(run.handle.hasEndedUnseen ? starting : { state: 'progressing', reason: 'Draining', detail })
     if (cause === 'stopped') this.#context.plannedStops.noteStop(this.#set.id, name)
     if (cause === 'exited') void recordEngineOutage(this.#context, run.launch, this.#status.startedAtMs ?? Date.now())
-    if (cause === 'stopped' && run.wasReady && !isStopped(home, name)) await leaveEntry(home, this.#set.id)
+    if (cause === 'stopped' && run.wasReady && !isStopped(home, name)) await leaveIngress(home, this.#set.id)
     const drain = () => drainReplica({ ...run, dataDirectory: join(home.data, name), graceMs, stopSignal })
     const end = await closeGateDuring(home, run, drain)
     const byUser = cause === 'exited' ? await followOutsideEnd(this.#context, this.#status, run.launch) : undefined

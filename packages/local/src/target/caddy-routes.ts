@@ -3,12 +3,12 @@ import { jsonIn } from '@windlass/interfaces/json-text'
 import { portStride } from '@windlass/interfaces/quantities'
 import { upstreamPort } from '@windlass/target/caddy-upstreams'
 import {
-  type EntryRoute,
+  type IngressRoute,
   type IssuerError,
   type RouteAnswer,
   servedName,
   withoutPrefix,
-} from '@windlass/target/entry-route'
+} from '@windlass/target/ingress-route'
 import { type Home, homeAt } from '../files/home.ts'
 import { readLogs } from '../logs/read-logs.ts'
 import { loopbackRequest } from '../processes/loopback-request.ts'
@@ -22,12 +22,12 @@ import { swapOrdinal } from '../state/side-by-side.ts'
 const searchedLogLines = 500
 
 /** Lists the routes of the Caddy that serves the ingresses of a home. */
-export function caddyRoutes(root: string): readonly EntryRoute[] {
+export function caddyRoutes(root: string): readonly IngressRoute[] {
   const home = homeAt(root)
   const sets = readDesiredSets(home)
   return sets.flatMap((set) =>
     Object.entries(serversOf(set)).flatMap(([server, { listen, routes }]) =>
-      routes.flatMap(({ match: [match] = [], handle }): EntryRoute[] => {
+      routes.flatMap(({ match: [match] = [], handle }): IngressRoute[] => {
         const { upstreams, headers } = handle.at(-1) ?? {}
         const [host, path] = [match?.host[0], match?.path[0]?.replace(/\*$/, '')]
         if (upstreams === undefined || host === undefined || path === undefined) return []
@@ -81,7 +81,7 @@ function listensOn(set: DesiredSet, ports: readonly number[]): boolean {
   return replicas.some(({ launch }) => Object.values(launch.ports).some((port) => ports.includes(port - offset)))
 }
 
-function addressOf(listen: string): EntryRoute['address'] {
+function addressOf(listen: string): IngressRoute['address'] {
   const colon = listen.lastIndexOf(':')
   const host = listen.slice(0, colon).replaceAll(/[[\]]/g, '')
   return { host: ['', '0.0.0.0', '::'].includes(host) ? '127.0.0.1' : host, port: Number(listen.slice(colon + 1)) }

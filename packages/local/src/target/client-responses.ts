@@ -1,7 +1,7 @@
 import { createReadStream, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { jsonIn } from '@windlass/interfaces/json-text'
-import type { ClientResponse } from '@windlass/target/entry-route'
+import type { ClientResponse } from '@windlass/target/ingress-route'
 import { z } from 'zod'
 import { homeAt } from '../files/home.ts'
 import { readRange } from '../logs/file-ranges.ts'

@@ -76,7 +76,7 @@ import { runNodeTask } from './node-task.ts'
 import { forgottenProcessNotes, notesOf } from './notes.ts'
 import { observeHome, watchHome } from './observe.ts'
 import { createOneOff } from './one-off.ts'
-import { reloadEntry } from './reload-entry.ts'
+import { reloadIngress } from './reload-ingress.ts'
 import { replaceReplica } from './replace-replica.ts'
 import { replicasToApply, secretsToApply } from './replicas-to-apply.ts'
 import { replicasToLoad } from './replicas-to-load.ts'
@@ -294,7 +294,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
       await acceptLossesOfApplied(home, id, applied)
       await wantProject(home, resource, applied, prepared?.projects.takeover)
       const change = { home, resource, set, secrets, applied, replicas, stopped, inherited: variables }
-      await reloadEntry(change, orClosed(signal))
+      await reloadIngress(change, orClosed(signal))
       const stoppedSpare = stoppedSpareOf(home, id)
       const generation = wantApplied(change)
       recordAppliedSecrets(revisionContext, resource)

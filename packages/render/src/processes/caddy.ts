@@ -3,7 +3,7 @@ import type { Component, ComponentOf } from '@windlass/stack/component'
 import { originalNameOf } from '@windlass/stack/former-name'
 import type { Stack } from '@windlass/stack/stack'
 import type { ProcessSet } from '@windlass/target/process-set'
-import { entryAdminSocket } from '@windlass/target/process-set'
+import { ingressAdminSocket } from '@windlass/target/process-set'
 import { judgedUpstreams, oneVersionHandler, upstreamsOf } from './caddy-upstreams.ts'
 import { loopback, processSet } from './process-set.ts'
 
@@ -20,15 +20,15 @@ export function withOneIngress(stack: Stack): Stack {
   if (first === undefined) return stack
   const needs = [...new Set(all.flatMap(([, { needs }]) => needs))].filter((name) => name !== first[0])
   const behind = Object.entries(stack.components).map(([name, component]) => {
-    const entries = all.map(([, one]) => one).filter(({ routes }) => routes.some((route) => route.component === name))
-    return [name, name === first[0] ? { ...first[1], needs } : behindProxy(component, entries)]
+    const ingresses = all.map(([, one]) => one).filter(({ routes }) => routes.some((route) => route.component === name))
+    return [name, name === first[0] ? { ...first[1], needs } : behindProxy(component, ingresses)]
   })
   return { ...stack, components: Object.fromEntries(behind) }
 }
 
 /** Windlass's own programs trust callers on loopback, and Caddy is one. */
-function behindProxy(component: Component, entries: readonly Ingress[]): Component {
-  if (entries.length === 0) return component
+function behindProxy(component: Component, ingresses: readonly Ingress[]): Component {
+  if (ingresses.length === 0) return component
   const hostsWith = (others: readonly string[] = []) => [...new Set([...others, ...entries.map(({ host }) => host)])]
   if (component.kind === 'detector')
     return { ...component, config: { ...component.config, allowedHosts: hostsWith(component.config.allowedHosts) } }
@@ -51,8 +51,8 @@ export function caddyProcesses(name: string, components: Stack['components']): P
   if (ingressesOf(components)[0]?.[0] !== name) return undefined
   const { address = '', http = 80, https = 443 } = all[0]?.listen ?? {}
   const [secure, plain] = [all.filter(({ tls }) => tls), all.filter(({ tls }) => !tls)]
-  const serverOf = (port: number, entries: readonly Ingress[]) =>
-    entries.length === 0
+  const serverOf = (port: number, ingresses: readonly Ingress[]) =>
+    ingresses.length === 0
       ? undefined
       : {
           listen: [`${address.includes(':') ? `[${address}]` : address}:${port}`],
@@ -64,7 +64,7 @@ export function caddyProcesses(name: string, components: Stack['components']): P
           read_header_timeout: '10s',
         }
   const reloads = all.some(({ graceful }) => graceful)
-  const admin = reloads ? { listen: `unix/${entryAdminSocket}`, origins: ['localhost'] } : { disabled: true }
+  const admin = reloads ? { listen: `unix/${ingressAdminSocket}`, origins: ['localhost'] } : { disabled: true }
   const config = {
     admin: { ...admin, config: { persist: false } },
     apps: {

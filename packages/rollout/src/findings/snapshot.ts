@@ -180,11 +180,11 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
   const running = ask('the chain', (asked) =>
     observeRunningChains({ ...asked, chains: chainsOf(asked), syncMs: syncMs() }),
   )
-  const askEntry = async (asked: Required<AskedRelease>) => {
+  const askIngress = async (asked: Required<AskedRelease>) => {
     const releases = (await history) ?? []
     return askRoutes(asked, asked.observation, expectedRelease(releases), runningCanaries(releases, asked.observation))
   }
-  const routes = options.sparesRoutes ? undefined : ask('the ingress', askEntry)
+  const routes = options.sparesRoutes ? undefined : ask('the ingress', askIngress)
   const named = isWhole || options.asksDetectors ? ask('versions', askVersions) : undefined
   const followers = rendered.then((release) =>
     release?.workloads.some(({ follows }) => follows)

@@ -1,7 +1,7 @@
 import { mayFail } from '@windlass/errors/may-fail'
 import { answeringNodes } from '@windlass/facts/chain-facts'
 import { whyNotServing } from '@windlass/facts/chain-problems'
-import { entryUrls } from '@windlass/stack/routed-addresses'
+import { ingressUrls } from '@windlass/stack/routed-addresses'
 import { storedStack } from '@windlass/stack/stored-stack'
 import {
   type Observation,
@@ -215,7 +215,7 @@ function externalRows({ chains = [], atMs }: ReleaseSnapshot): ReplicaStatus[] {
 function replicaRows(seen: ReleaseSnapshot, releases: readonly Release[]): ReplicaStatus[] {
   const order = expectedRelease(releases)?.rendered.resources.map((resource) => resource.id) ?? []
   const { target, components } = storedStack(expectedRelease(releases)?.description)
-  const isEntry = (component: string) => target === 'local' && components?.[component]?.kind === 'ingress'
+  const isIngress = (component: string) => target === 'local' && components?.[component]?.kind === 'ingress'
   const rank = (id: string) => (order.includes(id) ? order.indexOf(id) : order.length)
   const resources = (seen.observation?.resources ?? []).toSorted(
     (a, b) => rank(a.id) - rank(b.id) || (a.id < b.id ? -1 : 1),
@@ -243,7 +243,7 @@ function replicaRows(seen: ReleaseSnapshot, releases: readonly Release[]): Repli
           lagBlocks: position?.lagBlocks,
           peers: node?.status.peers.length,
           addresses,
-          urls: isEntry(resource.component) ? entryUrls(components) : undefined,
+          urls: isIngress(resource.component) ? ingressUrls(components) : undefined,
         }
       }),
   )

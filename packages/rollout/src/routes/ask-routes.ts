@@ -47,16 +47,16 @@ export async function askOnce(
 ): Promise<AskedRoute> {
   const { request, ...subject } = test
   const { resources } = observation
-  const entry = resources.find(({ id }) => id === test.route?.resource)
-  const isEntryDown = entry !== undefined && (entry.readiness.state !== 'ready' || entry.stopped)
+  const ingress = resources.find(({ id }) => id === test.route?.resource)
+  const isIngressDown = ingress !== undefined && (ingress.readiness.state !== 'ready' || ingress.stopped)
   const isServing = (name: string) => resources.some((one) => one.component === name && one.replicas.some(serves))
   // Manifests may have only a Service, for the pods of another component.
   const hasPods = (name: string) =>
     resources.some((one) => one.component === name && (one.replicas.length > 0 || one.id.startsWith('apps/')))
   const backends = test.route?.isAdopted || test.check?.services ? test.backends.filter(hasPods) : test.backends
-  if (isEntryDown || !backends.every(isServing)) {
+  if (isIngressDown || !backends.every(isServing)) {
     const hasReplicas = (name: string) => resources.some((one) => one.component === name && one.replicas.length > 0)
-    const mayRecover = !entry?.stopped && backends.every(hasReplicas)
+    const mayRecover = !ingress?.stopped && backends.every(hasReplicas)
     const deadService = [test.component, ...backends].find((name) => isDead(name, observation))
     return { ...subject, state: 'unserved', mayRecover, deadService, facts: `nothing serves ${test.name}` }
   }

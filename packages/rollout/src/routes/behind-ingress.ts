@@ -2,7 +2,7 @@ import { describeError } from '@windlass/errors/describe-error'
 import { withDeadline } from '@windlass/facts/clock'
 import { isAccessError } from '@windlass/facts/replica-call'
 import type { CallReply } from '@windlass/interfaces/caller'
-import type { EntryRoute, RouteRequest } from '@windlass/target/entry-route'
+import type { IngressRoute, RouteRequest } from '@windlass/target/ingress-route'
 import { hasSameBackend, mostRedirects, redirected } from './follow-redirects.ts'
 import { type Judgement, judgeResponse } from './judge-response.ts'
 import { defaultCallMs, ifAnswered, type RouteContext } from './route-context.ts'
@@ -10,7 +10,7 @@ import type { DirectRequest, RoutedRequest } from './test-request.ts'
 
 /* Only a response of the application is evidence. If a request ends at the ingress, a replica gets it instead. */
 
-type Backend = Pick<EntryRoute, 'askReplicas' | 'backendState'>
+type Backend = Pick<IngressRoute, 'askReplicas' | 'backendState'>
 
 type ReplicaResponse =
   /** After redirects, `sent` is the last request. */

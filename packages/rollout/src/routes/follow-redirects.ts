@@ -1,5 +1,5 @@
 import type { CallReply } from '@windlass/interfaces/caller'
-import type { EntryRoute, RouteReply } from '@windlass/target/entry-route'
+import type { IngressRoute, RouteReply } from '@windlass/target/ingress-route'
 import { defaultCallMs, type RouteContext } from './route-context.ts'
 import { type RoutedRequest, requestedUrl } from './test-request.ts'
 
@@ -52,6 +52,6 @@ export function redirected(test: RoutedRequest, response: CallReply): RoutedRequ
   return next && { ...test, route: next, request: { ...request, path: `${to.pathname}${to.search}` } }
 }
 
-export function hasSameBackend(one: EntryRoute, other: EntryRoute): boolean {
+export function hasSameBackend(one: IngressRoute, other: IngressRoute): boolean {
   return one.service === other.service && one.backends.join() === other.backends.join()
 }

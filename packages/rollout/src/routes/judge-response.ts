@@ -2,7 +2,7 @@ import { valuesAt } from '@windlass/facts/answer-values'
 import { jsonBody } from '@windlass/facts/replica-call'
 import type { CallReply } from '@windlass/interfaces/caller'
 import type { RequestCheck } from '@windlass/stack/request-check'
-import type { RouteAnswer } from '@windlass/target/entry-route'
+import type { RouteAnswer } from '@windlass/target/ingress-route'
 import { isHtml, scriptUrlsIn } from './html-page.ts'
 import { type DirectRequest, requestedUrl } from './test-request.ts'
 
@@ -52,7 +52,7 @@ export interface Judgement {
   readonly isUnread?: true
   readonly defect?: RouteAnswer['defect']
   /** Whether a request hangs only on its way through the ingress. */
-  readonly isHeldByEntry?: true
+  readonly isHeldByIngress?: true
   readonly isRateLimited?: true
   /** Whether the request was sent, and its time ran out. The program may only be busy. */
   readonly isTimeout?: boolean

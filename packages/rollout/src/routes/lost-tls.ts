@@ -1,4 +1,4 @@
-import type { EntryRoute, RouteReply, RouteRequest } from '@windlass/target/entry-route'
+import type { IngressRoute, RouteReply, RouteRequest } from '@windlass/target/ingress-route'
 import { defaultCallMs, type RouteContext } from './route-context.ts'
 import { type RouteHistory, secureIdOf } from './route-history.ts'
 import type { AskedRoute } from './send-request.ts'
@@ -44,7 +44,7 @@ function isLost(reply: RouteReply | undefined, plain: AskedRoute, earlierStatus:
 
 async function callSecurely(
   { target, signal, callMs = defaultCallMs }: RouteContext,
-  route: EntryRoute,
+  route: IngressRoute,
   request: RouteRequest,
 ): Promise<RouteReply | undefined> {
   // The ingress on this machine serves HTTPS only where a route has TLS.

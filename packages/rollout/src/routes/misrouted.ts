@@ -1,5 +1,5 @@
 import type { CallReply } from '@windlass/interfaces/caller'
-import type { EntryRoute } from '@windlass/target/entry-route'
+import type { IngressRoute } from '@windlass/target/ingress-route'
 import { ifAnswered, type RouteContext } from './route-context.ts'
 import type { AskedRoute } from './send-request.ts'
 
@@ -30,7 +30,7 @@ export async function rejectMisrouted(context: RouteContext, asked: AskedRoute):
 /** Returns an explanation if clients get the response of a broader route's backend instead of this route's own. */
 async function whyOfBroaderRoute(
   context: RouteContext,
-  route: EntryRoute,
+  route: IngressRoute,
   status: number,
 ): Promise<string | undefined> {
   const { target, signal } = context
@@ -49,7 +49,7 @@ async function whyOfBroaderRoute(
 
 async function queryReplica(
   context: RouteContext,
-  route: Pick<EntryRoute, 'askReplicas'>,
+  route: Pick<IngressRoute, 'askReplicas'>,
   path: string,
 ): Promise<CallReply | undefined> {
   return (await ifAnswered(context, (signal) => route.askReplicas({ method: 'GET', path }, signal)))?.[0]

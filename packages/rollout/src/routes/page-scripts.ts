@@ -1,4 +1,4 @@
-import { servedName } from '@windlass/target/entry-route'
+import { servedName } from '@windlass/target/ingress-route'
 import type { Judgement } from './judge-response.ts'
 import type { DirectRequest } from './test-request.ts'
 

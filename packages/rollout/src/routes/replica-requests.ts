@@ -2,8 +2,8 @@ import { isDeepStrictEqual } from 'node:util'
 import { callReplica, hasTimedOut, type ReplicaReply } from '@windlass/facts/replica-call'
 import type { CallReply } from '@windlass/interfaces/caller'
 import { type Stack, stackSchema } from '@windlass/stack/stack'
-import { coversPath, type EntryRoute, servedName, withoutPrefix } from '@windlass/target/entry-route'
 import type { DescribedRelease } from '@windlass/target/holders-of'
+import { coversPath, type IngressRoute, servedName, withoutPrefix } from '@windlass/target/ingress-route'
 import { serviceSelects } from '@windlass/target/object-traits'
 import type { Observation, ObservedReplica } from '@windlass/target/observation'
 import type { Rendered, Resource } from '@windlass/target/resource'
@@ -88,7 +88,7 @@ export function isServedBy({ backend, port }: ReplicaRequest, workload: Resource
   return serviceSelects(resources.find(({ id }) => id === `v1/Service/${port.service}`)?.body, workload.body)
 }
 
-function describedRoute({ components }: Stack, route: EntryRoute) {
+function describedRoute({ components }: Stack, route: IngressRoute) {
   return Object.values(components)
     .flatMap((one) =>
       one.kind === 'ingress' ? one.routes.map((own) => ({ ...own, host: one.host, tls: one.tls })) : [],
@@ -151,7 +151,7 @@ function nextRequest({ route, ...sent }: DirectRequest, response: CallReply): Di
   return route && next && hasSameBackend(next.route, route) ? next : undefined
 }
 
-function ingressHeaders(route: EntryRoute | undefined, keepsHost: boolean): Readonly<Record<string, string>> {
+function ingressHeaders(route: IngressRoute | undefined, keepsHost: boolean): Readonly<Record<string, string>> {
   if (route === undefined) return {}
   const host = servedName(route.host)
   return {

@@ -1,4 +1,4 @@
-import { type EntryRoute, replacesRoute } from '@windlass/target/entry-route'
+import { type IngressRoute, replacesRoute } from '@windlass/target/ingress-route'
 import { works } from './route-history.ts'
 import type { AskedRoute } from './send-request.ts'
 import { urlOf } from './test-request.ts'
@@ -32,7 +32,7 @@ export function unservedRouteNotes(before: readonly AskedRoute[], after: readonl
   return unserved.length > 0 ? [`no longer served by any replica: ${unserved.map(({ name }) => name).join(', ')}`] : []
 }
 
-function keepsBackend(route: EntryRoute, old: EntryRoute): boolean {
+function keepsBackend(route: IngressRoute, old: IngressRoute): boolean {
   return route.isAdopted && old.isAdopted && route.service && old.service
     ? route.service === old.service
     : route.backends.some((name) => old.backends.includes(name))

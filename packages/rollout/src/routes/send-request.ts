@@ -1,5 +1,5 @@
 import { callReplica, hasTimedOut } from '@windlass/facts/replica-call'
-import type { EntryRoute, RouteAnswer, RouteReply } from '@windlass/target/entry-route'
+import type { IngressRoute, RouteAnswer, RouteReply } from '@windlass/target/ingress-route'
 import type { Observation } from '@windlass/target/observation'
 import { serves } from '../plan/replica-state.ts'
 import { judgeBehindIngress, judgeService, queryBehindIngress } from './behind-ingress.ts'
@@ -109,7 +109,7 @@ async function judgeSilence(context: RouteContext, test: RoutedRequest, facts: s
   const direct = await queryReplicas(context, test)
   // The network path to a cluster may be slow, so this does not fail the release.
   if (!route.isLocal && direct?.length)
-    return { state: 'hangs', isHeldByEntry: true, facts: `${facts}, although its replicas answer directly` }
+    return { state: 'hangs', isHeldByIngress: true, facts: `${facts}, although its replicas answer directly` }
   if (!route.isLocal) return { state: 'silent', facts }
   if (direct !== undefined) return { state: 'fails', facts }
   return { state: check ? 'check-fails' : 'silent', facts }
@@ -150,13 +150,13 @@ async function judgeAnswer(context: RouteContext, test: RoutedRequest, answer: R
   const { callMs = defaultCallMs } = context
   const { route, name } = test
   const { status } = answer
-  const mayBeOfEntry = route.resemblesOwnError(answer)
-  const mayLackBackend = mayBeOfEntry || status === 503
+  const mayBeOfIngress = route.resemblesOwnError(answer)
+  const mayLackBackend = mayBeOfIngress || status === 503
   const backend = mayLackBackend && route.backendState ? await ifAnswered(context, route.backendState) : undefined
   if (backend?.kind === 'scaled-to-zero') return { state: 'unserved', facts: `nothing serves ${name}` }
   if (backend?.kind === 'missing')
     return { state: 'fails', status, facts: `the ingress answers ${name} with ${status}, because ${backend.reason}` }
-  if (!mayBeOfEntry) return judgeResponse(test, answer)
+  if (!mayBeOfIngress) return judgeResponse(test, answer)
   // Give the replica the same timeout as the request through the ingress.
   const reached = await queryReplicas({ ...context, callMs: 2 * callMs }, test)
   // Many applications send these responses too.
@@ -179,7 +179,7 @@ function queryReplicas(context: RouteContext, { route, request }: RoutedRequest)
 
 async function judgeCertificate(
   context: RouteContext,
-  route: EntryRoute,
+  route: IngressRoute,
   { kind, detail, sinceMs }: { readonly kind: RouteReply['kind']; readonly detail: string; readonly sinceMs: number },
 ): Promise<Judgement> {
   const error = await ifAnswered(context, route.issuerError)

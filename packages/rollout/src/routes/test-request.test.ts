@@ -1,11 +1,11 @@
-import type { EntryRoute } from '@windlass/target/entry-route'
+import type { IngressRoute } from '@windlass/target/ingress-route'
 import { expect, test } from 'vitest'
 import { unclearedChecks } from '../verdict/failed-results.ts'
 import type { CheckResult } from '../verdict/final-checks/final-check.ts'
 import { urlOf } from './test-request.ts'
 
 const urlAt = (host: string, port: number) =>
-  urlOf({ host, isSecure: false, address: { host: '127.0.0.1', port } } as EntryRoute, '/graphql')
+  urlOf({ host, isSecure: false, address: { host: '127.0.0.1', port } } as IngressRoute, '/graphql')
 
 test.each([
   ['localhost', 8080, 'http://localhost:8080/graphql'],

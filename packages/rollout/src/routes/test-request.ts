@@ -12,8 +12,8 @@ import {
 import type { RequestCheck } from '@windlass/stack/request-check'
 import { storedStack } from '@windlass/stack/stored-stack'
 import { digestOf } from '@windlass/target/canonical-json'
-import type { EntryRoute, RouteRequest } from '@windlass/target/entry-route'
-import { coversPath, routeOfUrl, servedName } from '@windlass/target/entry-route'
+import type { IngressRoute, RouteRequest } from '@windlass/target/ingress-route'
+import { coversPath, routeOfUrl, servedName } from '@windlass/target/ingress-route'
 import { isRouteObject } from '@windlass/target/object-traits'
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
@@ -31,7 +31,7 @@ export interface TestSubject {
   /** The ingress component, or the checked component if there is no route. */
   readonly component: string
   readonly backends: readonly string[]
-  readonly route?: EntryRoute | undefined
+  readonly route?: IngressRoute | undefined
   readonly check?: ResolvedCheck | undefined
   readonly checkSetting?: CheckSetting | undefined
   /** Whether it is the default request of a route that also has checks. Its errors then count only if it used to work. */
@@ -43,7 +43,7 @@ export interface TestSubject {
   /** Whether it is the default request of a route to the WebSocket port of a node. */
   readonly isHandshake?: boolean
   /** Finds the route of the stack to which a redirect leads. */
-  readonly routeTo?: ((url: URL) => EntryRoute | undefined) | undefined
+  readonly routeTo?: ((url: URL) => IngressRoute | undefined) | undefined
   /** Whether a URL belongs to another route than that of the request, be it tested or not. */
   readonly isOfOtherRoute?: (url: URL) => boolean
 }
@@ -54,7 +54,7 @@ export interface TestRequest extends TestSubject {
 }
 
 export type DirectRequest = TestSubject & { readonly request: RouteRequest }
-export type RoutedRequest = DirectRequest & { readonly route: EntryRoute }
+export type RoutedRequest = DirectRequest & { readonly route: IngressRoute }
 
 /** The key of a handshake only keeps caches from answering, and the connection ends with the response. */
 const handshakeHeaders = {
@@ -102,9 +102,9 @@ export async function listTestRequests(
   ofServices: readonly DirectRequest[] = [],
 ): Promise<readonly TestRequest[]> {
   const workloads = checksIn(description)
-  const routes = (await context.target.entryRoutes?.(observation, context.signal)) ?? []
-  const ownerOf = ({ resource }: EntryRoute) => observation.resources.find(({ id }) => id === resource)?.component
-  const isOff = (route: EntryRoute) =>
+  const routes = (await context.target.ingressRoutes?.(observation, context.signal)) ?? []
+  const ownerOf = ({ resource }: IngressRoute) => observation.resources.find(({ id }) => id === resource)?.component
+  const isOff = (route: IngressRoute) =>
     workloads.some(
       ({ name, checks, uncheckedServices }) =>
         (checks === false && [ownerOf(route), ...route.backends].includes(name)) ||
@@ -157,7 +157,7 @@ export async function listTestRequests(
 }
 
 function defaultRequestOf(
-  route: EntryRoute,
+  route: IngressRoute,
   workloads: readonly CheckedWorkload[],
 ): Pick<TestRequest, 'id' | 'name' | 'request' | 'isJsonRpc' | 'isHandshake'> {
   const { path } = route
@@ -173,7 +173,11 @@ function defaultRequestOf(
 }
 
 /** Whether the ingress would send a check's request through this route, and the route leads to the checked workload. */
-function leadsTo({ request, routes, services }: ResolvedCheck, route: EntryRoute, all: readonly EntryRoute[]): boolean {
+function leadsTo(
+  { request, routes, services }: ResolvedCheck,
+  route: IngressRoute,
+  all: readonly IngressRoute[],
+): boolean {
   if (services === undefined) return routes.some((one) => isSameRoute(one, route))
   const [path = '/'] = (request.get ?? request.post ?? '/').split('?')
   const covering = all.filter((one) => one.host === route.host && coversPath(one.path, path))
@@ -182,7 +186,7 @@ function leadsTo({ request, routes, services }: ResolvedCheck, route: EntryRoute
 }
 
 /** Returns a URL for messages. Only `localhost` gets the ingress's port, because a public name may be forwarded from another one. */
-export function urlOf({ isSecure, host, address }: EntryRoute, path: string): string {
+export function urlOf({ isSecure, host, address }: IngressRoute, path: string): string {
   const showsPort = /(^|\.)localhost$/.test(host) && address !== undefined && address.port !== (isSecure ? 443 : 80)
   return `${isSecure ? 'https' : 'http'}://${host}${showsPort ? `:${address.port}` : ''}${path}`
 }
@@ -197,7 +201,7 @@ export function withoutPort(name: string): string {
   return name.replace(/^(https?:\/\/[^/:]+):\d+/, '$1')
 }
 
-export function isSameRoute(one: ResolvedCheck['routes'][number], other: EntryRoute): boolean {
+export function isSameRoute(one: ResolvedCheck['routes'][number], other: IngressRoute): boolean {
   return one.host === other.host && one.path.replace(/\/$/, '') === other.path.replace(/\/$/, '')
 }
 

@@ -211,10 +211,10 @@ function watchRules({ drafts }: System, { rollout }: ServiceDraft): readonly Str
 
 /** Each rule needs those before it. */
 function routeRules({ drafts }: System, name: string): readonly StrategyRule[] {
-  const entries = [...drafts].flatMap(([entry, draft]) =>
-    draft.kind === 'ingress' && draft.routes?.some(({ component }) => component === name) ? [{ entry, draft }] : [],
+  const ingresses = [...drafts].flatMap(([ingress, draft]) =>
+    draft.kind === 'ingress' && draft.routes?.some(({ component }) => component === name) ? [{ ingress, draft }] : [],
   )
-  const [{ entry, draft } = { entry: '', draft: undefined }, other] = entries
+  const [{ ingress, draft } = { ingress: '', draft: undefined }, other] = ingresses
   const { routes = [], controller } = draft ?? {}
   const own = routes.filter(({ component }) => component === name)
   return [
@@ -225,22 +225,22 @@ function routeRules({ drafts }: System, name: string): readonly StrategyRule[] {
     },
     {
       isBroken: other !== undefined,
-      message: `needs a single ingress, but \`${entry}\` and \`${other?.entry}\` lead to the component`,
+      message: `needs a single ingress, but \`${ingress}\` and \`${other?.ingress}\` lead to the component`,
       hint: 'Combine them, or remove `rollout`.',
     },
     {
       isBroken: draft?.form !== 'gateway',
-      message: `cannot divide the requests of \`${entry}\`, because an Ingress has no weights`,
-      hint: `Set \`form: gateway\` in \`${entry}\`, or remove \`rollout\`: replicas are then replaced one by one.`,
+      message: `cannot divide the requests of \`${ingress}\`, because an Ingress has no weights`,
+      hint: `Set \`form: gateway\` in \`${ingress}\`, or remove \`rollout\`: replicas are then replaced one by one.`,
     },
     {
       isBroken: controller?.kind !== 'traefik' || controller.middlewares === false,
-      message: `needs Traefik with its own objects as the controller of \`${entry}\`, which keeps clients on their version`,
-      hint: `Set \`controller: {kind: traefik}\` in \`${entry}\`, or remove \`rollout\`.`,
+      message: `needs Traefik with its own objects as the controller of \`${ingress}\`, which keeps clients on their version`,
+      hint: `Set \`controller: {kind: traefik}\` in \`${ingress}\`, or remove \`rollout\`.`,
     },
     {
       isBroken: routes.length + 2 * own.length > mostRules,
-      message: `needs two more rules for each of its routes, and \`${entry}\` has too many`,
+      message: `needs two more rules for each of its routes, and \`${ingress}\` has too many`,
       hint: 'Divide the ingress, or remove `rollout`.',
     },
   ]

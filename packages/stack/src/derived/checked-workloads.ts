@@ -140,7 +140,7 @@ function mainPortOf(component: Component): string | undefined {
 function matchingRoutes(components: Components, { get, post }: RequestCheck) {
   const [requested] = (get ?? post ?? '/').split('?')
   const matching = Object.values(components)
-    .flatMap((entry) => (entry.kind === 'ingress' ? entry.routes.map((route) => ({ ...route, host: entry.host })) : []))
+    .flatMap((one) => (one.kind === 'ingress' ? one.routes.map((route) => ({ ...route, host: one.host })) : []))
     .filter(({ path }) => `${requested}/`.startsWith(path.replace(/\/?$/, '/')))
     .toSorted((a, b) => a.path.length - b.path.length)
   return [...new Map(matching.map((route) => [route.host, route])).values()]

@@ -1,5 +1,5 @@
 import type { StackFinding } from '../finding.ts'
-import { type Path, recordAt, valueAt } from '../path.ts'
+import { isRecord, type Path, recordAt, valueAt } from '../path.ts'
 
 /** Addresses up to this one are precompiled contracts, or reserved for them. */
 const lastPrecompile = 0x1ffn
@@ -30,8 +30,17 @@ export function lostRecipients(
 
 /** Finds the fee recipients with a wrong checksum anywhere in a description. Most have no recipient, and need not load the hash. */
 export async function mistypedRecipients(description: unknown): Promise<readonly string[]> {
-  const addresses = JSON.stringify(description)?.match(/(?<="feeRecipient":")0x[0-9a-fA-F]{40}(?=")/g)
-  return addresses ? addresses.filter((await import('@windlass/interfaces/address-checksum')).hasWrongChecksum) : []
+  const addresses = recipientsIn(description)
+  if (addresses.length === 0) return []
+  return addresses.filter((await import('@windlass/interfaces/address-checksum')).hasWrongChecksum)
+}
+
+/** Searches all levels, because the overrides of environments have recipients too. */
+function recipientsIn(value: unknown): readonly string[] {
+  if (!isRecord(value)) return []
+  const { feeRecipient } = value
+  const isAddress = typeof feeRecipient === 'string' && /^0x[0-9a-fA-F]{40}$/.test(feeRecipient)
+  return [...(isAddress ? [feeRecipient] : []), ...Object.values(value).flatMap(recipientsIn)]
 }
 
 /** Describes a recipient whose fees would be lost as a warning of the stack file. */

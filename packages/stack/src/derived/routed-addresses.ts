@@ -5,17 +5,17 @@ export function routedAddresses(
   name: string,
   { components, target }: Pick<Stack, 'components' | 'target'>,
 ): readonly string[] {
-  return Object.values(components).flatMap((entry) => {
-    if (entry.kind !== 'ingress' || entry.host.includes('*')) return []
-    const scheme = entry.tls ? 'https' : 'http'
-    const port = target === 'local' ? entry.listen?.[scheme] : undefined
-    const origin = `${scheme}://${entry.host}${port === undefined ? '' : `:${port}`}`
-    return entry.routes.filter(({ component }) => component === name).map(({ path }) => `${origin}${path}`)
+  return Object.values(components).flatMap((one) => {
+    if (one.kind !== 'ingress' || one.host.includes('*')) return []
+    const scheme = one.tls ? 'https' : 'http'
+    const port = target === 'local' ? one.listen?.[scheme] : undefined
+    const origin = `${scheme}://${one.host}${port === undefined ? '' : `:${port}`}`
+    return one.routes.filter(({ component }) => component === name).map(({ path }) => `${origin}${path}`)
   })
 }
 
 /** Lists the routes of all ingresses, except for those below another one. One Caddy serves them all. */
-export function entryUrls(components: Stack['components']): readonly string[] {
+export function ingressUrls(components: Stack['components']): readonly string[] {
   const urls = Object.keys(components).flatMap((name) => routedAddresses(name, { components, target: 'local' }))
   return urls.filter((url) => !urls.some((other) => other !== url && other.endsWith('/') && url.startsWith(other)))
 }

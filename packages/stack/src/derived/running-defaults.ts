@@ -6,13 +6,13 @@ import type { Stack } from '../stack.ts'
 
 const images = [['image'], ['beacon', 'image']]
 /** These settings are on for a new or changed ingress on one machine. */
-const entrySwitches = ['healthChecks', 'graceful']
+const ingressSwitches = ['healthChecks', 'graceful']
 const keptSettings = [...images, ['history'], ['newHistoryUntil'], ['importedHistory']]
 
 /** The settings that a description leaves to Windlass and that a running component keeps, each with its component first. */
 export function unwrittenSettings(written: Readonly<Record<string, unknown>>, { components, target }: Stack) {
   const settingsOf = (component: Component) => {
-    if (component.kind === 'ingress') return target === 'local' ? entrySwitches.map((key) => [key]) : []
+    if (component.kind === 'ingress') return target === 'local' ? ingressSwitches.map((key) => [key]) : []
     return component.kind === 'validator' || (component.kind === 'chain' && component.beacon) ? keptSettings : []
   }
   return Object.entries(components)
@@ -40,7 +40,7 @@ export function withRunningDefaults(
     const isSame = isRecord(before) && before['client'] === holder['client'] && before['kind'] === holder['kind']
     if (key === 'graceful' && valueAt(before, [key]) === undefined && mayHaveEarlierWatcher(running)) continue
     // A partial deploy takes the ingress from the running release, where the setting already has its value.
-    if (entrySwitches.includes(key))
+    if (ingressSwitches.includes(key))
       holder[key] ??= isSame && isSameIngress(holder, before) && before[key] === undefined ? undefined : true
     else if (key === 'image' && isSame && holder[key] !== undefined)
       holder[key] = keptImage(holder['client'], String(holder[key]), String(before[key]))
@@ -61,7 +61,7 @@ function mayHaveEarlierWatcher(running: Stack | undefined): boolean {
 
 /** Both come from the same schema, which orders their keys. `up --free-ports` may have moved the ports of the running one. */
 function isSameIngress(wanted: object, running: object): boolean {
-  const ignored = Object.fromEntries(['listen', ...entrySwitches].map((key) => [key, undefined]))
+  const ignored = Object.fromEntries(['listen', ...ingressSwitches].map((key) => [key, undefined]))
   const [one, other] = [wanted, running].map((ingress) => JSON.stringify({ ...ingress, ...ignored }))
   return one === other
 }

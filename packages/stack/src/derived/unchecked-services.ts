@@ -5,7 +5,7 @@ import type { Stack } from '../stack.ts'
 /** Names the routed services that have neither a probe nor a check, so that almost any response counts as good. */
 export function uncheckedRouteAdvice({ components }: Pick<Stack, 'components'>): readonly string[] {
   const names = Object.values(components)
-    .flatMap((entry) => (entry.kind === 'ingress' ? entry.routes : []))
+    .flatMap((one) => (one.kind === 'ingress' ? one.routes : []))
     .filter(({ component, service = '' }) => isUnchecked(components[component], service))
     .map(({ component, service }) => service ?? component)
   return adviceFor(names, 'a route leads to')

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import { replacesRoute } from '../entry-route.ts'
+import { replacesRoute } from '../ingress-route.ts'
 import { isMadeByWindlass, isRouteObject, objectName } from '../object-traits.ts'
 import type { Resource } from '../resource.ts'
 import { objectBody } from '../resource-body.ts'

@@ -56,7 +56,7 @@ export async function loadTest(options: LoadTestFlags, context: CommandContext):
   const { rate, address } = options
   const signal = context.interruption.drain
   const { stack } = await loadWanted(options, context)
-  const { name, ingress } = testedEntry(stack)
+  const { name, ingress } = testedIngress(stack)
   const { host, tls, rateLimitPerSecond, connectionsPerClient } = ingress
   const sent = options.requests === undefined ? usualRequests(stack, ingress) : await requestsIn(options.requests)
   const login = await loginHeaders(options, context)
@@ -140,7 +140,7 @@ function problemOf(perSecond: number, part: Result, first: Result): string | und
 }
 
 /** The first ingress that the description lets be tested. */
-function testedEntry({ components, environment }: Stack) {
+function testedIngress({ components, environment }: Stack) {
   for (const [name, ingress] of Object.entries(components))
     if (ingress.kind === 'ingress' && ingress.loadTest) return { name, ingress }
   throw usageError(

@@ -22,11 +22,12 @@ export async function checkoutStanding(
   { target, release }: Running,
   context: CommandContext,
 ): Promise<CheckoutStanding | undefined> {
-  if (file === undefined) return undefined
-  const stored = { records: target.records, signal: context.interruption.drain }
-  const running = release && (await readReleaseDetails(stored))(release).commit
-  const relation = running && (await relationOfCommit(running.hash, file, context))
-  return running && relation && { running, relation }
+  if (file === undefined || release === undefined) return undefined
+  const detailsOf = await readReleaseDetails({ records: target.records, signal: context.interruption.drain })
+  const running = detailsOf(release).commit
+  if (running === undefined) return undefined
+  const relation = await relationOfCommit(running.hash, file, context)
+  return relation && { running, relation }
 }
 
 const relationsInWords = {

@@ -1,6 +1,6 @@
 import type { Plan } from '@windlass/rollout/plan'
 import type { Component } from '@windlass/stack/component'
-import { entryUrls, routedAddresses } from '@windlass/stack/routed-addresses'
+import { ingressUrls, routedAddresses } from '@windlass/stack/routed-addresses'
 import type { Stack } from '@windlass/stack/stack'
 import type { ObservedResource } from '@windlass/target/observation'
 
@@ -24,7 +24,7 @@ export function serviceAddresses(
       replicas.map(({ name, addresses }) => ({
         name: replicas.length === 1 ? component : name,
         addresses,
-        urls: components[component]?.kind === 'ingress' ? entryUrls(components) : undefined,
+        urls: components[component]?.kind === 'ingress' ? ingressUrls(components) : undefined,
       })),
     )
     .filter(({ addresses }) => Object.keys(addresses).length > 0)
@@ -36,11 +36,11 @@ export function worthNaming(
   { operations }: Plan,
   resources: readonly ObservedResource[],
 ): readonly ObservedResource[] {
-  const isEntry = ({ component }: ObservedResource) => components[component]?.kind === 'ingress'
+  const isIngress = ({ component }: ObservedResource) => components[component]?.kind === 'ingress'
   const changes = operations.filter((one) =>
-    resources.some(isEntry) ? one.kind === 'apply' && one.effect === 'create' : one.kind !== 'gate',
+    resources.some(isIngress) ? one.kind === 'apply' && one.effect === 'create' : one.kind !== 'gate',
   )
-  return resources.filter((one) => isEntry(one) || changes.some(({ resource }) => resource === one.id))
+  return resources.filter((one) => isIngress(one) || changes.some(({ resource }) => resource === one.id))
 }
 
 /** The services of a compose project are no components of the stack file. */

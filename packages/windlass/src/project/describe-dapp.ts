@@ -8,7 +8,7 @@ import { type ProjectVariables, readProjectVariables } from './project-variables
 import {
   block,
   databaseLines,
-  entryLines,
+  ingressLines,
   keptFilesLines,
   type Lines,
   migrationLines,
@@ -74,7 +74,7 @@ export function describeDapp(root: string, { directory, available }: ProjectPlac
     nodeLines,
     variables.some(({ needsDatabase }) => needsDatabase) ? databaseLines : [],
     ...parts.flatMap(({ components }) => components),
-    (api ?? web) ? entryLines(8080, routes) : [],
+    (api ?? web) ? ingressLines(8080, routes) : [],
   ])
   const found = Object.entries({ contracts, API: api, frontend: web }).map(
     ([what, folder]) => `${what}: ${folder ? `./${relative(root, folder)}` : 'not found'}`,

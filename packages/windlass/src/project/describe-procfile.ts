@@ -16,7 +16,7 @@ import {
   block,
   commentedOut,
   databaseLines,
-  entryLines,
+  ingressLines,
   keptFilesLines,
   type Lines,
   migrationLines,
@@ -71,7 +71,7 @@ export function describeProcfile(path: string, { directory, available }: Project
   const services = [...workers, ...named('web')]
   const programs = [...named('release'), ...services]
   if (programs.length === 0) throw notProcfile(path, 1, 'has no process that Windlass could start')
-  const entryPort = variables.port ?? 8080
+  const ingressPort = variables.port ?? 8080
 
   const roleLines = (name: string): Lines => {
     if (name === 'release')
@@ -86,7 +86,7 @@ export function describeProcfile(path: string, { directory, available }: Project
     if (name !== 'web') return ['kind: service']
     return [
       'kind: service',
-      `ports: { http: ${[8090, 8100].includes(entryPort) ? 8091 : 8090} }`,
+      `ports: { http: ${[8090, 8100].includes(ingressPort) ? 8091 : 8090} }`,
       ...replacementLines(variables),
       '# checks: [{ get: /, expect: { text: Welcome } }] # requests that every release must answer',
     ]
@@ -111,11 +111,11 @@ export function describeProcfile(path: string, { directory, available }: Project
     variables.needsDatabase ? databaseLines : [],
     ...programs.map(componentLines),
     ...oneOffs.map((type) => commentedOut(componentLines(type))),
-    hasWeb ? entryLines(entryPort, { web: '/' }) : [],
+    hasWeb ? ingressLines(ingressPort, { web: '/' }) : [],
   ])
   const namesOf = (some: readonly ProcessType[]) => some.map(({ name }) => name).join(', ')
   const remarks = [
-    `It runs ${namesOf(programs)}${hasWeb ? `, and serves web at http://localhost:${entryPort}` : ''}.`,
+    `It runs ${namesOf(programs)}${hasWeb ? `, and serves web at http://localhost:${ingressPort}` : ''}.`,
     ...(oneOffs.length > 0
       ? [`These look like commands to run by hand, and are commented out: ${namesOf(oneOffs)}.`]
       : []),

@@ -70,7 +70,7 @@ export function stackText(folder: string, components: readonly Lines[]): string 
 export const databaseLines = block('db: # a new, empty database', ['kind: database', 'preset: postgres'])
 
 /** The ingress, with a route for each component and its path. */
-export function entryLines(port: number, routes: Readonly<Record<string, string>>): Lines {
+export function ingressLines(port: number, routes: Readonly<Record<string, string>>): Lines {
   const items = Object.entries(routes).map(([name, path]) => `- { path: ${path}, component: ${name}, port: http }`)
   const listen = `listen: { address: 127.0.0.1, http: ${port} }`
   return block('entry: # needs caddy', ['kind: ingress', 'host: localhost', listen, ...block('routes:', items)])

@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import { createServer, type ServerResponse } from 'node:http'
-import type { EntryRoute } from '@windlass/target/entry-route'
+import type { IngressRoute } from '@windlass/target/ingress-route'
 import { expect, test } from 'vitest'
 import { callRoute } from './call-route.ts'
 
@@ -8,7 +8,7 @@ test('an answer with large headers is an answer', async ({ signal }) => {
   await using server = createServer((_, reply) => reply.setHeader('set-cookie', 'x'.repeat(20_000)).end())
   await once(server.listen(0, '127.0.0.1'), 'listening')
   const address = { host: '127.0.0.1', port: Object(server.address()).port }
-  const route = { host: 'shop.test', path: '/', isSecure: false, isLocal: true, address } as EntryRoute
+  const route = { host: 'shop.test', path: '/', isSecure: false, isLocal: true, address } as IngressRoute
   expect(await callRoute(route, { method: 'GET', path: '/' }, { timeoutMs: 60_000, signal })).toMatchObject({
     kind: 'answer',
     status: 200,
@@ -32,7 +32,7 @@ test.for<[string, string | undefined, (reply: ServerResponse) => unknown]>([
   await using server = createServer((_, reply) => respond(reply))
   await once(server.listen(0, '127.0.0.1'), 'listening')
   const address = { host: '127.0.0.1', port: Object(server.address()).port }
-  const route = { host: 'shop.test', path: '/', isSecure: false, isLocal: true, address } as EntryRoute
+  const route = { host: 'shop.test', path: '/', isSecure: false, isLocal: true, address } as IngressRoute
   const reply = await callRoute(route, { method: 'GET', path: '/api' }, { timeoutMs: 60_000, signal })
   const location = !defect && Object(reply).status === 302 ? expect.stringContaining('/api') : undefined
   expect(reply).toEqual({ kind: 'answer', status: expect.any(Number), body: '', location, defect })

@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http'
 import { connect, type Socket } from 'node:net'
 import type { SecureContext, TLSSocket } from 'node:tls'
 import { describeError, systemCode } from '@windlass/errors/describe-error'
-import { type RouteEndpoint, type RouteReply, type RouteRequest, servedName } from '@windlass/target/entry-route'
+import { type RouteEndpoint, type RouteReply, type RouteRequest, servedName } from '@windlass/target/ingress-route'
 
 /** A firewall may drop the packets for the address of a cluster, and no command should wait long for that. */
 const connectMs = 2_000

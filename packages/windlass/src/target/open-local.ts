@@ -61,7 +61,7 @@ export function openLocal(context: EnvFileContext, timeouts: Timeouts = {}): Loc
       const fault = resticFault(target.serverFacts())
       return fault && `restic ${fault}`
     },
-    entryRoutes: async () => caddyRoutes(home),
+    ingressRoutes: async () => caddyRoutes(home),
     callRoute,
     probation: localProbation(home),
     clientResponses: (signal, sinceMs) => clientResponses(home, signal, sinceMs),

@@ -5,7 +5,7 @@ import { mayFail } from '@windlass/errors/may-fail'
 import type { Trouble } from '@windlass/rollout/troubles'
 import { timeText } from '@windlass/rollout/watch'
 import type { WatcherTask, Watching } from '@windlass/rollout/watcher-task'
-import { type EntryRoute, servedName } from '@windlass/target/entry-route'
+import { type IngressRoute, servedName } from '@windlass/target/ingress-route'
 
 const hourMs = 3_600_000
 
@@ -53,8 +53,8 @@ export function certificateAges(watching: Watching): WatcherTask {
           const name = servedName(host)
           const address = routes.find((route) => route.isSecure && route.host === host)?.address
           // A pod cannot reach the address of every load balancer.
-          const atEntry = address && (await validityOf(name, address, signal).catch(mayFail()))
-          const { fromMs, toMs } = atEntry ?? (await validityOf(name, { host: name, port }, signal))
+          const atIngress = address && (await validityOf(name, address, signal).catch(mayFail()))
+          const { fromMs, toMs } = atIngress ?? (await validityOf(name, { host: name, port }, signal))
           const leftMs = toMs - clock.nowMs()
           found.delete(component)
           if (leftMs > Math.min((toMs - fromMs) * lastShare, longestNoticeMs)) continue
@@ -76,11 +76,11 @@ export function certificateAges(watching: Watching): WatcherTask {
   }
 }
 
-async function routesOf({ target, watch }: Watching, signal: AbortSignal): Promise<readonly EntryRoute[]> {
+async function routesOf({ target, watch }: Watching, signal: AbortSignal): Promise<readonly IngressRoute[]> {
   const observation = watch.latest?.observation ?? (await target.observe({ isQuick: true, signal }))
-  return (await target.entryRoutes?.(observation, signal)) ?? []
+  return (await target.ingressRoutes?.(observation, signal)) ?? []
 }
 
-function validityOf(name: string, address: NonNullable<EntryRoute['address']>, signal: AbortSignal) {
+function validityOf(name: string, address: NonNullable<IngressRoute['address']>, signal: AbortSignal) {
   return readCertificate({ ...address, servername: isIP(name) ? '' : name }, signal)
 }

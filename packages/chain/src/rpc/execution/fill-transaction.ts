@@ -1,5 +1,5 @@
 import { RLP } from '@ethereumjs/rlp'
-import type { TransactionType } from '@ethereumjs/tx'
+import { TransactionType } from '@ethereumjs/tx'
 import { bigIntToUnpaddedBytes, concatBytes } from '@ethereumjs/util'
 import { bytesToHex } from '../../crypto/bytes-to-hex.ts'
 import { keccak256 } from '../../crypto/keccak256.ts'
@@ -18,27 +18,18 @@ export interface CallTransaction extends TransactionFields {
   serialize(): Uint8Array
 }
 
+const { Legacy, AccessListEIP2930, FeeMarketEIP1559, BlobEIP4844, EOACodeEIP7702 } = TransactionType
+
 /** Converts a call to a transaction. Its type is 2 unless its fields or the fork require another one. */
 export function callTransaction(
   call: CallRequest,
   message: Message,
   block: { readonly chainId: bigint; readonly hasBaseFee: boolean },
 ): CallTransaction {
-  const { chainId, hasBaseFee } = block
   const { nonce, gasLimit, to, value, data, accessList = [], maxFeePerGas, maxPriorityFeePerGas } = message
-  const { authorizationList, blobVersionedHashes, maxFeePerBlobGas } = message
-  const hasPrice = call.gasPrice != null || !hasBaseFee
-  const type = hasPrice ? (message.accessList ? 1 : 0) : authorizationList ? 4 : blobVersionedHashes ? 3 : 2
-  const uint = bigIntToUnpaddedBytes
-  const payment = [uint(gasLimit), to?.bytes ?? new Uint8Array(), uint(value), data]
-  const signature = [uint(0n), uint(0n), uint(0n)]
-  const price = type === 1 ? [uint(maxFeePerGas)] : [uint(maxPriorityFeePerGas), uint(maxFeePerGas)]
-  const fields = [uint(chainId), uint(nonce), ...price, ...payment, accessList]
-  const extras = type === 4 ? [authorizationList] : type === 3 ? [uint(maxFeePerBlobGas), blobVersionedHashes] : []
-  const encoded =
-    type === 0
-      ? RLP.encode([uint(nonce), uint(maxFeePerGas), ...payment, ...signature])
-      : concatBytes(Uint8Array.of(type), RLP.encode([...fields, ...extras, ...signature] as never))
+  const hasPrice = call.gasPrice != null || !block.hasBaseFee
+  const type = typeOf(message, hasPrice)
+  const encoded = encodeUnsigned(type, message, block.chainId)
   const hash = keccak256(encoded)
   return {
     type,
@@ -48,13 +39,32 @@ export function callTransaction(
     value,
     data,
     ...(hasPrice ? { gasPrice: maxFeePerGas } : { maxFeePerGas, maxPriorityFeePerGas }),
-    accessList: type === 0 ? undefined : accessList,
-    maxFeePerBlobGas: type === 3 ? maxFeePerBlobGas : undefined,
-    blobVersionedHashes: type === 3 ? blobVersionedHashes?.map(bytesToHex) : undefined,
-    authorizationList: type === 4 ? authorizationList : undefined,
+    accessList: type === Legacy ? undefined : accessList,
+    maxFeePerBlobGas: type === BlobEIP4844 ? message.maxFeePerBlobGas : undefined,
+    blobVersionedHashes: type === BlobEIP4844 ? message.blobVersionedHashes?.map(bytesToHex) : undefined,
+    authorizationList: type === EOACodeEIP7702 ? message.authorizationList : undefined,
     hash: () => hash,
     serialize: () => encoded,
   }
+}
+
+function typeOf({ accessList, authorizationList, blobVersionedHashes }: Message, hasPrice: boolean): TransactionType {
+  if (hasPrice) return accessList ? AccessListEIP2930 : Legacy
+  if (authorizationList) return EOACodeEIP7702
+  return blobVersionedHashes ? BlobEIP4844 : FeeMarketEIP1559
+}
+
+function encodeUnsigned(type: TransactionType, message: Message, chainId: bigint): Uint8Array {
+  const { nonce, gasLimit, to, value, data, accessList = [], maxFeePerGas, maxPriorityFeePerGas } = message
+  const uint = bigIntToUnpaddedBytes
+  const payment = [uint(gasLimit), to?.bytes ?? new Uint8Array(), uint(value), data]
+  const signature = [uint(0n), uint(0n), uint(0n)]
+  if (type === Legacy) return RLP.encode([uint(nonce), uint(maxFeePerGas), ...payment, ...signature])
+  const tip = type === AccessListEIP2930 ? [] : [uint(maxPriorityFeePerGas)]
+  const fields: unknown[] = [uint(chainId), uint(nonce), ...tip, uint(maxFeePerGas), ...payment, accessList]
+  if (type === BlobEIP4844) fields.push(uint(message.maxFeePerBlobGas), message.blobVersionedHashes)
+  if (type === EOACodeEIP7702) fields.push(message.authorizationList)
+  return concatBytes(Uint8Array.of(type), RLP.encode([...fields, ...signature] as never))
 }
 
 /** Adds the maximum fee that a wallet would choose to a call that contains only a tip. */

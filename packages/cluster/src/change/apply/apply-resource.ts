@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import type { FieldOwner } from '@windlass/target/difference'
-import { refusesDuplicateRoute } from '@windlass/target/entry-route'
+import { refusesDuplicateRoute } from '@windlass/target/ingress-route'
 import type { Target } from '@windlass/target/target'
 import type { IJob } from 'kubernetes-models/batch/v1'
 import { patchObject, readObject } from '../../api/live/collection.ts'

@@ -25,7 +25,7 @@ interface Tried {
   readonly strategy: Strategy
   /** The number of replicas of the new version. It has no autoscaler, and at last gets all requests. */
   readonly replicas: number
-  readonly entry: string
+  readonly ingressName: string
   readonly ingress: ComponentOf<'ingress'>
 }
 
@@ -35,9 +35,9 @@ function triedIn(stack: Stack): readonly Tried[] {
     if (!('rollout' in component) || component.rollout === undefined) return []
     const replicas = component.autoscaling?.maxReplicas ?? component.replicas
     const tried = { stack, name, component, strategy: component.rollout, replicas }
-    return named.flatMap(([entry, ingress]) =>
+    return named.flatMap(([ingressName, ingress]) =>
       ingress.kind === 'ingress' && ingress.routes.some((route) => route.component === name)
-        ? [{ ...tried, entry, ingress }]
+        ? [{ ...tried, ingressName, ingress }]
         : [],
     )
   })
@@ -61,9 +61,9 @@ export function triedDeployments(stack: Stack, objects: readonly KubernetesObjec
 }
 
 function withCanary(tried: Tried, rendered: Rendered): Rendered {
-  const { stack, name, strategy, replicas, entry } = tried
+  const { stack, name, strategy, replicas, ingressName } = tried
   const workload = rendered.workloads.find(({ component }) => component === name)
-  const route = rendered.resources.find(({ id }) => id.endsWith(`/HTTPRoute/${objectNameOf(stack, entry)}`))
+  const route = rendered.resources.find(({ id }) => id.endsWith(`/HTTPRoute/${objectNameOf(stack, ingressName)}`))
   if (workload === undefined || route === undefined) return rendered
   const component = `${name}${suffix}`
   const copies = rendered.resources
@@ -199,8 +199,8 @@ const mostBackends = 16
  * Traefik serves a route only once it has all of its backends.
  */
 function probeRoute(tried: Tried, path: string): Manifest<IHTTPRoute> {
-  const { stack, name, component, strategy, entry, ingress } = tried
-  const gateway = objectNameOf(stack, entry)
+  const { stack, name, component, strategy, ingressName, ingress } = tried
+  const gateway = objectNameOf(stack, ingressName)
   const backendRefs = [...new Set([100, ...sharesOf(strategy)])]
     .flatMap((percent) => frontsOf(tried).map((front) => balancerRef(dividerName(front, percent))))
     .map((backend, index) => ({ ...backend, weight: index === 0 ? 1 : 0 }))

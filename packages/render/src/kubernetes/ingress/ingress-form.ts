@@ -1,7 +1,7 @@
 import type { IIngressRoute } from '@kubernetes-models/traefik/traefik.io/v1alpha1'
 import { omitEmpty } from '@windlass/interfaces/omit-empty'
 import type { ComponentOf } from '@windlass/stack/component'
-import { strippedPathsAnnotation } from '@windlass/target/entry-route'
+import { strippedPathsAnnotation } from '@windlass/target/ingress-route'
 import type { IIngress } from 'kubernetes-models/networking.k8s.io/v1'
 import type { ComponentContext } from '../../object/context.ts'
 import type { KubernetesObject, Manifest } from '../../object/object.ts'

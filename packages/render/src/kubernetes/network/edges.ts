@@ -30,7 +30,7 @@ import {
   outsidePeerEdges,
   publicEdges,
 } from './edges-outside.ts'
-import { watcherEdges, watcherEntryEdges } from './watcher-edges.ts'
+import { watcherEdges, watcherIngressEdges } from './watcher-edges.ts'
 
 /** The control plane of each mesh: it configures the proxies and signs their certificates. */
 const controlPlanes = {
@@ -262,7 +262,7 @@ function ingressEdges(stack: Stack, name: string, ingress: ComponentOf<'ingress'
     const why = `routes ${ingress.host}${path}`
     return callers.map((from) => ({ from, to: podsOf(stack, component), ports: tcp(...numbers), why }))
   })
-  const watched = watcherEntryEdges(stack, ingress, controller)
+  const watched = watcherIngressEdges(stack, ingress, controller)
   if (ingress.tls === undefined || !('issuer' in ingress.tls)) return [...routed, ...watched]
   const solvers: OwnPods = {
     kind: 'own',

@@ -52,7 +52,7 @@ export function watcherEdges(stack: Stack, name: string, component: Component): 
 }
 
 /** A watcher calls the address of an ingress. Most clusters turn that into a pod of the controller before they apply a policy. */
-export function watcherEntryEdges(
+export function watcherIngressEdges(
   stack: Stack,
   ingress: ComponentOf<'ingress'>,
   controller: ForeignPods,

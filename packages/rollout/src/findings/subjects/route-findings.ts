@@ -42,7 +42,7 @@ function findingOf(asked: AskedRoute, baseline: Baseline | undefined): Finding |
     }
     case 'hangs': {
       const suspects = baseline?.silencedRoutes?.includes(id) ? [component, ...backends] : []
-      const likely = asked.isHeldByEntry
+      const likely = asked.isHeldByIngress
         ? 'A network policy keeps the controller out: compare `controller.namespace` and `controller.labels` with its pods.'
         : 'It used to answer, so the program behind it hangs, is paused or is overloaded.'
       return findingFor('route-fails', { component, subject: id, facts, likely, suspects })

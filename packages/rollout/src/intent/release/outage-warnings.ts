@@ -45,9 +45,11 @@ export function mixedVersionWarnings(plan: Plan, description: unknown): readonly
 
 /** Caddy closes its old listener together with the connections that it has not read yet. */
 function reloadSentences(plan: Plan): readonly string[] {
-  const entry = plan.rendered.resources.find(({ body }) => reloadsConfig(body))
+  const ingress = plan.rendered.resources.find(({ body }) => reloadsConfig(body))
   return componentChanges(plan)
-    .filter(({ component, effect, hasOutage }) => component === entry?.component && effect === 'updated' && !hasOutage)
+    .filter(
+      ({ component, effect, hasOutage }) => component === ingress?.component && effect === 'updated' && !hasOutage,
+    )
     .map(
       ({ component }) =>
         `${component} reloads, which closes WebSockets and may reset a connection that opens in that instant.`,
@@ -70,11 +72,11 @@ function interruptedRequests(plan: Plan, description: unknown, { resources }: Ob
     // A new component interrupts requests only if it takes the place of another one.
     return own.length === 0 || own.some(({ replicas }) => replicas.some(serves))
   }
-  const routed = Object.entries(components).flatMap(([component, entry]) =>
-    (entry.kind === 'ingress' ? entry.routes : []).map((route) => ({
+  const routed = Object.entries(components).flatMap(([component, ingress]) =>
+    (ingress.kind === 'ingress' ? ingress.routes : []).map((route) => ({
       component,
       backends: [components[route.component]?.kind === 'chart' ? route.component : routedWorkload(route)],
-      destination: `${entry.host}${route.path}`,
+      destination: `${ingress.host}${route.path}`,
     })),
   )
   const direct = [

@@ -34,7 +34,7 @@ export function hiddenRemovalWarnings(observation: Observation, obsolete: readon
 }
 
 /** Reports the ingresses whose routes could not be tested because they are hidden. */
-export function unverifiedHiddenEntries(observation: Observation, resources: readonly Resource[]): Unverified[] {
+export function unverifiedHiddenIngresses(observation: Observation, resources: readonly Resource[]): Unverified[] {
   return resources
     .filter(({ id }) => /\/(Gateway|Ingress)\//.test(id) && isHidden(observation, id))
     .map(({ id }) => ({

@@ -1,4 +1,4 @@
-import { refusesDuplicateRoute } from '@windlass/target/entry-route'
+import { refusesDuplicateRoute } from '@windlass/target/ingress-route'
 import type { Resource } from '@windlass/target/resource'
 import { z } from 'zod'
 import type { Collision, PlanContext } from '../plan-context.ts'

@@ -8,7 +8,7 @@ import { appliedVersion, operationOn, type PlanContext, subjectOf } from '../pla
 import { planRemovals, removalPhase } from '../release/plan-removal.ts'
 import { formerPolicy, isFormerPolicy, isOwnPolicy, type Outgoing } from './former-policies.ts'
 import { haveSameSettings, withGainedRoutes } from './gained-routes.ts'
-import { wideEntry } from './wide-entry.ts'
+import { wideIngress } from './wide-ingress.ts'
 import { wideService } from './wide-services.ts'
 
 /** The phase in which the network opens for both releases. It precedes all phases of components. */
@@ -84,7 +84,7 @@ function withRoutesEarly(
   const { rendered, observed, gates } = context
   const applies = planned.filter((one) => one.kind === 'apply')
   if (gates === 'none') return planned
-  const entries = applies.flatMap((apply) => {
+  const ingresses = applies.flatMap((apply) => {
     const desired = rendered.resources.find(({ id }) => id === apply.resource)
     if (!desired || desired.isGuest || !(isRouting(desired.id) || reloadsConfig(desired.body))) return []
     const running =
@@ -92,21 +92,21 @@ function withRoutesEarly(
     const gained = running && withGainedRoutes(running, desired, rendered)
     return gained ? { ...gained, apply, keepsSettings: haveSameSettings(running, desired) } : []
   })
-  const backends = entries.flatMap((entry) => entry.backends)
+  const backends = ingresses.flatMap((ingress) => ingress.backends)
   const earlier = withPredecessors(
     planned,
     ({ component, phase }) => backends.includes(component) && phase !== removalPhase,
   )
   const later = withoutOperations(planned, (one) => earlier.includes(one))
-  const isEntry = ({ id }: Operation) => entries.some(({ apply }) => apply.id === id)
+  const isIngress = ({ id }: Operation) => ingresses.some(({ apply }) => apply.id === id)
   const replaced = later.filter(
-    (one) => one.kind === 'apply' && !isEntry(one) && observed.get(one.resource)?.replicas.length,
+    (one) => one.kind === 'apply' && !isIngress(one) && observed.get(one.resource)?.replicas.length,
   )
-  if (entries.length === 0 || replaced.length === 0 || earlier.some(isEntry)) return planned
+  if (ingresses.length === 0 || replaced.length === 0 || earlier.some(isIngress)) return planned
   // A new route must not open with an old password. A canary has steps of its own for its route, and a rule of an HTTPRoute may
   // name a Middleware that is still to come.
   if (
-    entries.some(({ keepsSettings }) => !keepsSettings) ||
+    ingresses.some(({ keepsSettings }) => !keepsSettings) ||
     applies.some(({ version, resource }) => version || resource.includes('/Middleware/'))
   ) {
     const names = new Set(replaced.map(({ component }) => component))
@@ -116,7 +116,7 @@ function withRoutesEarly(
     )
     return planned
   }
-  const routing = entries.map(({ apply, version }) => ({
+  const routing = ingresses.map(({ apply, version }) => ({
     ...apply,
     ...operationOn({ ...version, phase: routingPhase }, []),
     id: `route:${version.id}`,
@@ -129,7 +129,7 @@ function withRoutesEarly(
 function transitionalVersion(context: PlanContext, desired: Resource, outgoing: Outgoing): Resource | undefined {
   const applied = appliedVersion(context, desired.id)
   if (applied && isOwnPolicy(desired)) return formerPolicy(applied, desired, outgoing)
-  if (applied && reloadsConfig(desired.body)) return wideEntry(context, applied, desired)
+  if (applied && reloadsConfig(desired.body)) return wideIngress(context, applied, desired)
   const service = wideService(context, desired)
   if (service === undefined || context.gates !== 'none') return service
   context.warnings.push(

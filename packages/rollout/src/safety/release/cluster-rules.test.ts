@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { applyRule } from '../../../testing/apply-rule.ts'
 import { noConsents } from '../../store/consent.ts'
 import { applyRules } from '../apply-rules.ts'
-import { entryClassRule, gatewayRule, kindRule, permissionRule } from './cluster-rules.ts'
+import { gatewayRule, ingressClassRule, kindRule, permissionRule } from './cluster-rules.ts'
 import type { ReleaseFacts } from './release-facts.ts'
 
 const signal = new AbortController().signal
@@ -87,7 +87,9 @@ test('a missing class is refused, and one that the account may not read gets a w
     },
   })
   const riskIf = (answer: object) =>
-    entryClassRule.riskOf(on({ lacksClassOf: async () => answer }, { ...withClass('new'), current: withClass('old') }))
+    ingressClassRule.riskOf(
+      on({ lacksClassOf: async () => answer }, { ...withClass('new'), current: withClass('old') }),
+    )
   expect(await riskIf({ state: 'yes', name: 'new' })).toMatchObject({ code: 'WINDLASS_CLASS_MISSING' })
   expect(await riskIf({ state: 'unknown', reason: 'forbidden' })).toEqual({
     unverified: [],

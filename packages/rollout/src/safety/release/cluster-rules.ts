@@ -26,22 +26,22 @@ export const kindRule: ReleaseRule = {
 }
 
 /** Refuses to move an ingress to a class that the cluster lacks, because its controller would drop it and none would take it. */
-export const entryClassRule: ReleaseRule = {
+export const ingressClassRule: ReleaseRule = {
   warnsInDryRun: true,
   async riskOf({ rendered, current, changeContext: { target, signal } }) {
-    const running = entriesOf(current?.rendered.resources ?? [])
+    const running = ingressesOf(current?.rendered.resources ?? [])
     const warnings: string[] = []
-    for (const entry of entriesOf(rendered.resources)) {
-      const former = running.filter(({ component }) => component === entry.component).map(classOf)
-      if (former.length === 0 || former.includes(classOf(entry))) continue
-      const answer = await target.lacksClassOf?.(entry.body, signal)
+    for (const ingress of ingressesOf(rendered.resources)) {
+      const former = running.filter(({ component }) => component === ingress.component).map(classOf)
+      if (former.length === 0 || former.includes(classOf(ingress))) continue
+      const answer = await target.lacksClassOf?.(ingress.body, signal)
       if (answer?.state === 'unknown')
-        warnings.push(`Windlass could not check that the new class of ${entry.component} exists: ${answer.reason}.`)
+        warnings.push(`Windlass could not check that the new class of ${ingress.component} exists: ${answer.reason}.`)
       if (answer?.state !== 'yes') continue
       const absent = answer.name
       // The release may bring the class along, with its controller.
       if (rendered.resources.some(({ id }) => id.endsWith(`Class/${absent}`))) continue
-      const message = `${entry.component} would go offline, because the cluster has no class ${absent}.`
+      const message = `${ingress.component} would go offline, because the cluster has no class ${absent}.`
       return new CodedError('WINDLASS_CLASS_MISSING', message, {
         hint: 'Nothing was changed. Install its controller first, or choose a class of `kubectl get ingressclasses,gatewayclasses`.',
       })
@@ -85,7 +85,7 @@ function parentsOf({ body }: Resource): readonly { kind?: string; name: string; 
   return objectBody(body).spec?.parentRefs ?? []
 }
 
-const entriesOf = (resources: readonly Resource[]) => resources.filter(({ id }) => /\/(Ingress|Gateway)\//.test(id))
+const ingressesOf = (resources: readonly Resource[]) => resources.filter(({ id }) => /\/(Ingress|Gateway)\//.test(id))
 
 function classOf({ body }: Resource): string {
   const { kind, spec } = objectBody(body)

@@ -6,7 +6,7 @@ import { addressRule } from './address-rule.ts'
 import { backedUpDataExists, backupsCanRun } from './backup-rule.ts'
 import { buildsExist, storedCodeIsIntact } from './build-rule.ts'
 import { cacheModeRule, cachePasswordRule } from './cache-rules.ts'
-import { entryClassRule, gatewayRule, kindRule, permissionRule } from './cluster-rules.ts'
+import { gatewayRule, ingressClassRule, kindRule, permissionRule } from './cluster-rules.ts'
 import { consensusRule } from './consensus-rule.ts'
 import { difficultyForecast, difficultyRule } from './difficulty-rules.ts'
 import { networkRule, passwordRule, recipientRule } from './ethereum-rules.ts'
@@ -66,7 +66,7 @@ const targetRules: readonly ReleaseRule[] = [
   imagesExist,
   targetHasServed,
   kindRule,
-  entryClassRule,
+  ingressClassRule,
   gatewayRule,
   permissionRule,
   gatesCanLogIn,

@@ -1,4 +1,4 @@
-import type { ClientResponse } from '@windlass/target/entry-route'
+import type { ClientResponse } from '@windlass/target/ingress-route'
 import type { ProcessSet } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'
 import { expect, test } from 'vitest'

@@ -1,4 +1,4 @@
-import type { ClientResponse } from '@windlass/target/entry-route'
+import type { ClientResponse } from '@windlass/target/ingress-route'
 import { hasSpareReplica } from '@windlass/target/process-set'
 import { migratorsOf } from '../../plan/data/may-migrate.ts'
 import { readVerdicts } from '../../records/verdicts.ts'

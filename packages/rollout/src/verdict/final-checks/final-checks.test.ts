@@ -1,5 +1,5 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
-import type { ClientResponse } from '@windlass/target/entry-route'
+import type { ClientResponse } from '@windlass/target/ingress-route'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { simulatedSite } from '../../../testing/simulated-site.ts'
 import { finalChecks } from './final-checks.ts'
@@ -52,14 +52,14 @@ async function deployWithFaults(
         if (phaseOf() !== undefined) reads.push({ name, hasFailed })
         if (hasFailed) throw new Error('the read has failed')
         const result = await original(...values)
-        return method === 'entryRoutes'
+        return method === 'ingressRoutes'
           ? result.map((one: object) => intercept(one, ['askReplicas', 'backendState']))
           : result
       }
     }
     return owner
   }
-  intercept(target, ['observe', 'entryRoutes', 'callRoute', 'probeReplica', 'clientResponses'])
+  intercept(target, ['observe', 'ingressRoutes', 'callRoute', 'probeReplica', 'clientResponses'])
   intercept(target.records, ['read', 'list'])
   return { outcome: Object(await deploy(2)).verdict.outcome, reads }
 }
@@ -91,7 +91,7 @@ test('no failed read of a final check ends as verified, unless it was repeated w
   }
 })
 
-test.each(['entryRoutes', 'callRoute', 'probeReplica'])('a target without %s verifies nothing', async (method) => {
+test.each(['ingressRoutes', 'callRoute', 'probeReplica'])('a target without %s verifies nothing', async (method) => {
   const { deploy, target } = await simulatedSite(() => 200)
   Object.assign(target, { [method]: undefined })
   expect(await deploy(2)).toMatchObject({ verdict: { outcome: 'not-verified' } })

@@ -1,5 +1,5 @@
 import { followersKeepUp } from '../replicas/follower-gate.ts'
-import { routesWork } from '../requests/entry-gate.ts'
+import { routesWork } from '../requests/route-gate.ts'
 import { backupsStillWork } from './backup-check.ts'
 import { balancersRespond } from './balancer-check.ts'
 import { clientsGetNoMoreErrors } from './client-errors.ts'

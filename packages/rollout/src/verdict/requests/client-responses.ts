@@ -1,5 +1,5 @@
 import type { Unverified } from '@windlass/facts/gate-state'
-import type { ClientResponse } from '@windlass/target/entry-route'
+import type { ClientResponse } from '@windlass/target/ingress-route'
 import type { TargetContext } from '../../store/target-context.ts'
 import { type Failures, hasRisen } from '../../traffic/compare-versions.ts'
 

@@ -1,4 +1,4 @@
-import type { RouteReply } from '@windlass/target/entry-route'
+import type { RouteReply } from '@windlass/target/ingress-route'
 import { describe, expect, test } from 'vitest'
 import { type ApiCall, simulatedMachine } from '../../../testing/simulated-machine.ts'
 import { type SiteState, simulatedSite } from '../../../testing/simulated-site.ts'

@@ -73,12 +73,12 @@ export function awaitsCertificate(asked: AskedRoute, before: AskedRoute | undefi
 /** Returns the fault of a route that a change has broken. */
 export function faultOf(course: RouteCourse, reach: ChangeReach): Fault | undefined {
   const { before, last, wasBroken, isAffected } = course
-  const isOfEntry = hasBrokenEntry(course, reach)
+  const isOfIngress = hasBrokenIngress(course, reach)
   const judged = before && works(before) && reach.isDeletion ? { ...course, last: afterSuccess(last) } : course
-  if (!isOfEntry && !(isAffected && hasLastingRegression(judged))) return undefined
+  if (!isOfIngress && !(isAffected && hasLastingRegression(judged))) return undefined
   return {
-    kind: faultKindOf(last, isOfEntry),
-    component: isOfEntry ? last.component : (last.backends[0] ?? last.component),
+    kind: faultKindOf(last, isOfIngress),
+    component: isOfIngress ? last.component : (last.backends[0] ?? last.component),
     service: last.state === 'fails' ? undefined : serviceOf(last),
     failedBefore: wasBroken,
     followsDeletion: reach.isDeletion,
@@ -100,9 +100,9 @@ export function hasFailedCaller(
   )
 }
 
-function faultKindOf({ route, status, state }: AskedRoute, isOfEntry: boolean): FaultKind {
+function faultKindOf({ route, status, state }: AskedRoute, isOfIngress: boolean): FaultKind {
   // The route of a chart is one of its objects, which may include nodes or databases.
-  if (isOfEntry) return route?.isAdopted ? 'check' : 'ingress'
+  if (isOfIngress) return route?.isAdopted ? 'check' : 'ingress'
   if (status === 503) return 'unavailable'
   return state === 'hangs' ? 'silent' : 'check'
 }
@@ -134,7 +134,7 @@ export function resultOfRoute(asked: AskedRoute): CheckResult {
 }
 
 /** Whether a release has made the ingress itself fail a route. */
-function hasBrokenEntry({ before, last, afterwards }: RouteCourse, reach: ChangeReach): boolean {
+function hasBrokenIngress({ before, last, afterwards }: RouteCourse, reach: ChangeReach): boolean {
   if (!reach.touches(last)) return false
   // A backend without a probe may still be starting, or migrating its data.
   if (reach.unprobed(last).some((name) => last.backends.includes(name))) return false
@@ -163,7 +163,7 @@ function isFault(asked: AskedRoute, before: AskedRoute | undefined): boolean {
   // The old version need not pass a check that was written for the new one.
   if (faultStatuses.includes(status)) return hasReachedApplication(before) && (before.status ?? 0) < 500
   if (state === 'fails' || asked.missingScript) return works(before)
-  if (state === 'hangs' && asked.isHeldByEntry) return false
+  if (state === 'hangs' && asked.isHeldByIngress) return false
   return state !== 'regressed' && check?.isBuiltIn === false && works(before)
 }
 

@@ -1,4 +1,4 @@
-import type { RouteReply } from '@windlass/target/entry-route'
+import type { RouteReply } from '@windlass/target/ingress-route'
 import { withCondition } from '@windlass/target/observation'
 import { expect, test } from 'vitest'
 import { goodBody, simulatedResource } from '../../../testing/simulated-body.ts'

@@ -37,8 +37,14 @@ export function stageOfJobs(deploy: StagedDeploy, waiting: readonly string[]): J
   }
 }
 
+/** Whatever is held takes along what waits for it, and its own migrations and smoke tests, unless an open job needs one of those. */
 function heldWith({ wanted, open }: StagedDeploy, waiting: readonly string[]): ReadonlySet<string> {
-  return withTheirJobs(wanted, [...waiting, ...open.flatMap((job) => waitingFor(wanted, job))], open)
+  const isNeeded = (job: string) => open.some((one) => withDependants(wanted, job).has(one))
+  const takenAlong = (name: string) => [
+    ...dependantsOf(wanted, name),
+    ...jobsAround(wanted, name).filter((job) => !isNeeded(job)),
+  ]
+  return reachable([...waiting, ...open.flatMap((job) => waitingFor(wanted, job))], takenAlong)
 }
 
 /**
@@ -48,26 +54,28 @@ function heldWith({ wanted, open }: StagedDeploy, waiting: readonly string[]): R
 function waitingFor(stack: Stack, job: string): readonly string[] {
   const settings = stack.components[job]
   if (settings?.kind === 'job' && settings.before.length > 0) return []
-  return [...withDependants(stack, [job])].filter((name) => name !== job)
+  return [...withDependants(stack, job)].filter((name) => name !== job)
 }
 
-/** Components that wait for the `open` jobs take their migrations and smoke tests along, unless an open job needs one of those. */
-function withTheirJobs(stack: Stack, names: readonly string[], open: readonly string[]): ReadonlySet<string> {
-  const held = withDependants(stack, names)
-  const jobs = Object.entries(stack.components).flatMap(([name, job]) => {
-    if (job.kind !== 'job' || held.has(name) || ![...job.before, ...job.after].some((one) => held.has(one))) return []
-    return open.some((one) => withDependants(stack, [name]).has(one)) ? [] : name
-  })
-  return jobs.length === 0 ? held : withTheirJobs(stack, [...held, ...jobs], open)
+function withDependants(stack: Stack, name: string): ReadonlySet<string> {
+  return reachable([name], (one) => dependantsOf(stack, one))
 }
 
-/** These components, and all that wait for one of them. */
-function withDependants({ components }: Stack, names: readonly string[]): ReadonlySet<string> {
-  const found = new Set(names)
-  for (const name of found)
-    for (const [other, component] of Object.entries(components)) {
-      const isAfter = components[name]?.kind === 'job' && components[name].before.includes(other)
-      if (isAfter || component.needs.includes(name)) found.add(other)
-    }
+/** Lists the components that wait for this one directly. */
+function dependantsOf({ components }: Stack, name: string): readonly string[] {
+  const following = components[name]?.kind === 'job' ? components[name].before : []
+  return Object.keys(components).filter((other) => following.includes(other) || components[other]?.needs.includes(name))
+}
+
+/** Lists the jobs that run before or after a component. */
+function jobsAround({ components }: Stack, name: string): readonly string[] {
+  return Object.entries(components).flatMap(([other, job]) =>
+    job.kind === 'job' && [...job.before, ...job.after].includes(name) ? other : [],
+  )
+}
+
+function reachable(first: readonly string[], next: (name: string) => readonly string[]): ReadonlySet<string> {
+  const found = new Set(first)
+  for (const name of found) for (const other of next(name)) found.add(other)
   return found
 }

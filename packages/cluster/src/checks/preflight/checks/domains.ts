@@ -11,8 +11,8 @@ export async function checkDomains(
   { resources }: Pick<Rendered, 'resources'>,
   find: (host: string) => Promise<FoundHost>,
 ): Promise<CheckResult> {
-  const entries = bodiesOf<Entry>({ resources }, 'Ingress', 'Gateway')
-  const named = entries.flatMap(({ spec: { rules = [], listeners = [] } = {} }) => [
+  const ingresses = bodiesOf<IngressOrGateway>({ resources }, 'Ingress', 'Gateway')
+  const named = ingresses.flatMap(({ spec: { rules = [], listeners = [] } = {} }) => [
     ...rules.map(({ host }) => host),
     ...listeners.map(({ hostname }) => hostname),
   ])
@@ -29,7 +29,7 @@ export async function checkDomains(
   return checkOf('domains', findings.flat(), passed)
 }
 
-interface Entry {
+interface IngressOrGateway {
   readonly spec?: {
     readonly rules?: readonly { readonly host?: string }[]
     readonly listeners?: readonly { readonly hostname?: string }[]

@@ -1,7 +1,7 @@
 import type { CallReply, CallRequest } from '@windlass/interfaces/caller'
 
 /** A route of an ingress as the target runs it now. */
-export interface EntryRoute {
+export interface IngressRoute {
   /** The id of the resource that serves the route. */
   readonly resource: string
   readonly host: string
@@ -15,7 +15,7 @@ export interface EntryRoute {
   readonly service?: string | undefined
   readonly servicePort?: string | number | undefined
   /** The adopted route to another Service that gets these requests if the controller drops this route. */
-  readonly broaderRoute?: Pick<EntryRoute, 'path' | 'askReplicas'> | undefined
+  readonly broaderRoute?: Pick<IngressRoute, 'path' | 'askReplicas'> | undefined
   /** The ingress listens here. There is no address until a controller has reported one. */
   readonly address: { readonly host: string; readonly port: number } | undefined
   /** Whether the ingress runs on this machine, so that neither a network nor a slow controller can be to blame. */
@@ -39,7 +39,7 @@ export interface EntryRoute {
 }
 
 /** The part of a route that a client needs to connect. */
-export type RouteEndpoint = Pick<EntryRoute, 'host' | 'address' | 'isSecure' | 'isLocal'>
+export type RouteEndpoint = Pick<IngressRoute, 'host' | 'address' | 'isSecure' | 'isLocal'>
 
 export type BackendState =
   | { readonly kind: 'present' | 'scaled-to-zero' }
@@ -97,7 +97,7 @@ export function coversPath(prefix: string, path: string): boolean {
 }
 
 /** Finds the route that serves a URL. A cloud's load balancer may serve HTTPS for a route that has no TLS settings. */
-export function routeOfUrl(routes: readonly EntryRoute[], url: URL): EntryRoute | undefined {
+export function routeOfUrl(routes: readonly IngressRoute[], url: URL): IngressRoute | undefined {
   const [route] = routes
     .filter(({ host, path }) => servedName(host) === url.hostname && coversPath(path, url.pathname))
     .filter(({ address }) => url.port === '' || Number(url.port) === address?.port)
@@ -128,7 +128,7 @@ export function coversHost(pattern: string, host: string): boolean {
   return ['', host, host.replace(/^[^.]+/, '*')].includes(pattern)
 }
 
-type RouteAddress = Pick<EntryRoute, 'host' | 'path'>
+type RouteAddress = Pick<IngressRoute, 'host' | 'path'>
 
 /** Whether a route has the address of an old one, or includes that address and sends its requests to the same backend. */
 export function replacesRoute(route: RouteAddress, old: RouteAddress, keepsBackend: boolean): boolean {

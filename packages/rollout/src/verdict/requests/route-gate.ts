@@ -1,7 +1,7 @@
 import { mayFail } from '@windlass/errors/may-fail'
 import { isRouteObject } from '@windlass/target/object-traits'
 import type { Fault } from '../../decision/fault.ts'
-import { unverifiedHiddenEntries } from '../../plan/resource/hidden-resources.ts'
+import { unverifiedHiddenIngresses } from '../../plan/resource/hidden-resources.ts'
 import { askOnce, askWithRetries } from '../../routes/ask-routes.ts'
 import { failsOften, furtherSamplingMs } from '../../routes/frequent-failures.ts'
 import { checkedBalancers } from '../../routes/load-balancers.ts'
@@ -63,12 +63,12 @@ const quickRounds = { count: 8, ms: 100 }
 /** Tests the routes and checks of a stack as a client: before a plan, while it runs, and afterwards. */
 export const routesWork: FinalCheck = {
   subject: 'the routes and checks',
-  appliesTo: (run) => (hasRequests(run) && (hasGates(run) || reachOf(run).changesService)) || mayDropEntry(run),
+  appliesTo: (run) => (hasRequests(run) && (hasGates(run) || reachOf(run).changesService)) || mayDropIngress(run),
   async start(run, running) {
     const planEnded = new AbortController()
     const startedMs = run.measuredUntilMs ?? run.clock.nowMs()
     const before = await askRoutesBefore(run, planEnded.signal)
-    return new EntryGate(run, before, { ...running, planEnded }).start(startedMs)
+    return new RouteGate(run, before, { ...running, planEnded }).start(startedMs)
   },
 }
 
@@ -76,13 +76,13 @@ function hasRequests(run: VerifiedRun): boolean {
   return hasTestRequests(run.plan.rendered, descriptionOf(run)) || serviceRequestsOf(run).length > 0
 }
 
-function mayDropEntry({ target, stage, plan, before }: VerifiedRun): boolean {
-  if (stage !== 'release' || target.entryRoutes === undefined) return false
+function mayDropIngress({ target, stage, plan, before }: VerifiedRun): boolean {
+  if (stage !== 'release' || target.ingressRoutes === undefined) return false
   const stays = (component: string) => plan.rendered.resources.some((one) => one.component === component)
   return before.resources.some(({ id, component }) => isRouteObject(id) || !stays(component))
 }
 
-class EntryGate implements StartedCheck {
+class RouteGate implements StartedCheck {
   readonly #run: VerifiedRun
   readonly #samples: Samples
   readonly #planEnded: AbortController
@@ -154,13 +154,13 @@ class EntryGate implements StartedCheck {
     const { target, plan, before } = this.#run
     this.#planEnded.abort()
     if (!hasGates(this.#run)) return [{ state: 'not-applicable' }]
-    if (hasIngress(plan.rendered) && !(target.entryRoutes && target.callRoute))
+    if (hasIngress(plan.rendered) && !(target.ingressRoutes && target.callRoute))
       return [couldNotCheck(routesWork.subject, 'this target cannot send requests through its ingress')]
     const courses = await this.#settle()
     this.#courses = courses
     this.#samples.keepOnly(courses.map(({ last }) => last.id))
     this.#results = courses.flatMap((course) => this.#judge(course))
-    return [...this.#results, ...passedUnless(unverifiedHiddenEntries(before, plan.rendered.resources))]
+    return [...this.#results, ...passedUnless(unverifiedHiddenIngresses(before, plan.rendered.resources))]
   }
 
   /** The results of a change that is undone are not stored, because its rollback must compare with what worked before it. */

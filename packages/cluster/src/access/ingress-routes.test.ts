@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { resemblesOwnError } from './entry-routes.ts'
+import { resemblesOwnError } from './ingress-routes.ts'
 
 test.each([
   [503, '', true],

@@ -1,4 +1,4 @@
-import type { EntryRoute, RouteReply } from '@windlass/target/entry-route'
+import type { IngressRoute, RouteReply } from '@windlass/target/ingress-route'
 import type { Observation } from '@windlass/target/observation'
 import { expect, test } from 'vitest'
 import { goodBody } from '../../../testing/simulated-body.ts'
@@ -15,10 +15,10 @@ const ingress = 'networking.k8s.io/v1/Ingress/entry'
 const answer = (status: number): RouteReply => ({ kind: 'answer', status, body: '' })
 
 /** Deploys an application behind the entry of a cluster. `replyOf` gets the version that is applied. */
-async function behindEntry(replyOf: (version: number) => RouteReply, differences: Partial<EntryRoute> = {}) {
+async function behindTheIngress(replyOf: (version: number) => RouteReply, differences: Partial<IngressRoute> = {}) {
   const { target, clock, deploy } = simulate()
   const health = () => healthOf({ target, clock, signal: new AbortController().signal })
-  const route: EntryRoute = {
+  const route: IngressRoute = {
     resource: ingress,
     host: 'shop.test',
     path: '/',
@@ -43,14 +43,14 @@ async function behindEntry(replyOf: (version: number) => RouteReply, differences
     } as const
     return { resources: [...resources, entry], workloads }
   }
-  const callRoute = async (_route: EntryRoute, _request: unknown, { signal }: { signal: AbortSignal }) => {
+  const callRoute = async (_route: IngressRoute, _request: unknown, { signal }: { signal: AbortSignal }) => {
     const app = (await target.observe({ signal })).resources.find(({ component }) => component === 'app')
     return replyOf(releaseOf(1).resources.some(({ digest }) => digest === app?.digest) ? 1 : 2)
   }
-  Object.assign(target, { entryRoutes: async () => [route], callRoute })
+  Object.assign(target, { ingressRoutes: async () => [route], callRoute })
   return {
     first: await deploy(releaseOf(1)),
-    upgrade: (entryDigest?: string) => deploy(releaseOf(2, entryDigest)),
+    upgrade: (ingressDigest?: string) => deploy(releaseOf(2, ingressDigest)),
     deploy,
     releaseOf,
     health,
@@ -63,7 +63,7 @@ async function behindEntry(replyOf: (version: number) => RouteReply, differences
 const noCertificate: RouteReply = { kind: 'no-certificate', detail: 'every handshake fails' }
 const refused = async () => ({ text: 'NXDOMAIN', isPending: false })
 
-test.each<[string, string, string, RouteReply, Partial<EntryRoute>]>([
+test.each<[string, string, string, RouteReply, Partial<IngressRoute>]>([
   ['the 401 of the application', 'verified', 'healthy', answer(401), {}],
   [
     'the 404 of the application',
@@ -87,14 +87,14 @@ test.each<[string, string, string, RouteReply, Partial<EntryRoute>]>([
   ['an ordered certificate', 'not-verified', 'unknown', noCertificate, {}],
   ['a refused certificate', 'not-verified', 'unhealthy', noCertificate, { issuerError: refused }],
 ])('with %s, a first release is %s and %s', async (_, outcome, state, reply, differences) => {
-  const { first, health } = await behindEntry(() => reply, differences)
+  const { first, health } = await behindTheIngress(() => reply, differences)
   expect(first).toMatchObject({ state: 'deployed', verdict: { outcome } })
   expect(await health()).toMatchObject({ state })
 })
 
 test('a slow error of the application does not count as one of the entry', async () => {
   let status = 200
-  const { clock, health } = await behindEntry(() => answer(status), {
+  const { clock, health } = await behindTheIngress(() => answer(status), {
     askReplicas: (_, signal) => clock.sleep({ ms: 6_000, signal }).then(() => [{ status, body: '' }]),
   })
   status = 502
@@ -102,7 +102,7 @@ test('a slow error of the application does not count as one of the entry', async
 })
 
 test('a release that breaks a route is rolled back', async () => {
-  const { upgrade, health } = await behindEntry((version) => answer(version === 1 ? 200 : 502))
+  const { upgrade, health } = await behindTheIngress((version) => answer(version === 1 ? 200 : 502))
   expect(await upgrade()).toMatchObject({ state: 'rolled-back', verdict: { cause: { component: 'entry' } } })
   expect(await health()).toMatchObject({ state: 'healthy' })
 })
@@ -112,7 +112,7 @@ test.each([
   [504, 'deployed'],
 ])('a backend that answers %i for 45 s is %s', async (status, state) => {
   let sinceMs: number | undefined
-  const { upgrade, clock } = await behindEntry((version) => {
+  const { upgrade, clock } = await behindTheIngress((version) => {
     if (version === 1) return answer(200)
     sinceMs ??= clock.nowMs()
     return answer(clock.nowMs() - sinceMs < 45_000 ? status : 200)
@@ -121,7 +121,7 @@ test.each([
 })
 
 test('a route that was broken before rolls nothing back, not even through a workflow', async () => {
-  const { upgrade, health } = await behindEntry(() => answer(502))
+  const { upgrade, health } = await behindTheIngress(() => answer(502))
   expect(await upgrade()).toMatchObject({ state: 'deployed', verdict: { outcome: 'not-verified' } })
   expect(await health()).toMatchObject({ state: 'unhealthy', reasons: [{ isExternal: true }] })
 })
@@ -132,7 +132,7 @@ test.each([
   ['not-verified', 'unhealthy', answer(200)],
   ['verified', 'healthy', silence],
 ])('a release whose route hangs is %s and %s after %j', async (outcome, state, before) => {
-  const { upgrade, health } = await behindEntry((version) => (version === 1 ? before : silence), {
+  const { upgrade, health } = await behindTheIngress((version) => (version === 1 ? before : silence), {
     askReplicas: () => new Promise(() => {}),
   })
   expect(await upgrade()).toMatchObject({ state: 'deployed', verdict: { outcome } })
@@ -140,14 +140,14 @@ test.each([
 })
 
 test('a route that has never answered is not verified if its replicas do', async () => {
-  const { first, health } = await behindEntry(() => silence)
+  const { first, health } = await behindTheIngress(() => silence)
   expect(first).toMatchObject({ state: 'deployed', verdict: { outcome: 'not-verified' } })
   expect(await health()).toMatchObject({ state: 'unhealthy' })
 })
 
 test('a route that begins to hang later is unhealthy, but no release is to blame', async () => {
   let reply = answer(200)
-  const { upgrade, health } = await behindEntry(() => reply)
+  const { upgrade, health } = await behindTheIngress(() => reply)
   reply = silence
   expect(await upgrade()).toMatchObject({ state: 'deployed', verdict: { outcome: 'not-verified' } })
   expect(await health()).toMatchObject({ state: 'unhealthy', reasons: [{ isExternal: true }] })
@@ -156,20 +156,20 @@ test('a route that begins to hang later is unhealthy, but no release is to blame
 test.each([
   ['rolled-back', 'changed entry'],
   ['deployed', 'entry'],
-])('a release is %s if the %s loses its certificate', async (state, entryDigest) => {
+])('a release is %s if the %s loses its certificate', async (state, ingressDigest) => {
   const replyOf = (version: number) => (version === 1 ? answer(200) : noCertificate)
-  const { upgrade } = await behindEntry(replyOf, { isLocal: true, issuerError: refused })
-  expect(await upgrade(entryDigest)).toMatchObject({ state })
+  const { upgrade } = await behindTheIngress(replyOf, { isLocal: true, issuerError: refused })
+  expect(await upgrade(ingressDigest)).toMatchObject({ state })
 })
 
 test('a first deploy waits for a certificate that arrives soon', async () => {
   let requests = 0
-  const { first } = await behindEntry(() => (requests++ < 20 ? noCertificate : answer(200)))
+  const { first } = await behindTheIngress(() => (requests++ < 20 ? noCertificate : answer(200)))
   expect(first).toMatchObject({ verdict: { outcome: 'verified' } })
 })
 
 test('a rollback does not hold a late certificate against its destination', async () => {
-  const { target, first } = await behindEntry(() => noCertificate)
+  const { target, first } = await behindTheIngress(() => noCertificate)
   expect(first).toMatchObject({ verdict: { unverified: [{ kind: 'route' }] } })
   const stored = { records: target.records, signal: new AbortController().signal }
   const { releases } = await readHistory(stored)
@@ -179,14 +179,14 @@ test('a rollback does not hold a late certificate against its destination', asyn
 
 test('a deploy with nothing to do no longer doubts a certificate that has arrived', async () => {
   let reply: RouteReply = noCertificate
-  const { upgrade } = await behindEntry(() => reply)
+  const { upgrade } = await behindTheIngress(() => reply)
   expect(await upgrade()).toMatchObject({ state: 'deployed', verdict: { outcome: 'not-verified' } })
   reply = answer(200)
   expect(await upgrade()).toMatchObject({ state: 'unchanged', verdict: { outcome: 'verified' } })
 })
 
 test('an entry that the account may not list is not verified, and cannot be changed', async () => {
-  const { target, upgrade } = await behindEntry(() => answer(200))
+  const { target, upgrade } = await behindTheIngress(() => answer(200))
   const observe = target.observe.bind(target)
   target.observe = async (options) => {
     const { resources, ...observation } = await observe(options)
@@ -203,34 +203,34 @@ test('an entry that the account may not list is not verified, and cannot be chan
 
 const missingPort = async () => ({ kind: 'missing', reason: 'the Service shop has no port 8' }) as const
 
-test.each<[string, RouteReply, Partial<EntryRoute>]>([
+test.each<[string, RouteReply, Partial<IngressRoute>]>([
   ['no controller and no pod', answer(200), { address: undefined, askReplicas: async () => [] }],
   ['an absent class', answer(404), { absentClass: 'nobody' }],
   ['a backend that speaks no HTTP', answer(502), {}],
   ['the default certificate', noCertificate, {}],
   ['a fixed response instead of a backend', answer(200), { backendState: missingPort }],
 ])('an adopted route that never worked, with %s, is reported and raises no alarm', async (_, reply, differences) => {
-  const { upgrade, health } = await behindEntry(() => reply, { isAdopted: true, ...differences })
+  const { upgrade, health } = await behindTheIngress(() => reply, { isAdopted: true, ...differences })
   const testRequests = { notes: [expect.stringContaining('never seen to work')] }
   expect(await upgrade()).toMatchObject({ verdict: { outcome: 'verified', testRequests } })
   expect(await health()).toMatchObject({ state: 'healthy' })
 })
 
 /** Deploys a working adopted route, whose next version has this status and this state of its backend. */
-function beforeLosingBackend(status: number, { backendState, ...differences }: Partial<EntryRoute>) {
+function beforeLosingBackend(status: number, { backendState, ...differences }: Partial<IngressRoute>) {
   let isUpgraded = false
   const replyOf = (version: number) => {
     isUpgraded = version === 2
     return answer(isUpgraded ? status : 200)
   }
-  return behindEntry(replyOf, {
+  return behindTheIngress(replyOf, {
     ...differences,
     isAdopted: true,
     backendState: async (signal) => (isUpgraded && backendState ? backendState(signal) : { kind: 'present' }),
   })
 }
 
-test.each<[string, string, number, Partial<EntryRoute>]>([
+test.each<[string, string, number, Partial<IngressRoute>]>([
   ['an error of the entry', 'rolled-back', 502, {}],
   ['an error of the application', 'rolled-back', 500, {}],
   ['a missing port', 'rolled-back', 404, { backendState: missingPort, askReplicas: async () => [] }],
@@ -255,14 +255,14 @@ test.each([
 ])('a release after which %d requests to a working route get no connection is %s', async (count, outcome) => {
   let left = count
   const lost: RouteReply = { kind: 'unreachable', detail: 'no connection' }
-  const { upgrade } = await behindEntry((version) => (version === 2 && left-- > 0 ? lost : answer(200)))
+  const { upgrade } = await behindTheIngress((version) => (version === 2 && left-- > 0 ? lost : answer(200)))
   expect(await upgrade()).toMatchObject({ state: 'deployed', verdict: { outcome } })
 })
 
 test('an adopted route that only redirects needs no backend, wherever it is seen from', async () => {
   let reply = answer(301)
   const route = { isAdopted: true, backendState: missingPort, askReplicas: async () => [] }
-  const { upgrade, health } = await behindEntry(() => reply, route)
+  const { upgrade, health } = await behindTheIngress(() => reply, route)
   expect(await upgrade()).toMatchObject({ verdict: { outcome: 'verified' } })
   expect(await health()).toMatchObject({ state: 'healthy' })
   reply = { kind: 'unreachable', detail: 'no connection' }
@@ -271,7 +271,7 @@ test('an adopted route that only redirects needs no backend, wherever it is seen
 
 test('an adopted route that worked without TLS is not verified until it has its certificate', async () => {
   let reply = answer(200)
-  const { upgrade, health, route } = await behindEntry(() => reply, { isAdopted: true, isSecure: false })
+  const { upgrade, health, route } = await behindTheIngress(() => reply, { isAdopted: true, isSecure: false })
   Object.assign(route, { isSecure: true, issuerError: refused })
   reply = noCertificate
   expect(await upgrade()).toMatchObject({ verdict: { outcome: 'not-verified' } })
@@ -290,7 +290,7 @@ test.each([503, 200])(
 )
 
 test('the time without a certificate counts as an outage of a route that worked', async () => {
-  const { upgrade } = await behindEntry((version) => (version === 1 ? answer(200) : noCertificate), {
+  const { upgrade } = await behindTheIngress((version) => (version === 1 ? answer(200) : noCertificate), {
     certificateSecret: 'misspelt',
   })
   const testRequests = { outages: [{ route: 'https://shop.test/' }] }
@@ -300,18 +300,18 @@ test('the time without a certificate counts as an outage of a route that worked'
 /** Deploys a route whose next version has no TLS. Five seconds after that is first seen, HTTPS gets `secure`. */
 async function beforeDroppingTls(
   { plain, secure }: Record<'plain' | 'secure', RouteReply>,
-  differences: Partial<EntryRoute>,
+  differences: Partial<IngressRoute>,
 ) {
-  const site = await behindEntry(() => answer(200), differences)
+  const site = await behindTheIngress(() => answer(200), differences)
   const { target, clock, route } = site
   let droppedAtMs = Number.POSITIVE_INFINITY
   Object.assign(target, {
-    async entryRoutes({ resources }: Observation) {
+    async ingressRoutes({ resources }: Observation) {
       const isSecure = resources.find(({ id }) => id === ingress)?.digest === 'entry'
       droppedAtMs = isSecure ? Number.POSITIVE_INFINITY : Math.min(droppedAtMs, clock.nowMs())
       return [{ ...route, isSecure }]
     },
-    async callRoute({ isSecure }: EntryRoute) {
+    async callRoute({ isSecure }: IngressRoute) {
       if (!isSecure) return plain
       return clock.nowMs() - droppedAtMs < 5_000 ? answer(200) : secure
     },
@@ -326,7 +326,7 @@ const notVerifiedTls = {
   },
 }
 
-test.each<[string, RouteReply, RouteReply, Partial<EntryRoute>]>([
+test.each<[string, RouteReply, RouteReply, Partial<IngressRoute>]>([
   ['no certificate', answer(200), noCertificate, { isAdopted: true }],
   ['no certificate, nor a route for HTTP', answer(404), noCertificate, { isAdopted: true }],
   ['a 404', answer(200), answer(404), {}],
@@ -378,7 +378,7 @@ test.each([
   let goneAtMs = Number.POSITIVE_INFINITY
   const isLost = (): boolean => Number.isFinite(goneAtMs) && use === 'needed' && clock.nowMs() - goneAtMs >= 3_000
   const route = { isAdopted: true, certificateSecret: 'tls' }
-  const { deploy, releaseOf, target, clock } = await behindEntry(
+  const { deploy, releaseOf, target, clock } = await behindTheIngress(
     (): RouteReply => (isLost() ? noCertificate : answer(200)),
     route,
   )
@@ -419,10 +419,10 @@ test.each([
 ])(
   'a plain route that got %i with the certificate of its host is judged by that once it is gone',
   async (status, result) => {
-    const { upgrade, target, route } = await behindEntry(() => answer(200), { isAdopted: true, isSecure: false })
+    const { upgrade, target, route } = await behindTheIngress(() => answer(200), { isAdopted: true, isSecure: false })
     Object.assign(route, { mayShareTls: true })
     let secure = answer(status)
-    Object.assign(target, { callRoute: async ({ isSecure }: EntryRoute) => (isSecure ? secure : answer(200)) })
+    Object.assign(target, { callRoute: async ({ isSecure }: IngressRoute) => (isSecure ? secure : answer(200)) })
     expect(await upgrade()).toMatchObject({ verdict: { outcome: 'verified' } })
     secure = answer(502)
     expect(await upgrade('stray error')).toMatchObject({ verdict: { outcome: 'verified' } })
@@ -432,7 +432,7 @@ test.each([
 )
 
 test('an adopted route that has lost its certificate is not said to wait for one', async () => {
-  const { upgrade, health } = await behindEntry((version) => (version === 1 ? answer(200) : noCertificate), {
+  const { upgrade, health } = await behindTheIngress((version) => (version === 1 ? answer(200) : noCertificate), {
     isAdopted: true,
   })
   expect(await upgrade('changed')).toMatchObject({
@@ -444,7 +444,7 @@ test('an adopted route that has lost its certificate is not said to wait for one
 })
 
 test('a release that repairs a certificate waits until the controller has loaded it', async () => {
-  const { upgrade, target, clock } = await behindEntry(() => noCertificate, { certificateSecret: 'tls' })
+  const { upgrade, target, clock } = await behindTheIngress(() => noCertificate, { certificateSecret: 'tls' })
   let loadedAtMs = Number.POSITIVE_INFINITY
   const { apply } = target
   Object.assign(target, {
@@ -465,7 +465,7 @@ test.each<[string, string, string, Record<string, string>]>([
   ['one that its backend gives without the prefix', 'deployed', 'frontend', { '/api': 'api', '/': 'frontend' }],
   ['a backend that cannot be queried', 'deployed', 'frontend', {}],
 ])('a release that leaves a route below another with %s is %s', async (_, state, body, direct) => {
-  const { upgrade } = await behindEntry(
+  const { upgrade } = await behindTheIngress(
     (version) => ({ kind: 'answer', status: 200, body: version === 1 ? 'api' : body }),
     {
       path: '/api',

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { CodedError } from '@windlass/errors/coded-error'
 import { mayFail } from '@windlass/errors/may-fail'
-import { entryAdminSocket, reloadsConfig } from '@windlass/target/process-set'
+import { ingressAdminSocket, reloadsConfig } from '@windlass/target/process-set'
 import { withAdditions } from '../state/caddy/written-config.ts'
 import { readDesiredSet } from '../state/desired-set.ts'
 import { wantApplied, wantReplaced } from '../state/want.ts'
@@ -17,7 +17,7 @@ const { request } = process.getBuiltinModule('node:http')
  * Gives a running Caddy its new configuration without a restart. Its replica keeps the old digest meanwhile, so the next command
  * repeats what a killed one has begun. Throws `LOCAL_ENTRY_REFUSED` if Caddy rejects the configuration, and keeps the former one.
  */
-export async function reloadEntry(change: Parameters<typeof wantApplied>[0], signal: AbortSignal): Promise<void> {
+export async function reloadIngress(change: Parameters<typeof wantApplied>[0], signal: AbortSignal): Promise<void> {
   const { home, resource, set } = change
   const [next] = change.applied
   const running = reloadsConfig(set) ? readDesiredSet(home, resource.id)?.replicas[0] : undefined
@@ -41,8 +41,8 @@ const loadMs = 30_000
 async function load(dataDirectory: string, config: unknown, signal: AbortSignal) {
   // The path of a socket has about 100 characters at most.
   using directory = mkdtempDisposableSync(join(tmpdir(), 'windlass-'))
-  const socketPath = join(directory.path, entryAdminSocket)
-  symlinkSync(join(dataDirectory, entryAdminSocket), socketPath)
+  const socketPath = join(directory.path, ingressAdminSocket)
+  symlinkSync(join(dataDirectory, ingressAdminSocket), socketPath)
   const sent = request({
     socketPath,
     method: 'POST',

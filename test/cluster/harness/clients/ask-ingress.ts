@@ -13,7 +13,7 @@ export async function entryAddress(namespace: string): Promise<string> {
 }
 
 /** Sends JSON to the entry of a stack, like a client outside the cluster, and returns the response. */
-export async function askEntry(options: {
+export async function askIngress(options: {
   readonly address: string
   readonly host: string
   readonly path: string
@@ -35,7 +35,7 @@ export async function askEntryUntilThere(options: {
   readonly body: unknown
 }): Promise<unknown> {
   const { namespace, ...asked } = options
-  const ask = async () => askEntry({ address: await entryAddress(namespace), ...asked })
+  const ask = async () => askIngress({ address: await entryAddress(namespace), ...asked })
   await expect.poll(async () => (await ask()).status).toBe(200)
   return JSON.parse((await ask()).body)
 }

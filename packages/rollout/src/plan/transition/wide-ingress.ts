@@ -28,7 +28,7 @@ type RoutedPorts = Readonly<Record<'before' | 'after', readonly number[]>>
  *
  * It dials only the ports of ready replicas, because Caddy 2.6 loses the body of a request that it retries.
  */
-export function wideEntry(context: PlanContext, applied: Resource, desired: Resource): Resource | undefined {
+export function wideIngress(context: PlanContext, applied: Resource, desired: Resource): Resource | undefined {
   if (!reloadsConfig(applied.body)) return undefined
   const services = context.rendered.resources.map((resource) => ({
     resource,

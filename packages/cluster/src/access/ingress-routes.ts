@@ -1,12 +1,12 @@
 import type { SafetyAnswer } from '@windlass/interfaces/safety-answer'
 import {
   coversPath,
-  type EntryRoute,
+  type IngressRoute,
   type IssuerError,
   type RouteAnswer,
   servedName,
   withoutPrefix,
-} from '@windlass/target/entry-route'
+} from '@windlass/target/ingress-route'
 import { isMadeByWindlass } from '@windlass/target/object-traits'
 import type { Observation } from '@windlass/target/observation'
 import { objectBody } from '@windlass/target/resource-body'
@@ -27,14 +27,16 @@ import { askBackend, backendState, type CallingScope } from './route-backends.ts
 const ingressApi = 'networking.k8s.io/v1'
 const gatewayApi = 'gateway.networking.k8s.io/v1'
 
-interface FoundRoute extends DeclaredRoute, Pick<EntryRoute, 'resource' | 'absentClass' | 'isAdopted' | 'whyUnseen'> {}
+interface FoundRoute
+  extends DeclaredRoute,
+    Pick<IngressRoute, 'resource' | 'absentClass' | 'isAdopted' | 'whyUnseen'> {}
 
 /** Lists the routes of the stack's Ingresses and HTTPRoutes. */
-export async function entryRoutes(
+export async function ingressRoutes(
   scope: CallingScope,
   { resources }: Observation,
   signal: AbortSignal,
-): Promise<readonly EntryRoute[]> {
+): Promise<readonly IngressRoute[]> {
   const ofKind = (kind: string) => resources.filter(({ id }) => id.includes(`/${kind}/`))
   const componentsOf = (id: string) => resources.filter((one) => one.id === id).map(({ component }) => component)
   const [ofIngresses, ofGateways] = await Promise.all([
@@ -45,7 +47,7 @@ export async function entryRoutes(
   const hasIssuer = ({ resource, tlsSecret }: FoundRoute) =>
     found.some((one) => one.namesIssuer && one.tlsSecret === tlsSecret) ||
     ofKind('Certificate').some(({ component }) => componentsOf(resource).includes(component))
-  const routes = withoutPlainTwins(found).map((one): EntryRoute => {
+  const routes = withoutPlainTwins(found).map((one): IngressRoute => {
     const { backend, tlsSecret, stripsPrefix, namesIssuer: _, ...route } = one
     return {
       ...route,
@@ -68,7 +70,7 @@ export async function entryRoutes(
   return routes.map((route) => ({ ...route, broaderRoute: broaderRouteOf(route, routes) }))
 }
 
-function broaderRouteOf(route: EntryRoute, routes: readonly EntryRoute[]): EntryRoute | undefined {
+function broaderRouteOf(route: IngressRoute, routes: readonly IngressRoute[]): IngressRoute | undefined {
   const [closest] = routes
     .filter(({ host, path }) => host === route.host && coversPath(path, route.path) && !coversPath(route.path, path))
     .toSorted((one, other) => other.path.length - one.path.length)

@@ -10,7 +10,7 @@ const inFlightMs = 500
  * Waits for the requests that Caddy has already sent to a replica, which it now passes over. Most programs drop them at the stop
  * signal, and Caddy does not repeat a POST.
  */
-export async function leaveEntry(home: Home, id: string): Promise<void> {
+export async function leaveIngress(home: Home, id: string): Promise<void> {
   const sets = ifReadable(() => readDesiredSets(home)) ?? []
   // The status still has the replicas that a smaller set no longer wants.
   const running = ifReadable(() => readSetStatus(home, id))?.replicas ?? []
