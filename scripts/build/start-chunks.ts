@@ -26,7 +26,7 @@ export function startChunks(): CodeSplittingGroup {
     includeDependenciesRecursively: false,
     name(id, graph) {
       ofStarts ??= startModules.map((start) => reachedFrom(start, (one) => graph.getModuleInfo(one)?.importedIds ?? []))
-      if (graph.getModuleInfo(id)?.isIngress || !ofStarts.some((modules) => modules.has(id))) return null
+      if (graph.getModuleInfo(id)?.isEntry || !ofStarts.some((modules) => modules.has(id))) return null
       return `start-${ofStarts.map((modules) => Number(modules.has(id))).join('')}`
     },
   }

@@ -10,7 +10,6 @@ import type { ChainStore } from './chain-store.ts'
 import type { RecordWrite } from './database.ts'
 import { checkBody, checkExecution } from './execution-rules.ts'
 import type { Execution, Executor } from './executor.ts'
-import { headChange } from './fork-choice.ts'
 import type { BlockTemplate, HeadChange, ImportObserver, ImportResult, Ledger, Refusal, Rewind } from './ledger.ts'
 import type { LogIndex } from './log-index.ts'
 import type { ReportedHead } from './reported-head.ts'
@@ -237,5 +236,30 @@ function writeFailure(cause: unknown): CodedError {
   return new CodedError('CHAIN_WRITE_FAILED', 'a block could not be written to the database', {
     hint: 'Free space on the disk of the data directory; the node then continues automatically.',
     cause,
+  })
+}
+
+/** Returns what changes when `head` replaces the head `before`. The ancestors of both must be stored. */
+async function headChange(before: Block, head: Block, block: BlockReader): Promise<HeadChange> {
+  const dropped: Block[] = []
+  const added = [head]
+  let [from, to] = [before, await parentOf(head, block)]
+  while (!equalsBytes(from.hash(), to.hash())) {
+    if (from.header.number >= to.header.number) {
+      dropped.unshift(from)
+      from = await parentOf(from, block)
+    } else {
+      added.unshift(to)
+      to = await parentOf(to, block)
+    }
+  }
+  return { head, dropped, added }
+}
+
+async function parentOf(child: Block, block: BlockReader): Promise<Block> {
+  const parent = await block(child.header.parentHash)
+  if (parent) return parent
+  throw new CodedError('CHAIN_BLOCK_MISSING', `the parent of block ${child.errorStr()} is not in the database`, {
+    hint: 'The database is damaged: remove the data directory and let the node sync again.',
   })
 }

@@ -40,7 +40,7 @@ export async function ingressRoutes(
   const ofKind = (kind: string) => resources.filter(({ id }) => id.includes(`/${kind}/`))
   const componentsOf = (id: string) => resources.filter((one) => one.id === id).map(({ component }) => component)
   const [ofIngresses, ofGateways] = await Promise.all([
-    ofKind('Ingress').length > 0 ? ingressRoutes(scope, signal) : [],
+    ofKind('Ingress').length > 0 ? routesOfIngresses(scope, signal) : [],
     ofKind('HTTPRoute').length > 0 ? gatewayRoutes(scope, signal) : [],
   ])
   const found = [...ofIngresses, ...ofGateways]
@@ -140,15 +140,15 @@ async function listOfStack<Kind extends LiveObject>(
   return watched ?? listObjects<Kind>({ ...collection, connection: scope.connection, signal })
 }
 
-async function ingressRoutes(scope: CachedScope, signal: AbortSignal): Promise<readonly FoundRoute[]> {
+async function routesOfIngresses(scope: CachedScope, signal: AbortSignal): Promise<readonly FoundRoute[]> {
   const ingresses = await listOfStack<Live<IIngress>>(scope, [ingressApi, 'ingresses'], signal)
   const found = ingresses.map(async (ingress) => {
-    const entry = {
+    const endpoint = {
       resource: `${ingressApi}/Ingress/${ingress.metadata.name}`,
       isAdopted: !isMadeByWindlass(ingress),
       absentClass: await absentClassOf(scope, ingress, signal),
     }
-    return routesOfIngress(ingress).map((route) => ({ ...entry, ...route }))
+    return routesOfIngress(ingress).map((route) => ({ ...endpoint, ...route }))
   })
   return (await Promise.all(found)).flat()
 }

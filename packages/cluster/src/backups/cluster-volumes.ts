@@ -1,10 +1,15 @@
+import type { DataResult, NodeDataTask } from '@windlass/data/data-task'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { Rendered } from '@windlass/target/resource'
 import type { LeaseLock, Target, Volumes } from '@windlass/target/target'
+import type { NodeDataRequest } from '@windlass/target/volumes'
 import { holdArguments, type VolumeRequest } from '@windlass/target/volumes'
 import { secretWrittenAtMs } from '../access/changed-secrets.ts'
-import { patchObject } from '../api/live/collection.ts'
+import { patchObject, readObject } from '../api/live/collection.ts'
 import type { NamespaceScope } from '../api/ownership.ts'
+import { podsPath } from '../pods/component-pods.ts'
+import type { LivePod } from '../pods/stateful-set.ts'
+import { isStoppedPod } from '../pods/stopped-pods.ts'
 import type { SecretData } from '../state/secrets/resolve-secrets.ts'
 import {
   accessOf,
@@ -17,16 +22,16 @@ import {
   summaryOf,
 } from './backed-up.ts'
 import { findBackupCronJob } from './backup-cron-job.ts'
-import { isVolumeDeleted } from './bind-volumes.ts'
+import { isVolumeDeleted, volumeOfClaim } from './bind-volumes.ts'
 import { snapshotClassOf } from './donor-snapshot.ts'
 import { endDrill, publishDrill, startDrill } from './drill.ts'
 import { checkExchange, exchangeVolumes, refuseOtherPods } from './exchange-volumes.ts'
 import { deleteTransfer, fillFromSource } from './fill-from-source.ts'
 import { discardVolume, fillVolume } from './fill-volume.ts'
 import { findEmptyStarts, holdSnapshots, listBackups } from './find-backups.ts'
-import { workOnData } from './node-data.ts'
 import { runAlone } from './run-alone.ts'
 import { runPod } from './run-pod.ts'
+import { runTool } from './tool-pod.ts'
 import { makeRoomForTransfer } from './tool-room.ts'
 
 /** The volumes of a release in a namespace: claims, VolumeSnapshots, and pods that run restic. */
@@ -137,4 +142,29 @@ async function takeBackup(
   const status = { lastSuccessfulTime: new Date(connection.now()).toISOString() }
   const path = `/apis/batch/v1/namespaces/${namespace}/cronjobs/${name}/status`
   await patchObject(connection, path, { status }, { answers: [403, 404], signal })
+}
+
+/** Runs a task on the volume of a node. Returns `undefined` if it has none, or if no second pod may mount it. */
+async function workOnData(
+  scope: NamespaceScope,
+  request: NodeDataRequest & { readonly task: NodeDataTask },
+): Promise<DataResult | undefined> {
+  const { replica, task, signal } = request
+  const like = dataSetOf(request)
+  const present = `${like.volume}-${replica}`
+  const pod = await readObject<LivePod>({ ...scope, path: `${podsPath(scope)}/${replica}`, signal })
+  const machine = pod && !isStoppedPod(pod) ? pod.spec?.nodeName : undefined
+  const isExclusive = machine !== undefined && like.claim.spec?.accessModes?.includes('ReadWriteOncePod')
+  if (isExclusive || (await volumeOfClaim(scope, present, signal)) === undefined) return undefined
+  // A volume is attached to one machine at a time.
+  const onMachine = { matchFields: [{ key: 'metadata.name', operator: 'In' as const, values: [machine ?? ''] }] }
+  return runTool(scope, {
+    ...request,
+    name: `${present}-${task.kind}`,
+    like,
+    task: { ...task, directory: '/present' },
+    claims: { present },
+    isReadOnly: task.kind !== 'reset' && task.kind !== 'write',
+    nodes: machine ? { nodeSelectorTerms: [onMachine] } : undefined,
+  })
 }

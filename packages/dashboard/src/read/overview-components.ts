@@ -3,11 +3,11 @@ import { worstState } from '@windlass/rollout/finding'
 import type { ReleaseHealth } from '@windlass/rollout/health'
 import type { Release } from '@windlass/rollout/release'
 import { idleStateOf, type ReleaseStatusReport, type ReplicaStatus, stateOf } from '@windlass/rollout/status'
+import { routedAddresses } from '@windlass/stack/routed-addresses'
 import type { Stack } from '@windlass/stack/stack'
 import { phases, type Workload } from '@windlass/target/resource'
 import type { Amounts } from '@windlass/target/survey'
 import type { Component, Replica, Use } from '../dashboard-state.ts'
-import { linksOf } from './component-links.ts'
 import { describedStack } from './release-log.ts'
 
 /** Kinds of components that consist of settings only. */
@@ -156,4 +156,20 @@ function replicaOf(status: ReplicaStatus, uses: Uses, changedAtMs = 0): Replica 
     memory: uses.memory ?? (memoryBytes === undefined ? undefined : { used: memoryBytes }),
     addresses,
   }
+}
+
+/** Ports of these names speak HTTP to people. */
+const webPort = /^(http|web|ui|api)$/
+
+/** Lists the addresses at which a browser reaches a component: its routes, or else the ports of its first replica. */
+function linksOf(
+  name: string,
+  stack: Pick<Stack, 'components' | 'target'>,
+  replicas: readonly ReplicaStatus[],
+): readonly string[] {
+  const routed = replicas[0]?.urls ?? routedAddresses(name, stack)
+  if (routed.length > 0 || stack.components[name]?.kind === 'detector') return routed
+  return Object.entries(replicas[0]?.addresses ?? {}).flatMap(([port, at]) =>
+    webPort.test(port) ? `http://${at}/` : [],
+  )
 }

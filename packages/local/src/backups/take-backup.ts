@@ -8,14 +8,15 @@ import { stoppedReason } from '@windlass/target/observation'
 import type { BackupRequest, DataBreak, VolumeRequest } from '@windlass/target/volumes'
 import { maskSecrets } from '../code/mask-secrets.ts'
 import { listFiles } from '../files/atomic-file.ts'
+import { directoryChanges } from '../files/directory-changes.ts'
 import { entriesOf } from '../files/file-facts.ts'
+import type { Home } from '../files/home.ts'
 import { setNameOf } from '../files/home.ts'
 import { recordBackedUp } from '../state/backup-times.ts'
 import { type DesiredReplica, readDesiredSet } from '../state/desired-set.ts'
 import { endPause } from '../state/pauses.ts'
 import { withSecretVariables } from '../state/secret-files.ts'
-import { readSetStatus, type SetStatus } from '../state/set-status.ts'
-import { awaitCallers, readyReplicas } from './await-callers.ts'
+import { readSetStatus, readSetStatuses, type SetStatus } from '../state/set-status.ts'
 import { type BackedUpSet, type BackupContext, backedUpSet, pauseReplica } from './backup-context.ts'
 import { type DataMount, dataMountsOf } from './compose-mounts.ts'
 import { deleteOldCopies, openRepository } from './copies/copies.ts'
@@ -291,4 +292,32 @@ async function copyStopped(work: Work): Promise<void> {
   const { state, detail } = (status && readinessIn(status)) ?? {}
   if (state !== 'ready') throw failed(`${name} is not ready after its backup: ${detail}`, 'Run `windlass diagnose`.')
   await awaitCallers(context.home, callers, work)
+}
+
+const recoveryMs = 120_000
+const pollMs = 1_000
+
+/** Names the replicas that are ready. */
+function readyReplicas(home: Home): readonly string[] {
+  return readSetStatuses(home)
+    .flatMap(({ replicas }) => replicas)
+    .flatMap(({ name, readiness }) => (readiness.state === 'ready' ? name : []))
+}
+
+/** Waits until the replicas that were ready before a stop have recovered from it, and warns of those that have not. */
+async function awaitCallers(
+  home: Home,
+  callers: readonly string[],
+  { report, signal }: { readonly report: (line: string) => void; readonly signal: AbortSignal },
+): Promise<void> {
+  const unready = () =>
+    readSetStatuses(home)
+      .flatMap(({ replicas }) => replicas)
+      .filter(({ name, readiness }) => callers.includes(name) && readiness.state !== 'ready')
+  const deadlineMs = Date.now() + recoveryMs
+  for await (const _ of directoryChanges([home.status], pollMs, signal))
+    if (Date.now() > deadlineMs || unready().every(({ readiness }) => readiness.state === 'failed')) break
+  signal.throwIfAborted()
+  for (const { name } of unready())
+    report(`warning: ${name} has not recovered from the stop; run \`windlass diagnose\``)
 }

@@ -1,15 +1,14 @@
 import { createHash } from 'node:crypto'
 import { readFileSync, type Stats } from 'node:fs'
-import { dirname, relative } from 'node:path'
+import { dirname, relative, resolve } from 'node:path'
 import { systemCode } from '@windlass/errors/describe-error'
-import { fileAt, hashFile, isExecutable, smallFileBytes } from '../files/file-facts.ts'
+import { fileAt, hashFile, isExecutable, isInside, smallFileBytes } from '../files/file-facts.ts'
 import type { Home } from '../files/home.ts'
-import { isScript } from './file-kinds.ts'
+import { isDocument, isScript, isSource } from './file-kinds.ts'
 import { packagesDigest } from './installed-packages.ts'
-import { declaredFiles, listCode, mayBeCode } from './list-code.ts'
+import { chosenBy, declaredFiles, listCode, mayBeCode } from './list-code.ts'
 import { type CodeChange, type CodeFile, type CodeRule, codeChanges, type Manifest } from './manifest.ts'
-import { isMarkerChange } from './marker-files.ts'
-import { importedFile, importsIn } from './named-files.ts'
+import { importedFile, importsIn, namedFiles } from './named-files.ts'
 import type { WrittenFiles } from './written-files.ts'
 
 /** The code of a program as it is on disk now. */
@@ -86,4 +85,19 @@ async function readFile(path: string, stats: Stats): Promise<CodeFile | undefine
     if (['ENOENT', 'EACCES'].includes(systemCode(error) ?? '')) return undefined
     throw error
   }
+}
+
+const emptyHash = createHash('sha256').digest('hex')
+
+/**
+ * Whether a file differs between two versions only as an empty marker that was created or deleted, such as a lock or a heartbeat.
+ * Creating one writes no page, so the write counts of Linux cannot show whether a program did it.
+ */
+function isMarkerChange(name: string, known: Manifest, present: Manifest): boolean {
+  const { directory, command, follows, listed = [] } = present.rule
+  const [file, other] = [known, present].flatMap(({ files }) => files[name] ?? [])
+  if (follows !== 'directory' || file?.hash !== emptyHash || other !== undefined) return false
+  if (isSource(name, file.isExecutable) || isDocument(name)) return false
+  const path = resolve(directory, name)
+  return ![...namedFiles(command, directory), ...chosenBy(listed, directory)].some((named) => isInside(path, named))
 }

@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs'
+import { join } from 'node:path'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { CommandProbe, ComposeContainer } from '@windlass/interfaces/container-settings'
 import { jsonIn } from '@windlass/interfaces/json-text'
@@ -12,8 +13,8 @@ import { askRuntime, type ContainerRuntime, findContainerRuntime } from '../proc
 import { readDesiredSets } from '../state/desired-set.ts'
 import type { HiddenValues } from '../state/hidden-values.ts'
 import { processSetOf } from '../state/render-desired.ts'
+import { readVolumeRecord } from './compose-volumes.ts'
 import { readMounted, refuseLostWrites } from './mounted-files.ts'
-import { refuseRenamedProject } from './renamed-project.ts'
 import { findTakeover, refuseOtherFiles, type Takeover } from './takeover.ts'
 
 /** The containers of compose projects with their images and mounted files, by the names of their replicas. */
@@ -198,4 +199,17 @@ function healthOf({ health = {} }: ComposeContainer, ofImage: unknown): CommandP
     retries: health.retries || Retries || 3,
     startMs: health.startMs || StartPeriod || 0,
   }
+}
+
+/**
+ * Throws `LOCAL_TAKEOVER_REFUSED` if a replica has run in a project of another name, after which its volumes are named. The name
+ * may come from a variable of the shell, or from the folder.
+ */
+function refuseRenamedProject(home: Home, replica: string, { project, service }: ComposeContainer): void {
+  const { project: former, named } = readVolumeRecord(join(home.data, replica))
+  if (former === project || !named.some((name) => name.startsWith(`${former}_`))) return
+  const message = `${service} has its volumes in the project ${former}, but the project is now called ${project}: it would start without its data.`
+  throw new CodedError('LOCAL_TAKEOVER_REFUSED', message, {
+    hint: `Nothing was changed. Set COMPOSE_PROJECT_NAME=${former} in .env. For new volumes, run \`windlass deploy --force-conflicts\`.`,
+  })
 }

@@ -1,10 +1,12 @@
+import { createHash } from 'node:crypto'
+import { chmodSync, existsSync, mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import type { JoinedNetwork, Mount, PublishedPort } from '@windlass/interfaces/container-settings'
 import type { Home } from '../files/home.ts'
 import { type ContainerNetwork, networkOf } from '../processes/container-network.ts'
 import { askRuntimeLater, type ContainerRuntime, commandRuntime } from '../processes/container-runtime.ts'
 import { forwardToLoopback } from '../processes/forward-ports.ts'
 import type { Launch } from '../state/desired-set.ts'
-import { mountOptions, publishOptions } from './container-options.ts'
 
 /** A command of the engine's client that runs a container in the foreground, and so has its output and its exit code. */
 export interface EngineClient {
@@ -111,4 +113,33 @@ async function joinsAllAtOnce({ runtime, networks = [] }: ContainerSpec): Promis
 function networkRequest({ name, aliases, address, address6 }: JoinedNetwork): string {
   const addresses = [...(address ? [`ip=${address}`] : []), ...(address6 ? [`ip6=${address6}`] : [])]
   return [`name=${name}`, ...aliases.map((alias) => `alias=${alias}`), ...addresses].join(',')
+}
+
+function publishOptions(published: readonly PublishedPort[]): string[] {
+  return published.flatMap(({ address, port = '', inside, protocol }) => {
+    const host =
+      address === undefined ? [port].filter(Boolean) : [address.includes(':') ? `[${address}]` : address, port]
+    return ['--publish', `${[...host, inside].join(':')}${protocol === 'tcp' ? '' : `/${protocol}`}`]
+  })
+}
+
+/** The options for mounts whose volumes have their names. Writes texts to files below the `directory` of the replica. */
+function mountOptions(mounts: readonly Mount[], directory: string): string[] {
+  return mounts.flatMap((mount) => {
+    // `z` lets containers read the file under SELinux.
+    if (mount.kind === 'text') return ['--volume', `${fileWith(mount, directory)}:${mount.target}:ro,z`]
+    const source = mount.kind === 'volume' ? mount.name : mount.source
+    // Without a mode, Docker relabels a volume at the path that it had at first, which fails once its data root has moved.
+    return ['--volume', `${source}:${mount.target}:${mount.options.join(',') || 'rw'}`]
+  })
+}
+
+/** The program may run as any user. No other user can enter the directory. */
+function fileWith({ text, mode = 0o555 }: Extract<Mount, { readonly kind: 'text' }>, directory: string): string {
+  const path = join(directory, 'mounted', createHash('sha256').update(`${mode} ${text}`).digest('hex'))
+  mkdirSync(join(directory, 'mounted'), { recursive: true, mode: 0o700 })
+  if (existsSync(path)) chmodSync(path, 0o600)
+  writeFileSync(path, text, { flush: true })
+  chmodSync(path, mode | 0o444)
+  return path
 }

@@ -1,15 +1,27 @@
 import { execFile } from 'node:child_process'
-import { appendFileSync, constants, copyFileSync, mkdirSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import {
+  appendFileSync,
+  constants,
+  copyFileSync,
+  mkdirSync,
+  readFileSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
+import { basename, dirname, join } from 'node:path'
 import { setImmediate as yieldToTimers } from 'node:timers/promises'
-import { promisify } from 'node:util'
+import { promisify, stripVTControlCharacters } from 'node:util'
 import { deleteOwnEntry } from '@windlass/data/own-files'
 import { CodedError } from '@windlass/errors/coded-error'
 import { systemCode } from '@windlass/errors/describe-error'
 import { mayFail } from '@windlass/errors/may-fail'
 import { configFileVariable } from '@windlass/interfaces/process-environment'
+import { looksSecret, maskValues } from '@windlass/interfaces/secret-names'
+import { isDotenv } from '../code/file-kinds.ts'
+import { secretMask, secretsInDotenv, shortestMasked } from '../code/mask-secrets.ts'
 import { stampOf } from '../code/read-code.ts'
-import { fileAt, hashSource } from '../files/file-facts.ts'
+import { fileAt, hashSource, ifReadable } from '../files/file-facts.ts'
 import { dataDirectoryVariable, type Home } from '../files/home.ts'
 import {
   appOf,
@@ -23,7 +35,6 @@ import { expanded, withVariables } from '../state/render-desired.ts'
 import { buildLogOf, lastBuildLines, recordFailure, recordRunning, recordSuccess } from './build-attempts.ts'
 import { createLocation } from './build-location.ts'
 import { writeInventory } from './inventory.ts'
-import { buildLogMask } from './mask-build-log.ts'
 import type { PlannedBuild } from './plan-build.ts'
 import { deleteRelease, deleteTree, scratchOf } from './prune-releases.ts'
 import { checkoutPrograms, pathInRelease } from './release-programs.ts'
@@ -183,4 +194,33 @@ async function runCommands(
 async function flushFileSystem(path: string, signal: AbortSignal): Promise<void> {
   // Without `sync`, the kernel writes the files within a minute.
   await promisify(execFile)('sync', ['-f', path], { signal }).catch(mayFail({ signal }))
+}
+
+const registryFiles = ['.npmrc', '.yarnrc', '.yarnrc.yml']
+const registryToken = /((?:_authToken|_auth|_password|npmAuthToken|npmAuthIdent)["']?\s*[=:]\s*["']?)([^\s"']+)/gi
+const urlCredentials = /(:\/\/)[^\s/@]+(?=@)/g
+const authorizationHeader = /(authorization["']?:\s*["']?(?:bearer|basic) )[^\s"']+/gi
+
+/** Returns a function that masks secrets and registry tokens in whole lines of a build's output. `variables` are those of the build. */
+function buildLogMask(
+  home: Home,
+  { sources, secretVariables }: PlannedBuild,
+  variables: Readonly<Record<string, string>>,
+): (text: string) => string {
+  const paths = Object.keys(sources.files).map((name) => join(sources.rule.directory, name))
+  const tokens = [...paths, ...registryFiles.map((name) => join(variables['HOME'] ?? '/', name))]
+    .filter((path) => registryFiles.includes(basename(path)))
+    .flatMap((path) => [...(ifReadable(() => readFileSync(path, 'utf8')) ?? '').matchAll(registryToken)])
+    .flatMap(([, , token]) => token ?? [])
+  const ofVariables = Object.entries(variables).flatMap(([name, value]) =>
+    looksSecret(name) || /(token|password|_auth|_ident)$/i.test(name) ? value : [],
+  )
+  const declared = Object.values(secretVariables)
+  const found = [...tokens, ...ofVariables, ...paths.filter(isDotenv).flatMap(secretsInDotenv)]
+  const maskStored = secretMask(home)
+  return (text) =>
+    maskStored(maskValues(maskValues(stripVTControlCharacters(text), declared, shortestMasked), found))
+      .replaceAll(registryToken, '$1***')
+      .replaceAll(urlCredentials, '$1***')
+      .replaceAll(authorizationHeader, '$1***')
 }

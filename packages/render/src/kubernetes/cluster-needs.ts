@@ -1,5 +1,5 @@
 import { backupsOf } from '@windlass/stack/backups'
-import type { Component } from '@windlass/stack/component'
+import type { Component, ComponentOf } from '@windlass/stack/component'
 import { secretSourceSchema } from '@windlass/stack/secret'
 import type { Stack } from '@windlass/stack/stack'
 import { providerOf } from '@windlass/target/kind-providers'
@@ -11,7 +11,6 @@ import type { IRole } from 'kubernetes-models/rbac.authorization.k8s.io/v1'
 import type { IStorageClass } from 'kubernetes-models/storage.k8s.io/v1'
 import type { IPersistentVolumeClaim, IService } from 'kubernetes-models/v1'
 import type { KubernetesObject } from '../object/object.ts'
-import { brokerNeeds } from './broker-needs.ts'
 import { renderKubernetes } from './render-kubernetes.ts'
 
 /** Something that a cluster must have for a stack, and that the stack does not install. */
@@ -206,4 +205,32 @@ const storageClass = (name: string) => `the storage class ${name}`
 
 function providersOf(groups: readonly string[]): readonly string[] {
   return groups.flatMap((group) => providerOf(group) ?? [])
+}
+
+/** Lists the topics, groups and permissions that a detector needs at brokers outside the stack. */
+function brokerNeeds({ components }: Stack, { sources, role, config }: ComponentOf<'detector'>): readonly string[] {
+  return sources
+    .filter((source) => source.kind === 'kafka')
+    .flatMap(({ component, topic, groupId, deadLetterTopic = `${topic}-dead-letter` }, index) => {
+      const broker = components[component]
+      if (broker?.kind !== 'broker' || broker.form !== 'external') return []
+      const consumed = [
+        `the topic ${topic} (Read)`,
+        `the topic ${deadLetterTopic} (Write)`,
+        `the group ${groupId} (Read)`,
+        ...(config.parallelScoring ? [`the group ${groupId}-scoring (Read)`] : []),
+        `the transactional IDs with the prefix ${groupId}- (Write)`,
+      ]
+      // Models and scores are stored beside the first topic.
+      const shared = [
+        `the compacted topic ${topic}-models with one partition (Read, Write; Create if it is missing)`,
+        `the groups with the prefix ${topic}-models- (Read)`,
+        ...(config.scoreLogDays === 0
+          ? []
+          : [`the topic ${topic}-scores (Read, Write, Create; AlterConfigs for its retention)`]),
+      ]
+      return [...(role === 'api' ? [] : consumed), ...(index === 0 ? shared : [])].map(
+        (need) => `at ${component}: ${need}`,
+      )
+    })
 }

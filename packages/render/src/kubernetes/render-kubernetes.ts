@@ -1,5 +1,6 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { omitEmpty } from '@windlass/interfaces/omit-empty'
+import { clientLabel } from '@windlass/interfaces/watcher-config'
 import type { Component, ComponentKind } from '@windlass/stack/component'
 import { nameLimit } from '@windlass/stack/name-limit'
 import { namespaceComponent } from '@windlass/stack/namespace-rules'
@@ -8,17 +9,17 @@ import { digestOf } from '@windlass/target/canonical-json'
 import { type Phase, phases, type Rendered, type Resource, type Workload } from '@windlass/target/resource'
 import type { ICustomResourceDefinition } from 'kubernetes-models/apiextensions.k8s.io/v1'
 import type { IHorizontalPodAutoscaler } from 'kubernetes-models/autoscaling/v2'
+import type { IService } from 'kubernetes-models/v1'
 import { type ComponentContext, type ComponentObjects, contextOf, namespaceOf } from '../object/context.ts'
 import { podTemplateOf } from '../object/demand.ts'
 import { type KubernetesObject, type OwnedObject, resourceId } from '../object/object.ts'
 import { customChainWorkload, withCustomChains } from '../object/with-custom-chains.ts'
 import { withDuties, withValidators } from '../object/with-validators.ts'
-import { withWatcher } from '../object/with-watcher.ts'
+import { judgedChains, withWatcher } from '../object/with-watcher.ts'
 import { withJobs } from '../with-jobs.ts'
 import { adjustObjects } from './adjust-objects.ts'
 import { adoptedBackups } from './adopted-backups.ts'
 import { withAdoptedChains } from './adopted-chains.ts'
-import { withJudgedServices } from './client-services.ts'
 import { brokerObjects } from './components/broker/broker.ts'
 import { cacheObjects } from './components/cache/cache.ts'
 import { triedDeployments, withCanaries } from './components/canary.ts'
@@ -295,4 +296,25 @@ const componentObjects: Renderers = {
   validator: () => ({ objects: [] }),
   // Rendered as a service
   watcher: () => ({ objects: [] }),
+}
+
+const clientPorts: ReadonlySet<string | undefined> = new Set(['rpc', 'ws', 'beacon'])
+
+/** Lets the Services for clients select by the label that the watcher changes on a wrong node. Peers use other Services. */
+function withJudgedServices(
+  stack: Stack,
+  name: string,
+  objects: readonly KubernetesObject[],
+): readonly KubernetesObject[] {
+  if (!judgedChains(stack).includes(name)) return objects
+  return objects.map((object) => {
+    const { spec = {} } = object as IService
+    const isForClients =
+      object.kind === 'Service' && spec.clusterIP !== 'None' && spec.ports?.some((port) => clientPorts.has(port.name))
+    if (!isForClients) return object
+    return {
+      ...object,
+      spec: { ...spec, selector: { ...spec.selector, [clientLabel]: object.metadata.labels?.[clientLabel] } },
+    }
+  })
 }

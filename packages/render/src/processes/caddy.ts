@@ -29,16 +29,16 @@ export function withOneIngress(stack: Stack): Stack {
 /** Windlass's own programs trust callers on loopback, and Caddy is one. */
 function behindProxy(component: Component, ingresses: readonly Ingress[]): Component {
   if (ingresses.length === 0) return component
-  const hostsWith = (others: readonly string[] = []) => [...new Set([...others, ...entries.map(({ host }) => host)])]
+  const hostsWith = (others: readonly string[] = []) => [...new Set([...others, ...ingresses.map(({ host }) => host)])]
   if (component.kind === 'detector')
     return { ...component, config: { ...component.config, allowedHosts: hostsWith(component.config.allowedHosts) } }
   if (component.kind !== 'chain' || component.client !== 'windlass') return component
   const { config } = component
-  const limits = [config, ...entries].flatMap(({ rateLimitPerSecond }) => rateLimitPerSecond ?? [])
+  const limits = [config, ...ingresses].flatMap(({ rateLimitPerSecond }) => rateLimitPerSecond ?? [])
   const settings = {
     isBehindProxy: true,
     allowedHosts: hostsWith(config.allowedHosts),
-    allowedOrigins: [...new Set([...(config.allowedOrigins ?? []), ...entries.flatMap(({ origins }) => origins)])],
+    allowedOrigins: [...new Set([...(config.allowedOrigins ?? []), ...ingresses.flatMap(({ origins }) => origins)])],
     trustedProxies: [...new Set([...(config.trustedProxies ?? []), loopback])],
     rateLimitPerSecond: Math.min(...limits),
   }
@@ -58,7 +58,7 @@ export function caddyProcesses(name: string, components: Stack['components']): P
           listen: [`${address.includes(':') ? `[${address}]` : address}:${port}`],
           // Caddy answers a request that no route takes with 200.
           routes: [
-            ...entries.flatMap((one) => routesOf(one, components)),
+            ...ingresses.flatMap((one) => routesOf(one, components)),
             { handle: [{ handler: 'static_response', status_code: 404 }] },
           ],
           read_header_timeout: '10s',

@@ -5,11 +5,10 @@ import { parseKubernetesYaml } from '@windlass/stack/kubernetes-yaml'
 import { imageRepository, imagesOf } from '@windlass/stack/references'
 import type { Stack } from '@windlass/stack/stack'
 import { toYaml } from '../object/yaml.ts'
-import { addDecisionJob } from './decision-job.ts'
 import { addDeployBuilds, pushedHosts } from './deploy-builds.ts'
 import { drillWorkflow } from './drill-workflow.ts'
 import type { GithubWorkflow, WorkflowStep } from './github-workflow.ts'
-import { addSecretFiles } from './secret-files.ts'
+import { loginSteps } from './github-workflow.ts'
 
 const templateFile = new URL('deploy.yaml', import.meta.url)
 
@@ -226,4 +225,72 @@ function secretName(variable: string): string {
       details: { variable },
     },
   )
+}
+
+/**
+ * Lets a second run of the workflow promote or abort the new version for which a first run waits. A job of the same run could
+ * decide only once, and would wait for reviewers even if no version is being tried.
+ */
+function addDecisionJob(workflow: GithubWorkflow, stackName: string): void {
+  const { check, plan, deploy, notify } = workflow.jobs
+  if (deploy === undefined) return
+  const action = {
+    description: 'Deploy, or decide about the new version for which another run waits',
+    required: true,
+    type: 'choice',
+    options: ['deploy', 'promote', 'abort'],
+    default: 'deploy',
+  }
+  workflow.on.workflow_dispatch.inputs['action'] = action
+  // A decision must not queue behind the deploy that waits for it.
+  workflow.concurrency.group += `-\${{ inputs.action }}`
+  workflow['run-name'] = `\${{ inputs.dry_run && 'plan' || inputs.action }} ${stackName} in \${{ inputs.environment }}`
+  for (const job of [check, plan, notify])
+    if (job) job.if = job.if?.replace('{{', "{{ inputs.action == 'deploy' &&") ?? `\${{ inputs.action == 'deploy' }}`
+  const { needs: _needs, outputs: _outputs, steps, ...settings } = structuredClone(deploy)
+  const decide = {
+    name: 'Decide',
+    env: { KUBECONFIG: `\${{ runner.temp }}/kubeconfig`, ACTION: `\${{ inputs.action }}` },
+    run: 'set -euo pipefail\nnode_modules/.bin/windlass "$ACTION" --file "$STACK_FILE" --env "$ENVIRONMENT"\n',
+  }
+  workflow.jobs['decide'] = {
+    ...settings,
+    name: 'Promote or abort',
+    if: `\${{ inputs.action != 'deploy' && !inputs.dry_run }}`,
+    permissions: { contents: 'read', 'id-token': 'write' },
+    steps: [...loginSteps(steps), decide, ...steps.slice(-1)],
+  }
+}
+
+/** An environment need not have the files of another one, and Windlass reports a missing file that it needs. */
+const writeScript = `set -euo pipefail
+if [ -z "$CONTENT" ]; then
+  echo "::notice::This environment has no secret $SECRET, so $FILE is not written."
+  exit 0
+fi
+mkdir -p -- "$(dirname -- "$FILE")"
+umask 077
+printf '%s\\n' "$CONTENT" > "$FILE"
+`
+
+/** Lets every job that reads the stack file write files from secrets, and remove them at its end. `files` maps paths to secrets. */
+function addSecretFiles({ jobs }: GithubWorkflow, files: Readonly<Record<string, string>>): void {
+  const entries = Object.entries(files)
+  if (entries.length === 0) return
+  const { check, plan, deploy } = jobs
+  // A chart may not render without its secret values.
+  if (check && plan?.environment) check.environment = plan.environment
+  for (const { steps } of [check, plan, deploy].filter((job) => job !== undefined)) {
+    const writing = entries.map(([FILE, SECRET]) => ({
+      name: 'Write a secret file',
+      env: { FILE, SECRET, CONTENT: `\${{ secrets.${SECRET} }}` },
+      run: writeScript,
+    }))
+    steps.splice(steps.findIndex(({ name }) => name === 'Install Windlass') + 1, 0, ...writing)
+    const removal = `rm -f -- ${Object.keys(files).join(' ')}\n`
+    const cleanup = steps.find(({ name }) => name === 'Remove the kubeconfig')
+    if (cleanup)
+      steps[steps.indexOf(cleanup)] = { ...cleanup, name: 'Remove the secret files', run: cleanup.run + removal }
+    else steps.push({ name: 'Remove the secret files', if: `\${{ always() }}`, run: `set -euo pipefail\n${removal}` })
+  }
 }

@@ -1,23 +1,28 @@
 import { mayFail } from '@windlass/errors/may-fail'
 import { listed } from '@windlass/facts/node-finding'
+import { whyNeeded } from '@windlass/facts/quorum'
+import { blocksInWords, contradictedBlocksIn, copyNames } from '@windlass/interfaces/block-removal'
+import { crashOf } from '@windlass/target/condition'
+import type { Rendered } from '@windlass/target/resource'
 import type { ChangeContext } from '../change/change-context.ts'
 import { correction, repetition } from '../change/checked-advice.ts'
 import type { Ending, ProposedStep } from '../change/intent.ts'
+import type { Evidence } from '../findings/collect-evidence.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
+import { membersOf, quorumOf } from '../plan/members.ts'
 import { refuseObstacles } from '../plan/plan.ts'
-import { stoppedNeed } from '../plan/replica-state.ts'
+import { serves, stoppedNeed } from '../plan/replica-state.ts'
 import { outsideStops } from '../plan/resource/outside-stops.ts'
 import type { Release } from '../records/release.ts'
 import type { Verdict } from '../records/verdict-schema.ts'
-import { commandOf, commandText } from '../store/command.ts'
+import { type Command, commandOf, commandText } from '../store/command.ts'
 import { flagOf } from '../store/consent.ts'
+import type { TargetContext } from '../store/target-context.ts'
 import { type Advice, advise } from '../verdict/decision/advise.ts'
-import { refusedStartAdvice } from './refused-start.ts'
 import { describedNow } from './release/gather-facts.ts'
 import type { ReleaseEnd, ReleaseIntent, WantedRelease } from './release/release-context.ts'
 import { type AdvisedRelease, readOutcome } from './release/release-outcome.ts'
 import { skippedBuildAdvice } from './release/rollback-jobs.ts'
-import { resyncAdvice } from './resync-advice.ts'
 import { rollBackWithData } from './roll-back-data.ts'
 
 /** A release that has just ended, and the intents that its advice may name. */
@@ -125,4 +130,44 @@ async function startsByName(
   if (names.length === 0) return []
   const task = `start what is still stopped with \`windlass start ${names.join(' ')}\`, unless its key signs elsewhere`
   return [{ kind: 'person', task, afterwards: command }]
+}
+
+/** Explains the choice after Windlass's own node has refused to start on blocks that contradict its genesis. */
+function refusedStartAdvice({ diagnosis }: Evidence, command: Command = commandOf('deploy')): readonly ProposedStep[] {
+  const contradicted = contradictedBlocksIn(JSON.stringify(diagnosis))
+  if (contradicted === undefined) return []
+  const sentences = [
+    `the new genesis contradicts ${blocksInWords(contradicted.from, contradicted.to)}, and no peer could be asked.`,
+    `Unless the network has a chain with that genesis, they would be lost for everybody, except for the copy ${copyNames.rewind}: choose a height above the head of every member.`,
+    `Only if the other members already run it: \`windlass ${commandText(command)} ${flagOf('consensus-risk')}\``,
+  ]
+  return [{ kind: 'person', task: sentences.join(' ') }]
+}
+
+/** Proposes to rebuild each node that crashes on the restored version, while a sibling serves with that version. */
+async function resyncAdvice(
+  { target, signal }: Pick<TargetContext, 'target' | 'signal'>,
+  rendered: Rendered,
+): Promise<readonly ProposedStep[]> {
+  const chains = rendered.workloads.filter((workload) => chainGateOf(workload))
+  if (chains.length === 0) return []
+  const observation = await target.observe({ isQuick: true, signal }).catch(mayFail())
+  return chains.flatMap((workload) => {
+    const observed = observation?.resources.find(({ id }) => id === workload.resource)
+    const restored = observed?.replicas.filter(({ digest }) => digest === observed.digest) ?? []
+    const donor = restored.findLast(serves)
+    if (donor === undefined) return []
+    const group = { members: membersOf(workload, observed), quorum: quorumOf(workload) }
+    const isNeeded = whyNeeded(group, { ordinals: [donor.ordinal], outcome: 'copied' }) !== undefined
+    const pause = isNeeded ? `, and that the chain may pause while ${donor.name} is copied` : ''
+    return restored
+      .filter((replica) => !serves(replica) && crashOf(replica) !== undefined)
+      .map(
+        ({ name }): ProposedStep => ({
+          kind: 'person',
+          task: `${name} also crashes on the old version, unlike ${donor.name}: check that its log blames its data${pause}`,
+          afterwards: { ...commandOf('resync', name, '--from', donor.name), consents: isNeeded ? ['quorum-loss'] : [] },
+        }),
+      )
+  })
 }

@@ -1,19 +1,23 @@
 import type { ObservedResource } from '@windlass/target/observation'
 import { isJobWorkload, type Rendered } from '@windlass/target/resource'
+import type { HeldChangeContext } from '../change/change-context.ts'
 import { headingOf } from '../change/hold-locks.ts'
 import type { RunnablePlan } from '../plan/action-operation.ts'
 import { withoutOperations } from '../plan/operation-graph.ts'
 import type { Operation } from '../plan/plan.ts'
 import { planRelease } from '../plan/release/plan-release.ts'
-import { latestRelease } from '../records/history.ts'
+import { expectedRelease, latestRelease } from '../records/history.ts'
 import { forgetMissedHalts } from '../records/missed-halts.ts'
+import type { Release } from '../records/release.ts'
+import { migratingJobs, pendingMigrations } from '../records/restored-jobs.ts'
 import { readSituation } from '../safety/read-situation.ts'
 import { unnamedStarts } from '../safety/unnamed-starts.ts'
+import { noConsents } from '../store/consent.ts'
 import type { TargetContext } from '../store/target-context.ts'
 import { jailedKeys, jailWarnings } from '../verdict/open-checks/key-standings.ts'
 import { type ActionFacts, type ActionIntent, actionIntent } from './action-intent.ts'
 import { appliedRendered } from './applied-rendered.ts'
-import { backUpBeforeRerun } from './backup-before-rerun.ts'
+import { backUpOrRefuse, stopNotice } from './backup-first.ts'
 import { planRestart, type ReplicaChoice, type RestartOptions } from './plan-restart.ts'
 import { planStart, planStop } from './plan-stop.ts'
 import { observedState } from './release/observed-state.ts'
@@ -125,4 +129,36 @@ function withFound(recorded: Rendered, found: Rendered): Rendered {
   const resources = new Map([...recorded.resources, ...found.resources].map((one) => [one.id, one]))
   const workloads = new Map([...recorded.workloads, ...found.workloads].map((one) => [one.resource, one]))
   return { resources: [...resources.values()], workloads: [...workloads.values()] }
+}
+
+/**
+ * Backs up restored data before a restart repeats a migration on it, as a deploy would. That migration may have been the reason for
+ * the restore. Throws `WINDLASS_BACKUP_FAILED`.
+ */
+async function backUpBeforeRerun(
+  context: HeldChangeContext,
+  { plan, releases }: { readonly plan: RunnablePlan; readonly releases: readonly Release[] },
+  report: (line: string) => void,
+): Promise<void> {
+  const running = expectedRelease(releases)
+  if (running === undefined) return
+  const restarted = new Set(plan.operations.map(({ resource }) => resource))
+  if (!migratingJobs(running).some(({ resource }) => restarted.has(resource.id))) return
+  const pending = await pendingMigrations(context, running, releases)
+  const release = { rendered: running.rendered, isApplied: true }
+  for (const backedUp of context.target.volumes?.backedUp(running.rendered) ?? []) {
+    const { component } = backedUp
+    const job = pending.find((one) => one.component === component && restarted.has(one.job.id))?.job
+    if (job === undefined) continue
+    report(
+      `${component} is backed up first: ${job.component} runs the migrations of release ${running.number} on its restored data.${stopNotice(backedUp)}`,
+    )
+    await backUpOrRefuse(context, {
+      release,
+      backedUp,
+      report,
+      consents: noConsents,
+      beforeRelease: { isHalted: false },
+    })
+  }
 }

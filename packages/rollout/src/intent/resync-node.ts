@@ -1,5 +1,6 @@
 import type { Upload } from '@windlass/data/upload'
 import { mayFail } from '@windlass/errors/may-fail'
+import type { Unverified } from '@windlass/facts/gate-state'
 import { digestOf } from '@windlass/target/canonical-json'
 import { isBlockedBy } from '@windlass/target/condition'
 import type { Rendered } from '@windlass/target/resource'
@@ -13,6 +14,7 @@ import { forgetMissedHalts, missedHeightOf, refuseOlderData, upgradedSince } fro
 import { volumesOf } from '../run/choose-backups.ts'
 import { deletedVolumes, discardFilled, noRestore, requireReplaced } from '../run/volume-operations.ts'
 import { type ConsentFlags, consentsOf } from '../store/consent.ts'
+import { keptDirectories } from '../store/lacking-directories.ts'
 import type { KeptFiles } from '../store/restore-record.ts'
 import { openRestore, type Restore, readRestore } from '../store/restore-record.ts'
 import { type ActionFacts, type ActionResult, actionIntent, type WantedAction } from './action-intent.ts'
@@ -23,7 +25,6 @@ import { planUndo, withPreparation } from './plan-restore.ts'
 import { cannotResync, type DataNode, planResync, stateOf } from './plan-resync.ts'
 import type { FilesOf } from './release/release-context.ts'
 import { undoNeedsClient } from './resync-client.ts'
-import { unverifiedSource } from './unverified-source.ts'
 
 type ArchiveSource = Extract<DataSource, { kind: 'archive' }>
 
@@ -275,4 +276,23 @@ async function listedFiles(planning: Planning, node: DataNode): Promise<KeptFile
     `${node.replica.name} may sign, and nothing says which of its files are its keys.`,
     'List them under `ownFiles` or with --keep. If no node has a key, set `signs: false`.',
   )
+}
+
+/** Says what the gates cannot prove about the data that the plan of a resync has given its node. */
+async function unverifiedSource(
+  { target, signal }: Pick<ChangeContext, 'target' | 'signal'>,
+  { operations }: RunnablePlan,
+): Promise<readonly Unverified[]> {
+  const component = operations.find(({ kind }) => kind === 'exchange-volumes')?.component ?? ''
+  const restore = await readRestore({ records: target.records, purpose: 'restore', component, signal })
+  if (restore?.fetched === undefined) return []
+  const { source, fetched, node, volumes } = restore
+  const unverifiedChecks = keptDirectories(restore).map(
+    (path) => `${path} is from the old data, and may lack what newer blocks need`,
+  )
+  if (source?.kind === 'archive' && source.sha256 === '')
+    unverifiedChecks.push('no digest from its publisher confirms the archive')
+  if (fetched.lacking === undefined && fetched.directories.length > 0 && volumes[0]?.replaced !== undefined)
+    unverifiedChecks.push('the old data could not be read, so the source may lack some of its directories')
+  return unverifiedChecks.map((what) => ({ what, command: `windlass logs ${node}`, kind: 'restored-data' }))
 }

@@ -1,6 +1,8 @@
+import { signersOf } from '@windlass/facts/clique-signers'
 import { copyNames } from '@windlass/interfaces/block-removal'
 import { maySign } from '@windlass/interfaces/signing'
 import { claimsExcept, type Holder, secretIdsOf } from '@windlass/target/claim'
+import type { Rendered } from '@windlass/target/resource'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
 import type { Clearance, ClearedOperation } from '../plan/clearance.ts'
 import { withoutOperations } from '../plan/operation-graph.ts'
@@ -12,7 +14,6 @@ import { PlanEffects, startsReplicas } from './plan-effects.ts'
 import { type Risk, riskInWords } from './risk.ts'
 import { rules } from './rules.ts'
 import { hasStopped, mayHaveVoted, replicasOf, type Situation } from './situation.ts'
-import { standingVotes } from './standing-votes.ts'
 import { mayPause, type StopRisk, stopRules, unavoidablePauses } from './stop-rules.ts'
 
 export interface Checked {
@@ -216,4 +217,24 @@ export function withoutObstructed<Plan extends RunnablePlan & Checked>(plan: Pla
 /** Says why a rollback has left some workloads as they are, and how to go on. */
 export function refusalsInWords({ refusals }: Checked): string {
   return [...new Set(refusals.map(({ why, hint }) => `${why}. ${hint}`))].join(' ')
+}
+
+/** Warns of each withdrawn vote that has not passed, because Clique goes on counting it. Pure. */
+function standingVotes(
+  { workloads }: Rendered,
+  { chains, ownChains }: Pick<Situation, 'chains' | 'ownChains'>,
+): readonly string[] {
+  return workloads.flatMap(({ resource, component }) => {
+    const withdrawn = ownChains?.get(resource)?.withdrawnVotes ?? []
+    const chain = chains.get(resource)
+    const signers = withdrawn.length > 0 && chain ? signersOf(chain) : undefined
+    // The votes of a node that is no signer do not count.
+    if (!signers?.some(({ replicas }) => replicas.length > 0)) return []
+    return withdrawn
+      .filter(([address, isFor]) => signers.some((signer) => signer.address === address) !== isFor)
+      .map(
+        ([address, isFor]) =>
+          `If ${component} has cast its vote to ${isFor ? 'add' : 'remove'} ${address}, that vote counts until the epoch ends, also without the setting. To cancel it, run \`windlass set config ${component} signerVotes.${address}=${!isFor}\`, and keep that until each of its signers has signed a block.`,
+      )
+  })
 }

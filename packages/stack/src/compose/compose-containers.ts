@@ -1,8 +1,8 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import type { ComposeContainer } from '@windlass/interfaces/container-settings'
-import { looksSecret } from '@windlass/interfaces/secret-names'
+import { hiddenValues } from '@windlass/interfaces/container-settings'
+import { looksSecret, passwordOfAddress } from '@windlass/interfaces/secret-names'
 import { ComposeFields, type ComposeProject, containerNameOf } from './compose-fields.ts'
-import { hidingOf } from './hide-values.ts'
 import { runOptionsOf, sharedServicesOf } from './run-options.ts'
 import { imageOf } from './service-image.ts'
 import { mountsOf } from './service-mounts.ts'
@@ -159,5 +159,34 @@ function relationsOf(
     kind: services.keys.some(isAwaitedBy) ? 'job' : 'service',
     needs: [...new Set([...present, ...shared])],
     follows: [...new Set([...restarting, ...shared])],
+  }
+}
+
+/** Shorter values are not masked in a program's output, since they would match ordinary words. */
+const shortestMasked = 6
+
+/**
+ * Decides which texts of a project are kept apart: those that are not `written` in its files, or that look secret. The value of a
+ * variable inside a longer text is kept apart by itself, so that it is masked when a program prints only that value.
+ */
+function hidingOf(
+  written: string,
+  variable: ComposeProject['variable'],
+  keepApart: (value: string) => string,
+): ComposeProject['hide'] {
+  const names = new Set([...written.matchAll(/\$\{?(\w+)/g)].map(([, name = '']) => name))
+  const inserted = [...names]
+    .flatMap((name) => variable(name) ?? [])
+    .filter((value) => value.length >= shortestMasked && !written.includes(value))
+    .toSorted((one, other) => other.length - one.length)
+  const hideParts = (text: string, hasPassword: boolean): string => {
+    const value = inserted.find((one) => text.includes(one))
+    if (value === undefined) return text === '' || (written.includes(text) && !hasPassword) ? text : keepApart(text)
+    const others = text.split(value).map((part) => hideParts(part, hasPassword))
+    return others.join(keepApart(value))
+  }
+  return (text, isSecret = false) => {
+    if (text !== '' && (isSecret || text.search(hiddenValues) >= 0)) return keepApart(text)
+    return hideParts(text, text.search(passwordOfAddress) >= 0)
   }
 }

@@ -11,11 +11,11 @@ import { parseKubernetesYaml } from '@windlass/stack/kubernetes-yaml'
 import { valueAt } from '@windlass/stack/path'
 import { invalidStack } from '@windlass/stack/problem'
 import { Document, isMap, visit } from 'yaml'
+import { z } from 'zod'
 import { usageError } from '../command.ts'
 import { migrationHints } from '../compose/migration-hints.ts'
 import { readManifestFiles } from '../load/manifest-files.ts'
 import { usualCapabilities } from '../load/render-charts.ts'
-import { routedServicesIn } from './routed-services.ts'
 
 /** A description for files that exist already. */
 export interface DescribedSource {
@@ -235,4 +235,36 @@ export function yamlOf(stack: object, reachedServices: readonly string[]): strin
 function commentedChecks(services: readonly string[]): string {
   const lines = [...new Set(services)].map((service) => `   ${service}: [{ get: /PATH }]`)
   return [' checks: # requests that every release must answer', ...lines].join('\n')
+}
+
+const backendSchema = z.object({ service: z.object({ name: z.string() }).nullish() })
+const ingressSchema = z.object({
+  kind: z.literal('Ingress'),
+  spec: z.object({
+    defaultBackend: backendSchema.nullish(),
+    rules: z
+      .array(z.object({ http: z.object({ paths: z.array(z.object({ backend: backendSchema })) }).nullish() }))
+      .nullish(),
+  }),
+})
+const httpRouteSchema = z.object({
+  kind: z.literal('HTTPRoute'),
+  spec: z.object({ rules: z.array(z.object({ backendRefs: z.array(z.object({ name: z.string() })).nullish() })) }),
+})
+
+/** Names the Services among these objects that one of their Ingresses or HTTPRoutes leads to. */
+function routedServicesIn(objects: readonly { kind: string; metadata: { name: string } }[]): readonly string[] {
+  const routed = objects.flatMap(backendsOf)
+  return objects.flatMap(({ kind, metadata: { name } }) => (kind === 'Service' && routed.includes(name) ? name : []))
+}
+
+function backendsOf(object: unknown): readonly (string | undefined)[] {
+  const { rules, defaultBackend } = ingressSchema.safeParse(object).data?.spec ?? {}
+  const paths = (rules ?? []).flatMap(({ http }) => http?.paths ?? [])
+  const references = httpRouteSchema.safeParse(object).data?.spec.rules.flatMap(({ backendRefs }) => backendRefs ?? [])
+  return [
+    defaultBackend?.service?.name,
+    ...paths.map(({ backend }) => backend.service?.name),
+    ...(references ?? []).map(({ name }) => name),
+  ]
 }

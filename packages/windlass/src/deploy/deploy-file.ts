@@ -1,9 +1,11 @@
+import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { commandText } from '@windlass/rollout/command'
 import { latestRelease, readIntactReleases } from '@windlass/rollout/history'
 import { holdLocks } from '@windlass/rollout/hold-locks'
 import type { Plan } from '@windlass/rollout/plan'
 import { readPublicOutputs } from '@windlass/rollout/public-outputs'
 import type { DeployResult } from '@windlass/rollout/release-context'
+import { withUnverifiedChecks } from '@windlass/rollout/verdict-schema'
 import { outputNamesOf } from '@windlass/stack/job-outputs'
 import { hasSecretVariables } from '../load/compose-flags.ts'
 import { delayReporter, procedureOf } from '../operate/procedure.ts'
@@ -12,7 +14,6 @@ import { deployCommand, deployStack } from './deploy-stack.ts'
 import { OutputStages, usedJobs } from './outputs/output-stages.ts'
 import { settleOutputs } from './outputs/present-outputs.ts'
 import { choosesToKeep, replacementAnnouncer, sameContractRemarks, withKeptOutputs } from './outputs/replace-outputs.ts'
-import { ReleaseSeries } from './release-series.ts'
 import { resumeFirst } from './resume-first.ts'
 import { findUpgrade, refuseEarlyChanges, settleUpgrade, type UpgradingResult } from './upgrade/deploy-upgrade.ts'
 
@@ -98,4 +99,40 @@ function withRepeatingCommand(options: DeployOptions): DeployOptions {
   const isRepeatable = intent.kind === 'deploy' && !flags.set && !flags.setString
   const repeatedBy = isRepeatable ? deployCommand(flags, envFiles) : undefined
   return { repeatedBy, ...options }
+}
+
+type Deployed = Exclude<DeployResult, { state: 'planned' }>
+
+/** The releases of one deploy. If one fails, the earlier ones stay, and its result says so. */
+class ReleaseSeries {
+  readonly #deployed: Deployed[] = []
+
+  async deploy(options: DeployOptions): Promise<DeployResult> {
+    const completes = this.#deployed.at(-1)?.release.number
+    const intent = completes === undefined ? options.intent : ({ kind: 'deploy', completes } as const)
+    const stays = this.#describeEarlierChanges()
+    const result = await deployStack({ ...options, intent }).catch((error: unknown) => {
+      if (stays === undefined || !isCodedError(error)) throw error
+      const { code, message, hint, details, cause } = error
+      throw new CodedError(code, message, { hint: `${hint} ${stays}`, details, cause })
+    })
+    if (result.state === 'deployed') this.#deployed.push(result)
+    if (result.state !== 'rolled-back' || stays === undefined) return result
+    return { ...result, remarks: [...(result.remarks ?? []), stays], verdict: { ...result.verdict, left: 'partial' } }
+  }
+
+  /** Returns the result of the whole deploy. If its last release had nothing to change, that is the result of the one before. */
+  overallResult(last: DeployResult): DeployResult {
+    const deployed = this.#deployed.at(-1)
+    if (last.state !== 'unchanged' || deployed === undefined) return last
+    return { ...deployed, verdict: withUnverifiedChecks(deployed.verdict, last.verdict.unverified) }
+  }
+
+  #describeEarlierChanges(): string | undefined {
+    const last = this.#deployed.at(-1)
+    if (last === undefined) return undefined
+    const changes = this.#deployed.flatMap(({ plan }) => plan.operations).filter(({ kind }) => kind !== 'gate')
+    const changed = [...new Set(changes.map(({ component }) => component))].join(', ')
+    return `Release ${last.release.number} is the first part of this deploy, so its changes to ${changed} stay. \`windlass history\` lists the releases before it.`
+  }
 }

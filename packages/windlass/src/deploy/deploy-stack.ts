@@ -4,6 +4,7 @@ import { consentsOf } from '@windlass/rollout/consent'
 import type { DeployResult } from '@windlass/rollout/release-context'
 import type { RolloutEvent } from '@windlass/rollout/rollout-event'
 import { runRelease } from '@windlass/rollout/run-release'
+import type { Stack } from '@windlass/stack/stack'
 import { storedStack } from '@windlass/stack/stored-stack'
 import { confirmTakeover } from '../compose/compose-takeover.ts'
 import { commandWords } from '../load/command-words.ts'
@@ -15,9 +16,9 @@ import { loadCurrentFile } from '../load/wanted-stack.ts'
 import { procedureOf } from '../operate/procedure.ts'
 import { chooseReporter } from '../reporters/rollout/choose-reporter.ts'
 import type { RolloutReporter } from '../reporters/rollout/rollout-reporter.ts'
+import type { OpenedTarget } from '../target/opened-target.ts'
 import { checkoutStanding, confirmOlderCheckout } from './checkout-standing.ts'
 import type { DeployFlags, DeployOptions } from './deploy-options.ts'
-import { fundingBeforeJobs } from './fund-before-jobs.ts'
 import { keepingOutputs } from './outputs/kept-outputs.ts'
 import { prepareRelease } from './prepare-release.ts'
 import { releaseOn, withTargetNotes } from './release-on.ts'
@@ -99,4 +100,28 @@ export function deployCommand(
     backup === false && '--no-backup',
     rollback === false && '--no-rollback',
   )
+}
+
+/** This is well below the time limit of an apply, because a slow chain must not fail the release. */
+const fundingMs = 30_000
+
+/**
+ * The target, which funds the accounts of the mnemonic before it starts a job that needs a chain on this machine: scripts that
+ * deploy contracts use them.
+ */
+function fundingBeforeJobs(target: OpenedTarget, stack: Stack): OpenedTarget {
+  const { components } = stack
+  if (stack.target !== 'local') return target
+  return {
+    ...target,
+    async apply(request) {
+      const component = components[request.resource.component]
+      if (component?.kind === 'job' && component.needs.some((name) => components[name]?.kind === 'chain')) {
+        const { nextSteps } = await import('../operate/next-steps.ts')
+        const { resources } = await target.observe({ signal: request.signal })
+        await nextSteps(stack, resources, AbortSignal.any([request.signal, AbortSignal.timeout(fundingMs)]))
+      }
+      return target.apply(request)
+    },
+  }
 }

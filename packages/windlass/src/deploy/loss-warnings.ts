@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { changedGenesisFiles } from '@windlass/rollout/genesis-rule'
 import { latestRelease } from '@windlass/rollout/history'
+import { lateMigrationsOf } from '@windlass/rollout/may-migrate'
 import type { Precaution } from '@windlass/rollout/release-context'
 import { checkedWorkloads } from '@windlass/stack/checked-workloads'
 import type { Component } from '@windlass/stack/component'
@@ -8,13 +9,14 @@ import { backupWarnings, forgottenAlerts } from '@windlass/stack/loss-warnings'
 import { type Stack, stackSchema } from '@windlass/stack/stack'
 import { operatorVolumes, replacedSecrets } from '@windlass/target/data-warnings'
 import { outdatedGuards, uncheckedVotes, unguardedVotes } from '@windlass/target/guard-warnings'
+import type { DescribedRelease } from '@windlass/target/holders-of'
+import { givenNameOf } from '@windlass/target/object-traits'
 import { changedRoutes, danglingIngresses, droppedRoutes } from '@windlass/target/route-warnings'
 import type { CommandContext } from '../command.ts'
 import { sayLines } from '../compose/compose-takeover.ts'
 import { isSetValuesSecret } from '../load/set-values.ts'
 import { droppedBalancerPorts, uncheckedBalancers } from './balancer-warnings.ts'
 import { keepSecretsAdvice } from './kept-secrets.ts'
-import { lateMigrationWarnings } from './late-migration-warnings.ts'
 
 export function sayWarningLines(warnings: readonly string[], context: CommandContext): void {
   sayLines(
@@ -79,4 +81,15 @@ export function lossWarnings(stack: Stack, warn: (text: string) => void): Precau
     const tell = isDryRun ? say : warn
     for (const warning of warnings) tell(warning)
   }
+}
+
+/** Warns of each migration in a post-upgrade hook that follows restarted pods, because it switches off two safeguards. */
+function lateMigrationWarnings(release: DescribedRelease, restartedIds: readonly string[]): readonly string[] {
+  return lateMigrationsOf(release)
+    .filter(({ needs }) => needs.some((id) => restartedIds.includes(id)))
+    .map(givenNameOf)
+    .map(
+      (name) =>
+        `The hook ${name} migrates after the update. All pods are therefore replaced before they are tested, and a rollback is not known to work. Make it a pre-upgrade hook, or set \`migrates: {${name}: false}\` if both versions work before and after it.`,
+    )
 }

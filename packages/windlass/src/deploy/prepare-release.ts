@@ -1,8 +1,13 @@
+import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { dependsOnRunning, renderStack } from '@windlass/render/render-stack'
 import { expectedRelease, latestRelease, readLastBegun, readUsableReleases } from '@windlass/rollout/history'
+import { backupsIn, copiesIn } from '@windlass/stack/backups'
+import { secretsOf } from '@windlass/stack/references'
 import type { Stack } from '@windlass/stack/stack'
+import { canonicalJson } from '@windlass/target/canonical-json'
 import type { Rendered } from '@windlass/target/resource'
+import { type Resource, secretSourcesAnnotation } from '@windlass/target/resource'
 import { sayLines } from '../compose/compose-takeover.ts'
 import { codeOptionsOf } from '../load/code-options.ts'
 import { readComposeProjects } from '../load/compose-projects.ts'
@@ -15,9 +20,7 @@ import { keepClientDefaults } from './client-defaults.ts'
 import type { DeployOptions } from './deploy-options.ts'
 import { sayWarningLines } from './loss-warnings.ts'
 import { outdatedCaches } from './outdated-pods.ts'
-import { withRunningSecrets } from './running-secrets.ts'
 import { startRulesOf } from './start-rules.ts'
-import { unreadSecretsWarning } from './unread-secrets.ts'
 import { unusedVariables } from './unused-variables.ts'
 
 interface PreparedRelease {
@@ -91,4 +94,40 @@ async function readAndRender({ stack: described, target, flags, context }: Deplo
   const rendered = await renderStack(stack, running && { ...running, updated }, latestRelease(releases))
   sayWarnings(await checkControllerPods({ stack, rendered, running }, target.place, signal), context)
   return { stack, compose, rendered, running }
+}
+
+/** Keeps the running version of each Secret that has only read its values from another place. A Secret is named after its values. */
+function withRunningSecrets(desired: Rendered, running: Rendered | undefined): Rendered {
+  const withoutSources = ({ body }: Resource) =>
+    canonicalJson(
+      JSON.parse(JSON.stringify(body, (key, value) => (key === secretSourcesAnnotation ? undefined : value))),
+    )
+  const resources = desired.resources.map((resource) => {
+    const before = resource.id.startsWith('v1/Secret/')
+      ? running?.resources.find(({ id }) => id === resource.id)
+      : undefined
+    const isSame = before !== undefined && withoutSources(before) === withoutSources(resource)
+    return isSame ? { ...resource, body: before.body, digest: before.digest } : resource
+  })
+  return { ...desired, resources }
+}
+
+/** Says which values of secrets a plan lacks. Returns `undefined` if it has them all. */
+function unreadSecretsWarning(
+  { components }: Stack,
+  variables: Readonly<Record<string, string | undefined>>,
+): string | undefined {
+  const unread = Object.values(components)
+    .flatMap((component) => [
+      ...secretsOf(component).map(({ source }) => source),
+      ...backupsIn(component)
+        .flatMap(({ backup }) => copiesIn(backup) ?? [])
+        .flatMap(({ password, secrets }) => [password, ...Object.values(secrets)]),
+    ])
+    .flatMap((source) => {
+      if (source.from === 'env') return variables[source.variable] ? [] : source.variable
+      return source.from === 'file' && !existsSync(source.path) ? source.path : []
+    })
+  if (unread.length === 0) return undefined
+  return `These secrets have no value here, so the plan assumes that they are unchanged: ${[...new Set(unread)].join(', ')}. A deploy needs them.`
 }

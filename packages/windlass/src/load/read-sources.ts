@@ -1,3 +1,4 @@
+import { readFile } from 'node:fs/promises'
 import type { Capabilities } from '@windlass/cluster/capabilities'
 import type { ClusterTarget } from '@windlass/cluster/cluster-target'
 import { mayFail } from '@windlass/errors/may-fail'
@@ -7,13 +8,13 @@ import { namespaceOf } from '@windlass/render/object/context'
 import { isSecret, sourceObjects } from '@windlass/render/source-objects'
 import { latestRelease, readLastBegun, readRecentReleases } from '@windlass/rollout/history'
 import type { Component, ComponentOf } from '@windlass/stack/component'
+import { parseKubernetesYaml } from '@windlass/stack/kubernetes-yaml'
 import { withFormerRules } from '@windlass/stack/namespace-rules'
-import { recordAt } from '@windlass/stack/path'
+import { isRecord, recordAt } from '@windlass/stack/path'
 import { invalidStack } from '@windlass/stack/problem'
 import { parseStack, type Stack, stackSchema } from '@windlass/stack/stack'
 import { storedValuesAnnotation } from '@windlass/target/resource'
 import type { OpenedTarget } from '../target/opened-target.ts'
-import { readFileValues } from './file-values.ts'
 import { readManifestFiles } from './manifest-files.ts'
 import { type ChartOptions, renderChart } from './render-charts.ts'
 import { chooseSetValues, isSetValuesSecret, type SetValueFlags, setValuesSecret } from './set-values.ts'
@@ -140,4 +141,26 @@ async function formerChart(component: Component | undefined, { cluster, signal }
     return { ...filled, metadata: Object.keys(annotations).length === 0 ? metadata : { ...metadata, annotations } }
   })
   return { ...component, objects: await Promise.all(objects) }
+}
+
+/**
+ * Merges the `valuesFiles` and the `values` of a chart as Helm does, without the chart's defaults. Leaves out a file that cannot be
+ * read: Helm gets it next, and reports the reason.
+ */
+async function readFileValues(
+  { valuesFiles = [], values }: Pick<ComponentOf<'chart'>, 'valuesFiles' | 'values'>,
+  signal: AbortSignal,
+): Promise<unknown> {
+  const documents = valuesFiles.map((file) =>
+    readFile(file, { encoding: 'utf8', signal })
+      .then(parseKubernetesYaml)
+      .catch(mayFail({ fallback: [] })),
+  )
+  return [...(await Promise.all(documents)).flat(), values ?? {}].reduce(merged, {})
+}
+
+function merged(earlier: unknown, later: unknown): unknown {
+  if (!isRecord(earlier) || !isRecord(later)) return later
+  const entries = Object.entries(later).map(([key, value]) => [key, merged(earlier[key], value)])
+  return { ...earlier, ...Object.fromEntries(entries) }
 }

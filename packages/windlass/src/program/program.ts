@@ -20,7 +20,6 @@ import { findHome, homeBeside, stackFileAt, unwritableHome } from '../target/hom
 import { processTerminal } from '../terminal.ts'
 import { addBackupCommands } from './backup-commands.ts'
 import { addChangingCommands } from './changing-commands.ts'
-import { componentNamesIn } from './component-names.ts'
 import { addConsentOptions } from './consent-options.ts'
 import { addDescribingCommands } from './describing-commands.ts'
 import { addDetectorCommands } from './detector-commands.ts'
@@ -226,4 +225,22 @@ function documentLines(data: unknown): readonly string[] {
 function comesFrom(error: unknown, signal: AbortSignal): boolean {
   if (!signal.aborted || error === undefined) return false
   return error === signal.reason || (error instanceof Error && comesFrom(error.cause, signal))
+}
+
+interface NamingOptions {
+  readonly component?: string | readonly string[] | undefined
+  readonly replica?: string | undefined
+}
+
+/** Lets every command take the name of a compose service, such as `Web_App`, for its component `web-app`. */
+async function componentNamesIn({ component, replica }: NamingOptions): Promise<NamingOptions> {
+  // No component, pod or workload has these characters. Other names stay, because that of a pod may be long or have dots.
+  const isOfCompose = (name = '') => /[A-Z_]/.test(name)
+  if (![component, replica].flat().some(isOfCompose)) return {}
+  const { nameFrom } = await import('@windlass/stack/name')
+  const convert = (name: string) => (isOfCompose(name) ? nameFrom(name) : name)
+  return {
+    component: typeof component === 'string' ? convert(component) : component?.map(convert),
+    replica: replica && convert(replica),
+  }
 }

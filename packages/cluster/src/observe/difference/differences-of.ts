@@ -5,6 +5,7 @@ import { isOfUserFiles } from '@windlass/target/object-traits'
 import type { Resource } from '@windlass/target/resource'
 import { objectBody } from '@windlass/target/resource-body'
 import type { ObserveOptions } from '@windlass/target/target'
+import type { IStatefulSet } from 'kubernetes-models/apps/v1'
 import type { INamespace } from 'kubernetes-models/v1'
 import { apiStatus } from '../../api/connection/refusal.ts'
 import { type FieldSet, sortAddedFields } from '../../api/live/added-fields.ts'
@@ -30,7 +31,6 @@ import { keepingStopped } from '../../pods/stopped-pods.ts'
 import type { AppliedObject, ObservedObjects } from '../../readiness/object-index.ts'
 import { isJudgedByContent } from '../../readiness/readiness-of.ts'
 import { parseNamedSecret } from '../../state/secrets/resolve-secrets.ts'
-import { foreignHolder } from './foreign-holder.ts'
 import {
   type DifferenceOptions,
   isRefusal,
@@ -278,4 +278,31 @@ function ownsBelow(sets: readonly FieldSet[], is: (key: string) => boolean, valu
 /** Whether a value is empty: `managedFields` has no entry for it. */
 function isNothing(value: unknown): boolean {
   return value === null || value === undefined || (typeof value === 'object' && Object.keys(value).length === 0)
+}
+
+/** Annotation by which the user says that no controller reconciles an object any more. Their marks stay when they stop. */
+const releasedAnnotation = 'windlass.dev/adopt'
+
+const reconcilers = [
+  { name: 'Argo CD', marks: /^argocd\.argoproj\.io\/(tracking-id|instance)$/, managers: /^argocd-/ },
+  { name: 'Flux', marks: /^(kustomize|helm)\.toolkit\.fluxcd\.io\/name$/, managers: /^(kustomize|helm)-controller$/ },
+]
+
+/** What an adoption has to know about an object of others. */
+function foreignHolder(kind: string, live: LiveObject, who: string): Holder {
+  const { labels = {}, annotations = {}, managedFields = [] } = live.metadata
+  const keys = [...Object.keys(labels), ...Object.keys(annotations)]
+  const reconciler = reconcilers.find(
+    ({ marks, managers }) =>
+      keys.some((key) => marks.test(key)) || managedFields.some(({ manager = '' }) => managers.test(manager)),
+  )
+  const { status } = live as Live<IStatefulSet> & { readonly status?: { readonly currentNumberScheduled?: number } }
+  const pods = status?.replicas ?? status?.currentNumberScheduled
+  return {
+    kind: 'others',
+    who,
+    reconciler: annotations[releasedAnnotation] === 'true' ? undefined : reconciler?.name,
+    pods,
+    isUpdating: (kind === 'StatefulSet' && (status?.updatedReplicas ?? 0) < (pods ?? 0)) || undefined,
+  }
 }

@@ -1,7 +1,6 @@
 import type { FeatureSubject } from '../features/feature-subject.ts'
 import type { SourcePosition } from '../sources/source.ts'
 import { type AssembledBlock, BlockAssembler, type Disorder } from './block-assembler.ts'
-import { type ChainPart, chainParts } from './chain-parts.ts'
 import { MessageOrder } from './message-order.ts'
 import { formatOffsets, type Offsets, parseOffsets } from './offsets.ts'
 import type { PartitionFetcher } from './partition-fetcher.ts'
@@ -78,4 +77,29 @@ export class ChainReader {
     }
     return { messages, parts: chainParts(blocks, this.#chain), scoreOnly: subjectsIn(analysed) }
   }
+}
+
+/** Transactions that extend the chain, optionally after replacing its last blocks. */
+interface ChainPart {
+  readonly subjects: FeatureSubject[]
+  /** Hashes of the blocks that these transactions replace. */
+  readonly dropped: readonly string[]
+  /** Blocks above this height are replaced. */
+  readonly replacesAbove?: number | undefined
+}
+
+/** Adds blocks to the chain, and returns their transactions in at least one part. Each reorganisation starts another. */
+function chainParts(blocks: readonly AssembledBlock[], chain: TopicChain): ChainPart[] {
+  let part: ChainPart = { subjects: [], dropped: [] }
+  const parts = [part]
+  for (const { height, hash, sinceMs, subjects } of blocks) {
+    const placement = hash === undefined || height < 0 ? undefined : chain.place({ height, hash, sinceMs })
+    if (placement?.kind === 'outdated') continue
+    if (placement?.kind === 'reorganised') {
+      part = { subjects: [], dropped: placement.dropped, replacesAbove: height - 1 }
+      parts.push(part)
+    }
+    for (const subject of subjects) part.subjects.push(subject)
+  }
+  return parts
 }

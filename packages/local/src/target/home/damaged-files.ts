@@ -3,13 +3,14 @@ import { join } from 'node:path'
 import { deleteOwn } from '@windlass/data/own-files'
 import { recentlyReplaced } from '@windlass/target/record-definition'
 import { damagedCodeNotes } from '../../code/damaged-code.ts'
-import { listFiles, readFileIfPresent } from '../../files/atomic-file.ts'
+import { listFiles, readFileIfPresent, writeFileAtomic } from '../../files/atomic-file.ts'
 import { ifReadable } from '../../files/file-facts.ts'
 import type { Home } from '../../files/home.ts'
 import { damagedCopiesOf, recordFiles, sparesOf } from '../../files/record-file.ts'
 import type { SecretContext } from '../../revisions/secret-variables.ts'
+import { readDesiredSets } from '../../state/desired-set.ts'
+import { RevisionRecord } from '../../state/revision-record.ts'
 import { restoreLostStops } from '../../supervisor/guards/lost-stops.ts'
-import { damagedSecretNotes, restoreSecrets } from './damaged-secrets.ts'
 
 function filesOf(home: Home) {
   const lasting = recordFiles.filter(({ definition }) => !definition.isVolatile)
@@ -58,4 +59,32 @@ export function repairHome(context: SecretContext): void {
   for (const name of isRestored ? listFiles(sparesOf(home)) : [])
     if (!name.startsWith('.') && !existsSync(join(home.root, decodeURIComponent(name))))
       deleteOwn(join(sparesOf(home), name))
+}
+
+/** Lists the files of running secrets whose content does not match the fingerprint in their name. */
+function damagedSecretFiles(home: Home): readonly string[] {
+  const revisions = new RevisionRecord(home)
+  const replicas = readDesiredSets(home).flatMap((set) => set.replicas)
+  return [...new Set(replicas.flatMap(({ launch }) => Object.values(launch.secretFiles)))].filter((path) => {
+    const value = readFileIfPresent(path)
+    return path.endsWith('.secret') && value !== undefined && !revisions.isFileOf(path, value)
+  })
+}
+
+function damagedSecretNotes(home: Home): readonly string[] {
+  return damagedSecretFiles(home).map(
+    (path) =>
+      `${path} no longer holds the deployed secret, so a restart would use a wrong one. The next change restores it if the value is in the shell or in .env. Otherwise write the value into that file.`,
+  )
+}
+
+/** Rewrites each damaged secret file whose value a variable still has. */
+function restoreSecrets({ home, environment, readSecretFiles }: SecretContext): void {
+  const revisions = new RevisionRecord(home)
+  for (const path of damagedSecretFiles(home)) {
+    const { explicit, found } = readSecretFiles?.() ?? {}
+    const candidates = [environment, explicit?.values, found?.values].flatMap((values) => Object.values(values ?? {}))
+    const value = candidates.find((one) => one && revisions.isFileOf(path, one))
+    if (value !== undefined) writeFileAtomic(path, value, { durable: true })
+  }
 }

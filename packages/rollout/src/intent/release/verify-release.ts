@@ -37,10 +37,11 @@ import { readSituation } from '../../safety/read-situation.ts'
 import { removalRules } from '../../safety/release/removal-rules.ts'
 import { failuresAmong, passedNames, unclearedChecks } from '../../verdict/failed-results.ts'
 import { judge, type Trace } from '../../verdict/judge.ts'
+import type { CheckContext } from '../../verdict/open-checks/check-row.ts'
+import { checkTable } from '../../verdict/open-checks/check-table.ts'
 import { openChecks } from '../../verdict/open-checks/open-checks.ts'
-import { readStoredChecks } from '../../verdict/open-checks/stored-checks.ts'
+import { readStoredChecks, storeChecks } from '../../verdict/open-checks/stored-checks.ts'
 import { runVerified } from '../../verdict/run-verified.ts'
-import { closeByHand } from './close-by-hand.ts'
 import { completeAdoption } from './complete-adoption.ts'
 import { removeLast } from './end-release.ts'
 
@@ -253,4 +254,34 @@ function planVerification(rendered: Rendered, observation: Observation): Plan {
   })
   const asWanted = { atMs: 0, resources, warnings: [], hidden: observation.hidden }
   return planRelease({ rendered, observation: asWanted, intent: { kind: 'deploy' }, policy: { gates: 'all' } })
+}
+
+/**
+ * Closes the checks of these components that a user may complete by hand. Throws `ROLLOUT_LOCKED`, or `ROLLOUT_NO_OPEN_CHECK` if
+ * a component has no such check; nothing is closed then.
+ */
+function closeByHand(context: ChangeContext & CheckContext, components: readonly string[]): Promise<void> {
+  const task = async (signal: AbortSignal) => {
+    const now = { ...context, signal }
+    const open = await openChecks(now, await readStoredChecks(now, now.release))
+    const closable = open.filter(({ kind }) => checkTable[kind].isCheckableByHand)
+    const subjects = [...new Set(closable.flatMap(({ subject }) => subject ?? []))]
+    const wrong = components.find((name) => !subjects.includes(name))
+    if (wrong !== undefined)
+      throw new CodedError('ROLLOUT_NO_OPEN_CHECK', `${wrong} has no open check that --checked can close.`, {
+        hint:
+          subjects.length > 0
+            ? `These components have one: ${subjects.join(', ')}.`
+            : 'Run `windlass verify` without it, and follow the advice for each open check.',
+      })
+    const closed = closable.filter(({ subject = '' }) => components.includes(subject))
+    for (const [kind, checks] of Map.groupBy(closed, (check) => check.kind))
+      await checkTable[kind].forget?.(now, checks)
+    await storeChecks(
+      now,
+      now.release,
+      open.filter((check) => !closed.includes(check)),
+    )
+  }
+  return withLock({ ...context, task })
 }

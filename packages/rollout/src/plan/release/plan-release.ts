@@ -5,12 +5,12 @@ import { type PlanContext, type PlanReleaseOptions, planContext } from '../plan-
 import { givenUpWarnings } from '../replica-state.ts'
 import { restartedPods } from '../resource/adoption.ts'
 import { resumedOrdinals } from '../resource/outside-stops.ts'
+import { planResource } from '../resource/plan-resource.ts'
 import { reviewNewJobs } from '../resource/user-manifest-losses.ts'
 import { withOpenNetwork } from '../transition/open-first.ts'
 import { afterAutoscalerRemovals, lowerMinimumWarnings } from './autoscalers.ts'
 import { bystandersOf } from './bystanders.ts'
 import { haltedRevisions, withHaltAsOneStep } from './halt-step.ts'
-import { leftAlone, leftAloneWarnings } from './left-alone.ts'
 import { withQuotaLast } from './make-room.ts'
 import { planObsolete } from './obsolete-resources.ts'
 import { abandonedCanaries, canariesIn, planCanary, unused } from './plan-canary.ts'
@@ -114,4 +114,30 @@ function withCanaries(
   // New versions stop only once the old ones get all requests again.
   const drained = abandoned.map((one) => unused({ ...one, version: 'next', after: last }))
   return { operations: [...operations, ...drained], last: drained.length > 0 ? drained.map(({ id }) => id) : last }
+}
+
+/** Lists the resources that a deploy would repair or reset, but that lie outside a change of single components. */
+function leftAlone(context: PlanContext): readonly Resource[] {
+  const { only, previous, rendered } = context
+  if (only === undefined || previous === undefined) return []
+  const changed = rendered.resources
+    .filter(
+      ({ id, digest }) =>
+        context.rerunJobs.includes(id) || !previous.resources.some((one) => one.id === id && one.digest === digest),
+    )
+    .map(({ component }) => component)
+  return rendered.resources.filter((resource) => {
+    if (only.includes(resource.component) || changed.includes(resource.component)) return false
+    const workload = rendered.workloads.find((one) => one.resource === resource.id)
+    const trial = { ...context, warnings: [], obstacles: [] }
+    return planResource({ context: trial, resource, workload, after: [] }).operations.some(
+      ({ kind }) => kind !== 'gate',
+    )
+  })
+}
+
+function leftAloneWarnings(resources: readonly Resource[]): readonly string[] {
+  return [...new Set(resources.map(({ component }) => component))].map(
+    (component) => `${component} does not run as its release describes, and is left as it is. A deploy would reset it.`,
+  )
 }

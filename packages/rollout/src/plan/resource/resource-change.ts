@@ -1,12 +1,13 @@
 import type { FieldOwner, ResourceDifference } from '@windlass/target/difference'
+import { isWindlassMark } from '@windlass/target/object-fields'
+import { whyPodsAreHeld } from '@windlass/target/object-traits'
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered, Resource, Workload } from '@windlass/target/resource'
+import { fieldDifference } from '../field-difference.ts'
 import type { Obstacle } from '../plan.ts'
-import { type PlanContext, subjectOf } from '../plan-context.ts'
+import { appliedVersion, type PlanContext, subjectOf } from '../plan-context.ts'
 import { duplicateRoutes } from '../transition/duplicate-routes.ts'
-import { adoptionRefusal, reviewInheritedFields } from './adoption.ts'
-import { reviewHeldPods } from './held-pods.ts'
-import { overwriteWarnings } from './overwritten-changes.ts'
+import { adoptionRefusal, firstOf, reviewInheritedFields } from './adoption.ts'
 import { reviewScaledVolumes } from './user-manifest-losses.ts'
 
 /** Describes how a resource reaches its wanted state, as far as the target reports it. */
@@ -215,4 +216,56 @@ export function drifted(rendered: Rendered, observation: Observation | undefined
     const facts = `${id} ${driftOf(difference)}`
     return [{ component: wanted.component, difference, facts }]
   })
+}
+
+/**
+ * Reviews a workload of manifests or a chart whose controller does not give a new pod template to all pods. The gates would judge
+ * the old pods, and a template that never ran would become the one that rollbacks return to. So the change of a user manifest is refused,
+ * unless it is not to be verified. Others have always been applied, and get a warning.
+ */
+function reviewHeldPods(context: PlanContext, resource: Resource, difference: ResourceDifference): void {
+  const { id, body, isGuest } = resource
+  const { replicas, way, holder, to } = difference
+  const [, kind, name] = /^apps\/v1\/(\w+)\/(.+)$/.exec(id) ?? []
+  const pods = holder.kind === 'others' ? holder.pods : context.observed.get(id)?.replicas.length
+  if (kind === undefined || !pods || replicas !== 'restart' || way.kind === 'recreate') return
+  const held = whyPodsAreHeld(body) ?? whyPodsAreHeld(to)
+  if (held === undefined) return
+  const why = `${kind} ${name} ${held} would not be replaced, so the change is not verified on them`
+  if (!isGuest || context.gates === 'none' || !context.refusesRiskyChanges) {
+    context.warnings.push(`${why}. They get it later, without gates.`)
+    return
+  }
+  const gated = kind === 'StatefulSet' ? ', or name it under `chains` if its pods are nodes' : ''
+  const hint = `Remove that setting${gated}. To replace the pods yourself, deploy with \`--wait=false\`, then run \`windlass verify\`.`
+  context.obstacles.push({ resource: id, code: 'ROLLOUT_PODS_HELD', why, hint })
+}
+
+/** Warns of the changes of others that applying a resource overwrites, removes or takes back. */
+function overwriteWarnings(
+  context: PlanContext,
+  resource: Resource,
+  difference: ResourceDifference,
+): readonly string[] {
+  const subject = subjectOf(context, resource)
+  // `kubectl rollout undo` also brings back the earlier marks of Windlass.
+  const changedBy = difference.changedBy.filter(({ field }) => !isWindlassMark(field.slice(1)))
+  const overwritten = [...Map.groupBy(changedBy, ({ owner }) => owner)].map(
+    ([owner, changes]) =>
+      `${subject} loses what ${owner} has set: ${changes.map(({ field }) => field.slice(1)).join(', ')}.`,
+  )
+  const removed = removedByOthers(context, resource, difference)
+  if (removed.length === 0) return overwritten
+  return [...overwritten, `${subject} gets back what others have removed: ${firstOf(removed)}.`]
+}
+
+/** Finds the fields that were applied, are missing now, and would return. Such a field has no owner that the target could name. */
+function removedByOthers(context: PlanContext, { id }: Resource, difference: ResourceDifference): readonly string[] {
+  const applied = appliedVersion(context, id)
+  // Only a dry run tells which fields the target stores at all.
+  if (applied === undefined || difference.refused !== undefined || difference.way.kind !== 'in-place') return []
+  const missingFrom = (to: unknown) =>
+    fieldDifference({ from: difference.from, to }).flatMap(({ path, from }) => (from === undefined ? path : []))
+  const wereApplied = missingFrom(applied.body)
+  return missingFrom(difference.to).filter((path) => wereApplied.includes(path) && !isWindlassMark(path))
 }

@@ -1,15 +1,16 @@
 import { isDeepStrictEqual } from 'node:util'
+import { CodedError } from '@windlass/errors/coded-error'
 import { expectedRelease, latestRelease, readIntactReleases } from '@windlass/rollout/history'
 import { runsJob } from '@windlass/rollout/job-runs'
 import type { OutputReplacement, Plan } from '@windlass/rollout/plan'
 import { refuseMissingPrograms } from '@windlass/rollout/program-rule'
 import type { Release } from '@windlass/rollout/release'
 import type { DeployResult } from '@windlass/rollout/release-context'
-import { jobsUsedBy } from '@windlass/stack/job-outputs'
+import { componentSchema } from '@windlass/stack/component'
+import { jobsUsedBy, usedOutputs, withOutputs } from '@windlass/stack/job-outputs'
 import { parseStack, type Stack } from '@windlass/stack/stack'
 import type { DeployOptions } from '../deploy-options.ts'
 import { deployStack } from '../deploy-stack.ts'
-import { checkOutputs, refuseExpanded, unusableOutput } from './check-outputs.ts'
 import { stageOfJobs } from './job-stage.ts'
 import { type Outputs, outputsOfRelease, pendingReplacements, withReplacements } from './present-outputs.ts'
 import { recordedOutputs, withWrittenOutputs } from './read-outputs.ts'
@@ -183,4 +184,32 @@ export class OutputStages {
 
 function pick(outputs: Outputs, jobs: readonly string[]): Outputs {
   return Object.fromEntries(Object.entries(outputs).filter(([job]) => jobs.includes(job)))
+}
+
+/** Throws `WINDLASS_OUTPUT_UNUSABLE` if an output does not fit the setting that uses it. */
+function checkOutputs(stack: Stack): Stack {
+  refuseExpanded(stack)
+  for (const [name, component] of Object.entries(withOutputs(stack).components)) {
+    const [issue] = componentSchema.safeParse(component).error?.issues ?? []
+    if (issue)
+      throw unusableOutput(
+        `An output does not fit ${[name, ...issue.path].join('.')}: ${issue.message}.`,
+        'Correct the job.',
+      )
+  }
+  return stack
+}
+
+/** Both targets replace `$(NAME)` in variables and arguments, and Kubernetes `$$` too, so such an output would arrive changed. */
+function refuseExpanded({ components, outputs = {} }: Stack): void {
+  for (const { job, name, path } of Object.values(components).flatMap(usedOutputs))
+    if (path[0] !== 'config' && /\$\$|\$\(\w+\)/.test(outputs[job]?.[name] ?? ''))
+      throw unusableOutput(
+        `The output ${name} of ${job} contains $$ or $(NAME), which would be replaced in \`${path[0]}\`.`,
+        'Let the job encode it, for example as base64.',
+      )
+}
+
+function unusableOutput(message: string, hint: string): CodedError {
+  return new CodedError('WINDLASS_OUTPUT_UNUSABLE', message, { hint: `Those that use it are unchanged. ${hint}` })
 }
