@@ -101,7 +101,7 @@ export async function openRemovedData(options: RemovedDataOptions) {
 }
 
 /** This file keeps `returnedTo` for later starts. */
-const returnPathOf = ({ path }: Copy) => `${path}.returned-to`
+const returnPathOf = ({ path }: Pick<Copy, 'path'>) => `${path}.returned-to`
 
 /** Records the return to a former chain if this start has raised the head into a chain file, and otherwise reads that record. */
 async function withReturn(copy: Copy, rewoundTo: bigint, head: bigint): Promise<Copy> {
@@ -115,7 +115,7 @@ async function withReturn(copy: Copy, rewoundTo: bigint, head: bigint): Promise<
   return { ...copy, returnedTo: /^\d+$/.test(text) ? BigInt(text) : undefined }
 }
 
-function deleteCopy(copy: Copy): void {
+function deleteCopy(copy: Pick<Copy, 'path'>): void {
   deleteOwn(copy.path)
   deleteOwn(returnPathOf(copy))
 }
