@@ -23,7 +23,10 @@ async function secondsToStart(version: Version, home: string, signal: AbortSigna
   const exited = once(child, 'exit')
   let seconds: number | undefined
   for await (const line of createInterface({ input: child.stdout })) {
-    if (seconds !== undefined || !/gates passed|^Release \d+ (is verified|has passed its gates|is complete)/.test(line))
+    if (
+      seconds !== undefined ||
+      !/gates passed|^Release \d+ (is verified|is ready|has passed its gates|is complete)/.test(line)
+    )
       continue
     seconds = (performance.now() - beganMs) / 1000
     child.kill('SIGINT')

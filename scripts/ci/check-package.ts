@@ -120,7 +120,7 @@ async function upAndDown(command: string, options: Surroundings, meanwhile: () =
   for await (const line of createInterface({ input: child.stdout })) {
     process.stdout.write(`  ${line}\n`)
     stopped ||= line.includes('everything is stopped')
-    if (passed || !/gates passed|^Release \d+ (is verified|has passed its gates|is complete)/.test(line)) continue
+    if (passed || !/gates passed|^Release \d+ (is verified|is ready|is complete)/.test(line)) continue
     passed = true
     try {
       meanwhile()

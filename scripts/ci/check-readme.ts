@@ -21,7 +21,7 @@ async function startAndInterrupt(line: string): Promise<void> {
     await terminal.interrupt()
     process.stdout.write(terminal.output)
   }
-  assert.match(terminal.output, /^Release \d+ (is verified|has passed its gates|is complete).*everything is stopped/ms)
+  assert.match(terminal.output, /^Release \d+ (is verified|is ready|is complete).*everything is stopped/ms)
   assert.ok(orderlyExitCodes.includes(await terminal.exitCode), 'Ctrl-C ended the command with an error')
   const [, nodeUrl] = /JSON-RPC.*?(http:\/\/[\d.:]+)/.exec(terminal.output) ?? []
   assert.ok(nodeUrl, 'the command printed no JSON-RPC address')

@@ -7,26 +7,33 @@ import { type Part, parts } from './maturity-parts.ts'
 export function maturityTable(): string {
   const passes = readPasses()
   return table(
-    ['part', 'status', 'runs against', 'has never run against', `passes of ${manifest.version}`],
-    parts.map((part) => maturityRow(part, passes, manifest.version)),
+    ['part', 'status', 'runs against', 'has never run against'],
+    parts.map((part) => [
+      part.name,
+      statusOf(part, passes, manifest.version),
+      part.runsAgainst,
+      part.hasNeverRunAgainst ?? '',
+    ]),
   )
 }
 
-/** Returns the cells of a part. It is unconfirmed while one of its suites has no pass for the version. */
-export function maturityRow(part: Part, passes: Passes, version: string): string[] {
-  const commitOf = (suite: string) => (passes[suite]?.version === version ? passes[suite].commit : undefined)
-  const suitesByCommit = Map.groupBy(part.suites ?? [], commitOf)
-  const groups = [...suitesByCommit].map(([commit, suites]) => `${commit ?? '**no pass**'}: ${suites.join(', ')}`)
-  return [
-    part.name,
-    statusOf(part, !suitesByCommit.has(undefined)),
-    part.runsAgainst,
-    part.hasNeverRunAgainst ?? '',
-    groups.join('; '),
-  ]
+/** Formats the commit at which each suite has passed for this version. */
+export function passesTable(): string {
+  const passes = readPasses()
+  const suites = parts.flatMap((part) => part.suites ?? []).toSorted()
+  const byCommit = Map.groupBy(suites, (suite) => commitOfPass(passes[suite], manifest.version) ?? '**no pass**')
+  return table(
+    ['commit', `suites of ${manifest.version}`],
+    [...byCommit].map(([commit, names]) => [commit, names.join(', ')]),
+  )
 }
 
-function statusOf({ status }: Part, hasAllPasses: boolean): string {
+/** Returns the status of a part. It is unconfirmed while one of its suites has no pass for the version. */
+export function statusOf({ status, suites = [] }: Part, passes: Passes, version: string): string {
   if (status === 'experimental') return '**experimental**'
-  return hasAllPasses ? status : '**unconfirmed**'
+  return suites.every((suite) => commitOfPass(passes[suite], version)) ? status : '**unconfirmed**'
+}
+
+function commitOfPass(pass: Passes[string] | undefined, version: string): string | undefined {
+  return pass?.version === version ? pass.commit : undefined
 }

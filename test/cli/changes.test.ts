@@ -93,7 +93,7 @@ describe('changing a running release', () => {
   test('set config --write also changes the file, and keeps the rest of it', async () => {
     const text = place.read(stack)
     const end = await place.done(['set', 'config', 'traffic', 'transfersPerSecond=4', '--write', stack])
-    expect(end.stdout).toMatch(/, with no passing request to traffic\.\nwrote stack\.yaml\n$/)
+    expect(end.stdout).toMatch(/is verified \(.+\)\.\nwrote stack\.yaml\n$/)
     expect(place.read(stack)).toBe(text.replace('transfersPerSecond: 2', 'transfersPerSecond: 4'))
   })
 

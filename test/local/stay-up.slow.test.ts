@@ -15,7 +15,7 @@ test('a program is verified only after it has stayed up', async () => {
   place.write('windlass.yaml', JSON.stringify({ name: 'late', components: { api }, environments }))
   place.write('api.cjs', lateServer(''))
   const first = await place.done(['up', '--detach', '--verbose'])
-  expect(first.stdout).toContain('A fresh start skips the observation period.\nRelease 1 has passed its gates')
+  expect(first.stdout).toContain('whether everything stays up.\nRelease 1 is ready')
   expect(first.stdout).toMatch(
     /^not verified: a first deploy does not wait .* 40 s; run `windlass --home \S+ verify`$/m,
   )

@@ -26,5 +26,5 @@ function completeRollback(aftermath: Aftermath): string | undefined {
   const again = recordedAs === undefined ? 'again' : `again (now as release ${recordedAs})`
   if (unverified.some(isRisk)) return `Release ${to} runs ${again}, but is not verified.`
   if (keepsData) return `The programs of release ${to} run ${again}, on the present data.`
-  return `Release ${to} serves ${again} and ${unverified.length === 0 ? 'is verified' : 'has passed its gates'}.`
+  return `Release ${to} serves ${again} and ${unverified.length === 0 ? 'is verified' : 'is ready'}.`
 }

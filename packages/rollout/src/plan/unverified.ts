@@ -60,7 +60,7 @@ export function migratedCheck(check: Unverified): Unverified {
 }
 
 const harmlessRemarks: Partial<Record<UnverifiedKind, string>> = {
-  'first-start': 'All that was started is ready. A fresh start skips the observation period.',
+  'first-start': 'This is a fresh start, so Windlass has not waited to see whether everything stays up.',
   'killed-without-data': 'Old pods without volumes did not stop in time, and were killed.',
   'kept-documents': 'Documentation files, such as the README, were not rolled back.',
 }

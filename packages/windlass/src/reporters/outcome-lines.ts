@@ -16,7 +16,7 @@ export function successLines(
   if (outcome === 'failed') return [`${subject} has failed, and stays in effect (${roughDurationText(tookMs)}).`]
   const remarks = new Set(unverified.flatMap((one) => harmlessRemark(one) ?? []))
   const state = successInWords(unverified)
-  const untested = untestedServices ? `, with no passing request to ${untestedServices.join(', ')}` : ''
+  const untested = untestedServices ? `, but no request has tested ${untestedServices.join(', ')}` : ''
   return [
     ...remarks,
     `${subject} ${state} (${roughDurationText(tookMs)})${untested}. ${addresses.join('; ')}`.trimEnd(),
@@ -26,7 +26,7 @@ export function successLines(
 function successInWords(unverified: Verdict['unverified']): string {
   if (unverified.length === 0) return 'is verified'
   if (unverified.some(isRisk)) return 'is complete, but not verified'
-  return unverified.some(({ kind }) => kind === 'first-start') ? 'has passed its gates' : 'is otherwise verified'
+  return unverified.some(({ kind }) => kind === 'first-start') ? 'is ready' : 'is otherwise verified'
 }
 
 interface FailureDetails {

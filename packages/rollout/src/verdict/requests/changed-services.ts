@@ -26,10 +26,15 @@ export function untestedServices(run: DescribedRun, results: readonly CheckResul
     service !== undefined && workload.rollout === undefined
       ? serviceSelects(bodyOf(`v1/Service/${service}`), bodyOf(workload.resource))
       : component === workload.component
-  return changedServices(run)
-    .filter((workload) => !proven.some((backend) => leadsTo(backend, workload)))
-    .map(({ name }) => name)
-    .toSorted()
+  const { components } = storedStack(descriptionOf(run))
+  return (
+    changedServices(run)
+      // Windlass's own traffic generator has no clients.
+      .filter(({ component }) => components[component]?.image !== 'builtin:traffic')
+      .filter((workload) => !proven.some((backend) => leadsTo(backend, workload)))
+      .map(({ name }) => name)
+      .toSorted()
+  )
 }
 
 /** Whether a workload is a `service`, or a program of a chart, manifests or compose that is no job, node or known database. */

@@ -95,7 +95,7 @@ test('the log gives way to notes, but keeps its decisive line', () => {
 test.each([
   ['unknown', 'is complete, but not verified'],
   ['route', 'is complete, but not verified'],
-  ['first-start', 'has passed its gates'],
+  ['first-start', 'is ready'],
   ['kept-documents', 'is otherwise verified'],
 ] as const)('with a doubt of the kind %s, a release %s', (kind, words) => {
   const verdict = withUnverifiedChecks(verified, [{ what: 'something was not seen', command: 'windlass verify', kind }])
