@@ -1,6 +1,7 @@
 import { lastVoteVolume } from '@windlass/data/vote'
 import { type Rendered, type Resource, secretSourcesAnnotation } from './resource.ts'
 import { objectBody, processBody } from './resource-body.ts'
+import { hasKindName, isKind, isPodController, nameInId } from './resource-id.ts'
 
 /* The planner needs a few facts about Kubernetes objects. They are read here, so that it need not know their fields. */
 
@@ -31,7 +32,7 @@ export function autoscalerMinimumOf(id: string, resources: readonly Resource[]):
   for (const { id: autoscaler, body } of resources) {
     const { scaleTargetRef, minReplicas = 1, minReplicaCount = 0 } = objectBody(body).spec ?? {}
     if (scaleTargetRef && id.endsWith(`/${scaleTargetRef.kind ?? 'Deployment'}/${scaleTargetRef.name}`))
-      return autoscaler.includes('/HorizontalPodAutoscaler/') ? minReplicas : minReplicaCount
+      return hasKindName(autoscaler, 'HorizontalPodAutoscaler') ? minReplicas : minReplicaCount
   }
   return undefined
 }
@@ -51,12 +52,12 @@ export const voteGuardName = 'guard-last-vote'
 /** Whether the replicas of a resource have `lastVote`, on either target. */
 export function guardsVote({ id, body }: Resource): boolean {
   if (processBody(body).lastVote !== undefined) return true
-  const claims = id.startsWith('apps/v1/StatefulSet/') ? (body as Controller).spec?.volumeClaimTemplates : []
+  const claims = isKind(id, 'StatefulSet') ? (body as Controller).spec?.volumeClaimTemplates : []
   return claims?.some(({ metadata }) => metadata?.name === lastVoteVolume) ?? false
 }
 
 export function isJobObject({ id }: Resource): boolean {
-  return id.startsWith('batch/v1/Job/')
+  return isKind(id, 'Job')
 }
 
 /** Returns the events of a hook that Windlass has made from a chart and named after its content. Other resources have none. */
@@ -67,7 +68,7 @@ export function hookEventsOf(resource: Resource): string | undefined {
 
 /** Returns the name of an object in the user's files. Windlass appends a digest to that of a hook. */
 export function givenNameOf(resource: Resource): string {
-  const name = resource.id.split('/').at(-1) ?? ''
+  const name = nameInId(resource.id)
   return hookEventsOf(resource) ? name.replace(/-[0-9a-f]+$/, '') : name
 }
 
@@ -86,11 +87,11 @@ type Labels = Readonly<Record<string, string>>
 
 /** Returns the selector of a Service of manifests or a chart, and `undefined` for any other object. */
 export function selectorOfAdoptedService({ id, component, body }: Resource, rendered: Rendered): object | undefined {
-  if (!id.startsWith('v1/Service/')) return undefined
+  if (!isKind(id, 'Service')) return undefined
   // The objects of a chart that Windlass has installed get its labels, unless the chart sets them.
   const isOfChart =
     !rendered.workloads.some((one) => one.component === component) &&
-    rendered.resources.some((one) => one.component === component && one.id.startsWith('apps/v1/'))
+    rendered.resources.some((one) => one.component === component && isPodController(one.id))
   return isOfChart || !isMadeByWindlass(body) ? objectBody(body).spec?.selector : undefined
 }
 
@@ -111,7 +112,7 @@ export function podLabelsOf(body: unknown): Labels {
 export function stopLimitOf({ resources, workloads }: Rendered, id: string): string {
   const resource = resources.find((one) => one.id === id)
   const isDescribed = !resource?.isGuest && workloads.some((workload) => workload.resource === id)
-  if (id.startsWith('apps/v1/') && !isDescribed) return 'terminationGracePeriodSeconds'
+  if (isPodController(id) && !isDescribed) return 'terminationGracePeriodSeconds'
   return isOfCompose(resource?.body) ? 'stop_grace_period' : 'pod.drainSeconds'
 }
 
@@ -133,11 +134,6 @@ export function isMadeByWindlass(body: unknown): boolean {
 export function isOfUserFiles({ body, isGuest }: Pick<Resource, 'body' | 'isGuest'>): boolean {
   const kind = objectBody(body).metadata?.labels?.['app.kubernetes.io/component']
   return isGuest === true || !isMadeByWindlass(body) || kind === 'chart' || kind === 'manifests'
-}
-
-/** Whether this is the id of an Ingress or an HTTPRoute. */
-export function isRouteObject(id: string): boolean {
-  return /\/(Ingress|HTTPRoute)\//.test(id)
 }
 
 export function isSecretObject(body: unknown): boolean {
@@ -166,9 +162,4 @@ const secretFields: ReadonlySet<string> = new Set(['data', 'stringData'])
 /** Whether a field of an object holds the values of a Secret. */
 export function holdsSecrets(object: unknown, field: string): boolean {
   return isSecretObject(object) && secretFields.has(field)
-}
-
-/** Returns the kind and name of the object with this id: `Deployment web`. */
-export function objectName(id: string): string {
-  return id.split('/').slice(-2).join(' ')
 }

@@ -1,5 +1,6 @@
 import { omitEmpty } from '@windlass/interfaces/omit-empty'
 import type { Rendered } from '@windlass/target/resource'
+import { hasKindName, nameInId } from '@windlass/target/resource-id'
 import type { Amounts, ContainerUse, Survey } from '@windlass/target/survey'
 import type { Target } from '@windlass/target/target'
 import { askPrometheus, type Series } from './ask-prometheus.ts'
@@ -68,9 +69,9 @@ export async function pastSurveys(options: {
 
 /** Whether a pod has the name that the controller of this workload gives its pods. */
 function isPodOf(pod: string, resource: string): boolean {
-  const [kind = '', name = ''] = resource.split('/').slice(-2)
+  const name = nameInId(resource)
   const rest = pod.startsWith(`${name}-`) ? pod.slice(name.length + 1) : ''
-  return kind === 'StatefulSet' ? /^\d+$/.test(rest) : /^[a-z0-9]+(-[a-z0-9]+)?$/.test(rest)
+  return hasKindName(resource, 'StatefulSet') ? /^\d+$/.test(rest) : /^[a-z0-9]+(-[a-z0-9]+)?$/.test(rest)
 }
 
 /** When growing use will reach what is requested, in sentences; volumes have their own advice. */

@@ -4,6 +4,7 @@ import type { NodeContext } from '@windlass/facts/replica-call'
 import { spanInWords } from '@windlass/facts/validator-key'
 import type { DutiesGateSpec } from '@windlass/interfaces/gate-spec'
 import type { Observation } from '@windlass/target/observation'
+import { isProcessSet } from '@windlass/target/resource-id'
 import { z } from 'zod'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
 import { serves } from '../plan/replica-state.ts'
@@ -36,7 +37,7 @@ export function interruptionsOf(
     if (outcome === 'updated' && observation.differences?.find(({ id }) => id === resource)?.replicas === 'stay')
       return false
     // The snapshot of a volume stops no pod.
-    if (outcome === 'copied' && !resource.startsWith('processes/')) return false
+    if (outcome === 'copied' && !isProcessSet(resource)) return false
     return servingIn(resource).length > 0 && servingIn(resource).every(({ ordinal }) => ordinals.includes(ordinal))
   }
   return rendered.workloads.flatMap((workload) => {

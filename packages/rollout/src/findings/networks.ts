@@ -3,7 +3,7 @@ import { answeringNodes, newestDetails, newestStatus } from '@windlass/facts/cha
 import { candidatesOf, type SignerState, signersOf } from '@windlass/facts/clique-signers'
 import type { NodeDetails } from '@windlass/interfaces/node-status'
 import { valueAt } from '@windlass/stack/path'
-import { objectName } from '@windlass/target/object-traits'
+import { isKind, isProcessSet, objectName } from '@windlass/target/resource-id'
 import { expectedRelease } from '../records/history.ts'
 import type { ReleaseSnapshot } from './snapshot.ts'
 
@@ -43,7 +43,7 @@ export function networksIn(snapshot: Surroundings): readonly NetworkStatus[] {
     const { chainId, genesisHash } = newestStatus(facts) ?? {}
     const details = newestDetails(facts)
     if (details === undefined || chainId === undefined || genesisHash === undefined) return []
-    const reach = resource.startsWith('processes/') ? reachOfProcesses(chain) : reachOfPods(chain, snapshot)
+    const reach = isProcessSet(resource) ? reachOfProcesses(chain) : reachOfPods(chain, snapshot)
     const signing = { signers: signersOf(chain), candidates: candidatesOf(facts), votes: details.votes }
     const { gasLimit, targetGasLimit } = details
     return { component, chainId, genesisHash, ...reach, ...signing, gasLimit, targetGasLimit, peers: peersOf(chain) }
@@ -77,7 +77,7 @@ function reachOfProcesses({ facts }: ObservedChain): Reach {
 
 function reachOfPods({ component }: ObservedChain, { releases = [], observation }: Surroundings): Reach {
   const service = expectedRelease(releases)?.rendered.resources.find(
-    (resource) => resource.component === component && /^v1\/Service\/.*-p2p$/.test(resource.id),
+    (resource) => resource.component === component && isKind(resource.id, 'Service') && resource.id.endsWith('-p2p'),
   )
   if (service === undefined) return { addresses: [], limit: 'other stacks need `loadBalancers.p2p`' }
   const { detail = '' } = observation?.resources.find(({ id }) => id === service.id)?.readiness ?? {}

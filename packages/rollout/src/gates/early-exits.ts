@@ -1,6 +1,7 @@
 import type { Observation, ObservedResource } from '@windlass/target/observation'
 import { processSetSchema } from '@windlass/target/process-set'
 import { isJobWorkload, type Resource } from '@windlass/target/resource'
+import { isProcessSet } from '@windlass/target/resource-id'
 import type { RunnablePlan } from '../plan/action-operation.ts'
 import { serves } from '../plan/replica-state.ts'
 import { showsReadiness } from '../plan/shows-readiness.ts'
@@ -15,7 +16,7 @@ const fatalExits = 4
  */
 export function awaitedByExits(plan: RunnablePlan, id: string): readonly Resource[] | undefined {
   const { rendered, operations, intent } = plan
-  if (!id.startsWith('processes/') || intent === undefined || intent.kind === 'rollback') return undefined
+  if (!isProcessSet(id) || intent === undefined || intent.kind === 'rollback') return undefined
   const { compose } =
     processSetSchema.safeParse(rendered.resources.find((one) => one.id === id)?.body).data?.replicas[0] ?? {}
   if (compose === undefined || compose.retries !== undefined || (compose.health !== false && compose.health?.startMs))

@@ -2,10 +2,10 @@ import { type GateReport, type GateState, type ReplicaFact, worstVerdict } from 
 import type { GateSpec } from '@windlass/interfaces/gate-spec'
 import { firstLine } from '@windlass/interfaces/log-text'
 import { crashOf, hasDoppelganger, isBlockedBy } from '@windlass/target/condition'
-import { objectName } from '@windlass/target/object-traits'
 import type { Observation, ObservedReplica, ObservedResource } from '@windlass/target/observation'
 import { hasSpareReplica } from '@windlass/target/process-set'
 import type { Resource, Workload } from '@windlass/target/resource'
+import { isInGroup, isKind, objectName } from '@windlass/target/resource-id'
 import { storeAwayAt, storesBeside } from '../plan/data/absent-stores.ts'
 import { failedExtras, replicaCount } from '../plan/replica-state.ts'
 import { EarlyExits } from './early-exits.ts'
@@ -61,7 +61,7 @@ export const replicasReady: Gate<Spec> = async function* (context) {
 
 /** Whether a workload in a cluster has another version than the desired one. `kubectl rollout undo` brings its old digest back. */
 function isOtherVersion({ id, digest }: Resource, observed: ObservedResource | undefined): boolean {
-  return id.startsWith('apps/') && observed !== undefined && observed.digest !== '' && observed.digest !== digest
+  return isInGroup(id, 'apps') && observed !== undefined && observed.digest !== '' && observed.digest !== digest
 }
 
 function undoneText({ id }: Resource): string {
@@ -71,7 +71,7 @@ function undoneText({ id }: Resource): string {
 /** Gives a Deployment the number of replicas that its controller aims at, because others may scale it during a release. */
 function withDesiredReplicas(workload: Workload, observed: ObservedResource | undefined): Workload {
   const replicas = observed?.desiredReplicas
-  const isFixed = workload.maxReplicas === undefined && workload.resource.startsWith('apps/v1/Deployment/')
+  const isFixed = workload.maxReplicas === undefined && isKind(workload.resource, 'Deployment')
   return isFixed && replicas ? { ...workload, replicas } : workload
 }
 

@@ -1,7 +1,7 @@
 import type { GateReport } from '@windlass/facts/gate-state'
 import { hasCondition, isBlockedBy } from '@windlass/target/condition'
-import { objectName } from '@windlass/target/object-traits'
 import type { Observation, ObservedResource } from '@windlass/target/observation'
+import { isKind, objectName } from '@windlass/target/resource-id'
 
 /** The old pods of a rollout usually end within this time, and a pod that had no room is then placed. */
 const freeingMs = 30_000
@@ -40,5 +40,5 @@ function lacksRoom(workload: ObservedResource): boolean {
 function hasExtraPod(workload: ObservedResource): boolean {
   const { id, readiness, replicas } = workload
   const isRolling = readiness.state === 'progressing' && replicas.some((one) => hasCondition(one, 'outdated'))
-  return id.startsWith('apps/v1/Deployment/') && isRolling && !lacksRoom(workload)
+  return isKind(id, 'Deployment') && isRolling && !lacksRoom(workload)
 }

@@ -8,7 +8,8 @@ test('without a release, what backups need is applied only under the lock', asyn
   const { signal } = new AbortController()
   const release = { ...signingStack([{ name: 'node', key: 'one', volume: 'data' }]), isApplied: false }
   Object.assign(target.volumes, { preparation: () => ({ before: release.rendered.resources, after: [] }) })
-  const prepare = () => prepareBackups({ target, clock, signal, emit() {}, holder: 'a test' }, release, /Secret/)
+  const prepare = () =>
+    prepareBackups({ target, clock, signal, emit() {}, holder: 'a test' }, release, (id) => id.includes('Secret'))
   await target.lock.acquire({ holder: 'a deploy', ttlMs: 30_000, signal })
   await expect(prepare()).rejects.toMatchObject({ code: 'ROLLOUT_LOCKED' })
   await clock.sleep({ ms: 60_000, signal })

@@ -54,17 +54,17 @@ export async function backUp(
   return result.verdict.unverified
 }
 
-/** Applies the resources that backups need and whose ids match, if no release runs. Throws like {@link backUp}. */
+/** Applies the resources that backups need and whose ids are chosen, if no release runs. Throws like {@link backUp}. */
 export async function prepareBackups(
   changeContext: ChangeContext,
   { rendered, isApplied }: BackedUpRelease,
-  ids = /./,
+  isChosen = (_id: string) => true,
 ): Promise<void> {
   const needed = isApplied ? [] : volumesOf(changeContext.target).preparation(rendered, false).before
   if (needed.length === 0) return
   const plan = ({ releases }: ActionFacts) => {
     // A deploy may have come in between.
-    const missing = expectedRelease(releases) ? [] : needed.filter(({ id }) => ids.test(id))
+    const missing = expectedRelease(releases) ? [] : needed.filter(({ id }) => isChosen(id))
     return { rendered, operations: inSequence(applyOperations('prepare', missing)), warnings: [] }
   }
   const result = await change(changeContext, actionIntent({ what: 'prepare backups', plan }))

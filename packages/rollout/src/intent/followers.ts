@@ -1,5 +1,6 @@
 import { processSetSchema } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'
+import { isProcessSet } from '@windlass/target/resource-id'
 
 /**
  * The names of the replicas of `resource` that follow a restarted container of compose: one that shares its network would
@@ -13,6 +14,6 @@ export function followersIn(resource: Resource, all: readonly Resource[], restar
 }
 
 function containersOf({ id, body }: Resource) {
-  const replicas = id.startsWith('processes/') ? processSetSchema.safeParse(body).data?.replicas : undefined
+  const replicas = isProcessSet(id) ? processSetSchema.safeParse(body).data?.replicas : undefined
   return (replicas ?? []).flatMap(({ name, compose }) => (compose ? [{ ...compose, replica: name }] : []))
 }

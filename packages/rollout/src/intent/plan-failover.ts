@@ -1,6 +1,6 @@
-import { objectName } from '@windlass/target/object-traits'
 import type { ObservedResource } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
+import { hasKindName, objectName } from '@windlass/target/resource-id'
 import type { BackedUpComponent } from '@windlass/target/volumes'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
 import { operationOn } from '../plan/plan-context.ts'
@@ -44,7 +44,7 @@ export function planFence(
   })
   // A Service stays until its component stops: a later one may call it to the end.
   const staysForBackup = ({ id, component }: ObservedResource) =>
-    saved.some((backedUp) => backedUp.component === component) && !id.includes('/CronJob/')
+    saved.some((backedUp) => backedUp.component === component) && !hasKindName(id, 'CronJob')
   const steps = [
     running.filter((resource) => !staysForBackup(resource)).map(stop),
     ...saved.flatMap((backedUp): AnyOperation[][] => {

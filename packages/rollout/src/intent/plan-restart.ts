@@ -5,6 +5,7 @@ import type { Observation, ObservedReplica, ObservedResource } from '@windlass/t
 import { followsPassword } from '@windlass/target/pod-traits'
 import type { Rendered, Resource, Workload } from '@windlass/target/resource'
 import { objectBody } from '@windlass/target/resource-body'
+import { isKind } from '@windlass/target/resource-id'
 import { commandNameOf } from '@windlass/target/workload-names'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
 import { membersOf, quorumOf } from '../plan/members.ts'
@@ -53,8 +54,8 @@ export function isChosen(
   return choices.some(({ replica = ordinal, replicaName = name }) => replica === ordinal && replicaName === name)
 }
 
-/** Kinds from manifests and charts whose controller starts a stopped replica again. */
-export const restartedKinds = /^apps\/v1\/(Deployment|StatefulSet|DaemonSet)\//
+/** Whether the controller of an object from manifests or a chart starts a stopped replica again. */
+export const restartsPods = (id: string) => isKind(id, 'Deployment', 'StatefulSet', 'DaemonSet')
 
 /**
  * Plans a restart. Pure.
@@ -81,7 +82,7 @@ export function planRestart(options: RestartOptions): RunnablePlan {
       after = [run.id]
       continue
     }
-    if (workload === undefined && !restartedKinds.test(resource.id)) continue
+    if (workload === undefined && !restartsPods(resource.id)) continue
     const choices = choicesOf(options, resource)
     const restarted = new Set(operations.flatMap((one) => (one.kind === 'restart-replica' ? one.name : [])))
     const followers = choices.length > 0 ? [] : followersIn(resource, rendered.resources, restarted)

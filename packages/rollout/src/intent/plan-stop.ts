@@ -1,8 +1,8 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { isHeldForVotes } from '@windlass/target/condition'
-import { objectName } from '@windlass/target/object-traits'
 import type { ObservedReplica, ObservedResource } from '@windlass/target/observation'
 import { isJobWorkload, type Resource, type Workload } from '@windlass/target/resource'
+import { objectName } from '@windlass/target/resource-id'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
 import { membersOf } from '../plan/members.ts'
@@ -20,7 +20,7 @@ import {
   isChosen,
   type ReplicaChoice,
   type RestartOptions,
-  restartedKinds,
+  restartsPods,
 } from './plan-restart.ts'
 
 type Replica = Pick<ObservedReplica, 'ordinal' | 'name'>
@@ -122,7 +122,7 @@ function stoppableOf(options: RestartOptions): readonly Stoppable[] {
   const found = orderResources(rendered.resources).flatMap((resource) => {
     const observed = observation.resources.find(({ id }) => id === resource.id)
     const workload = rendered.workloads.find((candidate) => candidate.resource === resource.id)
-    const isPermanent = workload ? workload.rolling.kind !== 'once' : restartedKinds.test(resource.id)
+    const isPermanent = workload ? workload.rolling.kind !== 'once' : restartsPods(resource.id)
     const schedule = scheduleOf(rendered, resource.id)
     // `start` must not resume a job that its own manifest suspends.
     const isStoppable = schedule ? !schedule.suspend : isPermanent

@@ -1,7 +1,7 @@
 import type { ResourceDifference } from '@windlass/target/difference'
-import { objectName } from '@windlass/target/object-traits'
 import type { Observation, ObservedResource } from '@windlass/target/observation'
 import type { Rendered, Resource, Workload } from '@windlass/target/resource'
+import { isKind, objectName } from '@windlass/target/resource-id'
 import { type Consents, noConsents } from '../store/consent.ts'
 import type { ReplicaStop } from '../store/stop-record.ts'
 import { fieldDifference } from './field-difference.ts'
@@ -148,7 +148,7 @@ function subjectsOf({ resources, workloads }: Rendered): ReadonlyMap<string, str
   return new Map(
     resources.map(({ id, component, isGuest }) => {
       // Users know the objects of their own files by name.
-      const isAlone = (!isGuest || id.startsWith('v1/Namespace/')) && byComponent.get(component)?.length === 1
+      const isAlone = (!isGuest || isKind(id, 'Namespace')) && byComponent.get(component)?.length === 1
       return [id, workloadIds.has(id) || isAlone ? component : objectName(id)]
     }),
   )

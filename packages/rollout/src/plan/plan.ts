@@ -2,6 +2,7 @@ import { CodedError } from '@windlass/errors/coded-error'
 import { gateScopeSchema } from '@windlass/facts/gate-scope'
 import type { FieldOwner } from '@windlass/target/difference'
 import type { Canary, Rendered, Resource } from '@windlass/target/resource'
+import { nameInId } from '@windlass/target/resource-id'
 import { z } from 'zod'
 import type { Consent } from '../store/consent.ts'
 import type { ReplicaStop } from '../store/stop-record.ts'
@@ -227,7 +228,7 @@ export function skippedJobs({ operations, rendered }: Plan): readonly string[] {
   const ids = operations.flatMap((one) => (one.kind === 'apply' && one.hasRun ? one.resource : []))
   return rendered.resources
     .filter(({ id }) => ids.includes(id))
-    .map(({ id, component, isGuest }) => (isGuest ? `Job ${id.split('/').at(-1)}` : component))
+    .map(({ id, component, isGuest }) => (isGuest ? `Job ${nameInId(id)}` : component))
 }
 
 /** A reason why a plan must not run. */

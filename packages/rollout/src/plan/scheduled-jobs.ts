@@ -1,8 +1,8 @@
 import { nextRunMs } from '@windlass/stack/schedule'
-import { objectName } from '@windlass/target/object-traits'
 import type { ObservedReplica, ObservedResource } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
 import { objectBody } from '@windlass/target/resource-body'
+import { objectName } from '@windlass/target/resource-id'
 import { z } from 'zod'
 import { workloadsOf } from './workloads.ts'
 

@@ -76,8 +76,3 @@ function firstSecret(line: string): { readonly name: string; readonly start: num
   }
   return undefined
 }
-
-/** The id of an object without the digest that ends its name. */
-export function withoutContentHash(id: string): string {
-  return id.replace(/^(v1\/(?:ConfigMap|Secret)\/.+)-[0-9a-f]{8,}$/, '$1')
-}

@@ -1,5 +1,6 @@
 import type { RecordStore } from '@windlass/target/record-store'
 import type { Workload } from '@windlass/target/resource'
+import { isProcessSet } from '@windlass/target/resource-id'
 import { defineRecord } from '@windlass/target/stored-record'
 import type { Target } from '@windlass/target/target'
 import { z } from 'zod'
@@ -73,7 +74,8 @@ export function runsJob(
     one?.resources.find((resource) => resource.id === id),
   )
   const isStoppedOrRenamed = expectedRelease(releases) === undefined || last?.component !== job
-  const mayStayFinished = id?.startsWith('processes/') && last?.digest === wanted?.digest && !rerunJobs.includes(id)
+  const mayStayFinished =
+    id !== undefined && isProcessSet(id) && last?.digest === wanted?.digest && !rerunJobs.includes(id)
   if (mayStayFinished && isStoppedOrRenamed) return false
   return operations.some((one) => one.kind === 'apply' && one.resource === id && !one.hasRun)
 }

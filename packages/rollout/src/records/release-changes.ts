@@ -1,13 +1,12 @@
 import { jsonIn } from '@windlass/interfaces/json-text'
 import { componentsAsStored, type StoredComponent } from '@windlass/stack/stored-stack'
 import { comparableDescription } from '@windlass/stack/without-folders'
-import { objectName } from '@windlass/target/object-traits'
 import type { ProcessSet } from '@windlass/target/process-set'
 import { objectBody } from '@windlass/target/resource-body'
+import { isProcessSet, objectName, withoutContentHash } from '@windlass/target/resource-id'
 import { changedRevisionParts, fieldDifference } from '../plan/field-difference.ts'
 import { isCreation } from '../plan/operation-effect.ts'
 import type { FieldChange, Operation } from '../plan/plan.ts'
-import { withoutContentHash } from '../plan/secrets.ts'
 import { isOwnPolicy } from '../plan/transition/former-policies.ts'
 import type { Release } from './release.ts'
 
@@ -168,9 +167,7 @@ function operationsInWords(operations: readonly Operation[]): readonly string[] 
   if (done.every(({ kind }) => kind === 'remove')) return ['removed']
   if (done.every(({ kind }) => kind === 'replace-replica')) return ['restarted']
   if (done.every(isCreation)) return ['created']
-  return done.map(({ resource }) =>
-    resource.startsWith('processes/') ? 'updated' : objectName(withoutContentHash(resource)),
-  )
+  return done.map(({ resource }) => (isProcessSet(resource) ? 'updated' : objectName(withoutContentHash(resource))))
 }
 
 function shortList(changes: readonly string[]): string {

@@ -6,6 +6,7 @@ import { secretEntriesOf } from '@windlass/target/object-claims'
 import { secretNamesOf } from '@windlass/target/object-traits'
 import { type ProcessSet, processSetSchema } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'
+import { objectId } from '@windlass/target/resource-id'
 
 export interface SecretVersion {
   readonly name: string
@@ -25,7 +26,7 @@ function podSecrets({ rendered, description }: DescribedRelease, resource: Resou
   const { secrets = {}, env = {} } = storedStack(description).components[resource.component] ?? {}
   const entries = secretEntriesOf(resource).map((entry): SecretVersion => {
     const [secretName = '', key] = entry.split('/')
-    const own = rendered.resources.find(({ id }) => id === `v1/Secret/${secretName}`)
+    const own = rendered.resources.find(({ id }) => id === objectId('Secret', secretName))
     // A release knows the version of a whole Secret, and not that of each key.
     if (own) return { name: secretNamesOf(own.body)?.join(' or ') || (key ?? entry), version: secretVersionOf(own) }
     const described = Object.entries<SecretSource>(secrets).find(([name, source]) =>

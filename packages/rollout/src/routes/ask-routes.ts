@@ -1,5 +1,6 @@
 import { hasCondition } from '@windlass/target/condition'
 import type { Observation } from '@windlass/target/observation'
+import { isInGroup } from '@windlass/target/resource-id'
 import { serves } from '../plan/replica-state.ts'
 import { outsideStops } from '../plan/resource/outside-stops.ts'
 import { withLostTls } from './lost-tls.ts'
@@ -52,7 +53,7 @@ export async function askOnce(
   const isServing = (name: string) => resources.some((one) => one.component === name && one.replicas.some(serves))
   // Manifests may have only a Service, for the pods of another component.
   const hasPods = (name: string) =>
-    resources.some((one) => one.component === name && (one.replicas.length > 0 || one.id.startsWith('apps/')))
+    resources.some((one) => one.component === name && (one.replicas.length > 0 || isInGroup(one.id, 'apps')))
   const backends = test.route?.isAdopted || test.check?.services ? test.backends.filter(hasPods) : test.backends
   if (isIngressDown || !backends.every(isServing)) {
     const hasReplicas = (name: string) => resources.some((one) => one.component === name && one.replicas.length > 0)

@@ -1,5 +1,6 @@
 import type { DescribedRelease } from '@windlass/target/holders-of'
 import { objectBody } from '@windlass/target/resource-body'
+import { objectId } from '@windlass/target/resource-id'
 import { defaultCallMs, type RouteContext } from './route-context.ts'
 import { checksIn } from './test-request.ts'
 
@@ -16,7 +17,7 @@ export function checkedServices(description: unknown): readonly CheckedService[]
   const all = checksIn(description).flatMap(({ name: component, checks }) =>
     (checks || []).flatMap(({ request: { get: path = '/' }, services = [] }) =>
       services.flatMap(({ name, ports }) =>
-        ports.map(({ port }) => ({ resource: `v1/Service/${name}`, component, name, port, path })),
+        ports.map(({ port }) => ({ resource: objectId('Service', name), component, name, port, path })),
       ),
     ),
   )

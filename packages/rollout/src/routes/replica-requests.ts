@@ -8,6 +8,7 @@ import { serviceSelects } from '@windlass/target/object-traits'
 import type { Observation, ObservedReplica } from '@windlass/target/observation'
 import type { Rendered, Resource } from '@windlass/target/resource'
 import { objectBody } from '@windlass/target/resource-body'
+import { objectId } from '@windlass/target/resource-id'
 import { queryOnce } from './behind-ingress.ts'
 import { hasSameBackend, mostRedirects, redirected } from './follow-redirects.ts'
 import { type Judgement, judgeResponse } from './judge-response.ts'
@@ -73,7 +74,7 @@ function unchangedServicePort({ route, check }: TestSubject, { old, next }: Rele
   if (service === undefined || port === undefined) return undefined
   const routingOf = ({ rendered }: DescribedRelease) => {
     const bodyOf = (id: string | undefined) => objectBody(rendered.resources.find((one) => one.id === id)?.body)
-    const { selector, ports } = bodyOf(`v1/Service/${service}`).spec ?? {}
+    const { selector, ports } = bodyOf(objectId('Service', service)).spec ?? {}
     const { spec, metadata } = bodyOf(route?.resource)
     // The annotations of a route may rewrite its requests.
     return [selector, ports?.find((one) => one.name === port || one.port === port), spec, metadata?.annotations]
@@ -85,7 +86,7 @@ function unchangedServicePort({ route, check }: TestSubject, { old, next }: Rele
 export function isServedBy({ backend, port }: ReplicaRequest, workload: Resource, { resources }: Rendered): boolean {
   if (backend !== workload.component) return false
   if (typeof port === 'string') return true
-  return serviceSelects(resources.find(({ id }) => id === `v1/Service/${port.service}`)?.body, workload.body)
+  return serviceSelects(resources.find(({ id }) => id === objectId('Service', port.service))?.body, workload.body)
 }
 
 function describedRoute({ components }: Stack, route: IngressRoute) {

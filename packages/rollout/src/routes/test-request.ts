@@ -14,10 +14,10 @@ import { storedStack } from '@windlass/stack/stored-stack'
 import { digestOf } from '@windlass/target/canonical-json'
 import type { IngressRoute, RouteRequest } from '@windlass/target/ingress-route'
 import { coversPath, routeOfUrl, servedName } from '@windlass/target/ingress-route'
-import { isRouteObject } from '@windlass/target/object-traits'
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
 import { processBody } from '@windlass/target/resource-body'
+import { isRouteObject } from '@windlass/target/resource-id'
 import type { TargetContext } from '../store/target-context.ts'
 
 /** Describes a test request, without any of its secrets. */

@@ -1,6 +1,7 @@
 import { reloadsConfig } from '@windlass/target/process-set'
 import { isJobWorkload, type Rendered } from '@windlass/target/resource'
 import { processBody } from '@windlass/target/resource-body'
+import { isProcessSet } from '@windlass/target/resource-id'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
 import { hasEffect } from '../plan/operation-effect.ts'
 import { changesOnlyBackup } from '../plan/plan-context.ts'
@@ -89,5 +90,5 @@ function replacesAllProcesses(operation: AnyOperation, { workloads, resources }:
   const hasNoTurns = operation.kind === 'apply' && operation.replicas === 'all' && isRollingService(workload)
   const isAtOnce = workload?.replicas === 1 || (kind === 'apply' && workload?.rolling.kind === 'together') || hasNoTurns
   const replacesLastReplica = workload?.replicas === 1 && !difference.every(isScaling)
-  return isAtOnce && resource.startsWith('processes/') && (replacesLastReplica || !difference.some(isScaling))
+  return isAtOnce && isProcessSet(resource) && (replacesLastReplica || !difference.some(isScaling))
 }

@@ -1,6 +1,7 @@
 import { paceSeconds, upgradeHorizonBlocks } from '@windlass/facts/chain-times'
 import type { Deadlines } from '@windlass/target/deadlines'
 import type { Rendered } from '@windlass/target/resource'
+import { isInGroup } from '@windlass/target/resource-id'
 import type { AnyOperation } from '../plan/action-operation.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
 import type { OperationOf } from '../plan/plan.ts'
@@ -54,7 +55,7 @@ export function deadlineMs(operation: AnyOperation, rendered: Rendered, deadline
       if (operation.gate.kind === 'validator-duties')
         return Math.max(deadlines.gateMs, turnoverMs) + operation.gate.waitMs
       if (workload?.rolling.kind === 'once')
-        return Math.max(deadlines.gateMs, workload.rolling.withinMs + (id.startsWith('batch/') ? jobStopMs : 0))
+        return Math.max(deadlines.gateMs, workload.rolling.withinMs + (isInGroup(id, 'batch') ? jobStopMs : 0))
       const gates = [operation.gate, ...(workload?.gates ?? [])]
       return Math.max(deadlines.gateMs, turnoverMs) + Math.max(0, ...gates.map(chainTimeMs))
     }
@@ -74,7 +75,7 @@ export function limitHint(operation: AnyOperation, rendered: Rendered): string |
   if (operation.kind !== 'gate' || operation.gate.kind === 'traffic') return undefined
   const workload = rendered.workloads.find(({ resource }) => resource === operation.resource)
   // A cluster reports the deadline of a Job itself, and a new one would kill a migration.
-  if (workload?.rolling.kind === 'once' && !operation.resource.startsWith('batch/'))
+  if (workload?.rolling.kind === 'once' && !isInGroup(operation.resource, 'batch'))
     return raise('`deadlineSeconds` of the job')
   return raise(
     chainGateOf(workload)?.custom?.halt

@@ -1,6 +1,7 @@
-import { objectName, whyPodsAreHeld } from '@windlass/target/object-traits'
+import { whyPodsAreHeld } from '@windlass/target/object-traits'
 import type { Resource } from '@windlass/target/resource'
 import { objectBody } from '@windlass/target/resource-body'
+import { isKind, isPodController, objectName } from '@windlass/target/resource-id'
 import { serves } from '../plan/replica-state.ts'
 import { defaultDeadlines } from './deadlines.ts'
 import type { OperationContext, OperationResult } from './operation-context.ts'
@@ -19,10 +20,10 @@ export async function endFailedPods(
   const { plan } = context
   const { id, digest, body } = resource
   const wasUnready = plan.intent?.kind === 'rollback' && plan.failedBefore?.get(id) === digest
-  if (!wasUnready || !id.startsWith('apps/v1/') || whyPodsAreHeld(body) !== undefined) return { state: 'done' }
+  if (!wasUnready || !isPodController(id) || whyPodsAreHeld(body) !== undefined) return { state: 'done' }
   // Windlass replaces the pods of its own StatefulSets itself.
   const workload = plan.rendered.workloads.find((one) => one.resource === id)
-  if (workload && !id.startsWith('apps/v1/Deployment/')) return { state: 'done' }
+  if (workload && !isKind(id, 'Deployment')) return { state: 'done' }
   return removeOtherPods(resource, { ...context, turnoverMs: workload?.turnoverMs }, apply)
 }
 
@@ -36,7 +37,7 @@ export async function removeOtherPods(
 ): Promise<OperationResult> {
   const { target, clock, deadlines, stopSignal: signal, turnoverMs = 0 } = context
   const { id, digest, body } = resource
-  const isDeployment = id.startsWith('apps/v1/Deployment/')
+  const isDeployment = isKind(id, 'Deployment')
   const endMs = clock.nowMs() + Math.max({ ...defaultDeadlines, ...deadlines }.gateMs, turnoverMs)
   let isHurried = false
   try {

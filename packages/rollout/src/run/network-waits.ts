@@ -1,3 +1,4 @@
+import { hasKindName } from '@windlass/target/resource-id'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
 import { hasEffect } from '../plan/operation-effect.ts'
 import { removalPhase } from '../plan/release/plan-removal.ts'
@@ -16,7 +17,7 @@ export async function awaitDrainedPods(
   { plan, target, clock, signal }: WaitContext,
   report: (reason: string) => void,
 ): Promise<void> {
-  const removesConnection = phase === removalPhase && /\/(NetworkPolicy|Service)\//.test(resource)
+  const removesConnection = phase === removalPhase && hasKindName(resource, 'NetworkPolicy', 'Service')
   if (plan.intent?.kind === 'remove' || kind === 'gate' || (phase !== narrowingPhase && !removesConnection)) return
   // Pods that begin to stop later are of the new release.
   let pods = (await target.drainingPods?.(signal)) ?? []

@@ -1,5 +1,6 @@
 import type { Holder } from '@windlass/target/claim'
 import type { Rendered } from '@windlass/target/resource'
+import { isProcessSet } from '@windlass/target/resource-id'
 import type { Consents } from '../store/consent.ts'
 import { type ReplicaStop, stopState } from '../store/stop-record.ts'
 import type { Situation } from './situation.ts'
@@ -18,7 +19,7 @@ export function keptStops(situation: Situation, rendered: Rendered, consents: Co
   return situation.wanted.flatMap((holder) => {
     const stops = removedStops(situation, rendered, holder).filter(({ resource }) => resource === holder.resource)
     // Kubernetes cannot create a workload with only some of its pods.
-    const isPossible = holder.resource.startsWith('processes/') || stops.length === replicaCountOf(rendered, holder)
+    const isPossible = isProcessSet(holder.resource) || stops.length === replicaCountOf(rendered, holder)
     return isPossible ? stops : []
   })
 }

@@ -2,6 +2,7 @@ import { type StoredStack, storedStack } from '@windlass/stack/stored-stack'
 import { composeProjectOf } from '@windlass/target/object-traits'
 import { isJobWorkload, type Rendered } from '@windlass/target/resource'
 import { objectBody } from '@windlass/target/resource-body'
+import { hasKindName, isInGroup, isProcessSet } from '@windlass/target/resource-id'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
 import { migratorsOf } from '../plan/data/may-migrate.ts'
 import { hasEffect } from '../plan/operation-effect.ts'
@@ -59,7 +60,7 @@ export class ChangeReach {
   affects(route: Route): boolean {
     return (
       this.isDeletion ||
-      this.operations.some(({ resource }) => resource.includes('/NetworkPolicy/')) ||
+      this.operations.some(({ resource }) => hasKindName(resource, 'NetworkPolicy')) ||
       this.dependenciesOf(route).some((name) => this.changes(name))
     )
   }
@@ -68,7 +69,7 @@ export class ChangeReach {
   mayRestrict(routeResource: string | undefined): boolean {
     return this.operations.some(
       ({ resource, difference }) =>
-        (resource === routeResource || resource.includes('/Middleware/')) &&
+        (resource === routeResource || hasKindName(resource, 'Middleware')) &&
         (difference.length === 0 || difference.some(({ path }) => !path.startsWith('metadata.labels'))),
     )
   }
@@ -124,7 +125,7 @@ export class ChangeReach {
   /** Lists the operations that start a workload only after another one has given up its port, its key or its data. */
   #successors(): readonly AnyOperation[] {
     const ended = this.operations.filter(
-      ({ kind, resource }) => kind === 'remove' && /^(processes|apps)\//.test(resource),
+      ({ kind, resource }) => kind === 'remove' && (isProcessSet(resource) || isInGroup(resource, 'apps')),
     )
     return this.operations.filter(
       (one) =>
@@ -167,7 +168,7 @@ function exchangesPort(operation: AnyOperation, { resources }: Rendered): boolea
 
 function replacesFirstProcess(operation: AnyOperation): boolean {
   const isReplacement = operation.kind === 'replace-replica' || operation.kind === 'restart-replica'
-  return isReplacement && operation.ordinal === 0 && operation.resource.startsWith('processes/')
+  return isReplacement && operation.ordinal === 0 && isProcessSet(operation.resource)
 }
 
 /** Whether an operation ends all pods of a workload before it starts new ones. */

@@ -1,4 +1,5 @@
 import { storedStack } from '@windlass/stack/stored-stack'
+import { hasKindName } from '@windlass/target/resource-id'
 import type { AnyOperation } from '../plan/action-operation.ts'
 import type { Release } from '../records/release.ts'
 
@@ -7,5 +8,5 @@ export function mayBeNeeded({ component, resource }: AnyOperation, { rendered, d
   if (!rendered.resources.some((one) => one.component === component)) return true
   const { kind } = storedStack(description).components[component] ?? {}
   // Jobs and generated ConfigMaps get new names in many releases.
-  return (kind === 'chart' || kind === 'manifests') && !/\/(Job|ConfigMap)\//.test(resource)
+  return (kind === 'chart' || kind === 'manifests') && !hasKindName(resource, 'Job', 'ConfigMap')
 }

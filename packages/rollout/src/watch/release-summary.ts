@@ -1,6 +1,7 @@
 import { mayFail } from '@windlass/errors/may-fail'
 import { firstLine } from '@windlass/interfaces/log-text'
 import type { RecordStore } from '@windlass/target/record-store'
+import { hasKindName } from '@windlass/target/resource-id'
 import { unverifiedIn, withUnverified } from '../plan/unverified.ts'
 import type { Action } from '../records/action-history.ts'
 import { readUsableReleases } from '../records/history.ts'
@@ -106,13 +107,13 @@ function union(some: readonly string[], others: readonly string[]): readonly str
 }
 
 /** Objects that a watcher cannot read, so that it needs nothing but their ids. */
-const unread = /\/(Secret|CustomResourceDefinition)\//
+const isUnread = (id: string) => hasKindName(id, 'Secret', 'CustomResourceDefinition')
 
 /** A release without its plan, its evidence and the content of its Secrets. Of its description, only the checks remain. */
 function summaryOf(release: Release): Release {
   const { number, status, intent, environment, by, createdAtMs, finishedAtMs, rendered, paragraph, rollback } = release
   const checkedWorkloads = checksIn(release.description)
-  const resources = rendered.resources.map((one) => (unread.test(one.id) ? { ...one, body: null } : one))
+  const resources = rendered.resources.map((one) => (isUnread(one.id) ? { ...one, body: null } : one))
   return {
     number,
     status,

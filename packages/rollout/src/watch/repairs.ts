@@ -4,6 +4,7 @@ import type { WatcherConfig } from '@windlass/interfaces/watcher-config'
 import { hasCondition } from '@windlass/target/condition'
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered, Resource } from '@windlass/target/resource'
+import { hasKindName, type KindName } from '@windlass/target/resource-id'
 import { bytesText } from '../capacity/container-advice.ts'
 import { findProblems } from '../findings/find-problems.ts'
 import type { ReleaseSnapshot } from '../findings/snapshot.ts'
@@ -100,7 +101,17 @@ export function volumeRepairs(
 }
 
 /** Restoring these would grant rights, run a job again, or put an empty volume in the place of a lost one. */
-const neverRestored = /\/(Secret|ServiceAccount|(Cluster)?Role(Binding)?|Job|PersistentVolume(Claim)?)\//
+const neverRestored: readonly KindName[] = [
+  'Secret',
+  'ServiceAccount',
+  'Role',
+  'RoleBinding',
+  'ClusterRole',
+  'ClusterRoleBinding',
+  'Job',
+  'PersistentVolume',
+  'PersistentVolumeClaim',
+]
 
 /** Returns repairs that restore changed or deleted objects to their deployed state. */
 export function driftRepairs(snapshot: ReleaseSnapshot, components: readonly string[]): readonly Repair[] {
@@ -121,7 +132,7 @@ export function planRevert(component: string, whole: Rendered, seen: Observation
     differences.some((one) => one.id === id) || !observed.some((one) => one.id === id)
   const resources = whole.resources
     .filter((one) => one.component === component && differs(one))
-    .filter(({ id }) => !neverRestored.test(id) && !isHidden(seen, id))
+    .filter(({ id }) => !hasKindName(id, ...neverRestored) && !isHidden(seen, id))
     .map((resource) => ({ ...resource, needs: [] }))
   const isChosen = (id: string) => resources.some((resource) => resource.id === id)
   const workloads = whole.workloads

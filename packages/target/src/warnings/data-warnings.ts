@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
-import { objectName } from '../object-traits.ts'
 import { generatedAnnotation, isSetValuesId, type Resource, storedValuesAnnotation } from '../resource.ts'
 import { objectBody } from '../resource-body.ts'
+import { objectName } from '../resource-id.ts'
 
 /* Warnings that a change of Kubernetes objects may lose secrets or volumes, which the steps of a plan do not show. */
 

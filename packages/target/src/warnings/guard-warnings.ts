@@ -1,6 +1,7 @@
-import { guardsVote, objectName, voteGuardName } from '../object-traits.ts'
+import { guardsVote, voteGuardName } from '../object-traits.ts'
 import type { Resource } from '../resource.ts'
 import { objectBody } from '../resource-body.ts'
+import { objectName } from '../resource-id.ts'
 
 /* Warnings that a guard against a second signer or writer in a cluster may not work. */
 

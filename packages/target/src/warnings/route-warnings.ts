@@ -1,8 +1,9 @@
 import { isDeepStrictEqual } from 'node:util'
 import { replacesRoute } from '../ingress-route.ts'
-import { isMadeByWindlass, isRouteObject, objectName } from '../object-traits.ts'
+import { isMadeByWindlass } from '../object-traits.ts'
 import type { Resource } from '../resource.ts'
 import { objectBody } from '../resource-body.ts'
+import { isRouteObject, objectName } from '../resource-id.ts'
 
 /* Warnings of what clients may lose when the routes of a chart or of manifests change. */
 

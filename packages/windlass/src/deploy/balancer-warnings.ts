@@ -1,7 +1,8 @@
 import type { CheckedWorkload } from '@windlass/stack/checked-workloads'
-import { objectName, selectorOfAdoptedService, serviceSelects } from '@windlass/target/object-traits'
+import { selectorOfAdoptedService, serviceSelects } from '@windlass/target/object-traits'
 import type { Rendered, Resource } from '@windlass/target/resource'
 import { objectBody } from '@windlass/target/resource-body'
+import { objectName } from '@windlass/target/resource-id'
 
 /* The LoadBalancer Services of charts and manifests may carry any protocol, so they get no default test request. */
 

@@ -1,12 +1,12 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Plan } from '@windlass/rollout/plan'
 import { changesSecretValues, returningSecrets } from '@windlass/rollout/reverted-secrets'
-import { withoutContentHash } from '@windlass/rollout/secrets'
 import { digestOf } from '@windlass/target/canonical-json'
 import type { DescribedRelease } from '@windlass/target/holders-of'
 import { isOfCompose, isSecretObject, secretNamesOf } from '@windlass/target/object-traits'
 import { isSetValuesId, type Rendered, type Resource, storedValuesAnnotation } from '@windlass/target/resource'
 import { objectBody } from '@windlass/target/resource-body'
+import { withoutContentHash } from '@windlass/target/resource-id'
 import { usageError } from '../command.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
 

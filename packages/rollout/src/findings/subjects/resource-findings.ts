@@ -1,6 +1,7 @@
 import { hasCondition, isBlockedBy } from '@windlass/target/condition'
 import type { Observation, ObservedResource } from '@windlass/target/observation'
 import type { Rendered, Resource } from '@windlass/target/resource'
+import { hasKindName } from '@windlass/target/resource-id'
 import { fieldDifference, shortenedChange } from '../../plan/field-difference.ts'
 import { serves } from '../../plan/replica-state.ts'
 import { isHidden } from '../../plan/resource/hidden-resources.ts'
@@ -68,7 +69,7 @@ function wantedFindings(
   const observed = observation.resources.find((candidate) => candidate.id === id)
   if (observed === undefined && isHidden(observation, id)) return []
   // A missing quota does not affect serving, and a release may have removed it.
-  const stateIfMissing = id.includes('/ResourceQuota/') ? 'degraded' : undefined
+  const stateIfMissing = hasKindName(id, 'ResourceQuota') ? 'degraded' : undefined
   if (observed === undefined)
     return [findingFor('missing', { state: stateIfMissing, component, facts: `${id} is not there` })]
   // The owner of an adopted workload may keep pods on an older template, as with `OnDelete`.

@@ -1,6 +1,7 @@
 import { withDeadline } from '@windlass/facts/clock'
 import { podLabelsOf, selectorOfAdoptedService } from '@windlass/target/object-traits'
 import type { Resource } from '@windlass/target/resource'
+import { nameInId } from '@windlass/target/resource-id'
 import { probeTwice } from '../../gates/probe-twice.ts'
 import { serves } from '../../plan/replica-state.ts'
 import { type Finding, findingFor } from '../finding.ts'
@@ -26,7 +27,7 @@ async function askService(service: Resource, release: Required<AskedRelease>): P
   // A workload without a serving pod is scaled to zero, or has findings of its own.
   if (selected.length > 0 && !selected.some((one) => observed(one.id)?.replicas.some(serves))) return []
 
-  const subject = id.slice(id.lastIndexOf('/') + 1)
+  const subject = nameInId(id)
   const task = (limited: AbortSignal) =>
     probeTwice({ clock, signal: limited }, () => target.probeService?.(subject, limited))
   const asked = await withDeadline({ clock, ms: 2 * callMs, signal, task })

@@ -1,4 +1,5 @@
 import type { Observation } from '@windlass/target/observation'
+import { isInGroup } from '@windlass/target/resource-id'
 import type { Operation, Plan } from '../../plan/plan.ts'
 import { planRelease } from '../../plan/release/plan-release.ts'
 import { removalPhase } from '../../plan/release/plan-removal.ts'
@@ -87,7 +88,7 @@ function restoresOthers({ intent, rendered, operations, obstacles, refusals }: P
   const refused = new Set(refusals.map(({ resource }) => resource))
   const components = rendered.resources.filter(({ id }) => refused.has(id)).map(({ component }) => component)
   const restoresOther = ({ kind, component, resource }: Operation) =>
-    kind === 'apply' && (!components.includes(component) || resource.startsWith('apps/'))
+    kind === 'apply' && (!components.includes(component) || isInGroup(resource, 'apps'))
   return intent.kind === 'rollback' && obstacles.length === refusals.length && operations.some(restoresOther)
 }
 

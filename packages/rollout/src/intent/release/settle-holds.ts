@@ -1,8 +1,8 @@
 import { describeError } from '@windlass/errors/describe-error'
 import { mayFail } from '@windlass/errors/may-fail'
-import { objectName } from '@windlass/target/object-traits'
 import type { ObservedResource } from '@windlass/target/observation'
 import type { Resource } from '@windlass/target/resource'
+import { isKind, objectName } from '@windlass/target/resource-id'
 import { whyNotPutBack } from '../../decision/decide.ts'
 import type { Fault } from '../../decision/fault.ts'
 import { sentence } from '../../findings/finding.ts'
@@ -23,7 +23,7 @@ interface ReleaseEnding {
 export async function settleHolds(run: ReleaseRun, ending: ReleaseEnding = {}): Promise<readonly string[]> {
   const { target, plan, lost } = run
   const applied = plan.rendered.resources.filter(
-    ({ id }) => id.startsWith('apps/v1/Deployment/') && plan.operations.some((one) => one.resource === id),
+    ({ id }) => isKind(id, 'Deployment') && plan.operations.some((one) => one.resource === id),
   )
   if (applied.length === 0) return []
   const observation = await target.observe({ isQuick: true, signal: lost }).catch(mayFail({ signal: lost }))

@@ -1,6 +1,7 @@
 import { storedStack } from '@windlass/stack/stored-stack'
 import type { DescribedRelease } from '@windlass/target/holders-of'
 import { processBody } from '@windlass/target/resource-body'
+import { isProcessSet } from '@windlass/target/resource-id'
 import { chainGateOf } from '../chain-gate.ts'
 import type { Operation } from '../plan.ts'
 import { changedMigrators, type Migrator, migratorsOf } from './may-migrate.ts'
@@ -78,17 +79,14 @@ function ownChange(
   const { rendered, description } = wanted
   if (kind === 'declared') return likely('its new version may migrate its data')
   if (kind !== 'chain')
-    return resource.id.startsWith('processes/')
-      ? { why: otherProgram, isLikely: false, deservesBackup: false }
-      : undefined
+    return isProcessSet(resource.id) ? { why: otherProgram, isLikely: false, deservesBackup: false } : undefined
   const { custom, source } = chainGateOf(rendered.workloads.find((one) => one.resource === resource.id)) ?? {}
   // Windlass's own node reads the data of its other versions.
   if (custom === undefined && source === undefined) return undefined
   const isDescribed = storedStack(description).components[resource.component]?.kind === 'chain'
   const [before, now] = [localClients(running, resource), localClients(wanted, resource)]
   const isReplacedInPlace = installedPrograms(running, resource) !== installedPrograms(wanted, resource)
-  const hasOtherClient =
-    isReplacedInPlace || (source === 'ethereum' && resource.id.startsWith('processes/') && before !== now)
+  const hasOtherClient = isReplacedInPlace || (source === 'ethereum' && isProcessSet(resource.id) && before !== now)
   if (isDescribed && (hasOtherClient || starts.some(({ safety }) => safety === 'needs-snapshot')))
     return likely('its new client may convert the database')
   return { why: otherProgram, isLikely: false, deservesBackup: true }

@@ -1,6 +1,7 @@
 import { readsSettings } from '@windlass/target/pod-traits'
 import type { Rendered, Resource } from '@windlass/target/resource'
 import { objectBody } from '@windlass/target/resource-body'
+import { hasKindName } from '@windlass/target/resource-id'
 import { changedRevisionParts, fieldDifference } from '../field-difference.ts'
 import type { FieldChange } from '../plan.ts'
 import { hasUnversionedImage } from './repeated-migration.ts'
@@ -16,7 +17,7 @@ export function changesOnlyVariables(workload: Resource, { resources }: Rendered
   const isChanged = ({ id, digest }: Resource) => earlier.resources.find((one) => one.id === id)?.digest !== digest
   const files = { ...workload, body: objectBody(workload.body).spec?.template?.spec?.volumes }
   // A mounted ConfigMap may hold a script.
-  if (resources.some((one) => one.id.includes('/ConfigMap/') && isChanged(one) && readsSettings(files, one.id)))
+  if (resources.some((one) => hasKindName(one.id, 'ConfigMap') && isChanged(one) && readsSettings(files, one.id)))
     return false
   return fieldDifference({ from: before.body, to: workload.body }).every(isOfVariable)
 }

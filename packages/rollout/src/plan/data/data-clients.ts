@@ -4,6 +4,7 @@ import { type DescribedRelease, holdersOf } from '@windlass/target/holders-of'
 import { isJobObject } from '@windlass/target/object-traits'
 import { processSetSchema } from '@windlass/target/process-set'
 import { isJobWorkload, type Resource } from '@windlass/target/resource'
+import { hasKindName, isProcessSet, nameInId } from '@windlass/target/resource-id'
 import { chainGateOf } from '../chain-gate.ts'
 import { scheduleOf } from '../scheduled-jobs.ts'
 import { workloadsOf } from '../workloads.ts'
@@ -35,7 +36,7 @@ export function clientsOf(release: DescribedRelease, storeId: string): readonly 
     if (!hasKind(release, resource, clientKinds) || scheduleOf(rendered, id)?.suspend) return []
     if (kind === 'DaemonSet') return { resource, name, exemption: 'a DaemonSet cannot be stopped' }
     const component = componentOf(release, resource)
-    const losesLabels = component.kind === 'detector' && !component.storage && !id.startsWith('processes/')
+    const losesLabels = component.kind === 'detector' && !component.storage && !isProcessSet(id)
     // An API has no position in the data. It keeps running, and gives its labels back to Redis.
     if (losesLabels && component.role === 'api') return []
     const isLastCopy = losesLabels && !described.some((one) => one.kind === 'detector' && one.role === 'api')
@@ -81,7 +82,7 @@ function uses(release: DescribedRelease, user: Resource, store: Resource): boole
   if (user.needs.includes(store.id) || [...needs, ...talksTo, cache].some(meansStore)) return true
   // Manifests and charts declare no dependencies. Only their other StatefulSets count as independent, unless they name the store.
   if (user.isGuest && user.component === store.component)
-    return !user.id.includes('/StatefulSet/') || namesHost(user.body, store.id.split('/').at(-1) ?? '')
+    return !hasKindName(user.id, 'StatefulSet') || namesHost(user.body, nameInId(store.id))
   const [client, server] = [user, store].map(({ body }) => processSetSchema.safeParse(body).data?.replicas[0]?.compose)
   if (client === undefined || client.project !== server?.project) return false
   const addresses = Object.entries(client.variables).filter(([name]) => /host|addr|ur[il]|dsn|server/i.test(name))

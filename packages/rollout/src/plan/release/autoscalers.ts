@@ -1,4 +1,5 @@
 import type { Resource, Workload } from '@windlass/target/resource'
+import { isInGroup } from '@windlass/target/resource-id'
 import type { Operation } from '../plan.ts'
 import type { PlanContext } from '../plan-context.ts'
 import { replicaCount } from '../replica-state.ts'
@@ -7,10 +8,6 @@ import { replicaCount } from '../replica-state.ts'
  * The gates of a workload wait for a number of replicas that a running autoscaler controls. So the autoscaler must get its new
  * limits, or be removed, before those gates can pass.
  */
-
-export function isAutoscaler(id: string): boolean {
-  return id.startsWith('autoscaling/')
-}
 
 /**
  * Returns the planned operations that the autoscaler of a running workload waits for: only the workload's apply, so that added
@@ -21,8 +18,8 @@ export function autoscalerPrerequisites(
   { id, needs }: Resource,
   planned: readonly Operation[],
 ): readonly string[] | undefined {
-  if (!isAutoscaler(id)) return undefined
-  const workload = needs.find((need) => need.startsWith('apps/') && observed.has(need))
+  if (!isInGroup(id, 'autoscaling')) return undefined
+  const workload = needs.find((need) => isInGroup(need, 'apps') && observed.has(need))
   const operations = planned.filter(({ resource }) => resource === workload)
   const apply = operations.find(({ kind }) => kind === 'apply')
   return apply ? [apply.id] : operations[0]?.after

@@ -3,6 +3,7 @@ import { firstLine } from '@windlass/interfaces/log-text'
 import { canonicalJson } from '@windlass/target/canonical-json'
 import { crashOf } from '@windlass/target/condition'
 import { isJobWorkload, type Resource } from '@windlass/target/resource'
+import { hasKindName, isInGroup } from '@windlass/target/resource-id'
 import { decide } from '../../decision/decide.ts'
 import { chainGateOf } from '../chain-gate.ts'
 import { fieldDifference } from '../field-difference.ts'
@@ -51,7 +52,7 @@ function crashingWorkers(context: PlanContext): readonly string[] {
 }
 
 /** These objects act on all pods of a namespace. */
-const ofNamespace = /\/(Namespace|NetworkPolicy|ResourceQuota|LimitRange)\//
+const isOfNamespace = (id: string) => hasKindName(id, 'Namespace', 'NetworkPolicy', 'ResourceQuota', 'LimitRange')
 
 /** Returns `undefined` if the release concerns all components. */
 function concernedComponents(context: PlanContext, operations: readonly Operation[]): ReadonlySet<string> | undefined {
@@ -60,7 +61,7 @@ function concernedComponents(context: PlanContext, operations: readonly Operatio
     ...rendered.resources.filter((resource) => isChanged(context, resource)),
     ...operations.filter(({ kind }) => kind === 'remove').map(({ resource: id, component }) => ({ id, component })),
   ]
-  if (changed.length === 0 || changed.some(({ id }) => ofNamespace.test(id))) return undefined
+  if (changed.length === 0 || changed.some(({ id }) => isOfNamespace(id))) return undefined
   const concerned = new Set(changed.map(({ component }) => component))
   // The nodes of different components may be peers, such as a validator and its sentries.
   const chains = rendered.workloads.filter(chainGateOf).map(({ component }) => component)
@@ -91,7 +92,7 @@ function isChanged(context: PlanContext, { id, digest }: Resource): boolean {
   const [gatesBefore, gates] = [previous, rendered].map(({ workloads }) =>
     canonicalJson(workloads.find(({ resource }) => resource === id)?.gates ?? []),
   )
-  const replicas = id.startsWith('batch/') || isJobWorkload(rendered, id) ? [] : seen.replicas
+  const replicas = isInGroup(id, 'batch') || isJobWorkload(rendered, id) ? [] : seen.replicas
   return (
     [seen, ...replicas, ...(versions.get(id) ?? [])].some((one) => one.digest !== digest) ||
     (difference !== undefined && fieldDifference(difference).length > 0) ||

@@ -1,9 +1,9 @@
 import type { Resource } from '@windlass/target/resource'
+import { isInGroup, withoutVersion } from '@windlass/target/resource-id'
 import type { Operation } from '../plan.ts'
 import type { PlanContext } from '../plan-context.ts'
 import { hiddenRemovalWarnings } from '../resource/hidden-resources.ts'
 import { reviewExchange } from '../resource/user-manifest-losses.ts'
-import { isAutoscaler } from './autoscalers.ts'
 import { isRemovedFirst } from './make-room.ts'
 import { planRemovals } from './plan-removal.ts'
 
@@ -40,7 +40,7 @@ export function planObsolete(
   context.warnings.push(...hiddenRemovalWarnings(observation, dropped))
 
   const groups = Object.groupBy(removed, (id) => {
-    if (isAutoscaler(id)) return 'autoscalers'
+    if (isInGroup(id, 'autoscaling')) return 'autoscalers'
     return isRemovedFirst(context, observed.get(id)) && !isOfAbandonedCanary(id) ? 'broken' : 'working'
   })
   const remove = (ids: readonly string[] | undefined, after: readonly string[]) =>
@@ -59,12 +59,4 @@ export function planObsolete(
     others: [...remove(groups.broken, []), ...remove(groups.working, last)],
     autoscalers: remove(groups.autoscalers, []),
   }
-}
-
-/**
- * An object has one identity in all versions of its API: it must not be removed if it is now described in a newer
- * version.
- */
-function withoutVersion(id: string): string {
-  return id.replace(/(^|\/)v\d+((alpha|beta)\d+)?\//, '$1')
 }

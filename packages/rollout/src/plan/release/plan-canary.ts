@@ -1,5 +1,6 @@
-import { needsEndpoints, objectName } from '@windlass/target/object-traits'
+import { needsEndpoints } from '@windlass/target/object-traits'
 import type { Canary, Resource, Workload } from '@windlass/target/resource'
+import { objectName } from '@windlass/target/resource-id'
 import type { CanaryGate, Effect, Operation } from '../plan.ts'
 import { operationOn, type PlanContext } from '../plan-context.ts'
 import { planResource } from '../resource/plan-resource.ts'

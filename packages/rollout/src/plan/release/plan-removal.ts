@@ -1,6 +1,6 @@
-import { objectName } from '@windlass/target/object-traits'
 import type { Observation } from '@windlass/target/observation'
 import { phases, type Resource } from '@windlass/target/resource'
+import { objectName } from '@windlass/target/resource-id'
 import type { Operation, Plan } from '../plan.ts'
 
 /** Phase of removals in events and descriptions. They follow all phases. */

@@ -1,8 +1,8 @@
 import { isSecretObject, secretNamesOf } from '@windlass/target/object-traits'
 import { isSetValuesId, type Rendered, type Resource } from '@windlass/target/resource'
+import { isKind, nameInId, withoutContentHash } from '@windlass/target/resource-id'
 import type { AnyOperation } from '../action-operation.ts'
 import { changedKeys, changesValues } from '../changed-settings.ts'
-import { withoutContentHash } from '../secrets.ts'
 
 const revokedValuesNote = 'Values that were revoked since do not work.'
 
@@ -29,13 +29,13 @@ export function returningSecretWarnings(
 /** Whether an operation changes the values of an adopted Secret, which keeps its name. */
 export function changesSecretValues(operation: AnyOperation): boolean {
   const { resource } = operation
-  return resource.startsWith('v1/Secret/') && !isSetValuesId(resource) && changesValues(operation)
+  return isKind(resource, 'Secret') && !isSetValuesId(resource) && changesValues(operation)
 }
 
 /** Names the keys of adopted Secrets that the operations of a rollback to `release` revert. */
 export function revertedKeyWarnings(operations: readonly AnyOperation[], release: number): readonly string[] {
   return operations.filter(changesSecretValues).map((one) => {
     const keys = changedKeys(one)?.join(', ') ?? 'all of them'
-    return `Secret ${one.resource.split('/').at(-1)} gets the values of release ${release} again: ${keys}. ${revokedValuesNote}`
+    return `Secret ${nameInId(one.resource)} gets the values of release ${release} again: ${keys}. ${revokedValuesNote}`
   })
 }

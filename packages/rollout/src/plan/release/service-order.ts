@@ -4,6 +4,7 @@ import { isStoreImage } from '@windlass/stack/database-images'
 import { storedStack } from '@windlass/stack/stored-stack'
 import { holdersOf } from '@windlass/target/holders-of'
 import type { Resource } from '@windlass/target/resource'
+import { isInGroup, isKind } from '@windlass/target/resource-id'
 import { chainGateOf } from '../chain-gate.ts'
 import { migratorsOf } from '../data/may-migrate.ts'
 import { podImagesOf } from '../data/repeated-migration.ts'
@@ -56,13 +57,9 @@ function statelessServices({ rendered, description }: PlanContext): readonly Res
     const own = holders.filter((holder) => holder.resource === id)
     if (migrators.has(id) || chainGateOf(workload) || own.some(({ signs }) => maySign(signs))) return false
     if (settings?.kind === 'service') return workload !== undefined && !keepsData(settings) && !settings.backup
-    const isAdopted = (settings?.kind === 'chart' || settings?.kind === 'manifests') && isDeployment(id)
+    const isAdopted = (settings?.kind === 'chart' || settings?.kind === 'manifests') && isKind(id, 'Deployment')
     return isAdopted && own.every(({ data }) => data.length === 0) && !podImagesOf(resource).some(isStoreImage)
   })
-}
-
-function isDeployment(id: string): boolean {
-  return id.startsWith('apps/v1/Deployment/')
 }
 
 /** Whether a service answers its callers throughout its change. On one machine, they call only its first replica. */
@@ -72,7 +69,7 @@ function keepsServing(context: PlanContext, resource: Resource): boolean {
   const difference = context.differences.get(id)
   if (!observed?.replicas.some(serves) || context.stuckServices.includes(id)) return false
   if (difference === undefined && [observed, ...observed.replicas].every((one) => one.digest === digest)) return true
-  if (!isDeployment(id)) return startsBeside({ context, resource, workload: undefined, after: [] })
+  if (!isKind(id, 'Deployment')) return startsBeside({ context, resource, workload: undefined, after: [] })
   return difference?.way.kind !== 'recreate' && whyNoOldPodStays(resource, context.observation) === undefined
 }
 
@@ -86,7 +83,7 @@ function unphasedIn(
   const { components } = storedStack(description)
   const byId = new Map(rendered.resources.map((resource) => [resource.id, resource]))
   const workloads = new Map(rendered.workloads.map((workload) => [workload.resource, workload]))
-  const isProgram = (id: string) => workloads.has(id) || /^(apps|batch)\//.test(id)
+  const isProgram = (id: string) => workloads.has(id) || isInGroup(id, 'apps', 'batch')
   // The quota, the limits and the priority classes belong to no component of the stack file.
   const ofNamespace = rendered.resources
     .filter(({ id, component, phase }) => phase === 'infrastructure' && !components[component] && !isProgram(id))

@@ -1,3 +1,4 @@
+import { isInGroup, isKind } from '@windlass/target/resource-id'
 import { withPredecessors } from '../operation-graph.ts'
 import type { Operation } from '../plan.ts'
 import type { PlanContext } from '../plan-context.ts'
@@ -18,7 +19,7 @@ export function withServicesInTurn(
   const shrinking = rendered.workloads.filter((one) => shrinks(one, observed.get(one.resource), previous))
   const isServiceChange = ({ kind, resource }: Operation) =>
     kind === 'apply' &&
-    resource.startsWith('apps/v1/Deployment/') &&
+    isKind(resource, 'Deployment') &&
     services.has(resource) &&
     !shrinking.some((one) => one.resource === resource)
   if (planned.filter(isServiceChange).length < 2) return planned
@@ -30,7 +31,8 @@ export function withServicesInTurn(
   const { roomForUpdates = changes.length } = context.observation
   const lanes = Math.max(1, roomForUpdates)
   // The scheduler places pods in the order of their creation. No service waits for more than this one request, though.
-  const startsAtOnce = faulty && first.every(({ resource }) => resource === faulty.resource || !isProgram(resource))
+  const startsAtOnce =
+    faulty && first.every(({ resource }) => resource === faulty.resource || !isInGroup(resource, 'apps', 'batch'))
   return operations.map((operation) => {
     const turn = changes.indexOf(operation)
     if (turn <= 0) return operation
@@ -50,8 +52,4 @@ function isAtFault(
   if (faultyComponent !== undefined) return component === faultyComponent
   const { readiness, replicas = [] } = observed.get(resource) ?? {}
   return readiness?.state === 'failed' || !replicas.some(serves)
-}
-
-function isProgram(id: string): boolean {
-  return /^(apps|batch)\//.test(id)
 }

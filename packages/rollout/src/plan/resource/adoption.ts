@@ -1,6 +1,7 @@
 import type { Holder, ResourceDifference } from '@windlass/target/difference'
 import { isSettingField, isWindlassMark, objectFields, withLabelMap } from '@windlass/target/object-fields'
 import type { Resource, Workload } from '@windlass/target/resource'
+import { isKind } from '@windlass/target/resource-id'
 import { fieldDifference } from '../field-difference.ts'
 import type { FieldChange, Obstacle } from '../plan.ts'
 import { changesSinceApplied, type PlanContext, subjectOf } from '../plan-context.ts'
@@ -30,7 +31,7 @@ export function adoptionRefusal(adoption: Adoption): Refusal | undefined {
   if (holder.kind === 'another-release')
     return {
       why: `${subject} already exists in the release ${holder.name}`,
-      hint: resource.id.startsWith('v1/Namespace/')
+      hint: isKind(resource.id, 'Namespace')
         ? 'A namespace holds one stack. Add these components to that stack, and deploy each with --component, or use another namespace.'
         : 'Choose another name, or remove it from that release first.',
     }

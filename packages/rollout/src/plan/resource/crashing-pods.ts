@@ -2,6 +2,7 @@ import { crashOf } from '@windlass/target/condition'
 import { whyPodsAreHeld } from '@windlass/target/object-traits'
 import { readsSettings } from '@windlass/target/pod-traits'
 import type { Resource } from '@windlass/target/resource'
+import { isKind } from '@windlass/target/resource-id'
 import type { ResourceStep } from '../plan-context.ts'
 
 /**
@@ -12,7 +13,7 @@ export function crashingOnOldSettings({ context, resource, workload }: ResourceS
   const observed = context.observed.get(resource.id)
   if (
     workload ||
-    !/^apps\/v1\/(Deployment|StatefulSet|DaemonSet)\//.test(resource.id) ||
+    !isKind(resource.id, 'Deployment', 'StatefulSet', 'DaemonSet') ||
     observed?.digest !== resource.digest
   )
     return []

@@ -1,7 +1,7 @@
 import { runsForVariable } from '@windlass/interfaces/process-environment'
 import { hookEventsOf, isJobObject, jobVariableOf } from '@windlass/target/object-traits'
+import { isKind, withoutContentHash } from '@windlass/target/resource-id'
 import { isRenamed, type ResourceStep } from '../plan-context.ts'
-import { withoutContentHash } from '../secrets.ts'
 
 /**
  * Whether a job has run and is applied without running again: a rollback returns to it, someone has cleaned it up, or its
@@ -35,7 +35,7 @@ export function runsForNewSecrets({ context, resource, workload }: ResourceStep)
   const runsFor = jobVariableOf(resource, runsForVariable)?.split(' ') ?? []
   const former = new Map(context.previous?.resources.map(({ id }) => [withoutContentHash(id), id]))
   return context.rendered.resources.some(({ id, component }) => {
-    const isReplaced = id.startsWith('v1/Secret/') && (former.get(withoutContentHash(id)) ?? id) !== id
+    const isReplaced = isKind(id, 'Secret') && (former.get(withoutContentHash(id)) ?? id) !== id
     return isReplaced && runsFor.some((version) => version.startsWith(`${component}@`))
   })
 }

@@ -1,7 +1,7 @@
 import type { Unverified } from '@windlass/facts/gate-state'
-import { objectName } from '@windlass/target/object-traits'
 import type { Observation } from '@windlass/target/observation'
 import type { Resource } from '@windlass/target/resource'
+import { hasKindName, objectName } from '@windlass/target/resource-id'
 import type { PlanContext } from '../plan-context.ts'
 
 /** Whether the user may not list the kind of this resource, so that its state is unknown. */
@@ -21,12 +21,12 @@ export function reviewHidden({ previous, unproven, obstacles }: PlanContext, { i
 }
 
 /** Administrators usually manage these objects, and other accounts leave them out of their releases. */
-const managedByAdministrators = /\/(Namespace|PriorityClass)\//
+const isOfAdministrators = (id: string) => hasKindName(id, 'Namespace', 'PriorityClass')
 
 /** Warns about obsolete resources that cannot be removed because they are hidden. */
 export function hiddenRemovalWarnings(observation: Observation, obsolete: readonly Resource[]): string[] {
   const names = obsolete
-    .filter(({ id }) => isHidden(observation, id) && !managedByAdministrators.test(id))
+    .filter(({ id }) => isHidden(observation, id) && !isOfAdministrators(id))
     .map(({ id }) => objectName(id))
   return names.length === 0
     ? []
@@ -36,7 +36,7 @@ export function hiddenRemovalWarnings(observation: Observation, obsolete: readon
 /** Reports the ingresses whose routes could not be tested because they are hidden. */
 export function unverifiedHiddenIngresses(observation: Observation, resources: readonly Resource[]): Unverified[] {
   return resources
-    .filter(({ id }) => /\/(Gateway|Ingress)\//.test(id) && isHidden(observation, id))
+    .filter(({ id }) => hasKindName(id, 'Gateway', 'Ingress') && isHidden(observation, id))
     .map(({ id }) => ({
       what: `the routes of ${objectName(id)} were not tested, because your account may not list it`,
       command: 'windlass preflight',

@@ -4,6 +4,7 @@ import { hasCondition } from '@windlass/target/condition'
 import type { ObservedReplica, ObservedResource } from '@windlass/target/observation'
 import type { Workload } from '@windlass/target/resource'
 import { processBody } from '@windlass/target/resource-body'
+import { isKind, isProcessSet } from '@windlass/target/resource-id'
 import { chainGateOf, haltUpgradeOf } from '../chain-gate.ts'
 import { counted } from '../describe-plan.ts'
 import { changesOnlyBackup, changesSinceApplied, isRenamed, type ResourceStep, subjectOf } from '../plan-context.ts'
@@ -117,7 +118,7 @@ function hadFailed({ context, resource, workload }: ChangeStep): boolean {
 
 /** Whether a pod of this revision of a Deployment has become unready, and none has failed. A plan replaces only failed pods. */
 function hasOnlyLostReadiness(observed: ObservedResource | undefined, digest: string): boolean {
-  if (!observed?.id.startsWith('apps/v1/Deployment/')) return false
+  if (observed === undefined || !isKind(observed.id, 'Deployment')) return false
   const states = observed.replicas.filter((one) => one.digest === digest).map(({ readiness }) => readiness)
   const hasFailedPod = states.some(({ state }) => state === 'failed')
   return !hasFailedPod && states.some(({ condition }) => condition.kind === 'probe-fails' && condition.wasReady)
@@ -285,7 +286,7 @@ function creationCause({ context, resource, workload, change }: ChangeStep): App
   const holder = context.differences.get(resource.id)?.holder.kind
   if (holder === 'others' || holder === 'another-release') return { reason: 'exists already and cannot be adopted' }
   // One machine remembers its completed jobs after `down`.
-  const isLocalJob = workload?.rolling.kind === 'once' && resource.id.startsWith('processes/')
+  const isLocalJob = workload?.rolling.kind === 'once' && isProcessSet(resource.id)
   const runsOnce = isLocalJob && processBody(resource.body).schedule === undefined
   const reason = runsOnce ? 'is created, and runs unless this version has completed before' : 'is created'
   return { reason, effect: 'create' }

@@ -3,6 +3,7 @@ import { isWindlassMark } from '@windlass/target/object-fields'
 import { whyPodsAreHeld } from '@windlass/target/object-traits'
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered, Resource, Workload } from '@windlass/target/resource'
+import { hasKindName, isKind, isPodController, objectName } from '@windlass/target/resource-id'
 import { fieldDifference } from '../field-difference.ts'
 import type { Obstacle } from '../plan.ts'
 import { appliedVersion, type PlanContext, subjectOf } from '../plan-context.ts'
@@ -127,7 +128,7 @@ function isInvalidUserManifest(
   { isInvalid }: ResourceDifference,
 ): boolean {
   if (!isGuest || !isInvalid || !refusesRiskyChanges) return false
-  return ![...differences.keys()].some((id) => id.includes('/CustomResourceDefinition/'))
+  return ![...differences.keys()].some((id) => hasKindName(id, 'CustomResourceDefinition'))
 }
 
 const unknownChange: ResourceChange = {
@@ -226,17 +227,16 @@ export function drifted(rendered: Rendered, observation: Observation | undefined
 function reviewHeldPods(context: PlanContext, resource: Resource, difference: ResourceDifference): void {
   const { id, body, isGuest } = resource
   const { replicas, way, holder, to } = difference
-  const [, kind, name] = /^apps\/v1\/(\w+)\/(.+)$/.exec(id) ?? []
   const pods = holder.kind === 'others' ? holder.pods : context.observed.get(id)?.replicas.length
-  if (kind === undefined || !pods || replicas !== 'restart' || way.kind === 'recreate') return
+  if (!isPodController(id) || !pods || replicas !== 'restart' || way.kind === 'recreate') return
   const held = whyPodsAreHeld(body) ?? whyPodsAreHeld(to)
   if (held === undefined) return
-  const why = `${kind} ${name} ${held} would not be replaced, so the change is not verified on them`
+  const why = `${objectName(id)} ${held} would not be replaced, so the change is not verified on them`
   if (!isGuest || context.gates === 'none' || !context.refusesRiskyChanges) {
     context.warnings.push(`${why}. They get it later, without gates.`)
     return
   }
-  const gated = kind === 'StatefulSet' ? ', or name it under `chains` if its pods are nodes' : ''
+  const gated = isKind(id, 'StatefulSet') ? ', or name it under `chains` if its pods are nodes' : ''
   const hint = `Remove that setting${gated}. To replace the pods yourself, deploy with \`--wait=false\`, then run \`windlass verify\`.`
   context.obstacles.push({ resource: id, code: 'ROLLOUT_PODS_HELD', why, hint })
 }

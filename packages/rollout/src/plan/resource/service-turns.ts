@@ -1,13 +1,14 @@
 import { isDeepStrictEqual } from 'node:util'
 import { hasSpareReplica, processSetSchema } from '@windlass/target/process-set'
 import type { Workload } from '@windlass/target/resource'
+import { isProcessSet } from '@windlass/target/resource-id'
 import type { FieldChange } from '../plan.ts'
 import { appliedVersion, changesSinceApplied, type ResourceStep } from '../plan-context.ts'
 import { serves } from '../replica-state.ts'
 
 /** Whether a workload is a service on one machine whose replicas are replaced one at a time. It has no quorum to keep. */
 export function isRollingService(workload: Workload | undefined): boolean {
-  return workload?.rolling.kind === 'in-turn' && workload.resource.startsWith('processes/')
+  return workload?.rolling.kind === 'in-turn' && isProcessSet(workload.resource)
 }
 
 /** Whether a change of a process set adds or removes replicas, as opposed to changing the ports or variables of one. */

@@ -2,11 +2,12 @@ import { maySign } from '@windlass/interfaces/signing'
 import { storedStack } from '@windlass/stack/stored-stack'
 import { type DescribedRelease, holdersOf } from '@windlass/target/holders-of'
 import { objectClaims } from '@windlass/target/object-claims'
-import { objectName, serviceSelects } from '@windlass/target/object-traits'
+import { serviceSelects } from '@windlass/target/object-traits'
 import type { Observation } from '@windlass/target/observation'
 import { usesHostPort } from '@windlass/target/pod-traits'
 import type { Resource } from '@windlass/target/resource'
 import { objectBody } from '@windlass/target/resource-body'
+import { isKind, objectName } from '@windlass/target/resource-id'
 import { migratorsOf } from '../data/may-migrate.ts'
 import type { Plan } from '../plan.ts'
 import { hasCanary, replacesServingPods, whyNoOldPodStays, whyNotHeld } from './rollout-hold.ts'
@@ -18,7 +19,7 @@ export function wantsTestPod(release: DescribedRelease, resource: Resource, obse
   const isApplied = observation.resources.some((one) => one.id === id && one.digest === digest)
   const changesTemplate = difference ? difference.replicas !== 'stay' : !isApplied
   return (
-    id.startsWith('apps/v1/Deployment/') &&
+    isKind(id, 'Deployment') &&
     changesTemplate &&
     replacesServingPods(resource, observation) &&
     !hasCanary(release.rendered, resource) &&
@@ -68,18 +69,18 @@ export function untestedPodWarnings(plan: Plan, description: unknown, observatio
     (resource) =>
       operations.some((one) => one.kind === 'apply' && one.resource === resource.id) &&
       !rendered.workloads.some((one) => one.resource === resource.id) &&
-      rendered.resources.some((one) => one.id.startsWith('v1/Service/') && serviceSelects(one.body, resource.body)) &&
+      rendered.resources.some((one) => isKind(one.id, 'Service') && serviceSelects(one.body, resource.body)) &&
       replacesServingPods(resource, observation),
   )
   const ofDeployments = exposed
-    .filter(({ id }) => id.startsWith('apps/v1/Deployment/'))
+    .filter(({ id }) => isKind(id, 'Deployment'))
     .flatMap((resource) => {
       const reason = wantsTestPod(release, resource, observation)
         ? whyNoTestPod(release, resource, observation)
         : whyNotHeld(resource, observation)
       return reason === undefined ? [] : noTestPodNote(resource, observation, reason)
     })
-  const sets = exposed.filter(({ id }) => id.startsWith('apps/v1/StatefulSet/')).map(({ id }) => objectName(id))
+  const sets = exposed.filter(({ id }) => isKind(id, 'StatefulSet')).map(({ id }) => objectName(id))
   if (sets.length === 0) return ofDeployments
   return [...ofDeployments, `The new pods of ${sets.join(', ')} are tested only after all old ones are replaced.`]
 }

@@ -1,6 +1,7 @@
 import type { ResourceDifference } from '@windlass/target/difference'
-import { objectName, scalingOf } from '@windlass/target/object-traits'
+import { scalingOf } from '@windlass/target/object-traits'
 import type { Resource } from '@windlass/target/resource'
+import { isKind, nameInId, objectName } from '@windlass/target/resource-id'
 import type { PlanContext } from '../plan-context.ts'
 
 /**
@@ -8,8 +9,8 @@ import type { PlanContext } from '../plan-context.ts'
  * change of a user manifest is refused. Others have always been applied, and get a warning, as does a rollback.
  */
 export function reviewScaledVolumes(context: PlanContext, resource: Resource, { from, to }: ResourceDifference): void {
-  const name = /^apps\/v1\/StatefulSet\/(.+)$/.exec(resource.id)?.[1]
-  if (name === undefined) return
+  if (!isKind(resource.id, 'StatefulSet')) return
+  const name = nameInId(resource.id)
   const { replicas: before = 0 } = scalingOf(from)
   const { replicas = before, deletesVolumes } = scalingOf(to)
   if (!deletesVolumes || replicas >= before) return
@@ -46,16 +47,15 @@ export function reviewExchange(context: PlanContext, removed: readonly string[])
 /** Warns of the Jobs that an adoption starts: one that has set up the data may have been deleted since. */
 export function reviewNewJobs({ rendered, observed, differences, warnings }: PlanContext): void {
   for (const { id, isGuest } of rendered.resources) {
-    const name = /^batch\/v1\/Job\/(.+)$/.exec(id)?.[1]
-    if (!isGuest || name === undefined || observed.has(id) || differences.get(id)?.holder.kind === 'others') continue
+    if (!isGuest || !isKind(id, 'Job') || observed.has(id) || differences.get(id)?.holder.kind === 'others') continue
     warnings.push(
-      `Job ${name} is not in the cluster, so it runs now. If it must not run twice, remove it from the files.`,
+      `${objectName(id)} is not in the cluster, so it runs now. If it must not run twice, remove it from the files.`,
     )
   }
 }
 
 function userManifestWorkloads(resources: readonly Resource[]): readonly string[] {
   return resources.flatMap(({ id, isGuest }) =>
-    isGuest && /^apps\/v1\/(StatefulSet|Deployment|DaemonSet)\//.test(id) ? [id] : [],
+    isGuest && isKind(id, 'StatefulSet', 'Deployment', 'DaemonSet') ? [id] : [],
   )
 }

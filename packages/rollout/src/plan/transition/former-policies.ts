@@ -1,5 +1,6 @@
 import { canonicalJson, digestOf } from '@windlass/target/canonical-json'
 import type { Resource } from '@windlass/target/resource'
+import { hasKindName, nameInId } from '@windlass/target/resource-id'
 
 interface Peer {
   readonly podSelector?: object
@@ -29,12 +30,12 @@ export interface Outgoing {
 
 /** Whether a resource is a network policy that Windlass has rendered. */
 export function isOwnPolicy({ id, isGuest }: Resource): boolean {
-  return id.includes('/NetworkPolicy/') && !isGuest
+  return hasKindName(id, 'NetworkPolicy') && !isGuest
 }
 
 /** Whether a resource was made by {@link formerPolicy}. No component has a dot in its name. */
 export function isFormerPolicy(id: string): boolean {
-  return /\/NetworkPolicy\/[^/]+\.former-[0-9a-f]{8}$/.test(id)
+  return hasKindName(id, 'NetworkPolicy') && /.\.former-[0-9a-f]{8}$/.test(nameInId(id))
 }
 
 /**

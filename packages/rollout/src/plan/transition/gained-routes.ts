@@ -2,6 +2,7 @@ import { canonicalJson, digestOf } from '@windlass/target/canonical-json'
 import { reloadsConfig } from '@windlass/target/process-set'
 import type { Rendered, Resource } from '@windlass/target/resource'
 import { objectBody, processBody } from '@windlass/target/resource-body'
+import { objectId } from '@windlass/target/resource-id'
 import { type CaddyRoute, routeListsOf, upstreamPortsOf } from './caddy-config.ts'
 
 /** The routes of one kind of ingress. */
@@ -40,7 +41,7 @@ const clusterForm: RouteForm<ClusterRoute> = {
   matchOf: ({ path, matches, match }) => canonicalJson(path ?? matches ?? match ?? ''),
   targetsOf: ({ backend, backendRefs, services }) =>
     (backend ? [backend.service] : (backendRefs ?? services ?? [])).map(({ name }) => name),
-  offers: ({ id }, name) => id === `v1/Service/${name}`,
+  offers: ({ id }, name) => id === objectId('Service', String(name)),
 }
 
 /**

@@ -2,6 +2,7 @@ import { canonicalJson } from '@windlass/target/canonical-json'
 import { reloadsConfig } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'
 import { networkPolicySpec } from '@windlass/target/resource-body'
+import { hasKindName, isKind } from '@windlass/target/resource-id'
 import { inStages, withoutOperations, withPredecessors } from '../operation-graph.ts'
 import type { Operation, OperationOf } from '../plan.ts'
 import { appliedVersion, operationOn, type PlanContext, subjectOf } from '../plan-context.ts'
@@ -20,7 +21,7 @@ export const narrowingPhase = 'narrowing'
 
 /** Whether a resource tells an ingress controller how to handle requests. */
 export function isRouting(id: string): boolean {
-  return /\/(Ingress|IngressRoute|HTTPRoute|Middleware|TraefikService)\//.test(id)
+  return hasKindName(id, 'Ingress', 'IngressRoute', 'HTTPRoute', 'Middleware', 'TraefikService')
 }
 
 /**
@@ -48,7 +49,7 @@ export function withOpenNetwork(context: PlanContext, planned: readonly Operatio
   })
   const widened = widening.map(({ resource }) => resource)
   const policies = changed.filter(isOwnPolicy).map(({ id }) => id)
-  const services = widened.filter((id) => id.startsWith('v1/Service/'))
+  const services = widened.filter((id) => isKind(id, 'Service'))
   const former = [...new Set([...observed.keys(), ...widened])].filter(isFormerPolicy)
   const routed = withRoutesEarly(context, planned, widening)
   if (widening.length + policies.length + former.length === 0) return routed
@@ -107,7 +108,7 @@ function withRoutesEarly(
   // name a Middleware that is still to come.
   if (
     ingresses.some(({ keepsSettings }) => !keepsSettings) ||
-    applies.some(({ version, resource }) => version || resource.includes('/Middleware/'))
+    applies.some(({ version, resource }) => version || hasKindName(resource, 'Middleware'))
   ) {
     const names = new Set(replaced.map(({ component }) => component))
     context.warnings.push(
@@ -142,8 +143,8 @@ function outgoingIn(context: PlanContext, planned: readonly Operation[]): Outgoi
   const { rendered, observation, differences, versions } = context
   const replaced = observation.resources.filter(({ id, digest, replicas }) => {
     const desired = rendered.resources.find((one) => one.id === id)
-    if (desired === undefined) return replicas.length > 0 || id.includes('/CronJob/')
-    if (id.includes('/CronJob/')) return desired.digest !== digest
+    if (desired === undefined) return replicas.length > 0 || hasKindName(id, 'CronJob')
+    if (hasKindName(id, 'CronJob')) return desired.digest !== digest
     const restarts = desired.digest !== digest && differences.get(id)?.replicas !== 'stay'
     return replicas.some((replica) => restarts || replica.digest !== digest)
   })

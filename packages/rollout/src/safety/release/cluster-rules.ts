@@ -3,6 +3,7 @@ import { CodedError } from '@windlass/errors/coded-error'
 import type { PlannedChange } from '@windlass/target/release-queries'
 import type { Resource } from '@windlass/target/resource'
 import { objectBody } from '@windlass/target/resource-body'
+import { hasKindName, kindInId, nameInId } from '@windlass/target/resource-id'
 import type { ReleaseFacts, ReleaseRule } from './release-facts.ts'
 
 /** Refuses a release with objects that the cluster does not support, because it would fail halfway. */
@@ -40,7 +41,7 @@ export const ingressClassRule: ReleaseRule = {
       if (answer?.state !== 'yes') continue
       const absent = answer.name
       // The release may bring the class along, with its controller.
-      if (rendered.resources.some(({ id }) => id.endsWith(`Class/${absent}`))) continue
+      if (rendered.resources.some(({ id }) => kindInId(id).endsWith('Class') && nameInId(id) === absent)) continue
       const message = `${ingress.component} would go offline, because the cluster has no class ${absent}.`
       return new CodedError('WINDLASS_CLASS_MISSING', message, {
         hint: 'Nothing was changed. Install its controller first, or choose a class of `kubectl get ingressclasses,gatewayclasses`.',
@@ -55,8 +56,9 @@ export const ingressClassRule: ReleaseRule = {
 export const gatewayRule: ReleaseRule = {
   warnsInDryRun: true,
   async riskOf({ rendered, current, changeContext: { target, signal } }) {
-    const isInRelease = (name: string) => rendered.resources.some(({ id }) => id.endsWith(`/Gateway/${name}`))
-    for (const route of rendered.resources.filter(({ id }) => id.includes('/HTTPRoute/'))) {
+    const isInRelease = (name: string) =>
+      rendered.resources.some(({ id }) => hasKindName(id, 'Gateway') && nameInId(id) === name)
+    for (const route of rendered.resources.filter(({ id }) => hasKindName(id, 'HTTPRoute'))) {
       const former = current?.rendered.resources.find(({ id }) => id === route.id)
       const parents = parentsOf(route)
       if (former === undefined || parents.length === 0 || isDeepStrictEqual(parents, parentsOf(former))) continue
@@ -85,7 +87,8 @@ function parentsOf({ body }: Resource): readonly { kind?: string; name: string; 
   return objectBody(body).spec?.parentRefs ?? []
 }
 
-const ingressesOf = (resources: readonly Resource[]) => resources.filter(({ id }) => /\/(Ingress|Gateway)\//.test(id))
+const ingressesOf = (resources: readonly Resource[]) =>
+  resources.filter(({ id }) => hasKindName(id, 'Ingress', 'Gateway'))
 
 function classOf({ body }: Resource): string {
   const { kind, spec } = objectBody(body)

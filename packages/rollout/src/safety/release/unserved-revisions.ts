@@ -1,7 +1,7 @@
 import { CodedError } from '@windlass/errors/coded-error'
-import { objectName } from '@windlass/target/object-traits'
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
+import { objectName } from '@windlass/target/resource-id'
 import { hasFixedOrdinals, serves } from '../../plan/replica-state.ts'
 import type { ReleaseRule } from './release-facts.ts'
 

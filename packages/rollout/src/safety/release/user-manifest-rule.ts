@@ -1,9 +1,10 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { namespaceComponent, type RuleName, rulesOff } from '@windlass/stack/namespace-rules'
+import { hasKindName, type KindName } from '@windlass/target/resource-id'
 import type { StackRule } from './release-facts.ts'
 
 /** The kind of the object that imposes each rule. */
-const kindOfRule: Readonly<Record<RuleName, string>> = {
+const kindOfRule: Readonly<Record<RuleName, KindName>> = {
   podSecurity: 'Namespace',
   defaultDeny: 'NetworkPolicy',
   quota: 'ResourceQuota',
@@ -28,7 +29,7 @@ export const userManifestRule: StackRule = {
       (rule) =>
         !off.includes(rule) &&
         stack.rules?.[rule] === undefined &&
-        added.some(({ resource }) => resource.includes(`/${kindOfRule[rule]}/`)),
+        added.some(({ resource }) => hasKindName(resource, kindOfRule[rule])),
     )
     const pods = imposed.length === 0 ? [] : ((await target.podsOfOthers?.(signal)) ?? [])
     if (pods.length === 0) return undefined

@@ -6,6 +6,7 @@ import { choosesProgram } from '@windlass/target/object-fields'
 import { serviceSelects } from '@windlass/target/object-traits'
 import { processSetSchema } from '@windlass/target/process-set'
 import type { Rendered, Resource } from '@windlass/target/resource'
+import { objectId } from '@windlass/target/resource-id'
 import type { UndoRisks } from '../../decision/decide.ts'
 import type { AnyOperation } from '../../plan/action-operation.ts'
 import { chainGateOf } from '../../plan/chain-gate.ts'
@@ -81,6 +82,6 @@ function isFailingApplication(workload: Resource, { resources }: Rendered, faili
   if (workload.component !== failing?.component) return false
   const set = processSetSchema.safeParse(workload.body).data
   if (set) return ![set.program, ...set.replicas.flatMap(({ compose }) => compose?.image ?? [])].some(isStoreImage)
-  const service = resources.find(({ id }) => id === `v1/Service/${failing.service}`)
+  const service = resources.find(({ id }) => id === objectId('Service', failing.service ?? ''))
   return serviceSelects(service?.body, workload.body) && !podImagesOf(workload).some(isStoreImage)
 }

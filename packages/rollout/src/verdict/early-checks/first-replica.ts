@@ -2,6 +2,7 @@ import { describeError } from '@windlass/errors/describe-error'
 import { mayFail } from '@windlass/errors/may-fail'
 import { givenNameOf } from '@windlass/target/object-traits'
 import type { Resource } from '@windlass/target/resource'
+import { isKind } from '@windlass/target/resource-id'
 import type { AnyOperation } from '../../plan/action-operation.ts'
 import { serves } from '../../plan/replica-state.ts'
 import { hasCanary, replacesServingPods, whyNotHeld } from '../../plan/resource/rollout-hold.ts'
@@ -40,7 +41,7 @@ export class FirstReplica {
   constructor(context: CourseContext, workload: Resource) {
     this.#context = context
     this.#workload = workload
-    this.#isDeployment = workload.id.startsWith('apps/v1/Deployment/')
+    this.#isDeployment = isKind(workload.id, 'Deployment')
     this.#steps = this.#course()
     this.#paused = this.#steps.next()
   }

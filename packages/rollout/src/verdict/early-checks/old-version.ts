@@ -2,6 +2,7 @@ import { mayFail } from '@windlass/errors/may-fail'
 import { serviceSelects } from '@windlass/target/object-traits'
 import type { Observation, ObservedReplica } from '@windlass/target/observation'
 import type { Rendered, Resource } from '@windlass/target/resource'
+import { objectId } from '@windlass/target/resource-id'
 import { readBaseline } from '../../gates/baseline-record.ts'
 import type { AnyOperation } from '../../plan/action-operation.ts'
 import { lateMigrationsOf, type Migrator, migratorsOf } from '../../plan/data/may-migrate.ts'
@@ -109,7 +110,7 @@ export class OldVersionChecks {
     const workloads = workloadsOf(old).filter(({ component, isJob }) => !isJob && components.includes(component))
     const resources = old.resources.filter(({ id }) => workloads.some(({ resource }) => resource === id))
     // A chart has several workloads in one component.
-    const service = old.resources.find(({ id }) => id === `v1/Service/${serviceOf(test)}`)
+    const service = old.resources.find(({ id }) => id === objectId('Service', serviceOf(test) ?? ''))
     const isBeside = ({ component, body }: Resource) =>
       component === service?.component && !serviceSelects(service.body, body)
     return resources.filter((one) => !isBeside(one)).map(({ id, digest }) => ({ id, digest }))

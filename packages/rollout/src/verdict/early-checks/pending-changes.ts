@@ -1,5 +1,6 @@
 import { givenNameOf, isJobObject } from '@windlass/target/object-traits'
 import type { Resource } from '@windlass/target/resource'
+import { isKind, isPodController } from '@windlass/target/resource-id'
 import type { AnyOperation } from '../../plan/action-operation.ts'
 import { lateMigrationsOf } from '../../plan/data/may-migrate.ts'
 import { successorsOf } from '../../plan/operation-graph.ts'
@@ -7,7 +8,7 @@ import { workloadsOf } from '../../plan/workloads.ts'
 import { descriptionOf, reachOf, type VerifiedRun } from '../verified-run.ts'
 
 const lookMs = 500
-const runsPods = /^(apps\/v1|batch\/v1\/Job)\//
+const runsPods = (id: string) => isPodController(id) || isKind(id, 'Job')
 
 /** Knows what a running plan has yet to do, and so what a new replica may still be waiting for. */
 export class PendingChanges {
@@ -57,7 +58,7 @@ export class PendingChanges {
     this.#waiting.add(id)
     while (this.#updating().length > 0) await this.#run.clock.sleep({ ms: lookMs, signal })
     this.#waiting.delete(id)
-    return [...this.#begun].some((other) => other !== id && runsPods.test(other))
+    return [...this.#begun].some((other) => other !== id && runsPods(other))
   }
 
   hasFinished(resource: string): boolean {
@@ -107,7 +108,7 @@ export class PendingChanges {
     const later = successorsOf(this.#run.plan.operations, ({ resource }) => resource === workload.id)
     const ids = later.flatMap(({ kind, resource }) => (kind === 'apply' && resource !== workload.id ? resource : []))
     return this.#run.plan.rendered.resources.filter(
-      ({ id, component }) => component === workload.component && runsPods.test(id) && ids.includes(id),
+      ({ id, component }) => component === workload.component && runsPods(id) && ids.includes(id),
     )
   }
 
@@ -118,7 +119,7 @@ export class PendingChanges {
 
   /** Lists the ids of the workloads whose new pods are starting, or are being tested. */
   #updating(): readonly string[] {
-    return [...this.#begun].filter((id) => runsPods.test(id) && this.hasReadinessGate(id) && !this.#waiting.has(id))
+    return [...this.#begun].filter((id) => runsPods(id) && this.hasReadinessGate(id) && !this.#waiting.has(id))
   }
 
   /** Lists the unfinished operations, except for gates that only confirm what an interrupted release has completed. Those run last. */

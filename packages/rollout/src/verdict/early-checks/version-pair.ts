@@ -1,5 +1,6 @@
 import type { ObservedReplica, ObservedResource } from '@windlass/target/observation'
 import type { Resource } from '@windlass/target/resource'
+import { isProcessSet } from '@windlass/target/resource-id'
 import { serves } from '../../plan/replica-state.ts'
 import type { Judgement } from '../../routes/judge-response.ts'
 import { askReplica, type ReplicaRequest } from '../../routes/replica-requests.ts'
@@ -59,7 +60,7 @@ export async function findReplicaPair(run: VerifiedRun, { id, digest }: Resource
   const next = fresh.find(serves) ?? fresh[0]
   if (old === undefined || next === undefined) return undefined
   // A ready pod gets clients at once. On one machine, a replica gets them only once it has passed.
-  const hasClients = !id.startsWith('processes/') && serves(next)
+  const hasClients = !isProcessSet(id) && serves(next)
   const isMoving = isEvicted(next) || isOnItsWay(next) || movesOffLostMachine(id, next)
   return {
     old,

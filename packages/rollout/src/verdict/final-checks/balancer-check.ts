@@ -2,6 +2,7 @@ import { selects } from '@windlass/target/label-selector'
 import { podLabelsOf, serviceSelects } from '@windlass/target/object-traits'
 import type { Resource } from '@windlass/target/resource'
 import { networkPolicySpec } from '@windlass/target/resource-body'
+import { hasKindName } from '@windlass/target/resource-id'
 import { failedChecksOf } from '../../records/failed-checks.ts'
 import { type CheckedService, checkedBalancers, whyBalancerFails } from '../../routes/load-balancers.ts'
 import { patienceMsOf } from '../../run/deadlines.ts'
@@ -128,7 +129,7 @@ function editedPolicies(run: VerifiedRun, serviceId: string) {
   }
   const versions = [...resources, ...(run.previous?.rendered.resources ?? [])]
   return resources
-    .filter(({ id }) => id.includes('/NetworkPolicy/') && edits(run, id))
+    .filter(({ id }) => hasKindName(id, 'NetworkPolicy') && edits(run, id))
     .filter(({ id }) => versions.some((version) => version.id === id && governs(version)))
     .map(({ body }) => networkPolicySpec(body))
 }

@@ -1,5 +1,6 @@
-import { objectName, selectorOfAdoptedService } from '@windlass/target/object-traits'
+import { selectorOfAdoptedService } from '@windlass/target/object-traits'
 import { objectBody } from '@windlass/target/resource-body'
+import { objectId, objectName } from '@windlass/target/resource-id'
 import { askServices } from '../../findings/subjects/service-findings.ts'
 import { failedChecksOf } from '../../records/failed-checks.ts'
 import { checkedServices } from '../../routes/load-balancers.ts'
@@ -44,7 +45,7 @@ async function checkServices(run: VerifiedRun, ids: readonly string[]): Promise<
   const findings = await askServices({ target, clock, signal, rendered: plan.rendered, observation, callMs })
   return ids.map((resource): CheckResult => {
     const name = objectName(resource)
-    const finding = findings.find(({ subject }) => `v1/Service/${subject}` === resource)
+    const finding = findings.find(({ subject = '' }) => objectId('Service', subject) === resource)
     if (finding === undefined) return { state: 'passed', name }
     const { cause, component, facts: detail, likely: hint } = finding
     const wasBroken = brokenServices(run).includes(resource)

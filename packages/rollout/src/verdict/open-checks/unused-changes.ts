@@ -1,10 +1,10 @@
 import type { Unverified } from '@windlass/facts/gate-state'
 import { hasDoppelganger } from '@windlass/target/condition'
 import { isPodField } from '@windlass/target/object-fields'
-import { objectName } from '@windlass/target/object-traits'
 import type { Observation, ObservedReplica, ObservedResource } from '@windlass/target/observation'
 import { readsSettings, requiredKeys } from '@windlass/target/pod-traits'
 import type { Rendered, Resource } from '@windlass/target/resource'
+import { isKind, isPodController, kindInId, nameInId, objectName } from '@windlass/target/resource-id'
 import type { Target } from '@windlass/target/target'
 import { commandNameOf } from '@windlass/target/workload-names'
 import type { AnyOperation } from '../../plan/action-operation.ts'
@@ -23,7 +23,7 @@ import { isJob } from '../replicas/new-replicas.ts'
  * which thereby say nothing about the template of the release.
  */
 export function heldPodsIn({ resources, workloads }: Rendered, observation: Observation): readonly string[] {
-  const ids = new Set(resources.map(({ id }) => id).filter((id) => id.startsWith('apps/v1/')))
+  const ids = new Set(resources.map(({ id }) => id).filter((id) => isPodController(id)))
   for (const { resource } of workloads) ids.delete(resource)
   return observation.resources
     .filter(({ id }) => ids.has(id))
@@ -183,10 +183,10 @@ function unreadSettings(
   operation: AnyOperation,
   { rendered, observation, isOlder }: Pick<Changes, 'rendered' | 'observation' | 'isOlder'>,
 ): readonly Unverified[] {
-  const [, kind, name] = /^v1\/(ConfigMap|Secret)\/(.+)$/.exec(operation.resource) ?? []
-  if (kind === undefined || name === undefined || !changesValues(operation)) return []
+  if (!isKind(operation.resource, 'ConfigMap', 'Secret') || !changesValues(operation)) return []
+  const [kind, name] = [kindInId(operation.resource), nameInId(operation.resource)]
   const readers = rendered.resources.filter(
-    (one) => one.id.startsWith('apps/v1/') && readsSettings(one, operation.resource, changedKeys(operation)),
+    (one) => isPodController(one.id) && readsSettings(one, operation.resource, changedKeys(operation)),
   )
   const isRemoved = (key: string) =>
     operation.difference.some(({ path, from, to }) => path === `data.${key}` && from !== undefined && to === undefined)
@@ -213,6 +213,6 @@ export async function heldPodsOf(
   target: Pick<Target, 'observe'>,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
-  const hasPods = rendered.resources.some(({ id }) => id.startsWith('apps/v1/'))
+  const hasPods = rendered.resources.some(({ id }) => isPodController(id))
   return hasPods ? heldPodsIn(rendered, await target.observe({ isPolled: true, signal })) : []
 }

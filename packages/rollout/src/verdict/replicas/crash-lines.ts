@@ -3,6 +3,7 @@ import { crashLines } from '@windlass/interfaces/log-text'
 import { crashOf, hasCondition } from '@windlass/target/condition'
 import type { Observation, ObservedReplica } from '@windlass/target/observation'
 import { isJobWorkload, type Rendered } from '@windlass/target/resource'
+import { isProcessSet } from '@windlass/target/resource-id'
 import { counted } from '../../plan/describe-plan.ts'
 import { logIn, readMaskedLogs } from '../../run/replica-log.ts'
 import type { Failure } from '../../run/rollout-event.ts'
@@ -24,8 +25,7 @@ export async function withCrashLines(
   const previous = logIn(files, replica.name, 'previous')
   const current = hasEnded(replica) || previous.length === 0 ? logIn(files, replica.name) : []
   // Until a process restarts, the previous log is that of an earlier run, which may belong to another release.
-  if (current.length === 0 && resource.id.startsWith('processes/') && (await isStillDown(replica, context)))
-    return failure
+  if (current.length === 0 && isProcessSet(resource.id) && (await isStillDown(replica, context))) return failure
   const lines = crashLines(current.length > 0 ? current : previous)
   return { ...failure, detail: [failure.detail, ...lines].join('\n') }
 }

@@ -1,6 +1,6 @@
 import { hasCondition, isBlockedBy, isOnLostMachine } from '@windlass/target/condition'
-import { objectName } from '@windlass/target/object-traits'
 import type { Observation, ObservedReplica } from '@windlass/target/observation'
+import { isKind, objectName } from '@windlass/target/resource-id'
 import type { RunPlanOptions } from '../../run/run-plan.ts'
 
 /** The successor of an evicted pod may have to wait for a machine and its image. */
@@ -14,7 +14,7 @@ export function isEvicted(replica: ObservedReplica): boolean {
 
 /** Whether a pod is gone with its machine, and gets a successor elsewhere. That of a StatefulSet gets none by itself. */
 export function movesOffLostMachine(workload: string, replica: ObservedReplica): boolean {
-  return workload.startsWith('apps/v1/Deployment/') && isOnLostMachine(replica)
+  return isKind(workload, 'Deployment') && isOnLostMachine(replica)
 }
 
 /** Lists the ids of the workloads that were ready `before`, and whose controllers are now replacing a pod without any sign of trouble. */

@@ -1,5 +1,6 @@
 import type { Unverified } from '@windlass/facts/gate-state'
 import type { Observation, ObservedResource } from '@windlass/target/observation'
+import { isKind, nameInId } from '@windlass/target/resource-id'
 import { probeTwice } from '../../gates/probe-twice.ts'
 import { workloadsOf } from '../../plan/workloads.ts'
 import type { Release } from '../../records/release.ts'
@@ -40,8 +41,8 @@ export async function serviceProbe(
   resource: string,
   subject?: string,
 ): Promise<readonly Unverified[]> {
-  const name = /^v1\/Service\/(.+)$/.exec(resource)?.[1]
-  if (name === undefined) return []
+  if (!isKind(resource, 'Service')) return []
+  const name = nameInId(resource)
   const answer = await probeTwice(context, () => context.target.probeService?.(name, context.signal))
   if (answer.state === 'pass') return []
   const what = `Service ${name} was not seen to reach its pods: ${answer.detail}`

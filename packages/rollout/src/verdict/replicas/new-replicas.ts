@@ -1,6 +1,7 @@
 import { crashOf, hasCondition } from '@windlass/target/condition'
 import type { Observation, ObservedReplica, ObservedResource } from '@windlass/target/observation'
 import { isJobWorkload, type Rendered } from '@windlass/target/resource'
+import { hasKindName, isInGroup } from '@windlass/target/resource-id'
 import type { AnyOperation } from '../../plan/action-operation.ts'
 import { storeAwayAt, storesBeside } from '../../plan/data/absent-stores.ts'
 import type { OperationOf } from '../../plan/plan.ts'
@@ -49,7 +50,7 @@ export function ranAt({ resources }: Observation, { name, readiness }: ObservedR
 
 /** Whether the replicas of a resource are meant to end. */
 export function isJob(rendered: Rendered, id: string): boolean {
-  return id.startsWith('batch/') || isJobWorkload(rendered, id)
+  return isInGroup(id, 'batch') || isJobWorkload(rendered, id)
 }
 
 /**
@@ -190,7 +191,7 @@ export class NewReplicas {
     if (nowMs - known.evictedAtMs > successorMs) return undefined
     known.fromMs = nowMs
     known.toMs = nowMs
-    const keepsName = gate.resource.includes('/StatefulSet/')
+    const keepsName = hasKindName(gate.resource, 'StatefulSet')
     const successor = replicas
       .filter((one) => one.digest === first.digest && !isEvicted(one))
       .findLast(({ name }) => name === first.name || (!keepsName && !this.#byName.has(name)))

@@ -2,6 +2,7 @@ import { isStoreImage } from '@windlass/stack/database-images'
 import { storedStack } from '@windlass/stack/stored-stack'
 import { serviceSelects } from '@windlass/target/object-traits'
 import { processBody } from '@windlass/target/resource-body'
+import { objectId } from '@windlass/target/resource-id'
 import { chainGateOf } from '../../plan/chain-gate.ts'
 import { podImagesOf } from '../../plan/data/repeated-migration.ts'
 import { type ReleaseWorkload, workloadsOf } from '../../plan/workloads.ts'
@@ -24,7 +25,7 @@ export function untestedServices(run: DescribedRun, results: readonly CheckResul
   // A chart has several workloads in one component.
   const leadsTo = ({ component, service }: Backend, workload: ReleaseWorkload) =>
     service !== undefined && workload.rollout === undefined
-      ? serviceSelects(bodyOf(`v1/Service/${service}`), bodyOf(workload.resource))
+      ? serviceSelects(bodyOf(objectId('Service', service)), bodyOf(workload.resource))
       : component === workload.component
   const { components } = storedStack(descriptionOf(run))
   return (

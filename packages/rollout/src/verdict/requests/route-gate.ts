@@ -1,5 +1,5 @@
 import { mayFail } from '@windlass/errors/may-fail'
-import { isRouteObject } from '@windlass/target/object-traits'
+import { isProcessSet, isRouteObject } from '@windlass/target/resource-id'
 import type { Fault } from '../../decision/fault.ts'
 import { unverifiedHiddenIngresses } from '../../plan/resource/hidden-resources.ts'
 import { askOnce, askWithRetries } from '../../routes/ask-routes.ts'
@@ -121,7 +121,7 @@ class RouteGate implements StartedCheck {
     // On one machine, clients call a single replica's port directly.
     const isPublished = ({ component }: TestSubject) =>
       observation.resources.some(
-        (one) => one.component === component && one.id.startsWith('processes/') && one.replicas.length === 1,
+        (one) => one.component === component && isProcessSet(one.id) && one.replicas.length === 1,
       )
     const balancers = checkedBalancers({ rendered: this.#run.plan.rendered, description: descriptionOf(this.#run) })
     const isExposed = (test: TestSubject) => isPublished(test) || balancers.some(({ name }) => name === serviceOf(test))

@@ -10,6 +10,7 @@ import { readHistory, releaseAt } from '@windlass/rollout/history'
 import { verified, withUnverifiedChecks } from '@windlass/rollout/verdict-schema'
 import { backupsOf, copiesIn } from '@windlass/stack/backups'
 import { backupWarnings } from '@windlass/stack/loss-warnings'
+import { isKind } from '@windlass/target/resource-id'
 import { type DataBreak, type FoundBackup, otherMachine } from '@windlass/target/volumes'
 import { type BackupFlags, openBackups } from '../../backups/open-backups.ts'
 import { type CommandContext, type CommandResult, done, FailedAction } from '../../command.ts'
@@ -150,7 +151,7 @@ export async function backupPassword(options: BackupFlags, context: CommandConte
   for (const [name, described] of backupsOf(stack)) {
     const source = copiesIn(described)?.password
     if (source?.from !== 'existing' || (options.component ?? name) !== name) continue
-    await prepareBackups(changeContext, opened.release, /^v1\/Namespace\//)
+    await prepareBackups(changeContext, opened.release, (id) => isKind(id, 'Namespace'))
     const password = randomBytes(24).toString('base64url')
     const isNew = await volumes.createPassword({ name: source.name, key: source.key, password, signal })
     lines.push(isNew ? `${name}: ${password}` : `${name}: ${source.name} exists already`)

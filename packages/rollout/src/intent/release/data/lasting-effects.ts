@@ -1,7 +1,7 @@
 import { mayFail } from '@windlass/errors/may-fail'
 import { listed } from '@windlass/facts/node-finding'
 import { currentNameOf } from '@windlass/stack/former-name'
-import { objectName } from '@windlass/target/object-traits'
+import { objectName } from '@windlass/target/resource-id'
 import type { Evidence } from '../../../findings/collect-evidence.ts'
 import { changedData } from '../../../plan/data/changed-data.ts'
 import { backupNote, backupsFor, newerDataNote, type SuitedBackup } from '../../../records/release-backups.ts'
