@@ -57,7 +57,7 @@ export interface Proposal<Plan extends RunnablePlan = RunnablePlan, Drafted = un
   readonly checkedAtMs: number
 }
 
-export interface Settled<Result> {
+interface Settled<Result> {
   readonly result: Result
   readonly verdict: Verdict
 }
