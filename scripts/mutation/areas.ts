@@ -51,4 +51,29 @@ export const areas: Readonly<Record<string, Area>> = {
       'chain/src/ledger/state/state-pruner',
     ],
   },
+  'test-pods': {
+    sources: [
+      'rollout/src/{plan/resource/test-pod-rules,verdict/early-checks/test-first,verdict/early-checks/test-pod}',
+      'cluster/src/{observe/cluster-test-pods,pods/test-pod}',
+    ],
+    tests: ['rollout/src/{plan/resource/test-pod-rules,verdict/early-checks/test-pod.simulation}'],
+  },
+  holds: {
+    sources: [
+      'rollout/src/{intent/release/settle-holds,plan/resource/rollout-hold,verdict/early-checks/first-replica}',
+      'cluster/src/{change/probation,pods/held-rollout}',
+    ],
+    tests: [
+      'rollout/src/{intent/release/settle-holds,plan/resource/rollout-hold}',
+      'rollout/src/verdict/early-checks/{catch-up,early-checks,test-pod.simulation}',
+      'cluster/src/{change/probation,pods/held-rollout}',
+    ],
+  },
+  wallets: {
+    sources: [
+      'detect/src/analyse/habits/{daily-limits,exchange-rates,outflows,spending,unpaged-outflows,unusual-outflow}',
+      'detect/src/analyse/losses/{add-arrivals,allowances,arrivals,hidden-links,net-transfers,own-*s,pour,proceeds}',
+    ],
+    tests: ['detect/src/analyse/habits/unusual-outflow', 'detect/src/analyse/losses/{own-*,treasury-properties}'],
+  },
 }
