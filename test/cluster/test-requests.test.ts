@@ -83,7 +83,7 @@ test('without a test pod, a version that answers 500 gets one pod, and a killed 
   await command.line(/before another one is replaced/)
   command.signal('SIGKILL')
   await command.ended
-  expect((await place.run('status')).stdout).toContain('tested-api is held back')
+  expect((await place.run('status')).stdout).toContain('tested-api is held,')
   await kubectl(place.namespace, 'rollout', 'undo', 'deployment/tested-api')
 
   place.write()

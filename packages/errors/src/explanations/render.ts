@@ -2,7 +2,7 @@
 export const renderErrors = {
   RENDER_BACKUP_UNUSABLE: [
     'An entry under `backups` names no StatefulSet of its files, or one whose claims cannot be backed up. See',
-    '[What was taken over](operate/backups.md#what-was-taken-over).',
+    '[Adopted workloads](operate/backups.md#adopted-workloads).',
   ],
   RENDER_CHAIN_UNUSABLE: [
     'An entry of [`chains`](setup/adopt.md#chains) names a StatefulSet or a port that the files do not have, or a',

@@ -30,7 +30,7 @@ export const windlassErrors = {
   ],
   WINDLASS_COPIES_CLOSED: [
     'The release changes the password or the credentials of copies, and these do not open them. Nothing was changed.',
-    'See [how to change the password](operate/backups.md#changing-the-password); `--no-backup` skips the check.',
+    'See [how to change the password](operate/backups.md#changing-the-password); `--no-backup` skips this safety rule.',
   ],
   WINDLASS_DECLINED: [
     'You did not agree to a change, such as taking over the containers of compose. Nothing was changed.',

@@ -73,7 +73,7 @@ export function riskInWords(risk: Risk, situation: Situation): Words {
         return {
           code: 'WINDLASS_KEY_SIGNS',
           why: `${name} would start, although you have stopped it`,
-          hint: `If its key runs nowhere else and its last vote is in place, pass ${flagOf('start-stopped')}. That keeps the checks of \`windlass start\`, which ${flagOf('double-signing')} skips.`,
+          hint: `If its key runs nowhere else and its last vote is in place, pass ${flagOf('start-stopped')}. That keeps the safety rules of \`windlass start\`, which ${flagOf('double-signing')} skips.`,
         }
       return {
         code: 'WINDLASS_KEY_SIGNS',

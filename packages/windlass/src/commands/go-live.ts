@@ -110,7 +110,7 @@ async function judgedRelease({ records }: OpenedTarget, context: CommandContext)
   const stack = await runningStack(records, signal).catch(mayFail())
   signal.throwIfAborted()
   if (stack === undefined && context.format !== 'json')
-    context.terminal.stderr.write('No running release could be read, so the checks follow the stack file.\n')
+    context.terminal.stderr.write('No running release could be read, so the items follow the stack file.\n')
   return stack
 }
 
@@ -118,8 +118,8 @@ function refuseUnknown({ confirmed = [] }: GoLiveFlags, checks: readonly { reado
   const unknown = confirmed.find((id) => !checks.some((check) => check.id === id))
   if (unknown === undefined) return
   throw usageError(
-    `There is no check ${unknown}.`,
-    'Use an id from the output of this command, in brackets after each check.',
+    `There is no item ${unknown}.`,
+    'Use an id from the output of this command, in brackets after each item.',
   )
 }
 

@@ -140,7 +140,7 @@ async function outputsAndNotes(
 }
 
 function pausedUpdateNote(id: string): string {
-  return `The update of ${objectName(id)} is held back, because its first new pod has not passed its checks. That pod gets clients while it is ready. If the deploy was killed, the version may slowly spread until you deploy or roll back.`
+  return `The update of ${objectName(id)} is held, because its first new pod has not passed its test requests. That pod gets clients while it is ready. If the deploy was killed, the version may slowly spread until you deploy or roll back.`
 }
 
 function checkoutNotes(standing: CheckoutStanding | undefined): readonly string[] {

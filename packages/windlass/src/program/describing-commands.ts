@@ -51,7 +51,7 @@ export function addDescribingCommands(program: Command, run: Run): void {
   describing(program.command('render'))
     .option('--env <name>', 'environment (default: local, or the first one)')
     .option('--component <name>', 'only the objects of this component')
-    .option('--go-live', 'print the checks before going live instead of the objects')
+    .option('--go-live', 'print the items of `go-live` instead of the objects')
     .option('--split <directory>', 'write one file per object')
     .option('--kustomize <directory>', 'write a base and an overlay per environment')
     .description('print the Kubernetes objects or processes of a stack, without applying them')

@@ -19,7 +19,7 @@ import {
 export function addJudgingCommands(program: Command, run: Run): void {
   running(program.command('diagnose'))
     .argument('[component]', 'only findings about this component')
-    .option('--timeout <seconds>', 'time limit for the checks', seconds, 20)
+    .option('--timeout <seconds>', 'time limit for reading the state', seconds, 20)
     .description('explain what is wrong, the likely cause, and what to do')
     .action(run(async () => onEveryCluster((await import('../commands/diagnose.ts')).diagnose)))
 
@@ -60,7 +60,7 @@ export function addJudgingCommands(program: Command, run: Run): void {
   describing(program.command('go-live'))
     .option('--env <name>', 'environment of the stack file')
     .option('--probe [image]', 'test connections from temporary pods; the image must contain node')
-    .option('--confirmed <id>', 'ID of a check that you did by hand, which is remembered; may be repeated', collect)
+    .option('--confirmed <id>', 'ID of an item that you tested by hand, which is remembered; may be repeated', collect)
     .option('--note <text>', 'what to remember about these confirmations')
     .option('--expires <days>', 'days for which they count', positiveNumber, 90)
     .option('--report <file>', 'write a page in Markdown for a security review')

@@ -22,7 +22,7 @@ export function addWatchingCommands(program: Command, run: Run): void {
 
   running(program.command('health'))
     .description('report the health of the release: exit 0 healthy, 1 degraded or unknown, 2 unhealthy')
-    .option('--timeout <seconds>', 'time limit for the checks', seconds, 20)
+    .option('--timeout <seconds>', 'time limit for reading the state', seconds, 20)
     .option('-v, --verbose', 'show every part of the release and the usage of each component', false)
     .option('--ignore-external', 'leave problems that the release did not cause out of the exit code')
     .action(

@@ -25,7 +25,7 @@ const blockers: Readonly<Record<Blocker, Explanation>> = {
   configuration: { cause: 'cannot-start', since: 'something that it is configured with does not exist' },
   'container-runtime': { cause: 'cannot-start', since: 'its node cannot create its container' },
   'controller-missing': { cause: 'missing' },
-  'data-lost': { cause: 'held-back', does: 'is held back, because its data is missing' },
+  'data-lost': { cause: 'held-back', does: 'is kept stopped, because its data is missing' },
   eviction: { cause: 'evicted', since: 'it was evicted from its machine' },
   'image-denied': { cause: 'image-denied', since: 'the registry refuses its image to this cluster' },
   'image-name': { cause: 'image-not-found', since: 'the name of its image is invalid' },
@@ -46,7 +46,7 @@ const blockers: Readonly<Record<Blocker, Explanation>> = {
   'secret-missing': { cause: 'secret-missing', since: 'a secret that it reads does not exist or lacks the key' },
   'start-failure': cannotStart,
   'volume-lost': { cause: 'volume-lost' },
-  'vote-lost': { cause: 'held-back', does: 'is held back, because its last vote is missing or older' },
+  'vote-lost': { cause: 'held-back', does: 'is kept stopped, because its last vote is missing or older' },
 }
 
 const lostReadiness = 'It was ready before, so it has lost a dependency, hangs or is overloaded.'

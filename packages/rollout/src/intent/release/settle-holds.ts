@@ -36,8 +36,8 @@ export async function settleHolds(run: ReleaseRun, ending: ReleaseEnding = {}): 
       return `that has failed: ${describeError(error).message}`
     })
     return reason === undefined
-      ? `${name} has its old version back, because the new one had not passed its checks.`
-      : `The new version of ${name} has not passed its checks, and will spread to all pods. ${sentence(`The old one is not put back, because ${reason}`)}`
+      ? `${name} has its old version back, because the new one had not passed its test requests.`
+      : `The new version of ${name} has not passed its test requests, and will spread to all pods. ${sentence(`The old one is not put back, because ${reason}`)}`
   })
   return (await Promise.all(remarks)).flat()
 }

@@ -56,7 +56,7 @@ test.each<readonly [string, Chart]>([
 
 test('a plan names a Deployment that cannot be held either, and a StatefulSet', () => {
   expect(warningsOf({ spec: { strategy: { type: 'Recreate' } } })).toEqual([
-    'No old pod of Deployment api stays until a new one has passed its checks, because its strategy is Recreate.',
+    'No old pod of Deployment api stays until a new one has passed its test requests, because its strategy is Recreate.',
   ])
   expect(warningsOf({ kind: 'StatefulSet' })).toEqual([
     'The new pods of StatefulSet api are tested only after all old ones are replaced.',

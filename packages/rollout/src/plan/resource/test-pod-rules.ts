@@ -57,7 +57,7 @@ export function noTestPodNote(resource: Resource, observation: Observation, reas
   if (unheld === undefined)
     return `${name} gets no test pod, because ${reason}. Its first new pod has clients while it is tested.`
   const lacking = unheld === reason ? '' : `${name} gets no test pod, because ${reason}. `
-  return `${lacking}No old pod of ${name} stays until a new one has passed its checks, because ${unheld}.`
+  return `${lacking}No old pod of ${name} stays until a new one has passed its test requests, because ${unheld}.`
 }
 
 /** Names the workloads of charts and manifests that have clients, and whose new version gets them before it is tested. */

@@ -22,7 +22,7 @@ export async function tryCopies({ changeContext, plan, rendered, current, isDryR
     await volumes.tryAccess({ rendered, component, report: say, signal }).catch((cause: unknown) => {
       if (!isCodedError(cause)) throw cause
       const message = `Nothing was changed: the new secrets do not open the copies of ${component}. ${cause.message}`
-      const hint = 'Add a new password to the copies first, with `restic key add`. --no-backup skips this check.'
+      const hint = 'Add a new password to the copies first, with `restic key add`. --no-backup skips this safety rule.'
       throw new CodedError('WINDLASS_COPIES_CLOSED', message, { hint })
     })
   }
