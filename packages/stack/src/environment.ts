@@ -27,7 +27,7 @@ export const preflightSchema = z
   })
   .describe('Minimum size of the cluster for `windlass preflight`, which only warns without this setting')
 
-/** How strict the checks are: a warning in a test environment is an error in production. */
+/** How strictly the stack is validated: a warning in a test environment is an error in production. */
 export const tierSchema = z.enum(['production', 'staging', 'test'])
 
 export const meshSchema = z
@@ -159,7 +159,7 @@ export const environmentSchema = z.strictObject({
   failover: failoverSchema.optional(),
   tier: tierSchema
     .optional()
-    .describe("How strict the checks are; defaults to the environment's name if it is a tier, otherwise to production"),
+    .describe("How strictly the stack is validated; defaults to the environment's name if it is a tier, otherwise to production"),
   registry: registrySchema.optional(),
   images: z
     .record(z.string().min(1), z.string().min(1))

@@ -108,7 +108,7 @@ export const rolloutErrors = {
     '`windlass verify`.',
   ],
   ROLLOUT_PROGRAM_MISSING: [
-    'The release would start [programs that this machine lacks](reference/programs.md#missing-programs); the message',
+    'The release would start [programs that this machine lacks](reference/programs.md#builds); the message',
     'lists them all. Nothing was changed. Install them, or correct `run` or `prepare`. If another component installs',
     'them, deploy that one first with `--component`.',
   ],

@@ -4,7 +4,10 @@ import type { Command } from 'commander'
 /** The flags are spelled out here, so that commands such as `check` need not load the rollout package. */
 export const consentOptions: Readonly<Record<Consent, readonly [flag: string, description: string]>> = {
   'double-signing': ['--accept-double-signing', 'go on although a key may run elsewhere, or lack its last vote'],
-  'start-stopped': ['--start-stopped', 'start a validator that was stopped before `down`, with the safety rules of `start`'],
+  'start-stopped': [
+    '--start-stopped',
+    'start a validator that was stopped before `down`, with the safety rules of `start`',
+  ],
   'quorum-loss': ['--accept-quorum-loss', 'stop nodes even if too few others remain for the quorum'],
   'missed-proposal': ['--accept-missed-proposal', 'do not wait for a block that a validator is about to propose'],
   'abandon-migration': ['--abandon-migration', 'stop a replica that may be migrating, which can ruin its data'],
