@@ -22,8 +22,10 @@ test('the watcher warns of an expiring certificate whose host has no DNS record'
   const watching = {
     config: { certificates: [{ component: 'entry', host, port: 443 }] },
     target: {
+      routes: {
+        ingressRoutes: async () => [{ host, isSecure: true, address }],
+      },
       observe: async () => ({ resources: [] }),
-      ingressRoutes: async () => [{ host, isSecure: true, address }],
     },
     watch: { setFound },
     words: { windlass: String },

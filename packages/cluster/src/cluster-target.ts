@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
 import { CodedError } from '@windlass/errors/coded-error'
-import type { SignerSearch } from '@windlass/target/ethereum-operations'
+import type { Routes } from '@windlass/target/ingress-route'
 import type { PodChoice, Rendered, Resource } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
 import type { IPod } from 'kubernetes-models/v1'
@@ -100,7 +100,8 @@ export interface ClusterTarget extends Target, Disposable {
   readonly shared: Readonly<Record<'summary' | 'repairs', SharedRecords>>
   /** Deletes what is left after everything was removed with its data: the history and the inventory of kinds. */
   forget(options: { readonly signal: AbortSignal }): Promise<void>
-  signers(signal: AbortSignal): Promise<SignerSearch>
+  /** Becomes part of `routes` together with a way to send requests, which this package does not have. */
+  readonly ingressRoutes: Routes['ingressRoutes']
   /** Forwards a port of this host to a port of a ready replica; see `forwardPort`. */
   forward(options: ForwardOptions): AsyncIterable<ForwardEvent>
 }
@@ -148,6 +149,7 @@ export function createClusterTarget(options: ClusterTargetOptions): ClusterTarge
   }
   // Test requests run concurrently and read the same lists. So does the collection of evidence.
   const sharing = { ...scope, caller, connection: shareReads(scope.connection) }
+  const existing = existingObjects(scope, context.kinds)
   const mirror = new Mirror(context)
   const records = new CachedRecords(new SecretRecords(scope, { randomId: randomUUID }), lock)
   const shared = { summary: new SharedRecords(scope, 'summary'), repairs: new SharedRecords(scope, 'repairs') }
@@ -176,13 +178,45 @@ export function createClusterTarget(options: ClusterTargetOptions): ClusterTarge
     lock,
     probation,
     testPods: isWatcher ? undefined : new ClusterTestPods(scope, informers),
-    existing: existingObjects(scope, context.kinds),
+    cluster: {
+      missingPermissions: (changes, signal) => missingPermissions({ scope, kinds: context.kinds, changes, signal }),
+      mayWrite: (signal) => mayWrite(scope, signal),
+      missingKinds: (resources, signal) => missingKinds(resources, context.kinds, signal),
+      lacksClassOf: (object, signal) => lacksClassOf(scope, object, signal),
+      lacksGateway: (gateway, signal) => lacksGateway(scope, gateway, signal),
+      missingImageOf: (cronJob, signal) => missingImageOf(scope, cronJob, signal),
+      previewSecretKeys: (query) => previewStoreKeys(scope, query),
+      async completeAdoption(request) {
+        const { applied } = await readObjects(context, { isQuick: true, signal: request.signal })
+        await completeAdoption(context, applied, request)
+      },
+    },
+    services: {
+      probeService: (name, signal) => probeService(scope, name, signal),
+      serviceBackend: (name, port, podName) => ({
+        askReplicas: (request, signal, onSent) =>
+          askBackend(sharing, { backend: { name, port }, podName, request, onSent }, signal),
+        backendState: (signal) => backendState(scope, { name, port }, signal),
+      }),
+      loadBalancerHost: (name, signal) => loadBalancerHost(scope, name, signal),
+    },
+    otherPods: {
+      runningPods: (signal) => runningPods(scope, signal),
+      askPods: (request) => askPods(scope, request),
+      probePods: async (request) => (await callPods(scope, request)).map(({ status }) => status),
+      podsOfOthers: (signal) => existing.podsOfOthers(signal),
+    },
+    endingPods: {
+      drainingPods: (signal) => drainingPods(scope, signal),
+      watchKills: (signal) => killedPods(scope, informers, signal),
+      followMigration: (request) => followMigration(context, request),
+    },
+    existing,
     storedValues,
     findSecretKeys: async (query) =>
       (
         await Promise.all([storedValues.findKeys(query), keeper.findKeys(query), findExistingKeys(scope, query)])
       ).flat(),
-    previewSecretKeys: (query) => previewStoreKeys(scope, query),
     async observe(request) {
       const fill = async (one: Resource) => ({ ...one, body: await storedValues.filled(one.body, request.signal) })
       return observeNamespace(
@@ -191,30 +225,13 @@ export function createClusterTarget(options: ClusterTargetOptions): ClusterTarge
       )
     },
     applied: async (request) => (await appliedObjects(context, request)).map(withoutStoredValues),
-    async completeAdoption(request) {
-      const { applied } = await readObjects(context, { isQuick: true, signal: request.signal })
-      await completeAdoption(context, applied, request)
-    },
-    runningPods: (signal) => runningPods(scope, signal),
     inspectData: (request) => inspectData(scope, request),
     survey: (request) => surveyNamespace(context, request),
     watch: ({ signal }) => mirror.watch(signal),
-    probeService: (name, signal) => probeService(scope, name, signal),
-    serviceBackend: (name, port, podName) => ({
-      askReplicas: (request, signal, onSent) =>
-        askBackend(sharing, { backend: { name, port }, podName, request, onSent }, signal),
-      backendState: (signal) => backendState(scope, { name, port }, signal),
-    }),
-    loadBalancerHost: (name, signal) => loadBalancerHost(scope, name, signal),
     ingressRoutes: (observation, signal) => ingressRoutes(sharing, observation, signal),
-    lacksGateway: (gateway, signal) => lacksGateway(scope, gateway, signal),
-    lacksClassOf: (object, signal) => lacksClassOf(scope, object, signal),
     databaseIdentity: (replica) => readDatabaseIdentity(scope, replica),
     probeReplica: (replica) => probePod(scope, caller, replica),
-    drainingPods: (signal) => drainingPods(scope, signal),
     unseenVotes: unseenVotes(scope),
-    watchKills: (signal) => killedPods(scope, informers, signal),
-    followMigration: (request) => followMigration(context, request),
     apply,
     volumes: clusterVolumes({
       scope,
@@ -242,8 +259,6 @@ export function createClusterTarget(options: ClusterTargetOptions): ClusterTarge
     signers: (signal) => listSigners(scope, signal),
     runTask: (task) => runTask(scope, task),
     call: (request) => caller.call(request),
-    askPods: (request) => askPods(scope, request),
-    probePods: async (request) => (await callPods(scope, request)).map(({ status }) => status),
     readOutputs: (request) => readOutputs(scope, request),
     logs: (request) => readLogs(scope, request),
     evidence: (request) => evidenceOf({ ...context, scope: sharing }, request),
@@ -251,10 +266,6 @@ export function createClusterTarget(options: ClusterTargetOptions): ClusterTarge
     leaveForeignBounds: (rendered, readRunning, signal) => leaveForeignBounds({ scope, signal }, rendered, readRunning),
     foreignBounds: (resources, signal) => foreignBounds({ scope, signal }, resources),
     prepare: (rendered, request) => keeper.prepare(rendered, request),
-    missingPermissions: (changes, signal) => missingPermissions({ scope, kinds: context.kinds, changes, signal }),
-    mayWrite: (signal) => mayWrite(scope, signal),
-    missingImageOf: (cronJob, signal) => missingImageOf(scope, cronJob, signal),
-    missingKinds: (resources, signal) => missingKinds(resources, context.kinds, signal),
     async forget({ signal }) {
       for (const name of await records.list({ prefix: '', signal })) await records.remove({ name, signal })
       await keeper.discard(records, signal)

@@ -1,4 +1,5 @@
 import type { CommandSecret, ReferenceAddress } from './gate-spec.ts'
+import type { SafetyAnswer } from './safety-answer.ts'
 
 /** A caller reaches replicas, and the nodes of other operators. */
 export interface Caller {
@@ -9,6 +10,9 @@ export interface Caller {
 
   /** Reads a secret on the machine of the command. */
   readonly readSecret?: ((source: CommandSecret) => Promise<string>) | undefined
+
+  /** Whether a password fails to open the keystore at `path`, on the machine of the command. */
+  isWrongPassword?(path: string, password: CommandSecret): Promise<SafetyAnswer>
 }
 
 /** A request to one replica, made from inside the target. */

@@ -105,7 +105,7 @@ export const checkScenarios: Partial<Record<UnverifiedKind, CheckScenario>> = {
   'build-output': {
     async open(stack) {
       const inPlace = { body: { kind: 'processes' }, settings: { kind: 'service', image: 'app' } }
-      stack.extendTarget({ inPlaceChanges: async () => ({ hasEdits: true, outputs: ['dist'] }) })
+      stack.extendTarget({ machine: { inPlaceChanges: async () => ({ hasEdits: true, outputs: ['dist'] }) } })
       await stack.edit('sim/app', inPlace).deploy()
       await stack.edit('sim/app', inPlace).deploy()
       await stack.run('rollback')
@@ -123,7 +123,7 @@ export const checkScenarios: Partial<Record<UnverifiedKind, CheckScenario>> = {
       } as const
       const isOutdated = () =>
         world.processes().some(({ name, startedAtMs }) => name === 'app-0' && startedAtMs < changedAtMs)
-      stack.extendTarget({ unverifiedFiles: async () => (isOutdated() ? [check] : []) })
+      stack.extendTarget({ machine: { unverifiedFiles: async () => (isOutdated() ? [check] : []) } })
     },
   },
   crashing: {
@@ -165,7 +165,9 @@ export const checkScenarios: Partial<Record<UnverifiedKind, CheckScenario>> = {
         command: 'windlass verify',
       } as const
       stack.extendTarget({
-        unverifiedFiles: async ({ rollbackSinceMs }) => (rollbackSinceMs === undefined ? [] : [check]),
+        machine: {
+          unverifiedFiles: async ({ rollbackSinceMs }) => (rollbackSinceMs === undefined ? [] : [check]),
+        },
       })
       await stack.edit('sim/app').deploy()
       await stack.run('rollback')
@@ -208,9 +210,11 @@ export const checkScenarios: Partial<Record<UnverifiedKind, CheckScenario>> = {
       const isLost = () =>
         world.processes().some(({ name, startedAtMs }) => name === 'seed-0' && startedAtMs < loss.atMs)
       stack.extendTarget({
-        lostSetups: async () => (isLost() ? [loss] : []),
-        forgetLostSetups: () => {
-          loss.atMs = 0
+        jobRuns: {
+          lostSetups: async () => (isLost() ? [loss] : []),
+          forgetLostSetups: () => {
+            loss.atMs = 0
+          },
         },
       })
     },
@@ -226,9 +230,9 @@ export const checkScenarios: Partial<Record<UnverifiedKind, CheckScenario>> = {
   },
   'no-backups': {
     async open(stack) {
-      stack.extendTarget({ whyNoBackups: () => 'restic is not installed' })
+      stack.extendTarget({ machine: { whyNoBackups: () => 'restic is not installed' } })
       await stack.edit('sim/app', { body: { hasBackups: true } }).deploy()
-      return () => stack.extendTarget({ whyNoBackups: () => undefined })
+      return () => stack.extendTarget({ machine: { whyNoBackups: () => undefined } })
     },
   },
   'outside-change': {
@@ -260,22 +264,26 @@ export const checkScenarios: Partial<Record<UnverifiedKind, CheckScenario>> = {
         issuerError: async () => undefined,
       }
       stack.extendTarget({
-        ingressRoutes: async () => [route],
-        callRoute: async () => ({ kind: 'answer', status: 200, body: '' }),
+        routes: {
+          ingressRoutes: async () => [route],
+          callRoute: async () => ({ kind: 'answer', status: 200, body: '' }),
+        },
       })
       await stack.edit(resource, { body: { replicas: undefined } }).deploy()
       return () =>
-        stack.extendTarget({ ingressRoutes: async () => [{ ...route, address: { host: '192.0.2.1', port: 443 } }] })
+        stack.extendTarget({
+          routes: { ingressRoutes: async () => [{ ...route, address: { host: '192.0.2.1', port: 443 } }] },
+        })
     },
   },
   service: {
     async open(stack) {
-      stack.extendTarget({ probeService: async () => ({ state: 'fail', detail: 'no pod' }) })
+      stack.extendTarget({ services: { probeService: async () => ({ state: 'fail', detail: 'no pod' }) } })
       await stack
         .edit(adopted)
         .edit('v1/Service/api', { body: { replicas: undefined } })
         .deploy({ observe: { defaultMs: 1_000 } })
-      return () => stack.extendTarget({ probeService: async () => ({ state: 'pass' }) })
+      return () => stack.extendTarget({ services: { probeService: async () => ({ state: 'pass' }) } })
     },
   },
   'still-failing': {

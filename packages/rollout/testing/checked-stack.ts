@@ -1,11 +1,11 @@
 import type { ObservedReplica, ObservedResource } from '@windlass/target/observation'
 import type { Resource, Workload } from '@windlass/target/resource'
-import type { Target } from '@windlass/target/target'
 import { change } from '../src/change/change.ts'
 import { verifyRelease } from '../src/intent/release/verify-release.ts'
 import { restartIntent, startIntent, stopIntent } from '../src/intent/replica-intents.ts'
 import { expectedRelease } from '../src/records/history.ts'
 import type { Verdict } from '../src/records/verdict-schema.ts'
+import { extendTarget, type TargetExtension } from './extend-target.ts'
 import { goodBody, simulatedResource } from './simulated-body.ts'
 import { type RollOutArguments, stackOf } from './simulated-release.ts'
 import { type Simulation, simulate } from './simulation.ts'
@@ -57,8 +57,8 @@ export class CheckedStack {
   }
 
   /** Adds optional queries to the target. */
-  extendTarget(queries: Partial<Target>): void {
-    Object.assign(this.simulation.target, queries)
+  extendTarget(queries: TargetExtension): void {
+    extendTarget(this.simulation.target, queries)
   }
 
   /** Changes what is observed of a component, and returns the function that ends this. */

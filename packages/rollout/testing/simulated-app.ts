@@ -12,6 +12,7 @@ import { serves } from '../src/plan/replica-state.ts'
 import { rollbackDestination } from '../src/records/rollback-destination.ts'
 import type { RolloutEvent } from '../src/run/rollout-event.ts'
 import { type Command, commandOf } from '../src/store/command.ts'
+import { extendTarget, type TargetExtension } from './extend-target.ts'
 import { type AppBody, type AppFile, appRelease, hasJob, ingressId } from './simulated-app-files.ts'
 import { SimulatedTarget } from './simulated-target.ts'
 import { simulate } from './simulation.ts'
@@ -202,20 +203,24 @@ export class SimulatedApp {
     const { apply, call } = simulated
     const observe = simulated.observe.bind(simulated)
     const head = () => Math.floor(clock.nowMs() / 2_000)
-    const behaviour: Partial<Target> = {
-      ingressRoutes: async () => [route],
-      clientResponses: async () => this.#logClients(),
-      missingImageOf: async ({ body }) => ((body as AppBody).version === 2 ? 'report:typo' : undefined),
+    const behaviour: TargetExtension = {
+      routes: {
+        ingressRoutes: async () => [route],
+        clientResponses: async () => this.#logClients(),
+        callRoute: async (_, { path }): Promise<RouteReply> => {
+          const { apis } = this
+          const api = apis[this.#requests++ % apis.length]
+          if (api === undefined || this.#appliedVersion(ingressId) === 2)
+            return { kind: 'answer', status: 502, body: 'entry' }
+          return { kind: 'answer', status: this.#statusOf(api.version, path), body: '' }
+        },
+      },
+      cluster: {
+        missingImageOf: async ({ body }) => ((body as AppBody).version === 2 ? 'report:typo' : undefined),
+      },
       evidence: async ({ component }) => {
         const names = world.processes().flatMap(({ name }) => (name.startsWith(`${component}-`) ? name : []))
         return Object.fromEntries(names.map((name) => [`${name}.log`, `${name} runs ${this.#versionOf(name)}`]))
-      },
-      callRoute: async (_, { path }): Promise<RouteReply> => {
-        const { apis } = this
-        const api = apis[this.#requests++ % apis.length]
-        if (api === undefined || this.#appliedVersion(ingressId) === 2)
-          return { kind: 'answer', status: 502, body: 'entry' }
-        return { kind: 'answer', status: this.#statusOf(api.version, path), body: '' }
       },
       apply: async (request) => {
         const { id, body } = request.resource
@@ -249,6 +254,6 @@ export class SimulatedApp {
         return isTestRequest ? { status: this.#statusOf(version, request.path), body: '' } : response
       },
     }
-    return Object.assign(simulated, behaviour)
+    return extendTarget(simulated, behaviour)
   }
 }

@@ -9,6 +9,7 @@ import { removeRelease } from '../src/intent/release/remove-release.ts'
 import { restartIntent, startIntent, stopIntent } from '../src/intent/replica-intents.ts'
 import type { Verdict } from '../src/records/verdict-schema.ts'
 import type { Consent } from '../src/store/consent.ts'
+import { extendTarget } from './extend-target.ts'
 import { signingStack } from './signing-stack.ts'
 import { chainGate } from './simulated-release.ts'
 import { simulate } from './simulation.ts'
@@ -67,9 +68,11 @@ export class SimulatedCosmos {
       component === 'sentry' ? this.#respondAsSentry(request.path) : this.#respondAsNode(request.path)
     world.storage.write('data-a-0', 1)
     world.changes.on('change', () => this.#followNode())
-    Object.assign(target, {
-      findVoters: ({ kind, name }: Claim) =>
-        kind === 'directory' && !name.startsWith('sentry') ? this.#readFiles() : [],
+    extendTarget(target, {
+      keys: {
+        findVoters: ({ kind, name }: Claim) =>
+          kind === 'directory' && !name.startsWith('sentry') ? this.#readFiles() : [],
+      },
       callReference: async (name: string, { path }: CallRequest, signal: AbortSignal) => {
         const ms = this.delaysMs[name]
         if (ms) await this.simulation.clock.sleep({ ms, signal })

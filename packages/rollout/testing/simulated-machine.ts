@@ -1,8 +1,8 @@
 import type { CallOptions } from '@windlass/interfaces/caller'
 import type { ClientResponse, IngressRoute, RouteReply } from '@windlass/target/ingress-route'
 import type { Resource, Workload } from '@windlass/target/resource'
-import type { Target } from '@windlass/target/target'
 import { serves } from '../src/plan/replica-state.ts'
+import { extendTarget, type TargetExtension } from './extend-target.ts'
 import { goodBody, type SimulatedBody, simulatedResource } from './simulated-body.ts'
 import { stackOf, workload } from './simulated-release.ts'
 import { simulate } from './simulation.ts'
@@ -78,15 +78,18 @@ export async function simulatedMachine(
     issuerError: async () => undefined,
   }
   const { call } = target
-  const behaviour: Partial<Target> = {
-    ingressRoutes: async () => [route],
-    async callRoute(_, { path }, { timeoutMs, signal }): Promise<RouteReply> {
-      busyUntilMs = Math.max(busyUntilMs, clock.nowMs()) + (options.workMs ?? 0)
-      const waitMs = busyUntilMs - clock.nowMs()
-      if (waitMs > 0) await clock.sleep({ ms: Math.min(waitMs, timeoutMs), signal })
-      return waitMs > timeoutMs
-        ? { kind: 'silent', detail: 'no response' }
-        : { kind: 'answer', ...throughIngress(path) }
+  const behaviour: TargetExtension = {
+    routes: {
+      ingressRoutes: async () => [route],
+      async callRoute(_, { path }, { timeoutMs, signal }): Promise<RouteReply> {
+        busyUntilMs = Math.max(busyUntilMs, clock.nowMs()) + (options.workMs ?? 0)
+        const waitMs = busyUntilMs - clock.nowMs()
+        if (waitMs > 0) await clock.sleep({ ms: Math.min(waitMs, timeoutMs), signal })
+        return waitMs > timeoutMs
+          ? { kind: 'silent', detail: 'no response' }
+          : { kind: 'answer', ...throughIngress(path) }
+      },
+      clientResponses: async () => (isCluster ? [] : [...responses]),
     },
     call: async (sent: CallOptions) => {
       const response = await call(sent)
@@ -94,7 +97,6 @@ export async function simulatedMachine(
       return isTestRequest ? answerOf(`api-${sent.replica}`, sent.request.path) : response
     },
     evidence: async ({ signal }) => clock.sleep({ ms: options.evidenceMs ?? 0, signal }).then(() => ({})),
-    clientResponses: async () => (isCluster ? [] : [...responses]),
     probation: {
       async begin({ digest }) {
         onProbation = digest
@@ -104,7 +106,7 @@ export async function simulatedMachine(
       },
     },
   }
-  Object.assign(target, behaviour)
+  extendTarget(target, behaviour)
 
   async function sendAsClient(signal: AbortSignal): Promise<never> {
     for (;;) {

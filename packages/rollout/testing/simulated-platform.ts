@@ -3,6 +3,7 @@ import { storedStack } from '@windlass/stack/stored-stack'
 import type { IngressRoute, RouteRequest } from '@windlass/target/ingress-route'
 import { healthOf } from '../src/findings/health.ts'
 import { verifyRelease } from '../src/intent/release/verify-release.ts'
+import { extendTarget } from './extend-target.ts'
 import { goodBody, type SimulatedBody, simulatedResource } from './simulated-body.ts'
 import { deployOptions, stackOf, workload } from './simulated-release.ts'
 import { simulate } from './simulation.ts'
@@ -53,12 +54,14 @@ export async function simulatedPlatform(components: object, respond: Respond) {
     }),
   )
   const { call } = target
-  Object.assign(target, {
-    ingressRoutes: async () => ingressRoutes,
-    callRoute: async ({ backends }: IngressRoute, { path }: RouteRequest) => ({
-      kind: 'answer',
-      ...answer(backends.join(), path),
-    }),
+  extendTarget(target, {
+    routes: {
+      ingressRoutes: async () => ingressRoutes,
+      callRoute: async ({ backends }: IngressRoute, { path }: RouteRequest) => ({
+        kind: 'answer',
+        ...answer(backends.join(), path),
+      }),
+    },
     async call(options: CallOptions) {
       const probed = await call(options)
       return options.request.path === '/probe' ? probed : answer(options.component, options.request.path)

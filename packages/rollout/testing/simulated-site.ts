@@ -1,6 +1,7 @@
 import type { IngressRoute, RouteReply, RouteRequest } from '@windlass/target/ingress-route'
 import type { Rendered } from '@windlass/target/resource'
 import { healthOf } from '../src/findings/health.ts'
+import { extendTarget } from './extend-target.ts'
 import { goodBody, simulatedResource } from './simulated-body.ts'
 import { deployOptions, stackOf, workload } from './simulated-release.ts'
 import { simulate } from './simulation.ts'
@@ -97,7 +98,12 @@ export async function simulatedSite(respond: (state: SiteState) => number | Rout
     await clock.sleep({ ms: 600_000, signal })
     return []
   }
-  Object.assign(target, { ingressRoutes: async () => routesOf(appliedVersion()), callRoute })
+  extendTarget(target, {
+    routes: {
+      ingressRoutes: async () => routesOf(appliedVersion()),
+      callRoute: (route, request) => callRoute(route as IngressRoute, request),
+    },
+  })
 
   const deploy = (version: number, more: Parameters<typeof simulation.deploy>[1] = {}) => {
     const api = apiOf(version)

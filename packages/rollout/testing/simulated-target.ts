@@ -4,6 +4,7 @@ import type { Clock } from '@windlass/facts/clock'
 import type { Observation } from '@windlass/target/observation'
 import type { Survey } from '@windlass/target/survey'
 import type { ObserveOptions, Target, Volumes } from '@windlass/target/target'
+import { neutralGroups } from './extend-target.ts'
 import { simulatedVolumes } from './simulated-volumes.ts'
 import type { SimulatedWorld } from './simulated-world.ts'
 
@@ -72,8 +73,13 @@ export class SimulatedTarget implements Target {
   }
 
   /** A simulated replica or Service is exactly as well as it is observed to be. */
-  probeReplica: NonNullable<Target['probeReplica']> = async () => ({ state: 'pass' })
-  probeService: NonNullable<Target['probeService']> = async () => ({ state: 'pass' })
+  probeReplica: Target['probeReplica'] = async () => ({ state: 'pass' })
+  readonly services: NonNullable<Target['services']> = neutralGroups.services
+
+  unseenVotes: Target['unseenVotes'] = async () => []
+  findSecretKeys: Target['findSecretKeys'] = async () => []
+  databaseIdentity: Target['databaseIdentity'] = async () => undefined
+  readOutputs: Target['readOutputs'] = async () => ''
 
   readonly lock = this.#lockOn('lease')
 
@@ -116,7 +122,10 @@ export class SimulatedTarget implements Target {
 
   signers = () => this.#call('signers', () => ({ signers: this.#world.strangers }))
 
-  runningPods = () => this.#call('runningPods', () => this.#world.pods)
+  readonly otherPods: NonNullable<Target['otherPods']> = {
+    ...neutralGroups.otherPods,
+    runningPods: () => this.#call('runningPods', () => this.#world.pods),
+  }
 
   survey(): Promise<Survey> {
     return this.#call('survey', () => ({ ...this.#world.survey, atMs: this.#world.clock.nowMs() }))

@@ -1,4 +1,5 @@
 import type { CallReply, CallRequest } from '@windlass/interfaces/caller'
+import type { Observation } from './observation.ts'
 
 /** A route of an ingress as the target runs it now. */
 export interface IngressRoute {
@@ -135,4 +136,21 @@ export function replacesRoute(route: RouteAddress, old: RouteAddress, keepsBacke
   if (!coversPath(route.path, old.path)) return false
   const isSameAddress = route.host === old.host && coversPath(old.path, route.path)
   return isSameAddress || (keepsBackend && coversHost(route.host, old.host))
+}
+
+/** The routes of the ingresses, as clients reach them. */
+export interface Routes {
+  /** Lists the routes of the observed ingresses, including those of manifests and charts. */
+  ingressRoutes(observation: Observation, signal: AbortSignal): Promise<readonly IngressRoute[]>
+  /** Sends a request through a route, as a client does. Throws only the reason of `signal`. */
+  callRoute(
+    route: RouteEndpoint,
+    request: RouteRequest,
+    limits: { readonly timeoutMs: number; readonly signal: AbortSignal },
+  ): Promise<RouteReply>
+  /**
+   * Reads the latest responses to real clients, and with `sinceMs` at least those that are logged since then. Only a target that
+   * runs the ingress itself has them.
+   */
+  clientResponses?(signal: AbortSignal, sinceMs?: number): Promise<readonly ClientResponse[]>
 }

@@ -132,3 +132,6 @@ export function stoppedReadiness(
   const detail = `${by !== 'user' ? 'has found a doppelganger, and ' : ''}is stopped until \`windlass start\``
   return { state: 'progressing', reason: stoppedReason, detail, sinceMs, condition: { kind: 'stopped', by } }
 }
+
+/** The state is `unknown` if the probe could not be run. The detail has no secrets. */
+export type ProbeAnswer = { readonly state: 'pass' } | { readonly state: 'fail' | 'unknown'; readonly detail: string }

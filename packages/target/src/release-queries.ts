@@ -1,58 +1,6 @@
-import type { CommandSecret } from '@windlass/interfaces/gate-spec'
-import type { SafetyAnswer } from '@windlass/interfaces/safety-answer'
 import type { Resource } from './resource.ts'
 
-/** The queries of the safety rules before a release. A target omits those that do not apply to it. */
-export interface ReleaseQueries {
-  /** The permissions that the user lacks for these changes, in words: `patch namespaces in the cluster`. */
-  missingPermissions?(changes: readonly PlannedChange[], signal: AbortSignal): Promise<readonly string[]>
-  /** Whether the account is one that deploys, and not one that only reads. */
-  mayWrite?(signal: AbortSignal): Promise<boolean>
-  /** The kinds of these resources that neither the cluster nor the resources themselves define. */
-  missingKinds?(resources: readonly Resource[], signal: AbortSignal): Promise<readonly MissingKind[]>
-  /** Whether the cluster lacks the class of an Ingress or a Gateway. */
-  lacksClassOf?(object: unknown, signal: AbortSignal): Promise<SafetyAnswer<{ readonly name: string }>>
-  /** Whether the cluster lacks a Gateway. */
-  lacksGateway?(
-    gateway: { readonly name: string; readonly namespace: string },
-    signal: AbortSignal,
-  ): Promise<SafetyAnswer>
-  /** Returns the image of a CronJob if its registry says that it does not have it, and `undefined` in every other case. */
-  missingImageOf?(cronJob: Resource, signal: AbortSignal): Promise<string | undefined>
-  /** Finds the secrets of a release whose values match, in every source that can be read without a change. */
-  findSecretKeys?(query: SecretQuery): Promise<readonly FoundSecretKey[]>
-  /** Finds those in secret stores that `findSecretKeys` cannot read yet. It creates temporary objects, so it needs the lock. */
-  previewSecretKeys?(query: SecretQuery): Promise<SecretPreview>
-  /** The names of the pods that others run in the namespace. */
-  podsOfOthers?(signal: AbortSignal): Promise<readonly string[]>
-  /** Whether a password fails to open the keystore at `path`, on the machine of the command. */
-  isWrongPassword?(path: string, password: CommandSecret): Promise<SafetyAnswer>
-  /** Whether two revisions differ only in installed programs, which no rollback brings back. */
-  differOnlyInPrograms?(one: Resource, other: Resource): boolean
-  /** Finds the programs of a resource that could not start on this machine now. `clients` are further ones that it starts. */
-  missingPrograms?(resource: Resource, clients?: readonly string[]): readonly MissingProgram[]
-  /** Finds the images of a stored resource that this machine no longer has. */
-  missingImages?(resource: Resource): readonly MissingImage[]
-  /** Lists the files of a stored resource that this machine can no longer restore. */
-  damagedCode?(resource: Resource): Promise<readonly string[]>
-  /** Says why no backup can be taken on this machine. Returns `undefined` if its tools are in place. */
-  whyNoBackups?(): string | undefined
-  /** Says why the program of an upgrade could not start. Returns `undefined` if no reason is found. */
-  whyUpgradeCannotStart?(node: UpgradedNode): string | undefined
-  /** Finds the completed jobs that need one of these resources, if that has lost its data on all replicas since. */
-  lostSetups?(resources: readonly Resource[]): Promise<readonly LostSetup[]>
-  /**
-   * Lists the changes between two versions of a job with outputs that call for another run: none if its outputs still hold.
-   * Returns `undefined` if the job has not completed.
-   */
-  rerunCauses?(id: string, versions: JobVersions): Promise<RerunCauses | undefined>
-  /** Forgets the losses of a job, whose work the user has found to be back. */
-  forgetLostSetups?(component: string): void
-  /** Finds the jobs that have run again after such a loss. */
-  repeatedSetups?(): readonly RepeatedSetup[]
-  /** Compares the directory of a service that runs in place with its release, which was deployed at `sinceMs`. */
-  inPlaceChanges?(service: Resource, sinceMs: number): Promise<InPlaceChanges>
-}
+/* The arguments and results of the queries that safety rules make before a release. */
 
 export interface SecretQuery {
   readonly resources: readonly Resource[]

@@ -1,19 +1,20 @@
 import type { Caller } from '@windlass/interfaces/caller'
 import type { Builds } from './builds.ts'
-import type { Claim, DataState, RunningPod } from './claims/claim.ts'
+import type { Claim, DataState } from './claims/claim.ts'
+import type { Cluster, EndingPods, OtherPods, Services } from './cluster-groups.ts'
 import type { DatabaseIdentity } from './database-identity.ts'
 import type { FieldOwner } from './difference.ts'
 import type { NodeTask, SignerSearch } from './ethereum-operations.ts'
-import type { ClientResponse, IngressRoute, RouteEndpoint, RouteReply, RouteRequest } from './ingress-route.ts'
-import type { FollowedMigration, FollowMigrationOptions, MigrationJob } from './migration-job.ts'
-import type { Observation } from './observation.ts'
+import type { Routes } from './ingress-route.ts'
+import type { JobRuns, Keys, Machine, Programs } from './local-groups.ts'
+import type { MigrationJob } from './migration-job.ts'
+import type { Observation, ProbeAnswer } from './observation.ts'
 import type { RecordStore } from './records/record-store.ts'
-import type { ReleaseQueries } from './release-queries.ts'
-import type { AppliedResource, PodChoice, Resource } from './resource.ts'
+import type { FoundSecretKey, SecretQuery } from './release-queries.ts'
+import type { AppliedResource, Resource } from './resource.ts'
 import type { Survey, SurveyPart } from './survey.ts'
 import type { TestPods } from './test-pods.ts'
 import type { VolumeOperations } from './volumes.ts'
-import type { VoterFile } from './voter-file.ts'
 
 export interface ObserveOptions {
   readonly wanted?: readonly Resource[]
@@ -35,16 +36,29 @@ export interface ObserveOptions {
  *
  * Every method can be repeated after any failure or `kill -9`, including its own, and ends in the same state.
  */
-export interface Target extends Caller, ReleaseQueries {
+export interface Target extends Caller {
   /** Shown in the first line of every command's output: `local (~/.windlass)`. */
   readonly description: string
   readonly records: RecordStore
   readonly lock: LeaseLock
-  /** Targets that keep no backups omit the volumes. */
+
+  // A target has a group as a whole, or not at all. Both kinds of targets have these:
   readonly volumes?: Volumes | undefined
   readonly probation?: Probation | undefined
+  readonly routes?: Routes | undefined
+
+  // Only a cluster has these:
+  readonly cluster?: Cluster | undefined
+  readonly services?: Services | undefined
+  readonly otherPods?: OtherPods | undefined
+  readonly endingPods?: EndingPods | undefined
   readonly testPods?: TestPods | undefined
-  /** Only the local target builds release directories. */
+
+  // Only this machine has these:
+  readonly keys?: Keys | undefined
+  readonly programs?: Programs | undefined
+  readonly jobRuns?: JobRuns | undefined
+  readonly machine?: Machine | undefined
   readonly builds?: Builds | undefined
 
   /**
@@ -67,31 +81,14 @@ export interface Target extends Caller, ReleaseQueries {
   /** Says what a place for data holds, also if no resource uses it any more. */
   inspectData(options: { readonly claim: Claim; readonly signal: AbortSignal }): Promise<DataState>
 
-  /** The signing keys in a file or directory, by their content. Omitted by targets whose files cannot be read from here. */
-  findKeys?(path: string): readonly Claim[]
-
-  /** The CometBFT keys in a place. Omitted like `findKeys`. */
-  findVoters?(claim: Claim): readonly VoterFile[]
-
-  /** Whether the target itself compares the votes of a signer before each start of its process. */
-  readonly guardsStarts?: boolean
-
-  /** Whether the Cosmovisor of a replica has the program for an upgrade plan. Omitted like `findKeys`. */
-  stagedProgram?(replica: string, plan: string): 'ready' | 'missing' | 'unknown'
-  /** The name of the folder in which it looks for that program. */
-  upgradeFolder?(replica: string, plan: string): string
-
-  /** The lasting pods of the namespace, also those of other deployers. */
-  runningPods?(signal: AbortSignal): Promise<readonly RunningPod[] | 'unknown'>
-
-  /** The running containers of the compose services of the release that Windlass has not started; `undefined` if unknown. */
-  secondInstances?: () => readonly { readonly service: string; readonly container: string }[] | undefined
+  /** Finds the secrets of a release whose values match, in every source that can be read without a change. */
+  findSecretKeys(query: SecretQuery): Promise<readonly FoundSecretKey[]>
 
   /** Finds those of these replicas whose `lastVote` guards nothing. */
-  unseenVotes?(voters: readonly string[], signal: AbortSignal): Promise<readonly UnseenVote[]>
+  unseenVotes(voters: readonly string[], signal: AbortSignal): Promise<readonly UnseenVote[]>
 
   /** The validators of Ethereum that can be seen from here, those of other stacks included. */
-  signers?(signal: AbortSignal): Promise<SignerSearch>
+  signers(signal: AbortSignal): Promise<SignerSearch>
 
   /** Yields the current observation, then each change; ends when `signal` aborts. */
   watch(options: { readonly signal: AbortSignal }): AsyncIterable<Observation>
@@ -141,57 +138,9 @@ export interface Target extends Caller, ReleaseQueries {
   }): Promise<readonly string[]>
 
   /** Gets a new result of the probe that decides the readiness of a replica. One that has no probe, or has completed, passes. */
-  probeReplica?(replica: ProbedReplica): Promise<ProbeAnswer>
+  probeReplica(replica: ProbedReplica): Promise<ProbeAnswer>
   /** Identifies the data of the PostgreSQL that runs in a replica. Returns undefined if none does. */
-  databaseIdentity?(replica: ProbedReplica): Promise<DatabaseIdentity | undefined>
-  /** Checks that the ports of a Service lead to replicas that listen. */
-  probeService?(name: string, signal: AbortSignal): Promise<ProbeAnswer>
-
-  /** Returns access to the pods behind a port of a Service. Requests go to the named pod, or else to any ready one. */
-  serviceBackend?(name: string, port: number | string, pod?: string): Pick<IngressRoute, 'askReplicas' | 'backendState'>
-
-  /** Returns the address or host name that a LoadBalancer Service has been given. */
-  loadBalancerHost?(name: string, signal: AbortSignal): Promise<string | undefined>
-
-  /** Lists the routes of the observed ingresses, including those of manifests and charts. */
-  ingressRoutes?(observation: Observation, signal: AbortSignal): Promise<readonly IngressRoute[]>
-  /** Sends a request through a route, as a client does. Throws only the reason of `signal`. */
-  callRoute?(
-    route: RouteEndpoint,
-    request: RouteRequest,
-    limits: { readonly timeoutMs: number; readonly signal: AbortSignal },
-  ): Promise<RouteReply>
-
-  /**
-   * Reads the latest responses to real clients, and with `sinceMs` at least those that are logged since then. Only a target that
-   * runs the ingress itself has them.
-   */
-  clientResponses?(signal: AbortSignal, sinceMs?: number): Promise<readonly ClientResponse[]>
-
-  /** Lists the pods that have left their workload, but may still be finishing requests. */
-  drainingPods?(signal: AbortSignal): Promise<readonly string[]>
-
-  /** Yields the names of replicas that are killed because they do not stop in time, if the target forgets that with them. */
-  watchKills?(signal: AbortSignal): AsyncIterable<string>
-
-  /** Follows the attempts of a migration job. A cluster deletes an evicted one together with its log. */
-  followMigration?(options: FollowMigrationOptions): Promise<FollowedMigration>
-
-  /** Says where replicas may see other files than their release has, each with the command that would verify it. */
-  unverifiedFiles?(options: {
-    /** If a rollback has just run, this is when its release began. */
-    readonly rollbackSinceMs?: number | undefined
-  }): Promise<
-    readonly {
-      readonly what: string
-      readonly command: string
-      readonly kind: 'changed-files' | 'kept-documents' | 'kept-files' | 'kept-scripts'
-      readonly subject?: string
-    }[]
-  >
-
-  /** Ends the adoption of these resources, whose release has succeeded: they can no longer be restored. */
-  completeAdoption?(options: { readonly ids: ReadonlySet<string>; readonly signal: AbortSignal }): Promise<void>
+  databaseIdentity(replica: ProbedReplica): Promise<DatabaseIdentity | undefined>
 
   /** Grows the volumes of a resource to the wanted size; larger ones stay as they are. */
   growVolumes(options: { readonly resource: Resource; readonly signal: AbortSignal }): Promise<void>
@@ -234,28 +183,8 @@ export interface Target extends Caller, ReleaseQueries {
   /** Restarts an Ethereum node with a task, and returns its result: the task's first word, exit code and last lines. */
   runTask(task: NodeTask): Promise<string>
 
-  /**
-   * Reads a page of running pods outside the release, such as the metrics of the ingress controller, in the order of
-   * their names. Omitted by targets without pods.
-   */
-  askPods?(options: {
-    readonly pods: PodChoice
-    readonly path: string
-    readonly signal: AbortSignal
-  }): Promise<readonly string[]>
-
-  /** Sends a request for `host` to each of such pods, and returns the statuses of the answers. */
-  probePods?(options: {
-    readonly pods: PodChoice
-    readonly host: string
-    readonly path: string
-    readonly signal: AbortSignal
-  }): Promise<readonly number[]>
-
-  /** Makes the values of a release the outputs of a job again, and keeps a copy of those that it has written since. */
-  restoreOutputs?(resource: string, values: Readonly<Record<string, string>>): void
   /** The file of outputs that a job has written in its last run; `null` if the target no longer has that run. */
-  readOutputs?(options: {
+  readOutputs(options: {
     readonly component: string
     /** Id of the version of the job. */
     readonly resource: string
@@ -311,9 +240,6 @@ export interface ProbedReplica {
   readonly name: string
   readonly signal: AbortSignal
 }
-
-/** The state is `unknown` if the probe could not be run. The detail has no secrets. */
-export type ProbeAnswer = { readonly state: 'pass' } | { readonly state: 'fail' | 'unknown'; readonly detail: string }
 
 export interface Volumes extends VolumeOperations<Target> {
   /** Held by a drill instead of the lock of the release. */

@@ -8,7 +8,7 @@ import { podsPath } from './component-pods.ts'
 import type { LivePod } from './stateful-set.ts'
 
 /** Returns a function that finds the pods whose `lastVote` names no vote. A user who may not run commands in pods finds none. */
-export function unseenVotes(scope: NamespaceScope): NonNullable<Target['unseenVotes']> {
+export function unseenVotes(scope: NamespaceScope): Target['unseenVotes'] {
   /** The ids of the pods that have a vote or cannot be asked. A process that polls does not ask them again. */
   const settled = new Set<string>()
 

@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises'
-import type { ProbeAnswer, ProbedReplica } from '@windlass/target/target'
+import type { ProbeAnswer } from '@windlass/target/observation'
+import type { ProbedReplica } from '@windlass/target/target'
 import type { IContainer, IPod, IProbe } from 'kubernetes-models/v1'
 import { listObjects, readObject } from '../api/live/collection.ts'
 import type { Live, LiveEvent } from '../api/live/live-object.ts'

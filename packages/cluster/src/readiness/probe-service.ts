@@ -1,5 +1,5 @@
 import { isCodedError } from '@windlass/errors/coded-error'
-import type { ProbeAnswer } from '@windlass/target/target'
+import type { ProbeAnswer } from '@windlass/target/observation'
 import type { IEndpointSlice } from 'kubernetes-models/discovery.k8s.io/v1'
 import type { IPod, IService } from 'kubernetes-models/v1'
 import { listObjects, readObject } from '../api/live/collection.ts'

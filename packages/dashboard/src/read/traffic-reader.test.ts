@@ -17,7 +17,7 @@ test('counts each response once, by route and minute, and forgets it after an ho
     response(0.1, 'shop/', 404),
     response(2.1, 'shop/api', 502),
   ]
-  const reader = new TrafficReader({ clientResponses: async () => log })
+  const reader = new TrafficReader({ routes: { clientResponses: async () => log } })
   await reader.read(at(2.5), signal)
   // The log is rotated, and has lost the minute that was counted already.
   log.splice(0, 2)

@@ -1,6 +1,8 @@
 import type { Target } from '@windlass/target/target'
 import type { Traffic } from '../dashboard-state.ts'
 
+type LoggingTarget = { readonly routes?: Pick<NonNullable<Target['routes']>, 'clientResponses'> | undefined }
+
 const minuteMs = 60_000
 const shownMinutes = 60
 
@@ -9,12 +11,12 @@ type Counts = Map<string, { requests: number; errors: number }>
 
 /** Counts the responses that clients have got in the last hour. After its first reading, it reads only the latest minutes. */
 export class TrafficReader {
-  readonly #target: Pick<Target, 'clientResponses'>
+  readonly #target: LoggingTarget
   /** The counts by the start of their minute. */
   #minutes = new Map<number, Counts>()
   #readAtMs = 0
 
-  constructor(target: Pick<Target, 'clientResponses'>) {
+  constructor(target: LoggingTarget) {
     this.#target = target
   }
 
@@ -22,7 +24,7 @@ export class TrafficReader {
     const firstMs = startOfMinute(nowMs) - (shownMinutes - 1) * minuteMs
     // A response is logged a moment after its time, so the end of the last reading may have been incomplete.
     const sinceMs = Math.max(firstMs, startOfMinute(this.#readAtMs - 5_000))
-    const responses = (await this.#target.clientResponses?.(signal, sinceMs)) ?? []
+    const responses = (await this.#target.routes?.clientResponses?.(signal, sinceMs)) ?? []
     const minutes = new Map([...this.#minutes].filter(([atMs]) => atMs >= firstMs && atMs < sinceMs))
     for (const { atMs, backend, route = backend, status } of responses) {
       if (atMs < sinceMs) continue

@@ -21,7 +21,7 @@ import { finishedAtMs } from '../state/finished-jobs.ts'
 import type { BuiltRelease } from '../state/release-directories.ts'
 import { readSetStatus } from '../state/set-status.ts'
 
-type Found = Awaited<ReturnType<NonNullable<Target['unverifiedFiles']>>>
+type Found = Awaited<ReturnType<NonNullable<Target['machine']>['unverifiedFiles']>>
 
 /** Finds the replicas of a home that may see other files than their release has. No gate can notice that. */
 export async function unverifiedFiles(

@@ -50,6 +50,7 @@ import { type DesiredSet, defaultProbing, type Probing, readDesiredSet, readDesi
 import { overrideCompletion } from '../state/finished-jobs.ts'
 import { HiddenValues } from '../state/hidden-values.ts'
 import { readOutputs, restoreOutputs } from '../state/job-outputs.ts'
+import { forgetLostSetups } from '../state/lost-setups.ts'
 import { processSetOf } from '../state/render-desired.ts'
 import { RevisionRecord } from '../state/revision-record.ts'
 import type { SetStatus } from '../state/set-status.ts'
@@ -76,6 +77,7 @@ import { runNodeTask } from './node-task.ts'
 import { forgottenProcessNotes, notesOf } from './notes.ts'
 import { observeHome, watchHome } from './observe.ts'
 import { createOneOff } from './one-off.ts'
+import { probeReplica } from './probe-replica.ts'
 import { reloadIngress } from './reload-ingress.ts'
 import { replaceReplica } from './replace-replica.ts'
 import { replicasToApply, secretsToApply } from './replicas-to-apply.ts'
@@ -183,6 +185,26 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
     records: createFileRecords(home),
     lock: createLeaseLock(home, Date.now, () => repairHome(revisionContext)),
 
+    keys: {
+      findKeys,
+      findVoters: (claim) => findVoters(home, claim),
+      secondInstances: () => ifReadable(() => secondInstances(home)),
+      guardsStarts: options.bootCheckEntry !== undefined,
+    },
+    programs: {
+      missingPrograms: (resource, clients) =>
+        findMissingPrograms(resource, { home, path: inherited['PATH'], code: prepared?.codeOptions, clients }),
+      damagedCode: (resource) => findDamagedCode(home, resource),
+      differOnlyInPrograms,
+    },
+    jobRuns: {
+      rerunCauses: async (id, versions) => prepared && findRerunCauses({ home, prepared }, id, versions),
+      restoreOutputs: (id, outputs) => restoreOutputs(home, id, outputs, (text) => values.reveal(text)),
+      lostSetups: (resources) => findLostSetups(home, resources),
+      repeatedSetups: () => findRepeatedSetups(home),
+      forgetLostSetups: (component) => forgetLostSetups(home.root, component),
+    },
+
     async observe({ wanted = [], compare = 'all', signal }) {
       const observation = { ...(await observeHome(home, signal)), original: originalOf(home) }
       if (compare !== 'all' || wanted.length === 0) return observation
@@ -197,23 +219,14 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
     },
 
     inspectData: async ({ claim }) => inspectData(home, claim),
-    lostSetups: (resources) => findLostSetups(home, resources),
-    rerunCauses: async (id, versions) => prepared && findRerunCauses({ home, prepared }, id, versions),
-    repeatedSetups: () => findRepeatedSetups(home),
-    missingPrograms: (resource, clients) =>
-      findMissingPrograms(resource, { home, path: inherited['PATH'], code: prepared?.codeOptions, clients }),
-    damagedCode: (resource) => findDamagedCode(home, resource),
+    probeReplica: (replica) => probeReplica(home.root, replica),
     databaseIdentity: (replica) => readDatabaseIdentity(home, replica),
-    findKeys,
     async findSecretKeys(query) {
       const secretsOf = (resource: Resource) => ifReadable(() => secretsToApply(resource, revisionContext, prepared))
       return findSecretKeys({ ...revisionContext, values, secretsOf }, query)
     },
-    findVoters: (claim) => findVoters(home, claim),
     unseenVotes: async (voters) => unseenVotes(home).filter(({ replica }) => voters.includes(replica)),
-    secondInstances: () => ifReadable(() => secondInstances(home)),
     signers: async () => ({ signers: findSigners(home.root) }),
-    differOnlyInPrograms,
 
     survey: (request) => surveyHome(home, cpu, request),
 
@@ -342,7 +355,6 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
     call: (request) => callProcess(home, request),
 
     readOutputs: async ({ resource }) => (hasDamagedOutputs(home, resource) ? null : readOutputs(home, resource)),
-    restoreOutputs: (id, outputs) => restoreOutputs(home, id, outputs, (text) => values.reveal(text)),
 
     logs: (request) => readLogs(home, { ...request, signal: orClosed(request.signal) }),
 

@@ -1,4 +1,5 @@
-import type { ProbeAnswer, ProbedReplica } from '@windlass/target/target'
+import type { ProbeAnswer } from '@windlass/target/observation'
+import type { ProbedReplica } from '@windlass/target/target'
 import { maskSecrets } from '../code/mask-secrets.ts'
 import { homeAt } from '../files/home.ts'
 import { probe } from '../launch/probe.ts'

@@ -21,7 +21,7 @@ export async function askPrometheus(
   signal: AbortSignal,
 ): Promise<readonly Series[]> {
   const path = `/api/v1/${'start' in parameters ? 'query_range' : 'query'}?${new URLSearchParams(parameters)}`
-  const pages = (await target.askPods?.({ pods, path, signal })) ?? []
+  const pages = (await target.otherPods?.askPods({ pods, path, signal })) ?? []
   // A cluster may have several, of which only one watches this namespace.
   return pages.map((page) => answerSchema.parse(JSON.parse(page)).data.result).find((found) => found.length > 0) ?? []
 }

@@ -1,5 +1,6 @@
 import type { Survey } from '@windlass/target/survey'
 import { describe, expect, it } from 'vitest'
+import { extendTarget } from '../../testing/extend-target.ts'
 import { SimulatedClock } from '../../testing/simulated-clock.ts'
 import { SimulatedTarget } from '../../testing/simulated-target.ts'
 import { SimulatedWorld } from '../../testing/simulated-world.ts'
@@ -54,11 +55,13 @@ function answer(query: string): unknown {
 
 describe('the history of use in Prometheus', () => {
   it('gives the advice of a long measurement, and says when requests and volumes are full', async () => {
-    const target = Object.assign(new SimulatedTarget(new SimulatedWorld(new SimulatedClock())), {
-      askPods: async ({ path }: { readonly path: string }) => [
-        JSON.stringify({ status: 'success', data: { resultType: 'matrix', result: [] } }),
-        JSON.stringify(answer(new URL(path, 'http://prometheus').searchParams.get('query') ?? '')),
-      ],
+    const target = extendTarget(new SimulatedTarget(new SimulatedWorld(new SimulatedClock())), {
+      otherPods: {
+        askPods: async ({ path }: { readonly path: string }) => [
+          JSON.stringify({ status: 'success', data: { resultType: 'matrix', result: [] } }),
+          JSON.stringify(answer(new URL(path, 'http://prometheus').searchParams.get('query') ?? '')),
+        ],
+      },
     })
     const workload = { component: 'api', resource: 'apps/v1/Deployment/shop-api', replicas: 2, gates: [] }
     const rendered = { workloads: [{ ...workload, rolling: { kind: 'together' } as const }] }

@@ -60,6 +60,6 @@ async function applySafetyRules<Plan extends RunnablePlan>(
   const { warnings, wouldRefuse, ...report } = await applyRules<Plan>(rules, plan, options)
   if (!isPartial && !options.isDryRun) refuseObstacles(plan)
   // A read-only account plans on behalf of another account, whose deploy might not be refused.
-  const isRefused = wouldRefuse ? await changeContext.target.mayWrite?.(changeContext.signal) : undefined
+  const isRefused = wouldRefuse ? await changeContext.target.cluster?.mayWrite(changeContext.signal) : undefined
   return { report, plan: { ...plan, isRefused, warnings: [...warnings, ...plan.warnings] } }
 }

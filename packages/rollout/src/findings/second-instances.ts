@@ -12,16 +12,16 @@ import { type Finding, findingFor } from './finding.ts'
  * node is not asked for its key, so `signs: false` proves nothing there.
  */
 export function secondInstanceFindings(
-  { secondInstances }: Pick<Target, 'secondInstances'>,
+  { keys }: Pick<Target, 'keys'>,
   release: DescribedRelease,
   observation: Observation | undefined,
 ): readonly Finding[] {
-  if (secondInstances === undefined) return []
+  if (keys === undefined) return []
   const stopped = new Set(observation?.resources.flatMap(({ id, stopped }) => (stopped?.length ? id : [])))
   const nodes = holdersOf(release)
     .filter(({ id }) => id.startsWith('compose/'))
     .filter(({ signs, mayHavePower, resource }) => maySign(signs) || (mayHavePower && stopped.has(resource)))
-  const instances = nodes.length > 0 ? secondInstances() : []
+  const instances = nodes.length > 0 ? keys.secondInstances() : []
   if (instances === undefined) {
     const facts = 'a second instance of a node would not be seen, because the engine does not list its containers'
     return [findingFor('not-seen', { facts })]
@@ -46,12 +46,12 @@ export function secondInstanceFindings(
 
 /** Finds the stopped replicas whose services compose runs in their place, as after `docker compose up`. */
 export function replacedByCompose(
-  { secondInstances }: Pick<Target, 'secondInstances'>,
+  { keys }: Pick<Target, 'keys'>,
   release: DescribedRelease | undefined,
   observation: Observation | undefined,
 ): readonly { readonly name: string; readonly component: string }[] {
   const stops = outsideStops(observation?.resources ?? [])
-  const instances = (stops.length > 0 && secondInstances?.()) || []
+  const instances = (stops.length > 0 && keys?.secondInstances()) || []
   return stops.filter(({ resource, ordinal }) => {
     const set = processSetSchema.safeParse(release?.rendered.resources.find(({ id }) => id === resource)?.body).data
     return instances.some(({ container }) => container === set?.replicas[ordinal]?.compose?.name)
@@ -64,7 +64,7 @@ export function replacementText(replaced: ReturnType<typeof replacedByCompose>):
 
 /** Returns open checks for replicas that were stopped, replaced or duplicated through Docker's own commands. */
 export function unverifiedOutsideChanges(
-  target: Pick<Target, 'secondInstances'>,
+  target: Pick<Target, 'keys'>,
   release: DescribedRelease | undefined,
   observation: Observation,
 ): readonly Unverified[] {

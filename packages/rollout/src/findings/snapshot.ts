@@ -199,7 +199,7 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
   const unseenVotes = Promise.all([running, rendered]).then(([chains = [], release]) => {
     const voters = chains.flatMap(({ facts }) => facts.nodes.filter(powerOf)).map(({ name }) => name)
     return voters.length > 0 && release?.resources.some(guardsVote)
-      ? attempt('the last votes', async (limited) => target.unseenVotes?.(voters, limited))
+      ? attempt('the last votes', async (limited) => target.unseenVotes(voters, limited))
       : undefined
   })
   // An abort rejects all parts, and only the first of them is awaited then.

@@ -16,7 +16,7 @@ export const jobOutputs: Gate<Extract<GateSpec, { kind: 'job-outputs' }>> = asyn
     yield { state: 'waiting', reason: `${component} has not completed yet` }
   }
   signal.throwIfAborted()
-  const text = await target.readOutputs?.({ component, resource: operation.resource, signal })
+  const text = await target.readOutputs({ component, resource: operation.resource, signal })
   // A rollback has put the job back, or a cluster has deleted its pod. The release has its outputs.
   if (text === null) return yield { state: 'pass', reason: 'its outputs are on record' }
   const parsed = parseOutputs(text, gate.names)

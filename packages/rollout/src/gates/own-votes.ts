@@ -41,7 +41,7 @@ export async function findForeignVote(context: TargetContext, search: VoteSearch
   const { target, signal } = context
   const { replica } = search
   const witnesses = witnessesOf(context, search)
-  const readFiles = () => target.findVoters?.({ kind: 'directory', name: replica }) ?? []
+  const readFiles = () => target.keys?.findVoters({ kind: 'directory', name: replica }) ?? []
   const files = witnesses.length > 0 ? readFiles() : undefined
   if (files === undefined || files.some(({ hasRemoteSigner }) => hasRemoteSigner)) return undefined
   const [{ nodes }, settled] = await Promise.all([readBaseline(target.records, signal), readSettled(context)])

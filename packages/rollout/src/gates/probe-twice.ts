@@ -1,5 +1,5 @@
 import { describeError } from '@windlass/errors/describe-error'
-import type { ProbeAnswer } from '@windlass/target/target'
+import type { ProbeAnswer } from '@windlass/target/observation'
 import type { TargetContext } from '../store/target-context.ts'
 
 const retryMs = 1_000

@@ -17,7 +17,7 @@ export function holdsVotingKeys(spec: ChainGateSpec | undefined): spec is ChainG
 
 /** Reads the key files of a replica. The configured key of its home takes precedence over those in its secrets and mounts. */
 export function voterFilesOf({ target }: TargetContext, { inputs }: Holder, replica: string): readonly VoterFile[] {
-  const read = (claim: Claim) => target.findVoters?.(claim) ?? []
+  const read = (claim: Claim) => target.keys?.findVoters(claim) ?? []
   const inHome = read({ kind: 'directory', name: replica })
   const isSettled = inHome.some(({ isConfigured }) => isConfigured)
   return [...inHome, ...inputs.flatMap(read).map((file) => (isSettled ? { ...file, isConfigured: false } : file))]

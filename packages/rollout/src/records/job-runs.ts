@@ -36,7 +36,6 @@ function hasOutputs({ gates }: Workload): boolean {
 /** Wraps a target, so that it records the outputs that a gate reads, and those of `workloads` before it removes one. */
 export function recordingOutputs<T extends Target>(target: T, workloads: readonly Workload[]): T {
   const { records, readOutputs } = target
-  if (readOutputs === undefined) return target
   const append = async (run: JobRun, signal: AbortSignal) => {
     const runs = await readJobRuns(records, signal)
     if (runs.findLast(({ resource }) => resource === run.resource)?.text === run.text) return

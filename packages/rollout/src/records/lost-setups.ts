@@ -67,7 +67,9 @@ export async function outdatedOutputs(
   open: readonly Loss[],
 ): Promise<readonly Unverified[]> {
   const { target, signal } = context
-  const repeated = (target.repeatedSetups?.() ?? []).filter(({ job }) => !open.some((loss) => loss.job.id === job))
+  const repeated = (target.jobRuns?.repeatedSetups() ?? []).filter(
+    ({ job }) => !open.some((loss) => loss.job.id === job),
+  )
   const stack = repeated.length > 0 ? await stackOf(context, rendered) : undefined
   if (stack === undefined) return []
   const found: Unverified[] = []
@@ -78,7 +80,7 @@ export async function outdatedOutputs(
     if (job === undefined || store === undefined || usesOneOf(stack, job, setup.outputs)) continue
     if (await isRestored({ ...context, rendered }, store, setup)) continue
     // A deploy passes on the last outputs of the job, unless a rollback has put an earlier version of the job back.
-    const last = await target.readOutputs?.({ component: job, resource: setup.job, signal })
+    const last = await target.readOutputs({ component: job, resource: setup.job, signal })
     found.push({
       what: `the outputs of ${job} in this release are from before ${store} lost its data, so what they name may be gone`,
       command: last ? 'windlass deploy' : `windlass restart ${job}`,
@@ -129,7 +131,7 @@ async function findLosses(
   const { resources } = rendered
   if (!resources.some(({ id }) => isJobWorkload(rendered, id))) return []
   const losses: Loss[] = []
-  for (const lost of (await context.target.lostSetups?.(resources)) ?? []) {
+  for (const lost of (await context.target.jobRuns?.lostSetups(resources)) ?? []) {
     const job = resources.find(({ id }) => id === lost.job && isJobWorkload(rendered, id))
     const store = resources.find(({ id }) => id === lost.store)?.component
     if (job === undefined || store === undefined) continue

@@ -25,7 +25,7 @@ export async function readPublicOutputs(
     const names = (job.outputs ?? []).filter((name) => !job.secretOutputs?.includes(name))
     const text =
       runs.findLast((run) => run.resource === resource)?.text ??
-      (await target.readOutputs?.({ component, resource, signal }).catch(mayFail()))
+      (await target.readOutputs({ component, resource, signal }).catch(mayFail()))
     // After a rollback, only the release has them.
     const values = text ? Object.fromEntries(writtenOutputs(text, names).values) : stack.outputs?.[component]
     const shown = Object.entries(values ?? {}).filter(([name]) => names.includes(name))

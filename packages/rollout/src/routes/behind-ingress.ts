@@ -85,7 +85,7 @@ export async function judgeBehindIngress(
 /** Judges a check of a chart or of manifests to whose Service no route leads. */
 export async function judgeService(context: RouteContext, test: DirectRequest): Promise<Judgement> {
   const [service] = test.check?.services ?? []
-  const backend = service?.ports[0] && context.target.serviceBackend?.(service.name, service.ports[0].port)
+  const backend = service?.ports[0] && context.target.services?.serviceBackend(service.name, service.ports[0].port)
   if (backend === undefined) return { state: 'unseen', facts: `${test.name} has no Service that this target can call` }
   const judged = await judgeReplica(context, { ...test, backend }, await queryOnce(context, backend, test.request))
   // No ingress is to blame here.

@@ -15,7 +15,7 @@ export async function followThroughIngress(
   test: RoutedRequest,
 ): Promise<{ readonly last: RoutedRequest; readonly reply: RouteReply }> {
   const call = async ({ route, request }: RoutedRequest): Promise<RouteReply> =>
-    (await target.callRoute?.(route, request, { timeoutMs: 2 * callMs, signal })) ?? {
+    (await target.routes?.callRoute(route, request, { timeoutMs: 2 * callMs, signal })) ?? {
       kind: 'unreachable',
       detail: 'this target sends no requests',
     }

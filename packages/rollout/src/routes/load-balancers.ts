@@ -39,9 +39,9 @@ export async function whyBalancerFails(
   { target, signal, callMs = defaultCallMs }: RouteContext,
   { name, port, path }: CheckedService,
 ): Promise<string | undefined> {
-  const host = await target.loadBalancerHost?.(name, signal)
-  if (host === undefined || target.callRoute === undefined) return 'it has no address'
-  const reply = await target.callRoute(
+  const host = await target.services?.loadBalancerHost(name, signal)
+  if (host === undefined || target.routes === undefined) return 'it has no address'
+  const reply = await target.routes.callRoute(
     { host, address: { host, port }, isSecure: false, isLocal: false },
     { method: 'GET', path: path.replace(/\?.*/, '') },
     { timeoutMs: 2 * callMs, signal },

@@ -50,5 +50,5 @@ async function callSecurely(
   // The ingress on this machine serves HTTPS only where a route has TLS.
   if (route.isLocal || route.address === undefined) return undefined
   const secure = { ...route, isSecure: true, address: { ...route.address, port: 443 } }
-  return target.callRoute?.(secure, request, { timeoutMs: callMs, signal })
+  return target.routes?.callRoute(secure, request, { timeoutMs: callMs, signal })
 }

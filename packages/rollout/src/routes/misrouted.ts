@@ -39,7 +39,11 @@ async function whyOfBroaderRoute(
   const ofBroader = await queryReplica(context, broaderRoute, path)
   if (ofBroader?.status !== status || ofBroader.body === '') return undefined
   const isSame = (response: CallReply) => response.status === status && response.body === ofBroader.body
-  const reply = await target.callRoute?.(route, { method: 'GET', path, needsBody: true }, { timeoutMs: bodyMs, signal })
+  const reply = await target.routes?.callRoute(
+    route,
+    { method: 'GET', path, needsBody: true },
+    { timeoutMs: bodyMs, signal },
+  )
   if (reply?.kind !== 'answer' || !isSame(reply)) return undefined
   // The ingress may strip the prefix.
   const own = await Promise.all([path, '/'].map((one) => queryReplica(context, route, one)))

@@ -138,7 +138,7 @@ async function sendTo(
 ): Promise<ReplicaReply> {
   if (typeof port === 'string')
     return callReplica({ ...context, component, ordinal, name, port, request, callMs: 2 * defaultCallMs })
-  const backend = context.target.serviceBackend?.(port.service, port.port, name)
+  const backend = context.target.services?.serviceBackend(port.service, port.port, name)
   if (backend === undefined) return { state: 'silent', reason: 'this target has no Services', isUnseen: true }
   const result = await queryOnce(context, backend, request)
   if (result.kind === 'response') return { state: 'answered', reply: result.response }

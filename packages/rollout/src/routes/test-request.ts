@@ -102,7 +102,7 @@ export async function listTestRequests(
   ofServices: readonly DirectRequest[] = [],
 ): Promise<readonly TestRequest[]> {
   const workloads = checksIn(description)
-  const routes = (await context.target.ingressRoutes?.(observation, context.signal)) ?? []
+  const routes = (await context.target.routes?.ingressRoutes(observation, context.signal)) ?? []
   const ownerOf = ({ resource }: IngressRoute) => observation.resources.find(({ id }) => id === resource)?.component
   const isOff = (route: IngressRoute) =>
     workloads.some(

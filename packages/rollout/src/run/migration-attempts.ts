@@ -29,7 +29,7 @@ export async function passMigrationGate(
   const { target, report, stopSignal: signal } = context
   const findings: string[] = []
   for (let run = 1; ; run++) {
-    using followed = await target.followMigration?.({
+    using followed = await target.endingPods?.followMigration({
       id,
       // The next attempt gets the whole time limit.
       onCutOff: ({ replica, cause }) =>

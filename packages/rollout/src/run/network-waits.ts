@@ -20,11 +20,11 @@ export async function awaitDrainedPods(
   const removesConnection = phase === removalPhase && hasKindName(resource, 'NetworkPolicy', 'Service')
   if (plan.intent?.kind === 'remove' || kind === 'gate' || (phase !== narrowingPhase && !removesConnection)) return
   // Pods that begin to stop later are of the new release.
-  let pods = (await target.drainingPods?.(signal)) ?? []
+  let pods = (await target.endingPods?.drainingPods(signal)) ?? []
   while (pods.length > 0) {
     report(`${pods.join(', ')} may still use it`)
     await clock.sleep({ ms: pollMs, signal })
-    const draining = await target.drainingPods?.(signal)
+    const draining = await target.endingPods?.drainingPods(signal)
     pods = pods.filter((name) => draining?.includes(name))
   }
 }

@@ -75,13 +75,13 @@ export async function readSituation(
   const retired = deployed.filter((one) => one.signs === 'no' && !running.some((now) => signsAs(now, one)))
 
   const latest = releases.findLast(({ intent }) => intent.kind === 'deploy' || intent.kind === 'set') ?? good
-  const others = wanted.some(({ slashingHistory }) => slashingHistory) ? await target.signers?.(signal) : undefined
+  const others = wanted.some(({ slashingHistory }) => slashingHistory) ? await target.signers(signal) : undefined
   const startsAnew = (holder: Holder) =>
     maySign(holder.signs) &&
     !running.some(({ id, inputs }) => id === holder.id && claimsExcept(holder.inputs, inputs).length === 0)
   const stops = await readStopRecord(context)
   const lastSigners = signers.flatMap((signer) => afterRetirement(signer, retired))
-  const pods = (wanted.some(startsAnew) && (await target.runningPods?.(signal))) || []
+  const pods = (wanted.some(startsAnew) && (await target.otherPods?.runningPods(signal))) || []
   return {
     releases,
     unread: [
@@ -148,7 +148,7 @@ function withKeyFiles(target: Target, holder: Holder, recorded: readonly Holder[
   const { inputs = [] } = recorded.findLast(({ id, digest }) => id === holder.id && digest === holder.digest) ?? {}
   const earlier = inputs.filter(({ kind }) => kind === 'key-file')
   const paths = keySources(holder).flatMap(({ kind, name }) => (kind === 'path' ? name : []))
-  const keysIn = (path: string) => target.findKeys?.(path) ?? []
+  const keysIn = (path: string) => target.keys?.findKeys(path) ?? []
   const keys =
     earlier.length > 0
       ? earlier

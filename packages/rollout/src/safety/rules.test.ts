@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest'
+import { extendTarget } from '../../testing/extend-target.ts'
 import { type Program, signingStack } from '../../testing/signing-stack.ts'
 import { quorumRelease } from '../../testing/simulated-release.ts'
 import { simulate } from '../../testing/simulation.ts'
@@ -132,8 +133,12 @@ test.for([
 
 test('a signer does not start beside a pod of another deployer that has its Secret', async () => {
   const { deploy, target } = await running()
-  const pod = { name: 'old-0', resource: 'apps/v1/StatefulSet/old', inputs: [{ kind: 'secret', name: 'key1' }] }
-  Object.assign(target, { runningPods: async () => [pod] })
+  const pod = {
+    name: 'old-0',
+    resource: 'apps/v1/StatefulSet/old',
+    inputs: [{ kind: 'secret' as const, name: 'key1' }],
+  }
+  extendTarget(target, { otherPods: { runningPods: async () => [pod] } })
   await expect(deploy([signer])).rejects.toThrow('the pod old-0 runs outside this stack')
 })
 

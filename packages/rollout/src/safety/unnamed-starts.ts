@@ -46,6 +46,6 @@ export function hasReplica({ addresses }: Holder, replica: string): boolean {
 /** A compose project needs no stack file, so nothing may say that its validator signs. Its key may have moved since the stop. */
 export function mayHoldKey({ target }: Pick<TargetContext, 'target'>, holder: Holder): boolean {
   if (holder.signs !== 'undeclared') return maySign(holder.signs)
-  const keys = keySources(holder).flatMap(({ kind, name }) => (kind === 'path' && target.findKeys?.(name)) || [])
+  const keys = keySources(holder).flatMap(({ kind, name }) => (kind === 'path' && target.keys?.findKeys(name)) || [])
   return /validator|signer/i.test(holder.name) || keys.some(({ kind }) => kind === 'key-file')
 }

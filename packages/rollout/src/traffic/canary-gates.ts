@@ -98,7 +98,7 @@ function crashWatch({ target, signal }: TargetContext, id: string): () => Promis
 
 /** Probes the new version before letting a step pass, because a pod stays ready until several probes have failed. */
 async function withProbes({ target, signal }: TargetContext, id: string, report: GateReport): Promise<GateReport> {
-  if (report.state !== 'pass' || target.probeReplica === undefined) return report
+  if (report.state !== 'pass') return report
   const replicas = (await target.observe({ signal })).resources.find((one) => one.id === id)?.replicas ?? []
   for (const { name } of replicas) {
     const answer = await target.probeReplica({ id, name, signal })

@@ -1,6 +1,7 @@
 import type { CallOptions } from '@windlass/interfaces/caller'
 import type { Canary, Rendered, Resource } from '@windlass/target/resource'
 import { describe, expect, it } from 'vitest'
+import { extendTarget } from '../../testing/extend-target.ts'
 import { goodBody, simulatedResource } from '../../testing/simulated-body.ts'
 import { workload } from '../../testing/simulated-release.ts'
 import { SimulatedTarget } from '../../testing/simulated-target.ts'
@@ -58,11 +59,15 @@ function withClients({ world, clock }: Simulation) {
   const line = (service: string, code: number, count: number) =>
     `traefik_service_requests_total{code="${code}",service="${service}"} ${Math.round(count)}`
   const connect = (target: SimulatedTarget) =>
-    Object.assign(target, {
-      askPods: async () => {
-        look()
-        const { old, next, failed } = counted
-        return [[line('api', 200, old), line('api-next', 200, next - failed), line('api-next', 500, failed)].join('\n')]
+    extendTarget(target, {
+      otherPods: {
+        askPods: async () => {
+          look()
+          const { old, next, failed } = counted
+          return [
+            [line('api', 200, old), line('api-next', 200, next - failed), line('api-next', 500, failed)].join('\n'),
+          ]
+        },
       },
     })
   connect(simulation(world))
@@ -140,7 +145,7 @@ describe('a new version that is tried first', () => {
   it('goes back when its time is over if the requests cannot be counted', async () => {
     const { deploy, target, ids } = await running()
     const askPods = () => Promise.reject(new Error('pods of traefik are forbidden'))
-    const result = await deploy(release(2), { target: Object.assign(target, { askPods }) })
+    const result = await deploy(release(2), { target: extendTarget(target, { otherPods: { askPods } }) })
     expect(result).toMatchObject({ state: 'rolled-back' })
     expect((result as { release: { paragraph: string } }).release.paragraph).toContain('pods of traefik are forbidden')
     expect(ids()).toEqual(['sim/api', 'sim/route'])
@@ -181,7 +186,7 @@ describe('a new version that is tried first', () => {
       }
       const of = (version: string) => ({ requests: `${version} all`, failed: `${version} failed` })
       const queries = { old: of('old'), next: of('next') }
-      const result = await deploy(release(2, { queries }), { target: Object.assign(target, { askPods }) })
+      const result = await deploy(release(2, { queries }), { target: extendTarget(target, { otherPods: { askPods } }) })
       expect(result).toMatchObject({
         state: 'rolled-back',
         release: { paragraph: expect.stringContaining(why) },

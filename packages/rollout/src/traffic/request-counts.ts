@@ -46,7 +46,7 @@ export async function readCounts(
     seconds: await total(seconds),
   })
   if (queries) return [{ old: await queried(queries.old), next: await queried(queries.next) }]
-  const pages = (await target.askPods?.({ pods: counters.pods, path: '/metrics', signal })) ?? []
+  const pages = (await target.otherPods?.askPods({ pods: counters.pods, path: '/metrics', signal })) ?? []
   if (pages.length === 0) throw new Error('no running pod has the `labels` and `namespace` of the `controller`')
   return pages.map((page) => ({ old: countsIn(page, counters.old), next: countsIn(page, counters.next) }))
 }

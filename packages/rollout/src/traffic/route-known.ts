@@ -33,9 +33,9 @@ async function whyUnreached(
   { target, signal }: TargetContext,
   { probe, counters }: Canary,
 ): Promise<string | undefined> {
-  if (probe === undefined || target.probePods === undefined) return undefined
+  if (probe === undefined || target.otherPods === undefined) return undefined
   const before = await readCounts(target, { counters }, signal)
-  const statuses = await target.probePods({ ...probe, pods: { ...counters.pods, port: probe.port }, signal })
+  const statuses = await target.otherPods.probePods({ ...probe, pods: { ...counters.pods, port: probe.port }, signal })
   const after = await readCounts(target, { counters }, signal)
   // The program may return any status for the unknown path, so only the counters show which version responded.
   const missed = statuses.filter((status, pod) => {

@@ -68,7 +68,7 @@ async function stopOrStart(command: keyof typeof commands, options: StopFlags, c
   const edits = isStart && result.state === 'done' ? await undeployedEdits(options, target, context) : []
   const idle = named.map((name) => `${name} ${unchanged}`).join('; ') || 'nothing was started'
   const summary = names.length === 0 ? idle : `${outcome} ${names.join(', ')}`
-  const others = (target.secondInstances?.() ?? [])
+  const others = (target.keys?.secondInstances() ?? [])
     .filter(({ service }) =>
       [...named, ...names].some((one) => one === service || one.replace(/-\d+$/, '') === service),
     )

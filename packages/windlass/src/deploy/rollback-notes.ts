@@ -7,7 +7,7 @@ const searchedReleases = 4
 
 /** Says that `rollback` cannot work, because images of its target are gone for good. */
 export async function rollbackNotes(target: Target, signal: AbortSignal): Promise<readonly string[]> {
-  if (target.missingImages === undefined) return []
+  if (target.machine === undefined) return []
   try {
     const history = await readUsableReleases({ records: target.records, signal, good: searchedReleases })
     const previous = rollbackDestination(history)
@@ -16,7 +16,7 @@ export async function rollbackNotes(target: Target, signal: AbortSignal): Promis
     const lost = resources
       .filter(({ digest }) => !running.some((one) => one.digest === digest))
       .filter(({ id }) => workloads.some(({ resource, rolling }) => resource === id && rolling.kind !== 'once'))
-      .filter((resource) => target.missingImages?.(resource).some(({ pull }) => pull === undefined))
+      .filter((resource) => target.machine?.missingImages(resource).some(({ pull }) => pull === undefined))
       .map(({ component }) => component)
     if (lost.length === 0) return []
     return [

@@ -58,7 +58,7 @@ function programsOutcome(stack: Stack, { resources }: Rendered, target: LocalTar
   const { clients } = codeOptionsOf(stack, undefined, undefined)
   const absent = resources
     .filter(({ component }) => stack.components[component]?.kind !== 'ingress')
-    .flatMap((resource) => target.missingPrograms?.(resource, clients?.[resource.component]) ?? [])
+    .flatMap((resource) => target.programs?.missingPrograms(resource, clients?.[resource.component]) ?? [])
   const builds = resources
     .filter(({ body }) => processSetSchema.parse(body).prepare?.length)
     .map(({ component }) => component)

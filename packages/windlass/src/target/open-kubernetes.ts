@@ -71,8 +71,7 @@ export async function openKubernetes(
       return { signers: [...findSigners(undefined), ...signers], whyIncomplete }
     },
     callReference: referenceCaller(secrets),
-    callRoute,
-    podsOfOthers: (signal) => target.existing.podsOfOthers(signal),
+    routes: { ingressRoutes: target.ingressRoutes, callRoute },
     isWrongPassword: keystoreChecker(secrets),
     readSecret: secretReader(secrets),
     capabilities: questions.capabilities,

@@ -5,10 +5,8 @@ import { caddyRoutes } from '@windlass/local/caddy-routes'
 import { clientResponses } from '@windlass/local/client-responses'
 import { stagedProgram, upgradeFolder } from '@windlass/local/cosmovisor'
 import { createLocalTarget, type LocalTarget } from '@windlass/local/local-target'
-import { forgetLostSetups } from '@windlass/local/lost-setups'
 import { missingImages } from '@windlass/local/missing-images'
 import { localProbation } from '@windlass/local/probation'
-import { probeReplica } from '@windlass/local/probe-replica'
 import { findReplacedData } from '@windlass/local/replaced-data'
 import { resticFault } from '@windlass/local/server-facts'
 import { inPlaceChanges } from '@windlass/local/untracked-files'
@@ -49,28 +47,29 @@ export function openLocal(context: EnvFileContext, timeouts: Timeouts = {}): Loc
   const secrets = () => secretVariables(context, 'local')
   return {
     ...target,
-    guardsStarts: true,
     deadlines: deadlinesOf(timeouts),
     callReference: (...request) => referenceCaller(secrets())(...request),
     isWrongPassword: (path, password) => keystoreChecker(secrets())(path, password),
-    whyUpgradeCannotStart: (node) => whyUpgradeCannotStart(node, node.env['PATH'] ?? process.env['PATH']),
     readSecret: (source) => secretReader(secrets())(source),
-    stagedProgram: (replica, plan) => stagedProgram(home, replica, plan),
-    upgradeFolder: (replica, plan) => upgradeFolder(home, replica, plan),
-    whyNoBackups() {
-      const fault = resticFault(target.serverFacts())
-      return fault && `restic ${fault}`
+    routes: {
+      ingressRoutes: async () => caddyRoutes(home),
+      callRoute,
+      clientResponses: (signal, sinceMs) => clientResponses(home, signal, sinceMs),
     },
-    ingressRoutes: async () => caddyRoutes(home),
-    callRoute,
+    machine: {
+      missingImages,
+      whyNoBackups() {
+        const fault = resticFault(target.serverFacts())
+        return fault && `restic ${fault}`
+      },
+      whyUpgradeCannotStart: (node) => whyUpgradeCannotStart(node, node.env['PATH'] ?? process.env['PATH']),
+      stagedProgram: (replica, plan) => stagedProgram(home, replica, plan),
+      upgradeFolder: (replica, plan) => upgradeFolder(home, replica, plan),
+      inPlaceChanges: (service, sinceMs) => inPlaceChanges(home, service, sinceMs),
+      unverifiedFiles: (options) => unverifiedFiles(home, options),
+    },
     probation: localProbation(home),
-    clientResponses: (signal, sinceMs) => clientResponses(home, signal, sinceMs),
-    missingImages,
-    probeReplica: (replica) => probeReplica(home, replica),
-    unverifiedFiles: (options) => unverifiedFiles(home, options),
-    forgetLostSetups: (component) => forgetLostSetups(home, component),
     replacedData: () => findReplacedData(home),
-    inPlaceChanges: (service, sinceMs) => inPlaceChanges(home, service, sinceMs),
     forget: (options) => target.deleteHome(options),
   }
 }

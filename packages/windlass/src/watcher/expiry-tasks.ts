@@ -78,7 +78,7 @@ export function certificateAges(watching: Watching): WatcherTask {
 
 async function routesOf({ target, watch }: Watching, signal: AbortSignal): Promise<readonly IngressRoute[]> {
   const observation = watch.latest?.observation ?? (await target.observe({ isQuick: true, signal }))
-  return (await target.ingressRoutes?.(observation, signal)) ?? []
+  return (await target.routes?.ingressRoutes(observation, signal)) ?? []
 }
 
 function validityOf(name: string, address: NonNullable<IngressRoute['address']>, signal: AbortSignal) {

@@ -37,7 +37,12 @@ async function openNamespace(stack: string, cluster: NonNullable<WatcherConfig['
     : watcherRecords(target.shared)
   const close = async () => opened[Symbol.dispose]()
   return {
-    target: { ...target, records, callRoute, [Symbol.asyncDispose]: close },
+    target: {
+      ...target,
+      records,
+      routes: { ingressRoutes: target.ingressRoutes, callRoute },
+      [Symbol.asyncDispose]: close,
+    },
     deadlines: clusterDeadlines,
     backedUpAtMs,
     withVolumeSize,

@@ -1,5 +1,6 @@
 import { withCondition } from '@windlass/target/observation'
 import { expect, test } from 'vitest'
+import { extendTarget } from '../../../testing/extend-target.ts'
 import { simulate } from '../../../testing/simulation.ts'
 import { askServices } from './service-findings.ts'
 
@@ -15,7 +16,9 @@ test.each([
   ['a workload that is scaled to zero', { app: 'api' }, [], []],
 ])('judges a Service that reaches no pod and has %s', async (_, selector, replicas, states) => {
   const { target, clock } = simulate()
-  Object.assign(target, { probeService: async () => ({ state: 'fail', detail: 'port 80 leads to no ready pod' }) })
+  extendTarget(target, {
+    services: { probeService: async () => ({ state: 'fail', detail: 'port 80 leads to no ready pod' }) },
+  })
   const shared = { component: 'tree', digest: 'a', phase: 'application', needs: [], readiness } as const
   const template = { metadata: { labels: { app: 'api' } } }
   const resources = [

@@ -29,7 +29,7 @@ async function askService(service: Resource, release: Required<AskedRelease>): P
 
   const subject = nameInId(id)
   const task = (limited: AbortSignal) =>
-    probeTwice({ clock, signal: limited }, () => target.probeService?.(subject, limited))
+    probeTwice({ clock, signal: limited }, () => target.services?.probeService(subject, limited))
   const asked = await withDeadline({ clock, ms: 2 * callMs, signal, task })
   const answer =
     asked.state === 'done' ? asked.value : ({ state: 'unknown', detail: 'the probe took too long' } as const)

@@ -115,13 +115,13 @@ function judgeForeign(
   if (spec.external || !/cosmovisor/i.test(tool)) return { facts }
   const names = Map.groupBy(
     nodes.map(({ name }) => name),
-    (name) => target.stagedProgram?.(name, plan.rawName) ?? 'unknown',
+    (name) => target.machine?.stagedProgram(name, plan.rawName) ?? 'unknown',
   )
   const lacking = names.get('missing')
   if (lacking === undefined) return { facts: names.has('unknown') ? `${facts}; its program was not checked` : facts }
   return {
     facts: `${facts}, but has no program for it in the home of ${listed(lacking)}`,
-    remedy: `Put the executable into cosmovisor/upgrades/${target.upgradeFolder?.(lacking[0] ?? '', plan.rawName) ?? 'NAME'}/bin.`,
+    remedy: `Put the executable into cosmovisor/upgrades/${target.machine?.upgradeFolder(lacking[0] ?? '', plan.rawName) ?? 'NAME'}/bin.`,
   }
 }
 

@@ -15,7 +15,7 @@ export async function completeAdoption(
   const userManifests = release.rendered.resources.filter(({ isGuest }) => isGuest).map(({ id }) => id)
   const ids = new Set([...userManifests, ...adoptedIn([release])])
   try {
-    if (ids.size > 0) await target.completeAdoption?.({ ids, signal })
+    if (ids.size > 0) await target.cluster?.completeAdoption({ ids, signal })
     return undefined
   } catch (error) {
     signal.throwIfAborted()

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { extendTarget } from '../../../testing/extend-target.ts'
 import { type Program, signingStack } from '../../../testing/signing-stack.ts'
 import { simulate } from '../../../testing/simulation.ts'
 
@@ -7,7 +8,7 @@ test.each([
   ['restores a workload with any other change', false, ['node', 'signer']],
 ])('a rollback %s', async (_, isInPlace, restored) => {
   const { deploy, target, releases } = simulate()
-  Object.assign(target, { differOnlyInPrograms: () => isInPlace })
+  extendTarget(target, { programs: { differOnlyInPrograms: () => isInPlace } })
   const deployPrograms = (...programs: Program[]) => deploy(signingStack(programs).rendered)
   await deployPrograms({ name: 'node' }, { name: 'signer' })
   const { state } = await deployPrograms({ name: 'node', behaviour: 'stuck' }, { name: 'signer', version: 2 })

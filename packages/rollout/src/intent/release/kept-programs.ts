@@ -21,7 +21,9 @@ export function withKeptPrograms(
   }
   const kept = failed.rendered.resources
     .filter(servesEverywhere)
-    .filter((next) => rendered.resources.some((one) => one.id === next.id && target.differOnlyInPrograms?.(one, next)))
+    .filter((next) =>
+      rendered.resources.some((one) => one.id === next.id && target.programs?.differOnlyInPrograms(one, next)),
+    )
   if (kept.length === 0) return restorable
   const resources = rendered.resources.map((resource) => {
     const { body, digest } = kept.find(({ id }) => id === resource.id) ?? resource

@@ -12,7 +12,7 @@ import type { Release } from '../../records/release.ts'
 /* Decides for each job that has written outputs whether a deploy keeps or replaces them. */
 
 interface OutputFacts {
-  readonly target: Pick<Target, 'rerunCauses' | 'readOutputs'>
+  readonly target: Pick<Target, 'jobRuns' | 'readOutputs'>
   readonly signal: AbortSignal
   readonly rendered: Rendered
   readonly releases: readonly Release[]
@@ -52,12 +52,13 @@ async function judgeJob(resource: Resource, facts: OutputFacts): Promise<OutputJ
   const previous = applied ?? latestRelease(releases)
   const outputs = previous ? outputsOf(previous.rendered, id) : []
   if (previous === undefined || outputs.length === 0) return undefined
-  const causes = await target.rerunCauses?.(id, { previous: previous.rendered.resources, desired: rendered.resources })
+  const causes = await target.jobRuns?.rerunCauses(id, {
+    previous: previous.rendered.resources,
+    desired: rendered.resources,
+  })
   // A cluster may have cleaned up a completed Job.
   const isDone = observed ? observed.readiness.state === 'ready' : expectedRelease(releases)?.status === 'deployed'
-  const hasCompleted = target.rerunCauses
-    ? causes !== undefined && (await hasWritten(resource, outputs, facts))
-    : isDone
+  const hasCompleted = target.jobRuns ? causes !== undefined && (await hasWritten(resource, outputs, facts)) : isDone
   const hasNewOutput = outputsOf(rendered, id).some((name) => !outputs.includes(name))
   const isChanged = digestIn(previous) !== resource.digest
   const { files = [], settings = isChanged && hasCompleted ? ['its image or its settings'] : [] } = causes ?? {}
@@ -82,7 +83,7 @@ async function hasWritten(
   names: readonly string[],
   { target, signal }: OutputFacts,
 ): Promise<boolean> {
-  const text = await target.readOutputs?.({ component, resource: id, signal })
+  const text = await target.readOutputs({ component, resource: id, signal })
   return text === null || !('problem' in parseOutputs(text, names))
 }
 

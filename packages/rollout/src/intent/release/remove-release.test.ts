@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { extendTarget } from '../../../testing/extend-target.ts'
 import { chainRelease, nodesOf } from '../../../testing/simulated-release.ts'
 import { SimulatedTarget } from '../../../testing/simulated-target.ts'
 import { type Simulation, simulate } from '../../../testing/simulation.ts'
@@ -46,8 +47,10 @@ describe('removing a release', () => {
   it('keeps objects of other managers, and changes nothing if a rule fails', async () => {
     const simulation = simulate()
     await simulation.deploy(chainRelease({}))
-    const target = Object.assign(new SimulatedTarget(simulation.world), {
-      missingPermissions: async () => ['delete pods'],
+    const target = extendTarget(new SimulatedTarget(simulation.world), {
+      cluster: {
+        missingPermissions: async () => ['delete pods'],
+      },
     })
     await expect(remove(simulation, { target })).rejects.toThrow('delete pods')
     expect(await simulation.releases()).toHaveLength(1)

@@ -122,7 +122,7 @@ async function recordRemoval(
 
   // Objects that a good release has adopted stay as it left them.
   const ids = new Set(context.leaves ? lastDeployed(releases)?.rendered.resources.map(({ id }) => id) : [])
-  if (ids.size > 0) await target.completeAdoption?.({ ids, signal: lost })
+  if (ids.size > 0) await target.cluster?.completeAdoption({ ids, signal: lost })
   const journal = new Journal({ ...locked, release: release.number })
   const recordEnd = (changes: Partial<Release>) => finishRelease(context, { ...release, ...changes })
   return {

@@ -13,7 +13,7 @@ const startMs = 30_000
 
 /** Returns the height in the vote file of a replica, which is 0 before its first vote; `undefined` if there is no such file. */
 export function readVoteHeight({ target }: TargetContext, replica: string): number | undefined {
-  const heights = (target.findVoters?.({ kind: 'directory', name: replica }) ?? [])
+  const heights = (target.keys?.findVoters({ kind: 'directory', name: replica }) ?? [])
     .filter(({ isConfigured }) => isConfigured)
     .flatMap(({ lastVoteHeight }) => lastVoteHeight ?? [])
   return heights.length === 0 ? undefined : Math.max(...heights)

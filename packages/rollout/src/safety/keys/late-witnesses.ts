@@ -141,7 +141,7 @@ export class LateWitnesses {
 /** Asks again just before a start, unless the target does that itself. Only a foreign vote counts. */
 async function refuseNewVotes(facts: ChangeFacts, holder: Holder): Promise<void> {
   const { target, signal } = facts.changeContext
-  if (target.guardsStarts || !holder.isChain || !mayHaveVoted(holder)) return
+  if (target.keys?.guardsStarts || !holder.isChain || !mayHaveVoted(holder)) return
   const situation = { ...facts.situation, observation: await target.observe({ isQuick: true, signal }) }
   const starts = await askVoterStarts({ ...facts, situation }, holder)
   const refusal = refusalOfStarts(starts.filter(({ answer }) => answer.state === 'yes'))

@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, test, vi } from 'vitest'
+import { extendTarget } from '../../../testing/extend-target.ts'
 import { blockMs, SimulatedCosmos, witnessFaults } from '../../../testing/simulated-cosmos.ts'
 import { verifyRelease } from '../../intent/release/verify-release.ts'
 import { signsElsewhere } from './signs-elsewhere.ts'
@@ -103,7 +104,7 @@ test('a restart with unchanged keys, a remote signer and a new chain need no wit
 
 test.each<[string, (simulation: SimulatedCosmos['simulation']) => unknown]>([
   ['the volume', ({ target }) => Object.assign(target, { inspectData: async () => 'unknown' })],
-  ['the list of pods', ({ target }) => Object.assign(target, { runningPods: async () => 'unknown' })],
+  ['the list of pods', ({ target }) => extendTarget(target, { otherPods: { runningPods: async () => 'unknown' } })],
   ['the record of signers', ({ world }) => world.records.set('signers', 'damaged')],
 ])('a start is not verified if %s cannot be read', async (_, fail) => {
   const chain = new SimulatedCosmos()

@@ -89,7 +89,8 @@ async function askRestart(
   const lastVoteHeight = readLastVote()
   const start = isAtHalt ? undefined : await askStart(facts, replica)
   // A supervisor compares the votes of a running node itself, once that has ended.
-  if (start === undefined) return target.guardsStarts ? undefined : compare(late?.observation ?? situation.observation)
+  if (start === undefined)
+    return target.keys?.guardsStarts ? undefined : compare(late?.observation ?? situation.observation)
   if (!replica.isDown || start.answer.state !== 'yes') return start
   // A crashing node may have come back and voted while the witnesses were watched.
   const observation = await target.observe({ isQuick: true, signal })
@@ -164,7 +165,7 @@ function unchecked(name: string, reason: string): KeyStart {
 
 function withoutKey(facts: VoterFacts, name: string): KeyStart | undefined {
   // On one machine, a home without a key usually belongs to a new full node.
-  const mayVote = isValidator(facts) || (facts.holder.mayHavePower && !facts.changeContext.target.findVoters)
+  const mayVote = isValidator(facts) || (facts.holder.mayHavePower && !facts.changeContext.target.keys)
   return mayVote ? unchecked(name, 'its key cannot be read before it starts') : undefined
 }
 
@@ -255,6 +256,6 @@ function keysSigningHere({ situation, recorded }: VoterFacts): readonly string[]
 function gainedKeys({ changeContext, situation, holder }: VoterFacts): readonly string[] {
   const before = situation.signers.findLast(({ id }) => id === holder.id)?.inputs ?? []
   return claimsExcept(holder.inputs, before)
-    .flatMap((claim) => changeContext.target.findVoters?.(claim) ?? [])
+    .flatMap((claim) => changeContext.target.keys?.findVoters(claim) ?? [])
     .map(({ id }) => id)
 }

@@ -5,11 +5,11 @@ import type { ReleaseRule } from './release-facts.ts'
 export const backupsCanRun: ReleaseRule = {
   exempts: ['rollback', 'halt'],
   riskOf({ changeContext: { target }, plan, rendered }) {
-    const backedUp = target.whyNoBackups ? (target.volumes?.backedUp(rendered) ?? []) : []
+    const backedUp = target.machine ? (target.volumes?.backedUp(rendered) ?? []) : []
     const names = backedUp
       .filter(({ resource }) => plan.operations.some((one) => one.kind === 'apply' && one.resource === resource))
       .map(({ component }) => component)
-    const fault = names.length > 0 ? target.whyNoBackups?.() : undefined
+    const fault = names.length > 0 ? target.machine?.whyNoBackups() : undefined
     if (fault === undefined) return undefined
     return {
       unverified: [...new Set(names)].map((subject) => ({

@@ -26,7 +26,7 @@ export const storedCodeIsIntact: ReleaseRule = {
   async riskOf({ changeContext: { target }, plan }) {
     const started = plan.operations.filter(startsProgram).map(({ resource }) => resource)
     for (const resource of plan.rendered.resources.filter(({ id }) => started.includes(id))) {
-      const files = (await target.damagedCode?.(resource)) ?? []
+      const files = (await target.programs?.damagedCode(resource)) ?? []
       if (files.length === 0) continue
       return new CodedError(
         'ROLLOUT_CODE_DAMAGED',

@@ -6,7 +6,8 @@ import { gatewayRule, ingressClassRule, kindRule, permissionRule } from './clust
 import type { ReleaseFacts } from './release-facts.ts'
 
 const signal = new AbortController().signal
-const on = (target: object, known: object) => ({ ...known, changeContext: { target, signal } }) as ReleaseFacts
+const on = (cluster: object, known: object) =>
+  ({ ...known, changeContext: { target: { cluster }, signal } }) as ReleaseFacts
 const resource = (id: string) => ({ id, component: 'entry', body: {} })
 const facts = {
   rendered: { resources: ['traefik.io/v1alpha1/Middleware/entry', 'v1/Service/entry'].map(resource) },
@@ -16,20 +17,20 @@ const middleware = { apiVersion: 'traefik.io/v1alpha1', kind: 'Middleware', comp
 
 test('a release with objects that the cluster does not support is refused before it changes anything', async () => {
   const asked: unknown[] = []
-  const target = {
+  const cluster = {
     async missingKinds(resources: readonly unknown[]) {
       asked.push(...resources)
       return [middleware]
     },
   }
-  await expect(applyRule(kindRule, on(target, facts))).rejects.toMatchObject({
+  await expect(applyRule(kindRule, on(cluster, facts))).rejects.toMatchObject({
     code: 'WINDLASS_KINDS_MISSING',
     message:
       'The cluster does not support traefik.io/v1alpha1 Middleware, needed by entry. The change was not started.',
     hint: expect.stringMatching(/^Install Traefik, or remove/),
   })
   expect(asked).toEqual([resource('traefik.io/v1alpha1/Middleware/entry')])
-  const { warnings: reported } = await applyRules([kindRule], on(target, facts), {
+  const { warnings: reported } = await applyRules([kindRule], on(cluster, facts), {
     consents: noConsents,
     isDryRun: true,
   })
@@ -37,8 +38,8 @@ test('a release with objects that the cluster does not support is refused before
 })
 
 test('a kind that an operator of the release may define once it runs is no reason to refuse the release', async () => {
-  const target = { missingKinds: async () => [{ ...middleware, provider: undefined, mayArrive: true }] }
-  await expect(applyRule(kindRule, on(target, facts))).resolves.toBeUndefined()
+  const cluster = { missingKinds: async () => [{ ...middleware, provider: undefined, mayArrive: true }] }
+  await expect(applyRule(kindRule, on(cluster, facts))).resolves.toBeUndefined()
 })
 
 const changes = {
@@ -57,13 +58,13 @@ const changes = {
 
 test('a release with missing permissions is refused, and only reported if nothing changes', async () => {
   const asked: unknown[] = []
-  const target = {
+  const cluster = {
     async missingPermissions(changes: readonly unknown[]) {
       asked.push(...changes)
       return ['delete services in shop']
     },
   }
-  await expect(applyRule(permissionRule, on(target, changes))).rejects.toMatchObject({
+  await expect(applyRule(permissionRule, on(cluster, changes))).rejects.toMatchObject({
     code: 'WINDLASS_PERMISSIONS_MISSING',
     message: expect.stringMatching(/delete services in shop\. The change was not started/),
   })
@@ -73,7 +74,7 @@ test('a release with missing permissions is refused, and only reported if nothin
     { id: 'v1/Namespace/shop', change: 'update' },
     { id: 'v1/Service/old', change: 'delete' },
   ])
-  const { warnings: reported } = await applyRules([permissionRule], on(target, changes), {
+  const { warnings: reported } = await applyRules([permissionRule], on(cluster, changes), {
     consents: noConsents,
     isDryRun: true,
   })

@@ -12,7 +12,7 @@ export const kindRule: ReleaseRule = {
   async riskOf({ plan, rendered, changeContext: { target, signal } }) {
     const applied = new Set(plan.operations.flatMap(({ kind, resource }) => (kind === 'apply' ? [resource] : [])))
     const planned = rendered.resources.filter(({ id }) => applied.has(id))
-    const missing = ((await target.missingKinds?.(planned, signal)) ?? []).filter(({ mayArrive }) => !mayArrive)
+    const missing = ((await target.cluster?.missingKinds(planned, signal)) ?? []).filter(({ mayArrive }) => !mayArrive)
     if (missing.length === 0) return undefined
     const needed = missing.map(({ apiVersion, kind, component }) => `${apiVersion} ${kind}, needed by ${component}`)
     const message = `The cluster does not support ${needed.join('; ')}.`
@@ -35,7 +35,7 @@ export const ingressClassRule: ReleaseRule = {
     for (const ingress of ingressesOf(rendered.resources)) {
       const former = running.filter(({ component }) => component === ingress.component).map(classOf)
       if (former.length === 0 || former.includes(classOf(ingress))) continue
-      const answer = await target.lacksClassOf?.(ingress.body, signal)
+      const answer = await target.cluster?.lacksClassOf(ingress.body, signal)
       if (answer?.state === 'unknown')
         warnings.push(`Windlass could not check that the new class of ${ingress.component} exists: ${answer.reason}.`)
       if (answer?.state !== 'yes') continue
@@ -66,7 +66,7 @@ export const gatewayRule: ReleaseRule = {
       const answers = parents.map(({ kind = 'Gateway', name, namespace = ownNamespace }) =>
         kind !== 'Gateway' || (namespace === ownNamespace && isInRelease(name))
           ? undefined
-          : target.lacksGateway?.({ name, namespace }, signal),
+          : target.cluster?.lacksGateway({ name, namespace }, signal),
       )
       // The gate of the ingress settles what is unknown here.
       if (!(await Promise.all(answers)).every((answer) => answer?.state === 'yes')) continue
@@ -104,7 +104,7 @@ export const permissionRule: ReleaseRule<Pick<ReleaseFacts, 'changeContext' | 'p
   warnsInDryRun: true,
   async riskOf(facts) {
     const missing =
-      (await facts.changeContext.target.missingPermissions?.(changesOf(facts), facts.changeContext.signal)) ?? []
+      (await facts.changeContext.target.cluster?.missingPermissions(changesOf(facts), facts.changeContext.signal)) ?? []
     if (missing.length === 0) return undefined
     const message = `You do not have the permissions for this release: ${missing.join('; ')}.`
 

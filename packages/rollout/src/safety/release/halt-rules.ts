@@ -87,9 +87,10 @@ export const upgradedProgramRule: StackRule = {
 }
 
 /** Refuses an upgrade whose program is missing or not executable, long before the chain halts. Throws `WINDLASS_NEW_PROGRAM`. */
-export function checkNewPrograms({ components }: Stack, target: Pick<Target, 'whyUpgradeCannotStart'>): void {
+export function checkNewPrograms({ components }: Stack, target: Pick<Target, 'machine'>): void {
   for (const [name, chain] of Object.entries(components)) {
-    const why = chain.kind === 'chain' ? (whyHaltsAgain(chain) ?? target.whyUpgradeCannotStart?.(chain)) : undefined
+    const why =
+      chain.kind === 'chain' ? (whyHaltsAgain(chain) ?? target.machine?.whyUpgradeCannotStart(chain)) : undefined
     if (why === undefined) continue
     throw new CodedError('WINDLASS_NEW_PROGRAM', `The new program of ${name} could not be started: ${why}.`, {
       hint: 'Nothing was changed. Install the program, or correct `upgrade.run`.',

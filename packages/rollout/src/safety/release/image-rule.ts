@@ -27,7 +27,7 @@ function missingImages({ changeContext: { target }, plan, observation }: Release
   const started = plan.operations.flatMap((one) => (one.kind === 'apply' && !one.hasRun ? one.resource : []))
   return plan.rendered.resources
     .filter(({ id }) => started.includes(id) && !stopped.includes(id))
-    .flatMap((resource) => target.missingImages?.(resource) ?? [])
+    .flatMap((resource) => target.machine?.missingImages(resource) ?? [])
 }
 
 function refusalOf(missing: readonly MissingImage[]): CodedError | undefined {

@@ -2,8 +2,9 @@ import { CodedError } from '@windlass/errors/coded-error'
 import { mayFail } from '@windlass/errors/may-fail'
 import { containsPlaceholder } from '@windlass/stack/placeholder'
 import { type Stack, stackSchema } from '@windlass/stack/stack'
-import type { FoundSecretKey, ReleaseQueries, SecretQuery } from '@windlass/target/release-queries'
+import type { FoundSecretKey, SecretQuery } from '@windlass/target/release-queries'
 import type { Rendered } from '@windlass/target/resource'
+import type { Target } from '@windlass/target/target'
 import { lastDeployed } from '../../records/history.ts'
 import type { Release } from '../../records/release.ts'
 import { type Consents, flagOf } from '../../store/consent.ts'
@@ -21,7 +22,7 @@ interface PlaceholderSearch {
   readonly rendered: Rendered
   /** The recent history, oldest first. */
   readonly releases: readonly Release[]
-  readonly target: ReleaseQueries
+  readonly target: Pick<Target, 'findSecretKeys'>
   readonly signal: AbortSignal
 }
 
@@ -46,7 +47,7 @@ export const placeholderWarnings: Rule<ChangeFacts> = {
     if (intent?.kind !== 'rollback' && !startsReplicas) return undefined
     const query = queryOf({ ...changeContext, rendered, releases })
     const deployed = startsReplicas ? { resources: rendered.resources, atMs: Number.POSITIVE_INFINITY } : query.deployed
-    const keys = await changeContext.target.findSecretKeys?.({ ...query, deployed }).catch(mayFail({ fallback: [] }))
+    const keys = await changeContext.target.findSecretKeys({ ...query, deployed }).catch(mayFail({ fallback: [] }))
     return { unverified: [], warnings: (keys ?? []).filter(counts).map(textOf) }
   },
 }
@@ -60,10 +61,10 @@ export async function checkStoresFirst(
 ): Promise<void> {
   const { changeContext, plan, consents, isDryRun } = facts
   const { target } = changeContext
-  if (!target.previewSecretKeys || isDryRun || plan.intent.kind === 'rollback' || consents.has('placeholders')) return
+  if (!target.cluster || isDryRun || plan.intent.kind === 'rollback' || consents.has('placeholders')) return
   const stack = stackSchema.safeParse(facts.description).data
   if (stack?.tier !== 'production') return
-  const { keys, unread } = await target.previewSecretKeys(queryOf({ ...facts, ...changeContext }))
+  const { keys, unread } = await target.cluster.previewSecretKeys(queryOf({ ...facts, ...changeContext }))
   const found = judged(keys, stack.tier)
   const refusal = refusalOf(found, stack)
   if (refusal) throw refusal
@@ -77,7 +78,7 @@ export async function findPlaceholders(
   tier: Stack['tier'],
   search: PlaceholderSearch,
 ): Promise<readonly Placeholder[]> {
-  return judged((await search.target.findSecretKeys?.(queryOf(search))) ?? [], tier)
+  return judged(await search.target.findSecretKeys(queryOf(search)), tier)
 }
 
 function queryOf({ rendered: { resources }, releases, signal }: PlaceholderSearch): SecretQuery {

@@ -78,7 +78,7 @@ export function refuseOtherChanges(plan: Plan, names: readonly string[]): void {
 
 /** Refuses an upgrade whose backup at the halt would fail. `remedy` says how to enable backups on this target. */
 export function requireWorkingBackups(target: Target, rendered: Rendered, remedy: string): void {
-  const fault = target.volumes?.backedUp(rendered).length ? target.whyNoBackups?.() : undefined
+  const fault = target.volumes?.backedUp(rendered).length ? target.machine?.whyNoBackups() : undefined
   if (fault) throw cannotPrepare(`the backup at the halt would fail: ${fault}`, `${remedy} Or pass --no-backup.`)
 }
 

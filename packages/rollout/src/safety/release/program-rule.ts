@@ -11,7 +11,7 @@ import type { Release } from '../../records/release.ts'
 import type { StackRule } from './release-facts.ts'
 
 interface ProgramFacts {
-  readonly target: Pick<Target, 'missingPrograms' | 'builds'>
+  readonly target: Pick<Target, 'programs' | 'builds'>
   readonly plan: Plan
   readonly stack: Stack
   readonly observation: Observation
@@ -58,13 +58,14 @@ function describe({ component, program, reason, suppliers }: SuppliedProgram): s
 
 function missingPrograms(facts: ProgramFacts): readonly SuppliedProgram[] {
   const { target, plan, stack } = facts
-  if (target.missingPrograms === undefined) return []
+  const { programs } = target
+  if (programs === undefined) return []
   const { resources } = plan.rendered
   const builds = target.builds?.missing(resources).map(({ component }) => component) ?? []
   const started = resources.filter((resource) => isStarted(resource, facts))
   const jobs = started.filter(({ component }) => stack.components[component]?.kind === 'job')
   return started.flatMap((resource) =>
-    (target.missingPrograms?.(resource) ?? []).flatMap((missing) => {
+    programs.missingPrograms(resource).flatMap((missing) => {
       const before = resourcesBefore(plan, resource)
       const earlierJobs = jobs.filter(({ id }) => before.has(id)).map((job) => job.component)
       return withSuppliers(missing, stack, { builds, earlierJobs }) ?? []

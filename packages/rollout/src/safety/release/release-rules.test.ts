@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { extendTarget } from '../../../testing/extend-target.ts'
 import { quorumRelease, stackOf } from '../../../testing/simulated-release.ts'
 import { simulate } from '../../../testing/simulation.ts'
 import { verifyRelease } from '../../intent/release/verify-release.ts'
@@ -7,7 +8,7 @@ import { writeRoles } from '../../records/roles.ts'
 
 const { signal } = new AbortController()
 const [first, second] = [quorumRelease({}), quorumRelease({ version: 2 })]
-const withoutRights = { missingPermissions: async () => ['delete pods'] }
+const withoutRights = { cluster: { missingPermissions: async () => ['delete pods'] } }
 
 test('a rollback is exempt from a rule that refuses the same release as a deploy', async () => {
   const { deploy } = simulate()
@@ -37,7 +38,7 @@ test("the watcher's upgrade passes the rules of stacks, and needs no more than i
   await writeRoles(target, { version: 1, atMs: 1, active: 'us' }, signal)
   await expect(upgrade()).rejects.toMatchObject({ code: 'WINDLASS_OTHER_ACTIVE' })
   await writeRoles(target, { version: 1, atMs: 2, active: 'eu' }, signal)
-  Object.assign(target, withoutRights)
+  extendTarget(target, withoutRights)
   expect(await upgrade()).toMatchObject({ state: 'deployed' })
 })
 
@@ -48,7 +49,7 @@ test.each([
   const { deploy, target, clock, world } = simulate()
   await deploy(first)
   await deploy({ resources: [], workloads: [] }, { until: 'applied' })
-  const changeContext = { target: Object.assign(target, queries), clock, signal, emit() {}, holder: 'a test' }
+  const changeContext = { target: extendTarget(target, queries), clock, signal, emit() {}, holder: 'a test' }
   expect(await verifyRelease(changeContext)).toMatchObject({ release: { status: 'deployed' } })
   expect(world.observe().resources).toHaveLength(left)
 })

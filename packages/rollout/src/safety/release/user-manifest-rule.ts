@@ -31,7 +31,7 @@ export const userManifestRule: StackRule = {
         stack.rules?.[rule] === undefined &&
         added.some(({ resource }) => hasKindName(resource, kindOfRule[rule])),
     )
-    const pods = imposed.length === 0 ? [] : ((await target.podsOfOthers?.(signal)) ?? [])
+    const pods = imposed.length === 0 ? [] : ((await target.otherPods?.podsOfOthers(signal)) ?? [])
     if (pods.length === 0) return undefined
     const more = pods.length > shownPods ? ` and ${pods.length - shownPods} more` : ''
     const message = `The release would impose its rules (${imposed.join(', ')}) on pods that already run here: ${pods.slice(0, shownPods).join(', ')}${more}.`

@@ -117,7 +117,6 @@ export class DataContinuity {
   /** Deletes the record of a resource, if it has one. One listing serves all resources of the plan. */
   async #forget(id: string): Promise<void> {
     const { target, signal } = this.#run
-    if (target.databaseIdentity === undefined) return
     this.#recordNames ??= target.records.list({ prefix: record.nameOf(), signal })
     if ((await this.#recordNames).includes(record.nameOf(keyOf({ id })))) await this.#write({ id }, undefined)
   }
@@ -141,7 +140,7 @@ export class DataContinuity {
     const earlierCount = before.resources.find((one) => one.id === id)?.replicas.length || 1
     const replicas = resources.find((one) => one.id === id)?.replicas.filter(serves) ?? []
     const answers = replicas.slice(0, earlierCount).map(async ({ name, ordinal }) => {
-      const identity = await target.databaseIdentity?.({ id, name, signal }).catch(mayFail())
+      const identity = await target.databaseIdentity({ id, name, signal }).catch(mayFail())
       return { name, ordinal, identity }
     })
     return Promise.all(answers)
@@ -203,8 +202,7 @@ const keyOf = ({ id }: Pick<Resource, 'id'>) => digestOf(id).slice(0, 12)
 
 /** Lists the workloads of a plan that have data, before it or after it, and that may be a PostgreSQL. */
 function possibleDatabases(run: VerifiedRun): readonly Resource[] {
-  const { target, plan, previous } = run
-  if (target.databaseIdentity === undefined) return []
+  const { plan, previous } = run
   const { operations } = plan
   const { rendered, description } =
     run.stage === 'removal' && previous ? previous : { rendered: plan.rendered, description: descriptionOf(run) }

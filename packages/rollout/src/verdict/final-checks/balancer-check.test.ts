@@ -34,7 +34,11 @@ async function resultOfSilence({ policies, formerPolicies = [], serviceField = '
   let response: object = { kind: 'answer' }
   const run = {
     ...deployOptions({ target, clock, rendered }),
-    target: { ...target, loadBalancerHost: async () => '192.0.2.1', callRoute: async () => response },
+    target: {
+      ...target,
+      services: { ...target.services, loadBalancerHost: async () => '192.0.2.1' },
+      routes: { callRoute: async () => response },
+    },
     stage: 'release',
     plan: { rendered, operations },
     description: { components: {}, checkedWorkloads: [{ name: 'shop', checks }] },

@@ -76,7 +76,7 @@ async function awaitResponse(run: VerifiedRun, balancer: CheckedService): Promis
   for (let round = 0; ; round++) {
     const failure = await whyBalancerFails(run, balancer)
     if (failure === undefined) return { state: 'passed', name }
-    const backend = await target.serviceBackend?.(balancer.name, balancer.port).backendState?.(signal)
+    const backend = await target.services?.serviceBackend(balancer.name, balancer.port)?.backendState?.(signal)
     if (backend?.kind === 'scaled-to-zero') return { state: 'not-applicable', name }
     const detail = `${name} no longer responds: ${failure}`
     if (clock.nowMs() >= endMs) return resultOfLoss(run, balancer, detail)

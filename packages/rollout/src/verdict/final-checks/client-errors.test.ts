@@ -57,7 +57,7 @@ test.each<[string, AnyOperation]>([
   const clientResponses = async () => responses.filter(({ atMs }) => atMs <= clock.nowMs())
   const run = {
     ...deployOptions({ target, clock, rendered }),
-    target: { ...target, clientResponses },
+    target: { ...target, routes: { clientResponses } },
     stage: 'release',
     plan: { rendered, operations: [operation], warnings: [] },
     description,

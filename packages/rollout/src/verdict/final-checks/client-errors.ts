@@ -28,7 +28,7 @@ const comparedMs = 15 * 60_000
 export const clientsGetNoMoreErrors: FinalCheck = {
   subject: 'the responses to real clients',
   appliesTo: (run) =>
-    run.target.clientResponses !== undefined &&
+    run.target.routes?.clientResponses !== undefined &&
     (run.stage === 'release' || run.stage === 'action') &&
     hasIngress(run.plan.rendered) &&
     reachOf(run).changesService,

@@ -1,6 +1,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import type { ClientResponse } from '@windlass/target/ingress-route'
 import { expect, onTestFinished, test, vi } from 'vitest'
+import { extendTarget } from '../../../testing/extend-target.ts'
 import { simulatedSite } from '../../../testing/simulated-site.ts'
 import { finalChecks } from './final-checks.ts'
 
@@ -42,7 +43,7 @@ async function deployWithFaults(
       observeMs: 2_000,
     },
   )
-  Object.assign(target, { clientResponses: async () => [] })
+  extendTarget(target, { routes: { clientResponses: async () => [] } })
   const intercept = <Owner extends object>(owner: Owner, methods: readonly string[]): Owner => {
     for (const method of methods) {
       const original = Object(owner)[method].bind(owner)
@@ -59,7 +60,8 @@ async function deployWithFaults(
     }
     return owner
   }
-  intercept(target, ['observe', 'ingressRoutes', 'callRoute', 'probeReplica', 'clientResponses'])
+  intercept(target, ['observe', 'probeReplica'])
+  intercept(Object(target).routes, ['ingressRoutes', 'callRoute', 'clientResponses'])
   intercept(target.records, ['read', 'list'])
   return { outcome: Object(await deploy(2)).verdict.outcome, reads }
 }
@@ -91,9 +93,9 @@ test('no failed read of a final check ends as verified, unless it was repeated w
   }
 })
 
-test.each(['ingressRoutes', 'callRoute', 'probeReplica'])('a target without %s verifies nothing', async (method) => {
+test('a target without routes verifies nothing', async () => {
   const { deploy, target } = await simulatedSite(() => 200)
-  Object.assign(target, { [method]: undefined })
+  Object.assign(target, { routes: undefined })
   expect(await deploy(2)).toMatchObject({ verdict: { outcome: 'not-verified' } })
 })
 
@@ -118,7 +120,7 @@ test.each<[string, Counts, Counts, string]>([
     const outage = responsesOf({ 502: 200 }, startedMs + 1)
     return [...responsesOf(before, startedMs), ...(isFirst ? [] : [...outage, ...responsesOf(after, clock.nowMs())])]
   }
-  Object.assign(target, { clientResponses })
+  extendTarget(target, { routes: { clientResponses } })
   const shares = expect.stringContaining('clients of web got 5xx in 20 % of 100 responses, and in 0 % of 300 before')
   const unverified = outcome === 'verified' ? [] : [{ kind: 'client-errors', what: shares }]
   const next = outcome === 'verified' ? [] : [{ command: { name: 'rollback', arguments: ['1'] } }]

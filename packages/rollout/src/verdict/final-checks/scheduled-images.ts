@@ -23,8 +23,8 @@ function changedCronJobs(run: VerifiedRun): readonly Resource[] {
 async function checkImage({ target, clock, signal }: VerifiedRun, cronJob: Resource): Promise<CheckResult> {
   const { id: resource, component } = cronJob
   const name = `the image of ${component}`
-  if (target.missingImageOf === undefined) return couldNotCheck(name, 'this target cannot pull it')
-  const image = await target.missingImageOf(cronJob, signal)
+  if (target.cluster === undefined) return couldNotCheck(name, 'this target cannot pull it')
+  const image = await target.cluster.missingImageOf(cronJob, signal)
   // This is no pass: only a run shows that the job works, and a note of the verdict says that it has had none.
   if (image === undefined) return { state: 'not-applicable', name }
   const detail = `the image ${image} is not in its registry, so no scheduled run of ${component} could start`

@@ -89,7 +89,7 @@ export const rollbackIsComplete: FinalCheck = {
       ? settingsOfFailedRelease(plan, { before, after, sinceMs: release.createdAtMs })
       : []),
     // Only on one machine do replicas read files that their release does not hold.
-    ...((await target.unverifiedFiles?.({ rollbackSinceMs: release?.createdAtMs })) ?? []),
+    ...((await target.machine?.unverifiedFiles({ rollbackSinceMs: release?.createdAtMs })) ?? []),
   ]),
 }
 

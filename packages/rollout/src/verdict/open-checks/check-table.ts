@@ -58,7 +58,7 @@ export const checkTable: Readonly<Record<UnverifiedKind, CheckRow>> = {
     subject: 'component',
     meaning: 'A replica may see files that differ from its release, such as a changed secret file',
     next: 'repair what the message names, and run its command',
-    find: ({ target }) => target.unverifiedFiles?.({}),
+    find: ({ target }) => target.machine?.unverifiedFiles({}),
   },
   crashing: {
     lifetime: 'state',
@@ -105,7 +105,7 @@ export const checkTable: Readonly<Record<UnverifiedKind, CheckRow>> = {
     incidentCause: 'The data was deleted or replaced after the job had run.',
     isCheckableByHand: true,
     async forget({ target }, checks) {
-      for (const { subject } of checks) if (subject) target.forgetLostSetups?.(subject)
+      for (const { subject } of checks) if (subject) target.jobRuns?.forgetLostSetups(subject)
     },
   },
   'outside-change': {

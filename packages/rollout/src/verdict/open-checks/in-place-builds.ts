@@ -33,7 +33,7 @@ interface ServiceHistory {
 export async function unverifiedBuilds(context: Context, rendered: Rendered): Promise<readonly Unverified[]> {
   const { target, signal } = context
   const inPlace = rendered.resources.filter((one) => runsInPlace(one) && !isJobWorkload(rendered, one.id))
-  if (target.inPlaceChanges === undefined || inPlace.length === 0) return []
+  if (target.machine === undefined || inPlace.length === 0) return []
   const { releases } = await readHistory({ records: target.records, signal })
   const changes = await changesIn(context, releases)
   const found: Unverified[] = []
@@ -77,7 +77,7 @@ async function leftJobFiles(
   if (origin === undefined) return []
   const rollbacks = changes.slice(changes.indexOf(origin) + 1).filter(({ kind }) => kind === 'rollback')
   if (!rollbacks.some((change) => skipsJob(change) || operationOn(change, service))) return []
-  return (await target.inPlaceChanges?.(service, origin.endedAtMs))?.jobFiles ?? []
+  return (await target.machine?.inPlaceChanges(service, origin.endedAtMs))?.jobFiles ?? []
 }
 
 /** Lists the files of a rolled-back run of a job that a later deploy has taken from the disk again. */
@@ -91,7 +91,7 @@ async function returnedJobFiles(
     ?.rendered?.resources.find(({ id }) => id === service.id)
   if (restored === undefined || restored.digest === service.digest) return []
   const origin = originOf(restored, builds, untilRollback)
-  return (origin && (await target.inPlaceChanges?.(restored, origin.endedAtMs))?.jobFiles) ?? []
+  return (origin && (await target.machine?.inPlaceChanges(restored, origin.endedAtMs))?.jobFiles) ?? []
 }
 
 function skipsJob({ operations }: Change): boolean {
@@ -118,7 +118,7 @@ async function whyOutputMayDiffer(
   })
   const isRolledBack = later.some((change) => change.kind === 'rollback' && operationOn(change, service))
   if (rerun.length === 0 && !isRolledBack) return undefined
-  const { hasEdits = false, outputs = [] } = (await target.inPlaceChanges?.(service, origin.endedAtMs)) ?? {}
+  const { hasEdits = false, outputs = [] } = (await target.machine?.inPlaceChanges(service, origin.endedAtMs)) ?? {}
   // A job with `files` has built the stored version of those.
   const untracked = rerun.find(({ body }) => processBody(body).files === undefined)
   if (rerun.length > 0 && untracked === undefined) return undefined

@@ -131,14 +131,14 @@ export async function passesProbes(check: Unverified, now: CheckContext): Promis
 /** Whether backups work now, or the subject no longer has any. */
 export function canBackUp({ subject }: Unverified, { target, release }: CheckContext): boolean {
   const backedUp = target.volumes?.backedUp(release.rendered) ?? []
-  return !backedUp.some(({ component }) => component === (subject ?? component)) || !target.whyNoBackups?.()
+  return !backedUp.some(({ component }) => component === (subject ?? component)) || !target.machine?.whyNoBackups()
 }
 
 /** Whether the user has accepted the files that a rollback left, or has put the earlier ones back. */
 export async function areFilesSettled(check: Unverified, now: CheckContext): Promise<boolean> {
   if (isJudgedAgain(check, now)) return true
   if (now.isQuick) return false
-  const left = (await now.target.unverifiedFiles?.({ rollbackSinceMs: openedAtMs(check, now) })) ?? []
+  const left = (await now.target.machine?.unverifiedFiles({ rollbackSinceMs: openedAtMs(check, now) })) ?? []
   return !left.some(({ kind, subject }) => kind === check.kind && subject === check.subject)
 }
 

@@ -35,7 +35,7 @@ export class KilledReplicas implements Disposable {
   }
 
   async #watch(target: Target): Promise<void> {
-    for await (const name of target.watchKills?.(this.#ended.signal) ?? []) this.#names.add(name)
+    for await (const name of target.endingPods?.watchKills(this.#ended.signal) ?? []) this.#names.add(name)
   }
 
   [Symbol.dispose](): void {

@@ -43,7 +43,7 @@ export async function serviceProbe(
 ): Promise<readonly Unverified[]> {
   if (!isKind(resource, 'Service')) return []
   const name = nameInId(resource)
-  const answer = await probeTwice(context, () => context.target.probeService?.(name, context.signal))
+  const answer = await probeTwice(context, () => context.target.services?.probeService(name, context.signal))
   if (answer.state === 'pass') return []
   const what = `Service ${name} was not seen to reach its pods: ${answer.detail}`
   return [{ what, command: 'windlass verify', kind: 'service', subject, resource }]
@@ -55,7 +55,7 @@ async function lastProbe(
   name: string,
 ): Promise<Unverified[]> {
   const { target, signal } = context
-  const answer = await probeTwice(context, () => target.probeReplica?.({ id, name, signal }))
+  const answer = await probeTwice(context, () => target.probeReplica({ id, name, signal }))
   if (answer.state === 'pass') return []
   const finding =
     answer.state === 'fail' ? 'still counts as ready, but fails its probe' : 'was not seen to pass its probe'

@@ -12,7 +12,7 @@ const recentResponses = 50
 
 /** Reads the responses to real clients, without a 503: that may be a maintenance page, or the limit of an overloaded application. */
 export async function responsesSince({ target, signal }: Context, fromMs: number): Promise<readonly ClientResponse[]> {
-  const responses = (await target.clientResponses?.(signal)) ?? []
+  const responses = (await target.routes?.clientResponses?.(signal)) ?? []
   return responses.filter(({ atMs, status }) => atMs >= fromMs && status !== 503)
 }
 

@@ -1,6 +1,7 @@
 import type { IngressRoute, RouteReply } from '@windlass/target/ingress-route'
 import type { Observation } from '@windlass/target/observation'
 import { expect, test } from 'vitest'
+import { extendTarget } from '../../../testing/extend-target.ts'
 import { goodBody } from '../../../testing/simulated-body.ts'
 import { chainRelease, stackOf } from '../../../testing/simulated-release.ts'
 import { simulate } from '../../../testing/simulation.ts'
@@ -47,7 +48,7 @@ async function behindTheIngress(replyOf: (version: number) => RouteReply, differ
     const app = (await target.observe({ signal })).resources.find(({ component }) => component === 'app')
     return replyOf(releaseOf(1).resources.some(({ digest }) => digest === app?.digest) ? 1 : 2)
   }
-  Object.assign(target, { ingressRoutes: async () => [route], callRoute })
+  extendTarget(target, { routes: { ingressRoutes: async () => [route], callRoute } })
   return {
     first: await deploy(releaseOf(1)),
     upgrade: (ingressDigest?: string) => deploy(releaseOf(2, ingressDigest)),
@@ -305,15 +306,17 @@ async function beforeDroppingTls(
   const site = await behindTheIngress(() => answer(200), differences)
   const { target, clock, route } = site
   let droppedAtMs = Number.POSITIVE_INFINITY
-  Object.assign(target, {
-    async ingressRoutes({ resources }: Observation) {
-      const isSecure = resources.find(({ id }) => id === ingress)?.digest === 'entry'
-      droppedAtMs = isSecure ? Number.POSITIVE_INFINITY : Math.min(droppedAtMs, clock.nowMs())
-      return [{ ...route, isSecure }]
-    },
-    async callRoute({ isSecure }: IngressRoute) {
-      if (!isSecure) return plain
-      return clock.nowMs() - droppedAtMs < 5_000 ? answer(200) : secure
+  extendTarget(target, {
+    routes: {
+      async ingressRoutes({ resources }: Observation) {
+        const isSecure = resources.find(({ id }) => id === ingress)?.digest === 'entry'
+        droppedAtMs = isSecure ? Number.POSITIVE_INFINITY : Math.min(droppedAtMs, clock.nowMs())
+        return [{ ...route, isSecure }]
+      },
+      async callRoute({ isSecure }: IngressRoute) {
+        if (!isSecure) return plain
+        return clock.nowMs() - droppedAtMs < 5_000 ? answer(200) : secure
+      },
     },
   })
   return site
@@ -422,7 +425,9 @@ test.each([
     const { upgrade, target, route } = await behindTheIngress(() => answer(200), { isAdopted: true, isSecure: false })
     Object.assign(route, { mayShareTls: true })
     let secure = answer(status)
-    Object.assign(target, { callRoute: async ({ isSecure }: IngressRoute) => (isSecure ? secure : answer(200)) })
+    extendTarget(target, {
+      routes: { callRoute: async ({ isSecure }: IngressRoute) => (isSecure ? secure : answer(200)) },
+    })
     expect(await upgrade()).toMatchObject({ verdict: { outcome: 'verified' } })
     secure = answer(502)
     expect(await upgrade('stray error')).toMatchObject({ verdict: { outcome: 'verified' } })
@@ -447,12 +452,14 @@ test('a release that repairs a certificate waits until the controller has loaded
   const { upgrade, target, clock } = await behindTheIngress(() => noCertificate, { certificateSecret: 'tls' })
   let loadedAtMs = Number.POSITIVE_INFINITY
   const { apply } = target
-  Object.assign(target, {
+  extendTarget(target, {
+    routes: {
+      callRoute: async () => (clock.nowMs() < loadedAtMs ? noCertificate : answer(200)),
+    },
     apply(request: Parameters<typeof apply>[0]) {
       if (request.resource.digest === 'repaired') loadedAtMs = clock.nowMs() + 8_000
       return apply.call(target, request)
     },
-    callRoute: async () => (clock.nowMs() < loadedAtMs ? noCertificate : answer(200)),
   })
   await upgrade()
   expect(await upgrade('repaired')).toMatchObject({ verdict: { outcome: 'verified' } })

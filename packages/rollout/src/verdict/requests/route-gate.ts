@@ -77,7 +77,7 @@ function hasRequests(run: VerifiedRun): boolean {
 }
 
 function mayDropIngress({ target, stage, plan, before }: VerifiedRun): boolean {
-  if (stage !== 'release' || target.ingressRoutes === undefined) return false
+  if (stage !== 'release' || target.routes === undefined) return false
   const stays = (component: string) => plan.rendered.resources.some((one) => one.component === component)
   return before.resources.some(({ id, component }) => isRouteObject(id) || !stays(component))
 }
@@ -154,7 +154,7 @@ class RouteGate implements StartedCheck {
     const { target, plan, before } = this.#run
     this.#planEnded.abort()
     if (!hasGates(this.#run)) return [{ state: 'not-applicable' }]
-    if (hasIngress(plan.rendered) && !(target.ingressRoutes && target.callRoute))
+    if (hasIngress(plan.rendered) && !target.routes)
       return [couldNotCheck(routesWork.subject, 'this target cannot send requests through its ingress')]
     const courses = await this.#settle()
     this.#courses = courses

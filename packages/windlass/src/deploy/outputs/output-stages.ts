@@ -88,7 +88,7 @@ export class OutputStages {
       announce(plan)
       const { open, users } = this.#openJobs(plan)
       if (open.length === 0) return
-      if (!this.#hasRunJobs && target.missingPrograms) {
+      if (!this.#hasRunJobs && target.programs) {
         const observation = await target.observe({ isQuick: true, signal: context.interruption.drain })
         refuseMissingPrograms({ target, plan, stack, observation, releases: this.#earlier.releases })
       }

@@ -71,6 +71,6 @@ export function settleOutputs(target: Target, result: DeployResult, jobs: readon
   for (const { component, resource } of release.rendered.workloads) {
     const values = outputs?.[component]
     if (values && jobs.includes(component) && !lost.some(({ subject }) => subject === component))
-      target.restoreOutputs?.(resource, values)
+      target.jobRuns?.restoreOutputs(resource, values)
   }
 }

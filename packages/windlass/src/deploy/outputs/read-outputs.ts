@@ -34,7 +34,7 @@ export async function withWrittenOutputs(
     const job = stack.components[name]
     const component = nameIn(released, stack, name) ?? name
     const resource = latest?.rendered.workloads.find((workload) => workload.component === component)?.resource
-    const text = resource && (await target.readOutputs?.({ component, resource, signal }))
+    const text = resource && (await target.readOutputs({ component, resource, signal }))
     // If the pod is gone, the last run may be a restart, which no release knows.
     const lastRun = runs.findLast((run) => run.resource === resource)
     const parsed = parseOutputs(text ?? lastRun?.text, outputNamesOf(job))

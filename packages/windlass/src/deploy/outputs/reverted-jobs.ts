@@ -23,13 +23,13 @@ export async function findRevertedJobs(plan: Plan, search: RevertSearch): Promis
   const { target, signal, releases: known } = search
   const { resources: desired, workloads } = plan.rendered
   const replaced = (plan.replacedOutputs ?? []).filter((job) => job.canKeep && runsJob(plan, job.component, known))
-  if (replaced.length === 0 || target.rerunCauses === undefined) return []
+  if (replaced.length === 0 || target.jobRuns === undefined) return []
   const { releases } = await readHistory({ records: target.records, signal, known })
   const reverted: string[] = []
   for (const { component, resource } of workloads) {
     if (!replaced.some((job) => job.component === component)) continue
     const previous = servingRelease(component, resource, { ...search, releases })?.rendered.resources
-    const causes = previous && (await target.rerunCauses(resource, { previous, desired }))
+    const causes = previous && (await target.jobRuns.rerunCauses(resource, { previous, desired }))
     if (causes?.files.length === 0 && causes.settings.length === 0) reverted.push(component)
   }
   return reverted

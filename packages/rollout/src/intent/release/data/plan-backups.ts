@@ -156,7 +156,7 @@ async function withoutCompletedJobs(facts: Facts, last: Release): Promise<readon
   for (const { id, digest } of versions.desired) {
     const isSame = versions.previous.some((one) => one.id === id && one.digest === digest)
     const returns = isSame && !plan.rerunJobs?.includes(id) && !observation.resources.some((one) => one.id === id)
-    if (returns && (await changeContext.target.rerunCauses?.(id, versions))) completed.push(id)
+    if (returns && (await changeContext.target.jobRuns?.rerunCauses(id, versions))) completed.push(id)
   }
   return plan.operations.filter(({ resource }) => !completed.includes(resource))
 }
