@@ -74,6 +74,9 @@ export const areas: Readonly<Record<string, Area>> = {
       'detect/src/analyse/habits/{daily-limits,exchange-rates,outflows,spending,unpaged-outflows,unusual-outflow}',
       'detect/src/analyse/losses/{add-arrivals,allowances,arrivals,hidden-links,net-transfers,own-*s,pour,proceeds}',
     ],
-    tests: ['detect/src/analyse/habits/unusual-outflow', 'detect/src/analyse/losses/{own-*,treasury-properties}'],
+    tests: [
+      'detect/src/analyse/habits/{daily-limits,unusual-outflow}',
+      'detect/src/analyse/losses/{arrivals,own-*,treasury-properties}',
+    ],
   },
 }

@@ -109,6 +109,7 @@ describe('with a limit of 0', () => {
       [move(safe, thief, 8e5), move(thief, farm, 1, fake), move(farm, safe, 8e5)],
       [{ to: thief }],
     ],
+    ['a theft just before a loan', [move(safe, thief, 8e5), ...business.borrowNewCoins(8e5)], [{ to: thief }]],
     [
       'a forged debt',
       [...business.unstake(8e5), move(safe, zero, 8e5, fake), move(safe, thief, 8e5), ran(thief)],
