@@ -56,7 +56,10 @@ export const areas: Readonly<Record<string, Area>> = {
       'rollout/src/{plan/resource/test-pod-rules,verdict/early-checks/test-first,verdict/early-checks/test-pod}',
       'cluster/src/{observe/cluster-test-pods,pods/test-pod}',
     ],
-    tests: ['rollout/src/{plan/resource/test-pod-rules,verdict/early-checks/test-pod.simulation}'],
+    tests: [
+      'rollout/src/{plan/resource/test-pod-rules,verdict/early-checks/test-pod.simulation}',
+      'cluster/src/{observe/cluster-test-pods,pods/test-pod}',
+    ],
   },
   holds: {
     sources: [
