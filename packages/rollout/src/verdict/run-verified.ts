@@ -116,7 +116,7 @@ function isProvenByClients(run: VerifiedRun, name: string): boolean {
   return isRouted && !components[name]?.signs
 }
 
-/** Records the failures among these results, and decides on each. */
+/** Records the failures among these results, and decides on each. That only ends the run: `releaseInOrder` starts a rollback. */
 async function decideOnEach(run: VerifiedRun, results: readonly CheckResult[]) {
   const checks = failedChecksAmong(results)
   if (checks.length > 0) await run.facts?.recordFailedChecks(checks)
