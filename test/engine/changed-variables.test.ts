@@ -1,7 +1,7 @@
 import { renderStack } from '@windlass/render/render-stack'
 import { describe, expect, test } from 'vitest'
 import { stackOf } from '../../packages/render/src/kubernetes/testing/stack-of.ts'
-import { changesOnlyVariables } from '../../packages/rollout/src/plan/data/changed-variables.ts'
+import { changesOnlyVariables } from '../../packages/rollout/src/verdict/decision/undo-risks.ts'
 
 const secretOf = (value: string) => ({ from: 'literal', value, test: true })
 

@@ -1,11 +1,13 @@
 import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
 import { isCodedError } from '@windlass/errors/coded-error'
+import { type Handover, handoverPaths, handoverWaitMs } from '@windlass/interfaces/block-removal'
 import { rulesAt } from '@windlass/interfaces/consensus-rules'
-import { type NodeStatus, nodeDetailsHeader, nodeStatusPath } from '@windlass/interfaces/node-status'
+import { type NodeStatus, nodeDetailsHeader, nodeSnapshotPath, nodeStatusPath } from '@windlass/interfaces/node-status'
 import { version } from '@windlass/interfaces/version'
 import { isLoopback } from '@windlass/service/allowed-callers'
 import { addHealthRoutes, addMetricsRoute } from '@windlass/service/health-routes'
-import { createHttpServer, type HttpAddress } from '@windlass/service/http-server'
+import { createHttpServer, type HttpAddress, type HttpServer } from '@windlass/service/http-server'
 import type { Logger } from '@windlass/service/logger'
 import { createMetrics } from '@windlass/service/metrics'
 import { bytesToHex } from './crypto/bytes-to-hex.ts'
@@ -19,15 +21,13 @@ import {
   openCheckpoints,
   readAtScrape,
 } from './node/feed-metrics.ts'
-import { startMining } from './node/mining.ts'
+import { type Mining, startMining } from './node/mining.ts'
 import { createNodeHealth, lastRefusalOf } from './node/node-health.ts'
 import { genesisTextOf, openNodeLedger } from './node/node-ledger.ts'
 import type { ProgramSettings } from './node/program-settings.ts'
 import { createProductionReader } from './node/recent-blocks.ts'
-import { openRemovedData } from './node/removed-data.ts'
-import { addHandoverRoutes, type HandoverParts } from './node/serve-handover.ts'
+import { openRemovedData, type RemovedData } from './node/removed-data.ts'
 import { serveJsonRpc } from './node/serve-json-rpc.ts'
-import { addSnapshotRoute } from './node/serve-snapshot.ts'
 import { openPoolJournal } from './pool/journal.ts'
 import { TransactionPool } from './pool/transaction-pool.ts'
 import { nodeMetrics } from './schemas/node-metrics.ts'
@@ -253,4 +253,77 @@ async function describeNode(options: {
     rules: rulesAt(rules, Number(head.header.number) + 1),
     upgradeHeights: rules.upgrades.map(({ height }) => height),
   }
+}
+
+interface HandoverParts {
+  readonly ledger: Ledger
+  readonly network: Network
+  readonly mining: Mining
+  readonly awaited: RemovedData['awaited']
+}
+
+/** A node that is not stopped within this time produces blocks again, so that a killed command halts no chain. */
+const pauseMs = 30_000
+const pollMs = 200
+
+/** Serves the routes with which a resync makes sure that it loses no block. `parts` returns `undefined` until the node has started. */
+function addHandoverRoutes({ app }: HttpServer, parts: () => HandoverParts | undefined): void {
+  const route = (path: string, answer: (node: HandoverParts) => Promise<Handover>) =>
+    app.post(path, async ({ headers, socket }, reply) => {
+      // No web page can send this header, and only those who may operate the node reach its loopback address.
+      if (!(nodeDetailsHeader in headers) || !isLoopback(socket.remoteAddress ?? '')) return reply.code(403).send()
+      const node = parts()
+      return node === undefined ? reply.code(503).send() : answer(node)
+    })
+  route(handoverPaths.check, awaitPeerWithHead)
+  route(handoverPaths.pause, async (node) => {
+    await node.mining.pause(handoverWaitMs + pauseMs)
+    const handover = await awaitPeerWithHead(node)
+    if (handover.heldHeight < handover.height) node.mining.resume()
+    return handover
+  })
+  route(handoverPaths.giveUp, async (node) => {
+    await node.awaited.giveUp()
+    return awaitPeerWithHead(node)
+  })
+}
+
+/** Waits briefly until a peer has the present head, or a later one. */
+async function awaitPeerWithHead({ ledger, network, awaited }: HandoverParts): Promise<Handover> {
+  const expired = AbortSignal.timeout(handoverWaitMs)
+  const first = ledger.head.header.number
+  const wait = () => ({ awaitedHeight: awaited.height, hasVanished: awaited.hasVanished || undefined })
+  let held = 0n
+  while (!expired.aborted) {
+    const found = await network.highestHeldHeight(expired)
+    if (found >= first) return { height: Number(found), heldHeight: Number(found), ...wait() }
+    if (found > held) held = found
+    await delay(pollMs)
+  }
+  return { height: Number(ledger.head.header.number), heldHeight: Number(held), ...wait() }
+}
+
+/** Maximum number of snapshots sent at a time. While one is sent, the node does not prune states. */
+const maxReaders = 4
+/** A client that reads nothing for this long is disconnected. */
+const idleTimeoutMs = 60_000
+
+/** Serves a snapshot of the chain at {@link nodeSnapshotPath}. */
+export function addSnapshotRoute(
+  server: HttpServer,
+  /** Starts a snapshot; returns `undefined` until the ledger is open. */
+  snapshot: () => AsyncGenerator<Uint8Array> | undefined,
+  pauseMs = idleTimeoutMs,
+): void {
+  let readers = 0
+  server.app.get(nodeSnapshotPath, async (_request, reply) => {
+    const stream = readers < maxReaders ? snapshot() : undefined
+    if (stream === undefined) return reply.code(503).header('retry-after', '60').send()
+    readers++
+    reply.raw.once('close', () => {
+      readers--
+    })
+    reply.raw.setTimeout(pauseMs, () => reply.raw.destroy())
+    return reply.type('application/octet-stream').send(ReadableStream.from(stream))
+  })
 }

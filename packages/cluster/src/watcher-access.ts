@@ -5,17 +5,17 @@ import { request as httpsRequest } from 'node:https'
 import { json } from 'node:stream/consumers'
 import { lastVoteVolume } from '@windlass/data/vote'
 import { CodedError } from '@windlass/errors/coded-error'
+import { clientLabel } from '@windlass/interfaces/watcher-config'
 import type { Resource } from '@windlass/target/resource'
 import type { IStatefulSet } from 'kubernetes-models/apps/v1'
 import type { IPod } from 'kubernetes-models/v1'
 import { type ApiReply, type ApiRequest, type Connection, openConnection } from './api/connection.ts'
-import { listObjects } from './api/live/collection.ts'
+import { listObjects, patchObject } from './api/live/collection.ts'
 import { type Live, timeMs } from './api/live/live-object.ts'
 import type { NamespaceScope } from './api/ownership.ts'
 import { findBackupCronJob } from './backups/backup-cron-job.ts'
 import { createClusterTarget } from './cluster-target.ts'
 import { podsPath } from './pods/component-pods.ts'
-import { withdrawPod } from './pods/withdraw-pod.ts'
 
 type VolumeUsage = 'none' | 'verified' | 'unverified'
 
@@ -121,4 +121,21 @@ function withVolumeSize(resource: Resource, bytes: number): Resource {
   for (const claim of body.spec?.volumeClaimTemplates ?? [])
     if (claim.metadata?.name !== lastVoteVolume) claim.spec = { ...claim.spec, resources }
   return { ...resource, body }
+}
+
+const prefix = 'withdrawn-'
+
+/** Takes a pod out of the Services that clients use, or puts it back. It keeps running, and its successor is in them. */
+async function withdrawPod(
+  scope: NamespaceScope,
+  name: string,
+  isWithdrawn: boolean,
+  signal: AbortSignal,
+): Promise<void> {
+  const path = `${podsPath(scope)}/${name}`
+  const { body } = await scope.connection.request({ method: 'GET', path, answers: [404], signal })
+  const present = (body as IPod).metadata?.labels?.[clientLabel]
+  if (present === undefined || present.startsWith(prefix) === isWithdrawn) return
+  const labels = { [clientLabel]: isWithdrawn ? prefix + present : present.slice(prefix.length) }
+  await patchObject(scope.connection, path, { metadata: { labels } }, { answers: [404], signal })
 }

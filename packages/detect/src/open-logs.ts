@@ -2,12 +2,12 @@ import { join } from 'node:path'
 import type { Logger } from '@windlass/service/logger'
 import { ModelRegistry } from './models/model-registry.ts'
 import { directoryFiles } from './read/files/shared-files.ts'
+import { oneByOne } from './read/waiting/wait.ts'
 import type { DetectorConfig } from './schemas/detector-config.ts'
-import { buffered } from './store/buffered-score-log.ts'
 import type { SharedCache } from './store/redis/shared-cache.ts'
 import { ScoreFiles } from './store/score-files.ts'
 import type { ScoreLog } from './store/score-log.ts'
-import { jsonOf } from './store/scored-transaction.ts'
+import { jsonOf, type ScoredTransaction } from './store/scored-transaction.ts'
 
 const defaultDays = 7
 
@@ -90,5 +90,30 @@ function reported(log: ScoreLog & Partial<AsyncDisposable>, logger: Logger): Sco
     write: async (scored) => log.write?.(scored),
     find: (hash) => log.find(hash),
     [Symbol.asyncDispose]: async () => log[Symbol.asyncDispose]?.(),
+  }
+}
+
+const maxWaiting = 100
+
+/** Joins small writes until the next commit. A ledger has a block for each row, which would each wait for the disk. */
+function buffered(log: ScoreLog & AsyncDisposable): ScoreLog & AsyncDisposable {
+  const inOrder = oneByOne()
+  let waiting: readonly ScoredTransaction[] = []
+  const add = (scored: readonly ScoredTransaction[], leastWritten: number) =>
+    inOrder(async () => {
+      const all = waiting.concat(scored)
+      const isDue = all.length >= leastWritten
+      if (isDue) await log.add(all)
+      waiting = isDue ? [] : all
+    })
+  return {
+    add: (scored) => add(scored, maxWaiting),
+    flush: () => add([], 1).then(() => log.flush()),
+    find: async (hash) => {
+      const scored = waiting.findLast(({ transaction }) => transaction.hash === hash)
+      return scored === undefined ? log.find(hash) : jsonOf(scored)
+    },
+    // What still waits was not committed, so its source delivers it again.
+    [Symbol.asyncDispose]: () => log[Symbol.asyncDispose](),
   }
 }

@@ -1,12 +1,17 @@
-import type { Block } from '@ethereumjs/block'
+import type { Block, BlockHeader } from '@ethereumjs/block'
 import type { Common } from '@ethereumjs/common'
 import { isBlob4844Tx, type TypedTransaction } from '@ethereumjs/tx'
-import { type Address, equalsBytes } from '@ethereumjs/util'
+import { type Address, equalsBytes, hexToBytes } from '@ethereumjs/util'
 import { createVM, runTx, type TxReceipt, type VM } from '@ethereumjs/vm'
 import { isCodedError } from '@windlass/errors/coded-error'
 import type { Reward } from '../consensus/engine.ts'
 import type { ForkSchedule } from '../consensus/fork-schedule.ts'
 import { withHeaderFields } from '../consensus/header-fields.ts'
+import { hexKey } from '../crypto/bytes-to-hex.ts'
+import { environmentOf } from '../evm/context.ts'
+import { isDelegation } from '../evm/delegation.ts'
+import { fixedGasOf } from '../evm/fixed-gas.ts'
+import type { Interpreted } from '../evm/interpret.ts'
 import type { EvmImplementation } from '../schemas/node-config.ts'
 import { listRoot } from '../trie/list-root.ts'
 import { handleEvents, turnMs } from '../turn-time.ts'
@@ -15,7 +20,6 @@ import { bloomOf, encodeReceiptsForRoot, logsBloom } from './encoding/receipt-en
 import { underRules } from './encoding/transaction-encoding.ts'
 import { blobGasOf } from './gas/blob-gas.ts'
 import { BlockGas } from './gas/block-gas.ts'
-import { interpretTransaction } from './interpret-transaction.ts'
 import { evmOf, PausingEvm } from './pausing-evm.ts'
 import { applyTransfer, hasPlainTransfers } from './plain-transfer.ts'
 import type { StateDatabase } from './state/state-database.ts'
@@ -263,4 +267,56 @@ export async function createCallVm(
   implementation: EvmImplementation | undefined,
 ): Promise<VM> {
   return createVM({ ...parts, evm: new PausingEvm({ ...parts, implementation }, 'calls') })
+}
+
+/**
+ * Executes a transaction that fits into its block with the interpreter.
+ *
+ * Returns `undefined` if the transaction is invalid or the interpreter does not run it: the state is then unchanged,
+ * and the EVM library must execute the transaction or report the reason.
+ */
+async function interpretTransaction(options: {
+  readonly evm: PausingEvm
+  readonly state: WorldState
+  readonly transaction: TypedTransaction
+  readonly from: Address
+  readonly header: BlockHeader
+}): Promise<Interpreted | undefined> {
+  const { evm, state, transaction, from, header } = options
+  const { baseFeePerGas, common } = header
+  const sender = state.readAccount(hexKey(from.bytes))
+  const rules = evm.interpreterRules
+  if (rules === undefined || baseFeePerGas === undefined || sender?.nonce !== transaction.nonce) return undefined
+  if (sender.isContract() && !(common.isActivatedEIP(7702) && isDelegation(state.readCode(sender.codeHash))))
+    return undefined
+  const maxFeePerGas = 'maxFeePerGas' in transaction ? transaction.maxFeePerGas : transaction.gasPrice
+  const { to, gasLimit, value, data } = transaction
+  if (maxFeePerGas < baseFeePerGas) return undefined
+  const blobs = 'blobVersionedHashes' in transaction ? transaction : undefined
+  const blobGas = blobGasOf([transaction], common)
+  const [blobPrice, maxBlobPrice] = blobs ? [header.getBlobGasPrice(), blobs.maxFeePerBlobGas] : [0n, 0n]
+  if (maxBlobPrice < blobPrice || sender.balance < value + gasLimit * maxFeePerGas + blobGas * maxBlobPrice)
+    return undefined
+
+  const tipPerGas = transaction.getEffectivePriorityFee(baseFeePerGas)
+  const message = {
+    from,
+    to,
+    gasLimit,
+    value,
+    data,
+    gasPrice: baseFeePerGas + tipPerGas,
+    accessList: 'accessList' in transaction ? transaction.accessList : undefined,
+    blobVersionedHashes: blobs?.blobVersionedHashes.map((hash) => hexToBytes(hash)),
+    authorizationList: 'authorizationList' in transaction ? transaction.authorizationList : undefined,
+  }
+  const fixedGas = fixedGasOf(message, rules)
+  if (gasLimit < fixedGas.intrinsic || gasLimit < fixedGas.floor) return undefined
+  return evm.interpret({
+    message,
+    environment: environmentOf(header),
+    fixedGas,
+    blobFeeWei: blobGas * blobPrice,
+    tipPerGas,
+  })
 }

@@ -9,11 +9,11 @@ import { createChainCommon } from '../consensus/chain-common.ts'
 import { singleFork } from '../consensus/fork-schedule.ts'
 import { developmentAccount } from '../development-account.ts'
 import { Ancestors } from './ancestors.ts'
-import { emptyBlock } from './block-template.ts'
 import { Executor } from './executor.ts'
+import { writeGenesisState } from './open-ledger.ts'
 import { Senders } from './senders.ts'
-import { writeGenesisState } from './state/genesis-state.ts'
 import { StateDatabase } from './state/state-database.ts'
+import { emptyBlock } from './stored-ledger.ts'
 
 const common = createChainCommon({ chainId: 1337 })
 const baseFeePerGas = 7n

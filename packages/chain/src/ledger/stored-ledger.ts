@@ -1,15 +1,24 @@
 import type { Block } from '@ethereumjs/block'
+import type { Common } from '@ethereumjs/common'
 import { Address, bigIntMax, equalsBytes } from '@ethereumjs/util'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { ConsensusRules } from '@windlass/interfaces/consensus-rules'
 import type { ChainDefinition } from '../consensus/chain-definition.ts'
-import { type AssemblyOptions, type BlockReader, type BrokenRule, weightOf } from '../consensus/engine.ts'
-import { emptyBlock, executedBlock } from './block-template.ts'
+import {
+  type AssemblyOptions,
+  type BlockReader,
+  type BrokenRule,
+  type HeaderFields,
+  weightOf,
+} from '../consensus/engine.ts'
+import { blockWith, headerWith } from '../consensus/header-fields.ts'
+import { listRoot } from '../trie/list-root.ts'
 import { blockRecords, canonicalRecords, canonicalRemoval, headRecord, stateRecords } from './chain-records.ts'
 import type { ChainStore } from './chain-store.ts'
 import type { RecordWrite } from './database.ts'
 import { checkBody, checkExecution } from './execution-rules.ts'
 import type { Execution, Executor } from './executor.ts'
+import { blobGasOf } from './gas/blob-gas.ts'
 import type { BlockTemplate, HeadChange, ImportObserver, ImportResult, Ledger, Refusal, Rewind } from './ledger.ts'
 import type { LogIndex } from './log-index.ts'
 import type { ReportedHead } from './reported-head.ts'
@@ -262,4 +271,25 @@ async function parentOf(child: Block, block: BlockReader): Promise<Block> {
   throw new CodedError('CHAIN_BLOCK_MISSING', `the parent of block ${child.errorStr()} is not in the database`, {
     hint: 'The database is damaged: remove the data directory and let the node sync again.',
   })
+}
+
+/** Returns a block without transactions, as the context to execute transactions in. */
+export function emptyBlock(header: HeaderFields, common: Common): Block {
+  return blockWith(headerWith(header, common))
+}
+
+/** Returns the block that results from an execution under `header`, complete except for its seal. */
+function executedBlock(header: HeaderFields, execution: Execution, common: Common): Block {
+  const complete: HeaderFields = {
+    ...header,
+    transactionsTrie: listRoot(execution.transactions.map((transaction) => transaction.serialize())),
+    receiptTrie: execution.receiptsRoot,
+    logsBloom: execution.logsBloom,
+    gasUsed: execution.gasUsed,
+    stateRoot: execution.stateRoot,
+    blobGasUsed: common.isActivatedEIP(4844) ? blobGasOf(execution.transactions, common) : undefined,
+    requestsHash: execution.requestsHash,
+    blockAccessListHash: execution.accessListHash,
+  }
+  return blockWith(headerWith(complete, common), { transactions: [...execution.transactions] })
 }

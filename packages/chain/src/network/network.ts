@@ -1,5 +1,7 @@
-import { setMaxListeners } from 'node:events'
+import { once, setMaxListeners } from 'node:events'
+import { bigIntMax, equalsBytes } from '@ethereumjs/util'
 import { describeError } from '@windlass/errors/describe-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import { rulesAt } from '@windlass/interfaces/consensus-rules'
 import type { OtherChain } from '@windlass/interfaces/node-status'
 import { createWakeup, type Wakeup } from '@windlass/interfaces/wakeup'
@@ -7,12 +9,12 @@ import type { Logger } from '@windlass/service/logger'
 import { isClique } from '../consensus/clique-engine.ts'
 import { weightOf } from '../consensus/engine.ts'
 import type { Refusal } from '../ledger/ledger.ts'
+import { firstHeight } from '../schemas/fork-changes.ts'
 import { type Agreement, agreementWith } from './agreement.ts'
-import { startBlockExchange } from './block-exchange.ts'
+import { type BlockExchange, startBlockExchange } from './block-exchange.ts'
 import { startSyncLoop } from './block-sync.ts'
 import { startClockWatch } from './clock-watch.ts'
 import { createGossip } from './gossip.ts'
-import { highestHeldHeight } from './held-blocks.ts'
 import type { NetworkLedger, NetworkPool } from './network-ledger.ts'
 import type { NetworkParts } from './network-parts.ts'
 import { pause } from './pause.ts'
@@ -278,4 +280,36 @@ async function seekConnections(options: ConnectionsOptions): Promise<void> {
     await wakeup.wait(room > 0 && nextMs !== undefined ? Math.max(nextMs - now(), 50) : undefined)
   }
   await Promise.all(dialing.values())
+}
+
+/**
+ * Returns the height of the highest block of our chain that a peer delivers. An announced head would prove nothing. Peers that
+ * have not answered when `signal` aborts do not count.
+ */
+async function highestHeldHeight(
+  { ledger, peers, exchange }: Pick<NetworkParts, 'ledger' | 'peers'> & { readonly exchange: BlockExchange },
+  signal: AbortSignal,
+): Promise<bigint> {
+  if (signal.aborted) return 0n
+  const top = ledger.head.header.number
+  const lacks = async (peer: string, height: bigint): Promise<boolean> => {
+    if (height === 0n) return false
+    const own = await ledger.blockByNumber(height)
+    if (own === undefined) return true
+    const [theirs] = await exchange
+      .fetchBlocks(peer, { locator: [own.header.parentHash], maxBlocks: 1 })
+      .catch(mayFail({ fallback: [] }))
+    return theirs === undefined || !equalsBytes(theirs.hash(), own.hash())
+  }
+  let highest = 0n
+  const hasHead = Promise.withResolvers<void>()
+  const asked = peers.list().map(async ({ id }) => {
+    const held = (await lacks(id, top)) ? (await firstHeight(top, (height) => lacks(id, height))) - 1n : top
+    highest = bigIntMax(highest, held)
+    if (held === top) hasHead.resolve()
+  })
+  const ended = new AbortController()
+  await Promise.race([Promise.allSettled(asked), hasHead.promise, once(signal, 'abort', { signal: ended.signal })])
+  ended.abort()
+  return highest
 }

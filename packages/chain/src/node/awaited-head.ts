@@ -2,6 +2,7 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { bigIntMax, bigIntMin, equalsBytes } from '@ethereumjs/util'
 import { deleteOwn } from '@windlass/data/own-files'
+import { isCodedError } from '@windlass/errors/coded-error'
 import { mayFail } from '@windlass/errors/may-fail'
 import {
   awaitedHeightFile,
@@ -10,12 +11,16 @@ import {
   ledgerDirectory,
   vanishedHeadFile,
 } from '@windlass/interfaces/block-removal'
+import type { ConsensusRules } from '@windlass/interfaces/consensus-rules'
 import { jsonIn } from '@windlass/interfaces/json-text'
 import type { Logger } from '@windlass/service/logger'
 import { type ChainWeight, weightOf } from '../consensus/engine.ts'
+import { firstUpgradeDifference, genesisDifferences } from '../consensus/rules-difference.ts'
 import { bytesToHex } from '../crypto/bytes-to-hex.ts'
-import { formerHeadIn } from '../ledger/former-head.ts'
+import { compareGenesis } from '../ledger/genesis-change.ts'
 import type { Ledger } from '../ledger/ledger.ts'
+import { openStoredChain } from '../ledger/open-ledger.ts'
+import { damaged, storedHead } from '../ledger/rewind.ts'
 
 export interface AwaitedHeadOptions {
   readonly dataDir: string
@@ -120,4 +125,38 @@ async function formerHeads(options: AwaitedHeadOptions, formerLedgers: readonly 
 async function awaitedHeightIn(directory: string): Promise<bigint | undefined> {
   const text = await readFile(join(directory, awaitedHeightFile), 'utf8').catch(mayFail({ fallback: '' }))
   return /^\d+$/.test(text) ? BigInt(text) : undefined
+}
+
+/** The rules with which a node runs now. */
+interface PresentRules {
+  readonly genesisText: string | undefined
+  readonly rules: ConsensusRules
+}
+
+/**
+ * Reads the highest block up to `maxHeight` that the present rules allow, from a ledger that a resync has set aside. Returns
+ * `undefined` for a ledger of another chain, and throws if it cannot be read.
+ */
+async function formerHeadIn(
+  dataDir: string,
+  { genesisText, rules }: PresentRules,
+  maxHeight: bigint,
+): Promise<ChainWeight | undefined> {
+  await using stored = await openStoredChain({ dataDir })
+  const { store } = stored
+  const limits = [maxHeight, (await storedHead(store, dataDir)).header.number]
+  try {
+    const [fork] = (await compareGenesis({ dataDir, genesisText, store }))?.passed ?? []
+    if (fork) limits.push(fork.height - 1n)
+  } catch (error) {
+    if (isCodedError(error, 'CHAIN_GENESIS_DIFFERS')) return undefined
+    throw error
+  }
+  if (genesisDifferences(stored.rules, rules).length > 0) return undefined
+  const upgrade = firstUpgradeDifference(stored.rules, rules)
+  if (upgrade) limits.push(BigInt(upgrade.height) - 1n)
+  const block = await store.canonicalBlock(bigIntMin(...limits))
+  const totalDifficulty = block && (await store.totalDifficulty(block.hash()))
+  if (block === undefined || totalDifficulty === undefined) throw damaged(dataDir)
+  return weightOf(block, totalDifficulty)
 }

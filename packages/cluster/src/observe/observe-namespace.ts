@@ -3,22 +3,24 @@ import { quantityOf } from '@windlass/interfaces/quantities'
 import type { Observation } from '@windlass/target/observation'
 import type { AppliedResource } from '@windlass/target/resource'
 import type { ObserveOptions } from '@windlass/target/target'
+import type { IDeployment } from 'kubernetes-models/apps/v1'
+import type { IPodSpec, IResourceQuota } from 'kubernetes-models/v1'
 import { appliedFields } from '../api/live/applied-fields.ts'
 import { listCollection, listObjects } from '../api/live/collection.ts'
 import { podMakers } from '../api/live/essential-kinds.ts'
 import type { Kind, KindInventory } from '../api/live/kind-inventory.ts'
-import { isTerminating, resourceIdOf } from '../api/live/live-object.ts'
+import { isTerminating, type Live, resourceIdOf } from '../api/live/live-object.ts'
 import type { ServedKind, ServedKinds } from '../api/live/served-kinds.ts'
 import type { SilentKinds } from '../api/live/silent-kinds.ts'
 import type { CachedScope } from '../api/live/watch-cache.ts'
-import { componentAnnotation, digestAnnotation, fieldManager, isIn } from '../api/ownership.ts'
+import { componentAnnotation, digestAnnotation, fieldManager, isIn, type NamespaceScope } from '../api/ownership.ts'
+import { usageOf } from '../checks/preflight/quota-usage.ts'
 import type { Explainer } from '../readiness/explainer.ts'
 import type { ObservedKind, ObservedObjects, PodLimits } from '../readiness/object-index.ts'
+import { boundsOf, foreignBounds } from '../rights/namespace-bounds.ts'
 import { differencesOf } from './difference/differences-of.ts'
 import { keptFieldNotes } from './difference/kept-fields.ts'
 import { observationOf, seenThrough } from './observation.ts'
-import { roomForUpdates } from './room-for-updates.ts'
-import { tightQuota } from './tight-quota.ts'
 import { watchedCollections } from './watched-collections.ts'
 
 export interface ObserveContext {
@@ -153,4 +155,75 @@ export async function appliedObjects(
 function isDescribed({ kind }: ObservedKind) {
   return ({ manager = '' }: { readonly manager?: string }) =>
     manager === fieldManager || (kind !== 'Secret' && manager.startsWith('kubectl'))
+}
+
+/**
+ * Counts how many of the Deployments that would restart can start their extra pods at once, if the quotas of the namespace have no
+ * room for all. A ReplicaSet whose pod is refused tries again ever more slowly, so such rollouts had better take turns.
+ */
+async function roomForUpdates(
+  { connection, namespace }: NamespaceScope,
+  { resources, differences = [], tightQuota }: Observation,
+  signal: AbortSignal,
+): Promise<number | undefined> {
+  const extras = differences
+    .filter(({ id, replicas }) => id.startsWith('apps/v1/Deployment/') && replicas === 'restart')
+    .map(({ id, to }) => extraPodsOf(to as IDeployment, resources.find((one) => one.id === id)?.desiredReplicas))
+  if (extras.length < 2) return undefined
+  const path = `/api/v1/namespaces/${namespace}/resourcequotas`
+  const quotas = await listObjects<Live<IResourceQuota>>({ connection, path, ifAllowed: true, signal })
+  // A plan lifts its own quota if that is too tight.
+  const lasting = quotas.filter(({ metadata }) => `v1/ResourceQuota/${metadata.name}` !== tightQuota)
+  const room = Math.min(...lasting.map((quota) => fittingCount(quota, extras)))
+  return room < extras.length ? room : undefined
+}
+
+function extraPodsOf({ spec }: IDeployment, replicas = 1): readonly IPodSpec[] {
+  const { maxSurge = '25%' } = spec?.strategy?.rollingUpdate ?? {}
+  const count = typeof maxSurge === 'number' ? maxSurge : Math.ceil((Number.parseInt(maxSurge, 10) * replicas) / 100)
+  const pod = spec?.strategy?.type === 'Recreate' ? undefined : spec?.template.spec
+  return pod ? Array.from({ length: count }, () => pod) : []
+}
+
+/** Returns how many of these groups of pods fit into what is left of a quota, whichever of them run together. */
+export function fittingCount(
+  { spec = {}, status }: Pick<IResourceQuota, 'spec' | 'status'>,
+  groups: readonly (readonly IPodSpec[])[],
+): number {
+  const usages = groups.map((pods) => usageOf(spec, { pods, claims: [], services: [] }))
+  const counts = Object.entries(status?.hard ?? {}).map(([name, hard]) => {
+    let left = Math.max(0, quantityOf(hard) - quantityOf(status?.used?.[name] ?? 0))
+    const largestFirst = usages.map((usage) => usage[name] ?? 0).toSorted((one, other) => other - one)
+    const firstTooMuch = largestFirst.findIndex((amount) => {
+      left -= amount
+      // Sums of fractions of a CPU are not exact.
+      return left < -1e-6
+    })
+    return firstTooMuch < 0 ? groups.length : firstTooMuch
+  })
+  return Math.min(groups.length, ...counts)
+}
+
+/**
+ * The id of the wanted quota, if the pods that run now may use it up: it is lower than the present one, or they belong to
+ * workloads that are only removed at the end.
+ */
+async function tightQuota(
+  scope: NamespaceScope,
+  { resources, differences }: Observation,
+  { wanted, signal }: { readonly wanted: readonly AppliedResource[]; readonly signal: AbortSignal },
+): Promise<string | undefined> {
+  const quota = boundsOf(wanted).find(({ id }) => id.startsWith('v1/ResourceQuota/'))
+  const running = resources.filter(({ id, replicas }) => replicas.length > 0 && !id.startsWith('batch/'))
+  if (quota === undefined || running.length === 0) return undefined
+  const { from, to } = differences?.find(({ id }) => id === quota.id) ?? {}
+  const [present, next] = [from, to].map((object) => (object as IResourceQuota | undefined)?.spec?.hard ?? {})
+  const isLower = Object.entries(next ?? {}).some(([name, limit]) => {
+    const before = present?.[name]
+    // Without a quota, as after a release that was interrupted, pods may use anything.
+    return before === undefined || quantityOf(limit) < quantityOf(before)
+  })
+  if (isLower) return quota.id
+  if (running.every(({ id }) => wanted.some((resource) => resource.id === id))) return undefined
+  return (await foreignBounds({ scope, signal }, wanted)).ids.has(quota.id) ? undefined : quota.id
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { fittingCount } from './room-for-updates.ts'
+import { fittingCount } from './observe-namespace.ts'
 
 const pod = (cpu: string) => ({ containers: [{ name: 'app', resources: { requests: { cpu } } }] })
 const groups = [[pod('100m')], [pod('200m')], [pod('100m'), pod('100m')]]

@@ -13,11 +13,10 @@ import {
 import { expect, test } from 'vitest'
 import { shop } from '../../testing/compiled-contracts.ts'
 import type { Decoded } from '../decoded-records.ts'
+import { revertReason, transfersIn } from '../read/read-transaction.ts'
 import { type ContractAbi, contractAbiOf } from './contract-abi.ts'
 import { Decoder } from './decoder.ts'
-import { revertReason } from './revert-reason.ts'
 import { tokenAmountText, visibleText } from './shown-values.ts'
-import { transfersIn } from './token-transfers.ts'
 
 const [address, from, to] = ['a', 'b', 'c'].map((digit) => `0x${digit.repeat(40)}`) as [Hex, Hex, Hex]
 const standardsOnly = new Decoder([])

@@ -1,4 +1,5 @@
-import { TaskNotice } from './actions/task-notice.tsx'
+import { useEffect, useState } from 'preact/hooks'
+import type { Task } from '../dashboard-state.ts'
 import { ChainView } from './chain/chain-panels.tsx'
 import { AlertView } from './detector/alert-view.tsx'
 import { DetectorView } from './detector/detector-view.tsx'
@@ -6,11 +7,11 @@ import { EventsView } from './events/events-view.tsx'
 import { type Live, LiveContext, useServerState } from './live-state.ts'
 import { headlineOf, placeOf } from './overview/headline.ts'
 import { OverviewView } from './overview/overview-view.tsx'
+import { Elapsed } from './parts/ago.tsx'
 import { type Headline, Mark } from './parts/mark.tsx'
 import { ReleasesView } from './releases/releases-view.tsx'
 import { linkTo, type Route, useRoute, views } from './route.ts'
 import { SearchBox } from './search-box.tsx'
-import { useTabIcon } from './tab-icon.ts'
 import { listText } from './words.ts'
 
 const titles = { overview: 'Overview', chain: 'Chain', detector: 'Detector', releases: 'Releases', events: 'Events' }
@@ -100,5 +101,41 @@ function Problems({ live: { lostAtMs, problems } }: { readonly live: Live }) {
         </p>
       ))}
     </div>
+  )
+}
+
+const colors = { good: '#2e9e5b', warn: '#e08a00', bad: '#d93025', busy: '#2f7de1', idle: '#8795a1' } as const
+
+/** Shows the state and the name of its stack in the browser's tab, for those who leave the page open behind others. */
+function useTabIcon({ tone, sentence }: Headline, stack = 'Windlass'): void {
+  useEffect(() => {
+    document.title = `${sentence.replace(/[:.].*/, '')} · ${stack}`
+    const image = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 16 16"><circle cx="8" cy="8" r="7" fill="${colors[tone]}"/></svg>`
+    document.querySelector('link[rel=icon]')?.setAttribute('href', `data:image/svg+xml,${encodeURIComponent(image)}`)
+  }, [tone, sentence, stack])
+}
+
+/** The last action that was started from the page, and its result until that is closed. */
+function TaskNotice({ task }: { readonly task: Task }) {
+  const { what, startedAtMs, outcome } = task
+  const [closedAtMs, setClosed] = useState(0)
+  if (closedAtMs === startedAtMs) return null
+  const tone = outcome === undefined ? 'busy' : outcome.isGood ? 'good' : 'bad'
+  return (
+    <section class={`task ${tone}`} aria-label="Last action" aria-live="polite">
+      <header>
+        <h2>
+          <Mark tone={tone} /> {what}
+        </h2>
+        {outcome === undefined ? (
+          <Elapsed sinceMs={startedAtMs} />
+        ) : (
+          <button type="button" onClick={() => setClosed(startedAtMs)}>
+            Close
+          </button>
+        )}
+      </header>
+      {outcome !== undefined && <pre>{outcome.lines.join('\n')}</pre>}
+    </section>
   )
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { keyRows } from './key-rows.ts'
+import { keyRows } from './read-overview.ts'
 
 test('one failing key makes its group unwell, and a slashed key has a row of its own', () => {
   const key = (id: string, missed: number) =>

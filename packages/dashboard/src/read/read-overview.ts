@@ -1,5 +1,6 @@
 import { mayFail } from '@windlass/errors/may-fail'
 import { systemClock } from '@windlass/facts/clock'
+import { alikeKeys, groupInWords, missesInWords, type ValidatorKey } from '@windlass/facts/validator-key'
 import { firstLine } from '@windlass/interfaces/log-text'
 import { outputsInUse } from '@windlass/rollout/deploy-progress'
 import { expectedRelease } from '@windlass/rollout/history'
@@ -12,7 +13,6 @@ import type { Stack } from '@windlass/stack/stack'
 import type { Observation } from '@windlass/target/observation'
 import type { Target } from '@windlass/target/target'
 import type { Overview } from '../dashboard-state.ts'
-import { keyRows } from './key-rows.ts'
 import { describedComponents, presentComponents } from './overview-components.ts'
 import { describedStack, type ReleaseLog } from './release-log.ts'
 
@@ -110,4 +110,15 @@ function overviewOf(
 
 function nameOf({ name, environment }: Stack): NonNullable<Overview['stack']> {
   return { name, environment }
+}
+
+/** Says for each group of keys what its state is, what it has missed, and what its chain still allows. */
+export function keyRows(keys: readonly ValidatorKey[]): NonNullable<Overview['keys']> {
+  return alikeKeys(keys).map((group) => {
+    const [{ state }] = group
+    const { missed, mayMiss } = missesInWords(group)
+    const parts = [groupInWords(group), missed && `missed ${missed}`, mayMiss && `may still miss ${mayMiss}`]
+    const isWell = state === 'active' && !group.some((key) => key.duties?.isFailing)
+    return { isWell, text: parts.filter(Boolean).join(' · ') }
+  })
 }

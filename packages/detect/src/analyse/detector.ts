@@ -1,11 +1,14 @@
+import { PassThrough } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { describeError } from '@windlass/errors/describe-error'
 import type { Forecast } from '@windlass/interfaces/stream-status'
 import type { Logger } from '@windlass/service/logger'
 import type { ActiveModel } from '../models/active-model.ts'
 import type { Model } from '../models/model.ts'
+import { trainForest } from '../models/train-model.ts'
 import type { Trainer } from '../models/trainer.ts'
 import { BlockFiles } from '../read/sources/block-files.ts'
+import { readSampleRows } from '../read/sources/sample-rows.ts'
 import {
   type BlockSource,
   batchesOf,
@@ -15,11 +18,11 @@ import {
   workOf,
 } from '../read/sources/source.ts'
 import { publicChains } from '../read/transactions/public-chains.ts'
+import { allAtOnce } from '../read/waiting/in-turns.ts'
 import { type OnFailure, retryUntilDone, withPauses } from '../read/waiting/wait.ts'
 import { BatchCommits } from './batch-commits.ts'
 import type { BatchScorer, DetectorMetrics } from './batch-scorer.ts'
 import type { ChainAnalysis } from './chain-analysis.ts'
-import { interimModel, SharedBlocks } from './first-training.ts'
 import type { ChainReadings } from './monitors/chain-readings.ts'
 import type { MonitorSight } from './monitors/monitor-sight.ts'
 import { summaryCheckMs } from './monitors/summaries.ts'
@@ -295,5 +298,39 @@ export class Detector {
 
   #reported(message: string): OnFailure {
     return (error, { isRepeated }) => this.#options.logger[isRepeated ? 'debug' : 'warn']({ err: error }, message)
+  }
+}
+
+const interimForest = { trees: 20, sampleSize: 256, seed: 1 }
+
+/** Trains a small forest on the bundled sample. It scores live blocks until the first model exists, and is never stored. */
+async function interimModel(trainedAtMs: number): Promise<Model> {
+  return { id: 'model-000000', ...allAtOnce(trainForest(await readSampleRows(), interimForest, trainedAtMs)) }
+}
+
+/** Lets the first training use the blocks of a node while they are analysed. A source can be read only once. */
+class SharedBlocks {
+  /** Stands in for the node in the training. */
+  readonly copy: BlockSource
+  readonly #source: BlockSource
+  readonly #copies = new PassThrough({ objectMode: true })
+
+  constructor(source: BlockSource) {
+    this.#source = source
+    this.copy = { kind: source.kind, name: source.name, state: source.state, blocks: () => this.#copies }
+  }
+
+  /** Yields the blocks of the node, and copies them as long as `isWanted` returns true. */
+  async *blocks(isWanted: () => boolean, signal: AbortSignal): AsyncGenerator<SourcedBlock> {
+    for await (const block of this.#source.blocks({ signal })) {
+      if (isWanted()) this.#copies.write(block)
+      else this.#copies.destroy()
+      yield block
+    }
+  }
+
+  /** Tells the training that no more blocks follow. */
+  end(): void {
+    this.#copies.end()
   }
 }

@@ -7,17 +7,17 @@ import type { BlockSource, Source, SourcedBatch, TopicWork } from '../read/sourc
 import { chainText, publicChains } from '../read/transactions/public-chains.ts'
 import type { Transaction } from '../read/transactions/transaction.ts'
 import type { Anomaly, ScoredTransaction } from '../store/scored-transaction.ts'
-import { severityOf } from '../store/severity.ts'
+import { severities, severityOf } from '../store/severity.ts'
 import type { Outcome, Withheld } from './alert.ts'
 import { storedPayments } from './alert-details.ts'
 import type { ChainAnalysis } from './chain-analysis.ts'
+import { unseenAddress } from './detectors/words.ts'
 import { withPayment } from './habits/payments.ts'
 import { type AssetsOfChain, assetsByChain } from './history/assets.ts'
 import { chainEventOf } from './history/chain-event.ts'
 import { beneficiaryOf } from './lessons.ts'
 import { ownPaymentsIn } from './losses/own-payments.ts'
 import type { Recovery } from './monitors/monitors.ts'
-import { withSentCount } from './new-address.ts'
 import type { OwnAddresses } from './own-addresses.ts'
 import type { Analysis } from './pipeline.ts'
 
@@ -241,4 +241,14 @@ function placeOf(
   const explorer = ownExplorer ?? publicChains.get(chainId ?? 0)?.explorer
   const link = explorer && `${explorer.replace(/\/+$/, '')}/${page}`
   return { chainId, chain: chainId === undefined ? undefined : chainText(chainId), link }
+}
+
+/** Corrects an alert that takes an address for new, once a node has told how many transactions that address had sent. */
+export function withSentCount<Result extends Outcome>(outcome: Result, sent: number | undefined): Result {
+  const { alert, assumedNew } = outcome
+  if (alert === undefined || assumedNew === undefined || sent === undefined) return outcome
+  const rank = severities.indexOf(alert.severity)
+  const harm = sent === 0 ? Math.max(rank, assumedNew.harm) : Math.min(rank, 1 + Number(alert.own !== undefined))
+  const explanation = alert.explanation.replace(unseenAddress, sent === 0 ? 'a new address' : 'an address in use')
+  return { ...outcome, alert: { ...alert, severity: severities[harm] ?? alert.severity, explanation } }
 }

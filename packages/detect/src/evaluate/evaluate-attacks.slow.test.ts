@@ -11,8 +11,7 @@ import type { Label } from '../store/label.ts'
 import { knownAttacks } from './attacks/known-attacks.ts'
 import { ordinaryEvents, reportedAttacks } from './attacks/reported-attacks.ts'
 import { injectEvents } from './attacks/scene.ts'
-import { mainnet2017 } from './evaluate.ts'
-import { evaluateAttacks } from './evaluate-attacks.ts'
+import { evaluateAttacks, mainnet2017 } from './evaluate.ts'
 
 const source = new BlockFiles({ path: mainnet2017, name: 'mainnet-2017' })
 const blocks = await Array.fromAsync(source.blocks({ signal: new AbortController().signal }))

@@ -1,4 +1,5 @@
 import { CodedError } from '@windlass/errors/coded-error'
+import { forecastSeriesSchema } from '@windlass/interfaces/stream-status'
 import type { ApiKey } from '@windlass/service/api-keys'
 import { z } from 'zod'
 import { lessonsOf } from '../analyse/lessons.ts'
@@ -13,8 +14,7 @@ import {
   labelsSchema,
   suggestionsSchema,
 } from '../store/label.ts'
-import { jsonOf } from '../store/scored-transaction.ts'
-import { suggestLabels } from '../store/suggest-labels.ts'
+import { type Anomaly, jsonOf } from '../store/scored-transaction.ts'
 import type { ScoredStores } from './anomaly-routes.ts'
 import { badRequest, parseRequest, route, type ServerApp } from './requests.ts'
 
@@ -118,4 +118,29 @@ export function addLabelRoutes(
     const { anomalies: listed } = await anomalies.list({ limit: 1000, skip: 0 })
     return { transactions: suggestLabels(listed, labels.list(), limit).map(jsonOf) }
   })
+}
+
+/**
+ * Selects the alerts that are most useful to label: first those of the detectors with the fewest labels, and for each
+ * detector the latest ones.
+ *
+ * @param anomalies Latest first.
+ */
+function suggestLabels(anomalies: readonly Anomaly[], labels: readonly Label[], limit: number): Anomaly[] {
+  const labelled = new Set(labels.map(({ hash }) => hash))
+  const counts = new Map<string, number>()
+  const count = (detector = '') => {
+    const before = counts.get(detector) ?? 0
+    counts.set(detector, before + 1)
+    return before
+  }
+  for (const { transaction } of labels) count(transaction.detector)
+  // Forecast alerts concern the whole chain, not the transaction that they are listed with.
+  return anomalies
+    .filter(({ detector }) => !forecastSeriesSchema.safeParse(detector).success)
+    .filter(({ transaction, recovery }) => recovery === undefined && !labelled.has(transaction.hash))
+    .map((anomaly) => ({ anomaly, priority: count(anomaly.detector) }))
+    .sort((left, right) => left.priority - right.priority)
+    .slice(0, limit)
+    .map(({ anomaly }) => anomaly)
 }

@@ -1,6 +1,7 @@
 import { execFile } from 'node:child_process'
 import { copyFileSync, mkdirSync, renameSync } from 'node:fs'
-import { join } from 'node:path'
+import { readdir, readlink } from 'node:fs/promises'
+import { join, posix } from 'node:path'
 import { deleteOwn } from '@windlass/data/own-files'
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { mayFail } from '@windlass/errors/may-fail'
@@ -27,7 +28,6 @@ import { dataPlaceOf } from './data-place.ts'
 import { dataTool } from './data-tool.ts'
 import { dataInUse, findDataUsers } from './data-users.ts'
 import { type DumpKind, dumpCommandOf } from './dump-commands.ts'
-import { outsideLinks } from './outside-links.ts'
 import type { PlacedCommand } from './placed-command.ts'
 import { recordUsed, refuseDeletedMount, refuseLinkedData, refuseMissingDisk, refuseSeveralMounts } from './refusals.ts'
 import { dumpVariables, inReplica, type ReplicaCommand } from './replica-command.ts'
@@ -320,4 +320,25 @@ async function awaitCallers(
   signal.throwIfAborted()
   for (const { name } of unready())
     report(`warning: ${name} has not recovered from the stop; run \`windlass diagnose\``)
+}
+
+type Mount = Pick<DataMount, 'directory' | 'target'>
+
+/**
+ * Lists the links in the copied mounts of a container that lead out of them, with their paths in the container. They are not
+ * refused: only the container could tell whether data or a part of its image lies behind one.
+ */
+export async function outsideLinks(mounts: readonly Mount[]): Promise<readonly string[]> {
+  const isCopied = (path: string) => mounts.some(({ target }) => `${path}/`.startsWith(posix.join(target, '/')))
+  const found: string[] = []
+  const open = [...mounts]
+  for (const { directory, target } of open)
+    for (const entry of await readdir(directory, { withFileTypes: true }).catch(mayFail({ fallback: [] }))) {
+      const inner = { directory: join(directory, entry.name), target: posix.join(target, entry.name) }
+      if (entry.isDirectory()) open.push(inner)
+      if (!entry.isSymbolicLink()) continue
+      const behind = posix.resolve(target, await readlink(inner.directory).catch(mayFail({ fallback: '.' })))
+      if (!isCopied(behind) && !/^\/(dev|proc|usr)\/|\.sock$/.test(behind)) found.push(`${inner.target} to ${behind}`)
+    }
+  return found
 }

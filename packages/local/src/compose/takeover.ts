@@ -1,14 +1,16 @@
 import { existsSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import { CodedError } from '@windlass/errors/coded-error'
-import type { ComposeContainer } from '@windlass/interfaces/container-settings'
+import type { ComposeContainer, Mount } from '@windlass/interfaces/container-settings'
 import { jsonIn } from '@windlass/interfaces/json-text'
 import { z } from 'zod'
+import { findKeys } from '../code/find-keys.ts'
 import { fileAt, realDirectory } from '../files/file-facts.ts'
 import { type Home, homeAt } from '../files/home.ts'
 import { askRuntime, type ContainerRuntime } from '../processes/container-runtime.ts'
 import { homeLabel } from '../processes/containers.ts'
 import type { HiddenValues } from '../state/hidden-values.ts'
+import { anonymousName } from './compose-volumes.ts'
 import { composeLabels, type EngineContainer, hasEnded, labelOf } from './engine-containers.ts'
 import {
   foreignContainers,
@@ -19,7 +21,6 @@ import {
   restartOf,
   runningOneOffs,
 } from './predecessors.ts'
-import { abandonedData, sharedData, sharedKeyMount } from './storage-conflicts.ts'
 
 /** Describes the containers that compose has started for the services of a release. */
 export interface Takeover {
@@ -281,4 +282,56 @@ function changedSettings(options: {
     ...lost,
     ...left.map((name) => `it leaves the network ${name}`),
   ]
+}
+
+type EngineMount = NonNullable<EngineContainer['Mounts']>[number]
+
+/** The volumes and paths that a container writes to, each with what `wanted` mounts at the same place. */
+function writtenPlaces(found: EngineContainer, wanted: ComposeContainer): (readonly [EngineMount, Mount])[] {
+  const written = (found.Mounts ?? []).filter(({ Type, RW }) => RW !== false && (Type === 'volume' || Type === 'bind'))
+  return written.flatMap((has) => {
+    const gets = wanted.mounts.find(({ target }) => posix.resolve('/', target) === has.Destination)
+    return gets ? [[has, gets] as const] : []
+  })
+}
+
+function isSame({ Type, Name, Source = '' }: EngineMount, mount: Mount): boolean {
+  if (mount.kind === 'volume') return Type === 'volume' && Name === mount.name
+  // An engine in a virtual machine puts a directory of its own before the paths of this one.
+  return mount.kind === 'path' && realDirectory(Source).endsWith(realDirectory(mount.source))
+}
+
+function nameOf({ Type, Name, Source }: EngineMount): string {
+  return Type === 'volume' ? `the volume ${Name}` : `${Source}`
+}
+
+/** Data of a container that its successor would not find, since it mounts something else in its place; in words. */
+function abandonedData(found: EngineContainer, successor: ComposeContainer): string | undefined {
+  const isInherited = (has: EngineMount, gets: Mount) =>
+    gets.kind === 'volume' && gets.name === undefined && anonymousName.test(has.Name ?? '')
+  const [has] =
+    writtenPlaces(found, successor).find(
+      ([has, gets]) =>
+        gets.kind !== 'text' && !isInherited(has, gets) && !successor.mounts.some((one) => isSame(has, one)),
+    ) ?? []
+  return has && `${nameOf(has)} at ${has.Destination}`
+}
+
+/** Data that both containers would write to at the same path, as a service does under its old and its new name; in words. */
+function sharedData(found: EngineContainer, wanted: ComposeContainer): string | undefined {
+  const [has] =
+    writtenPlaces(found, wanted).find(
+      ([has, gets]) => gets.kind !== 'text' && !gets.options.includes('ro') && isSame(has, gets),
+    ) ?? []
+  return has && nameOf(has)
+}
+
+/** A mount that both containers get, read-only or not, and that holds keys by its name or its content; in words. */
+function sharedKeyMount(found: EngineContainer, wanted: ComposeContainer): string | undefined {
+  const shared = (found.Mounts ?? []).filter((has) => wanted.mounts.some((gets) => isSame(has, gets)))
+  const holdsKeys = ({ Name, Source = '' }: EngineMount) =>
+    /key/i.test(Name ?? posix.basename(Source)) ||
+    findKeys(Source).some(({ kind, name }) => kind === 'key-file' && !/jwt/i.test(posix.basename(name)))
+  const has = shared.find(holdsKeys)
+  return has && nameOf(has)
 }

@@ -1,11 +1,11 @@
 import { createHash } from 'node:crypto'
 import { chmodSync, existsSync, mkdirSync, writeFileSync } from 'node:fs'
+import { connect, createServer, type Server } from 'node:net'
 import { join } from 'node:path'
 import type { JoinedNetwork, Mount, PublishedPort } from '@windlass/interfaces/container-settings'
 import type { Home } from '../files/home.ts'
 import { type ContainerNetwork, networkOf } from '../processes/container-network.ts'
 import { askRuntimeLater, type ContainerRuntime, commandRuntime } from '../processes/container-runtime.ts'
-import { forwardToLoopback } from '../processes/forward-ports.ts'
 import type { Launch } from '../state/desired-set.ts'
 
 /** A command of the engine's client that runs a container in the foreground, and so has its output and its exit code. */
@@ -142,4 +142,28 @@ function fileWith({ text, mode = 0o555 }: Extract<Mount, { readonly kind: 'text'
   writeFileSync(path, text, { flush: true })
   chmodSync(path, mode | 0o444)
   return path
+}
+
+const servers = new Map<string, Server>()
+/** The bridge of Podman has its address only while a container runs. */
+const retryMs = 500
+
+/** Lets containers reach ports of 127.0.0.1 under the address that this machine has in their network. */
+function forwardToLoopback(address: string, ports: readonly number[]): void {
+  for (const port of ports) {
+    const key = `${address}:${port}`
+    if (servers.has(key)) continue
+    const server = createServer((incoming) => {
+      const outgoing = connect(port, '127.0.0.1')
+      incoming.pipe(outgoing).pipe(incoming)
+      incoming.on('error', () => outgoing.destroy())
+      outgoing.on('error', () => incoming.destroy())
+    })
+    servers.set(key, server)
+    // If a program listens on all addresses of the machine, there is nothing to forward.
+    server.on('error', ({ code }: NodeJS.ErrnoException) => {
+      if (code === 'EADDRNOTAVAIL') setTimeout(() => server.listen(port, address), retryMs)
+    })
+    server.listen(port, address)
+  }
 }

@@ -3,16 +3,19 @@ import type { Observation } from '@windlass/target/observation'
 import type { ProcessSet } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'
 import { withBackupSecrets } from '../backups/backup-secrets.ts'
-import { appliedVersion } from '../code/applied-version.ts'
+import { appliedVersion, lastVersionOf } from '../code/applied-version.ts'
 import { recordLatest, repairCode, storeCode } from '../code/code-store.ts'
 import { unrestorableFiles } from '../code/damaged-code.ts'
-import { type CodeVersion, type Manifest, manifestPath, readManifestAt } from '../code/manifest.ts'
+import { chosenBy } from '../code/list-code.ts'
+import { rerunsJob } from '../code/listed-files.ts'
+import { type CodeVersion, codeChanges, type Manifest, manifestPath, readManifestAt } from '../code/manifest.ts'
 import { imageFiles, type WatchedCode } from '../code/watched-code.ts'
 import { WrittenFiles } from '../code/written-files.ts'
 import { unrestorableMounts } from '../compose/mounted-files.ts'
 import { mountedVersion, type PreparedProjects, prepareProjects } from '../compose/prepare-project.ts'
 import { mountedChanges } from '../compose/want-project.ts'
 import type { Home } from '../files/home.ts'
+import { setNameOf } from '../files/home.ts'
 import { pulledImageOf } from '../images/pulled-images.ts'
 import {
   type CodeAdvice,
@@ -26,26 +29,30 @@ import { refuseLeftData, releaseAdvice } from '../in-place/release-advice.ts'
 import { buildImage, pullImage } from '../processes/container-images.ts'
 import { refuseUnreachableHost } from '../processes/container-network.ts'
 import { findContainerRuntime } from '../processes/container-runtime.ts'
+import { sourcesRefused } from '../releases/list-sources.ts'
 import { type PlannedBuild, planBuild } from '../releases/plan-build.ts'
 import { refuseReplacedLinks } from '../releases/stranded-data.ts'
 import { refuseLeftFiles } from '../releases/written-files.ts'
 import { recordAmbiguous } from '../state/ambiguous-secrets.ts'
 import { readDesiredSet } from '../state/desired-set.ts'
+import { hasCompletedRun } from '../state/finished-jobs.ts'
 import type { HiddenValues } from '../state/hidden-values.ts'
+import { readBuiltRelease, releasePath, type Sources } from '../state/release-directories.ts'
 import { processSetOf, withBody } from '../state/render-desired.ts'
 import { recordStartRules, type StartRules } from '../state/start-rules.ts'
 import { readChainPrograms, readInstalledClients } from './installed-clients.ts'
 import { interpreterOf } from './interpreter.ts'
 import { withMissingPrograms } from './missing-programs.ts'
 import {
+  hasOutputs,
   keptInterpreterWarnings,
+  type ReviseOptions,
   type RevisionContext,
   returningValueWarnings,
   revisionWarnings,
   withRevisions,
 } from './revision.ts'
 import { type SecretContext, withSecretFiles } from './secret-variables.ts'
-import { checkRerunPaths, completedVersionOf } from './unchanged-jobs.ts'
 
 /** The code of one resource, read but not stored yet. */
 interface ReadCode {
@@ -308,4 +315,48 @@ async function noRollbackWarnings(home: Home, id: string): Promise<readonly stri
   return [
     `${version.component} cannot be rolled back if this release fails, because the stored copy of ${files.join(', ')} is damaged. To repair it, deploy the files of the running version first.`,
   ]
+}
+
+/* A job with `rerunOn` and without outputs keeps its revision while it has nothing to do. So it is not built, run or backed up for. */
+
+/**
+ * Returns the version in which such a job has completed, if only files outside `rerunOn` have changed since. `present` has the files
+ * on disk.
+ */
+function completedVersionOf(
+  job: Resource,
+  present: Manifest | Sources,
+  options: ReviseOptions,
+): CodeVersion | undefined {
+  const { home, code } = options
+  const listed = code.rerunOn?.[job.component]
+  if (listed === undefined || hasOutputs(processSetOf(job))) return undefined
+  const last = lastVersionOf(home, job.component, readDesiredSet(home, job.id))
+  if (last === undefined || !hasCompletedRun(home, `${setNameOf(job.id)}-0`)) return undefined
+  // The revision covers the command, the variables and the values of secrets.
+  const [withLastCode] = withRevisions([withBody(job, { content: last.content })], options)
+  if (withLastCode?.digest !== last.digest) return undefined
+  const before = processSetOf(job).prepare
+    ? readBuiltRelease(releasePath(home, job.id, last.content))?.sources
+    : readManifestAt(manifestPath(home, last))
+  const changes = before && codeChanges(before, present, () => false)
+  return changes?.every(({ path }) => !rerunsJob(path, listed, present.rule.directory)) ? last : undefined
+}
+
+/**
+ * Checks for entries of `rerunOn` that match no file, because a misspelt one would never run the job. Returns warnings for jobs with
+ * outputs, and throws `LOCAL_SOURCES_REFUSED` for any other.
+ */
+function checkRerunPaths(resources: readonly Resource[], { rerunOn, changing }: CodeOptions): readonly string[] {
+  return resources.flatMap((resource) => {
+    const { component } = resource
+    const set = processSetOf(resource)
+    const messages = (rerunOn?.[component] ?? [])
+      .filter((entry) => !entry.startsWith('!') && chosenBy([entry], set.directory ?? '.').length === 0)
+      .map((entry) => `No file in the directory of ${component} matches ${entry} under \`rerunOn\`.`)
+    const isRefused =
+      messages.length > 0 && !hasOutputs(set) && !set.container && changing?.includes(component) !== false
+    if (!isRefused) return messages
+    throw sourcesRefused(messages.join(' '), `Correct or remove the entry. It is relative to ${set.directory}.`)
+  })
 }

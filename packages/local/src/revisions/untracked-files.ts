@@ -1,23 +1,27 @@
+import { globSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
 import { parseEnv } from 'node:util'
 import type { InPlaceChanges } from '@windlass/target/release-queries'
 import type { Resource } from '@windlass/target/resource'
 import { dotenvFiles, isBuildOutput, isDotenv, isSource } from '../code/file-kinds.ts'
-import { codeLimits, mayBeCode } from '../code/list-code.ts'
+import { codeLimits, declaredFiles, mayBeCode } from '../code/list-code.ts'
 import { type Manifest, manifestPath, readManifestAt } from '../code/manifest.ts'
+import { importedFile } from '../code/named-files.ts'
 import { readCode } from '../code/read-code.ts'
 import { replicasInRunDirectories } from '../code/run-directory.ts'
 import { walkDirectory } from '../code/walk-directory.ts'
 import { WrittenFiles } from '../code/written-files.ts'
 import { readFileIfPresent } from '../files/atomic-file.ts'
-import { fileAt, ifReadable, isDirectory, isInside, realDirectory } from '../files/file-facts.ts'
+import { fileAt, hashFile, ifReadable, isDirectory, isInside, realDirectory } from '../files/file-facts.ts'
 import { fileOfName, type Home, homeAt } from '../files/home.ts'
 import { listed } from '../files/listed-names.ts'
 import { omittedPaths } from '../releases/list-sources.ts'
+import { readDesiredSets } from '../state/desired-set.ts'
+import { finishedAtMs } from '../state/finished-jobs.ts'
+import { setAsideTimesMs } from '../state/job-outputs.ts'
 import { processSetOf } from '../state/render-desired.ts'
 import type { PreparedRelease } from './prepared-release.ts'
 import { declaredVariables } from './secret-variables.ts'
-import { undoneJobFiles } from './undone-job-files.ts'
 
 /* Files beside programs that run in place, which no release holds. They are only reported, and never deployed or rolled back. */
 
@@ -122,4 +126,55 @@ function modifiedAtMs(path: string): number {
 
 function newestMs(paths: readonly string[]): number {
   return paths.reduce((newest, path) => Math.max(newest, modifiedAtMs(path)), 0)
+}
+
+/** Front ends also load these files without a relative import: by an alias, or from the browser. */
+const servedFiles = '{src,public,static}/**/*.{json,js,ts}'
+
+/**
+ * Lists the files that a service loads, and that a job has written in a run whose outputs a rollback has undone. Files that the
+ * release restores are left out. `sinceMs` is when that release was deployed, and `isRestored` says whether the service runs
+ * from its stored files. Paths are relative to the directory of the service.
+ */
+async function undoneJobFiles(
+  home: Home,
+  manifest: Manifest,
+  { sinceMs, isRestored }: { readonly sinceMs: number; readonly isRestored: boolean },
+): Promise<readonly string[]> {
+  const runs = undoneRuns(home, sinceMs)
+  if (runs.length === 0) return []
+  const declared = declaredFiles(manifest.rule)
+  const written = new WrittenFiles(home)
+  const names: string[] = []
+  for (const path of loadedFiles(manifest)) {
+    const modifiedAtMs = fileAt(path)?.mtimeMs ?? 0
+    if (!runs.some(({ fromMs, untilMs }) => modifiedAtMs >= fromMs && modifiedAtMs <= untilMs)) continue
+    const name = relative(manifest.rule.directory, path)
+    const stored = manifest.files[name]
+    const isFromStore = isRestored && (declared.has(path) || !written.isData(path))
+    const isAsReleased = stored !== undefined && (isFromStore || stored.hash === (await hashFile(path)))
+    if (!isAsReleased) names.push(name)
+  }
+  return names.toSorted()
+}
+
+/** Returns the time span of the last run of each job whose outputs were rolled back afterwards. */
+function undoneRuns(home: Home, sinceMs: number): readonly { readonly fromMs: number; readonly untilMs: number }[] {
+  return readDesiredSets(home)
+    .flatMap(({ replicas }) => replicas)
+    .flatMap(({ name, launch }) => {
+      const untilMs = finishedAtMs(home, name)
+      if (untilMs === undefined) return []
+      const { earlier = [], later } = Object.groupBy(setAsideTimesMs(launch), (atMs) =>
+        atMs > untilMs ? 'later' : 'earlier',
+      )
+      return later ? { fromMs: Math.max(sinceMs, ...earlier), untilMs } : []
+    })
+}
+
+function loadedFiles({ rule: { directory }, files }: Manifest): ReadonlySet<string> {
+  const imported = Object.entries(files).flatMap(([name, { imports = [] }]) =>
+    imports.flatMap((specifier) => importedFile(resolve(directory, name), specifier, () => false) ?? []),
+  )
+  return new Set([...imported, ...globSync(servedFiles, { cwd: directory }).map((name) => resolve(directory, name))])
 }

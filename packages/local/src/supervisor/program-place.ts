@@ -1,23 +1,36 @@
-import { type FSWatcher, watch } from 'node:fs'
-import { isAbsolute, join, relative } from 'node:path'
+import { type FSWatcher, lstatSync, mkdirSync, watch } from 'node:fs'
+import { dirname, isAbsolute, join, relative, resolve } from 'node:path'
+import { deleteOwn, deleteOwnEntry } from '@windlass/data/own-files'
 import { describeError } from '@windlass/errors/describe-error'
 import { changesToUndo } from '../code/changes-to-undo.ts'
-import { storeCode } from '../code/code-store.ts'
+import { programChanged, storeCode, storedFile } from '../code/code-store.ts'
 import { earlierCode, requireCodeInPlace } from '../code/earlier-copies.ts'
+import { isDocument, isSource } from '../code/file-kinds.ts'
 import { flushRecentFiles } from '../code/find-written.ts'
-import { type CodeVersion, codeDirectory, type Manifest, manifestPath, readManifestAt } from '../code/manifest.ts'
-import { prepareMounts } from '../code/mounted-code.ts'
+import {
+  type CodeChange,
+  type CodeVersion,
+  codeDirectory,
+  type Manifest,
+  manifestPath,
+  readManifestAt,
+} from '../code/manifest.ts'
 import { readCode } from '../code/read-code.ts'
 import {
   closeRunDirectory,
   createRunDirectory,
+  emptyRunState,
   readRunState,
+  restoreFile,
   saveRunState,
   syncRunDirectory,
 } from '../code/run-directory.ts'
 import type { RunState } from '../code/run-directory-sync.ts'
+import { identityOf } from '../code/run-directory-sync.ts'
 import { ifReadable, inRealDirectory, isDirectory, realDirectory } from '../files/file-facts.ts'
+import type { Home } from '../files/home.ts'
 import type { Mount } from '../processes/private-mounts.ts'
+import { canMount } from '../processes/private-mounts.ts'
 import type { Launch } from '../state/desired-set.ts'
 import type { RunnerContext } from './runner-context.ts'
 
@@ -161,5 +174,51 @@ export class ProgramPlace {
       this.#timer = setTimeout(() => this.#sync([...this.#changed]), settleMs)
     }
     this.#changed.add(directory)
+  }
+}
+
+/** Each takes a process of `mount`. */
+const mostMounts = 500
+
+/**
+ * Prepares stored files to be mounted over the user's, so that a program runs earlier code in its own directory. `undefined` if
+ * that is not possible: a mount can neither add nor hide a file, and a program cannot replace a mounted one, as it may do with data.
+ */
+async function prepareMounts(options: {
+  readonly home: Home
+  readonly replica: string
+  readonly manifest: Manifest
+  readonly changes: readonly CodeChange[]
+}): Promise<{ readonly state: RunState; readonly mounts: readonly Mount[] } | undefined> {
+  const { home, replica, manifest, changes } = options
+  const { directory } = manifest.rule
+  const isMountable = ({ path }: CodeChange) =>
+    path in manifest.files &&
+    (isSource(path, manifest.files[path]?.isExecutable) || isDocument(path)) &&
+    lstatSync(resolve(directory, path), { throwIfNoEntry: false })?.isFile() === true
+  if (process.platform !== 'linux' || changes.length > mostMounts || !changes.every(isMountable)) return undefined
+  if (!(await canMount(resolve(directory, changes[0]?.path ?? '')))) return undefined
+  const state = emptyRunState({ home, replica, directory, changes })
+  const mounts: Mount[] = []
+  try {
+    for (const { path: name } of changes) {
+      const over = resolve(directory, name)
+      const file = join(state.root, over)
+      const stored = manifest.files[name]
+      mkdirSync(dirname(file), { recursive: true, mode: 0o700 })
+      if (stored === undefined) continue
+      if (!(await restoreFile(storedFile(home, stored.hash), file, stored))) {
+        if (isSource(name, stored.isExecutable)) throw programChanged(over)
+        continue
+      }
+      state.mounted[over] = identityOf(lstatSync(file), true)
+      mounts.push({ file, over })
+    }
+    saveRunState(state, { durable: true })
+    return { state, mounts }
+  } catch (error) {
+    deleteOwn(state.root)
+    deleteOwnEntry(dirname(state.root))
+    throw error
   }
 }

@@ -1,9 +1,11 @@
-import { backupsIn } from '@windlass/stack/backups'
+import { backupsIn, type DescribedBackup } from '@windlass/stack/backups'
 import type { Component, ComponentOf } from '@windlass/stack/component'
 import { originalNameOf } from '@windlass/stack/former-name'
 import { isBuiltinProgram } from '@windlass/stack/program'
+import type { SecretSource } from '@windlass/stack/secret'
 import type { LocalPods, Stack } from '@windlass/stack/stack'
 import { digestOf } from '@windlass/target/canonical-json'
+import type { LocalBackup } from '@windlass/target/local-backup'
 import type { ProcessSet } from '@windlass/target/process-set'
 import { phases, type Rendered, type Workload } from '@windlass/target/resource'
 import { chainWorkload } from '../chain-workload.ts'
@@ -13,6 +15,7 @@ import { customChainWorkload, lastVoteOf, withCustomChains } from '../object/wit
 import { withDuties, withValidators } from '../object/with-validators.ts'
 import { withWatcher } from '../object/with-watcher.ts'
 import { unrenderable } from '../unrenderable.ts'
+import { environmentName } from '../variable-names.ts'
 import { withJobs } from '../with-jobs.ts'
 import { caddyProcesses, withOneIngress } from './caddy.ts'
 import { chainProcesses } from './chain.ts'
@@ -21,7 +24,6 @@ import { withPublishedPorts } from './container-settings.ts'
 import { detectorProcesses, detectorWorkload } from './detector.ts'
 import { ethereumProcesses } from './ethereum.ts'
 import { callablePorts, calledBy, programProcesses, programWorkload } from './program.ts'
-import { localBackupOf, watchedWorkOf } from './watched-work.ts'
 
 /**
  * Renders a stack to processes of one host: one resource and one workload for each component, by phase and then by
@@ -167,4 +169,55 @@ function formOf(name: string, component: Component, stack: Stack): Form {
 
 function idOf(stack: Stack, component: string): string {
   return `processes/${originalNameOf(stack, component)}`
+}
+
+/** The schedule and the backup of a component as it is described. A stack without a watcher has neither, as in earlier releases. */
+function watchedWorkOf(stack: Stack, name: string): Pick<ProcessSet, 'schedule' | 'backup'> {
+  const component = stack.components[name]
+  if (component === undefined || !Object.values(stack.components).some(({ kind }) => kind === 'watcher')) return {}
+  return {
+    schedule: component.kind === 'job' ? component.schedule : undefined,
+    backup: localBackupOf(stack, name, backupsIn(component)[0]?.backup),
+  }
+}
+
+/** How a backup of the component `name` is taken on one machine. */
+function localBackupOf(
+  stack: Stack,
+  name: string,
+  backup: DescribedBackup['backup'] | undefined,
+): LocalBackup | undefined {
+  const component = stack.components[name]
+  if (backup === undefined || backup.method === 'archive' || backup.copies === undefined) return undefined
+  const { before, after, stop, copies, preset, dump, load, offlineLoad } = backup
+  const { to, password, secrets, hostKey, keep, appendOnly } = copies
+  const local = (source: SecretSource): LocalBackup['secrets'][string] => {
+    if (source.from === 'literal') return { from: 'literal', value: source.value }
+    if (source.from === 'env' || source.from === 'file') return source
+    throw unrenderable(name, 'a secret of its copies is stored in a cluster')
+  }
+  const variables = Object.entries(secrets).map(([key, source]) => [
+    key === 'ssh-key' ? key : environmentName(key),
+    local(source),
+  ])
+  const isOwnNode = component?.kind === 'chain' && component.client === 'windlass'
+  const fileMethod = stop ? 'stop' : before ? 'commands' : isOwnNode ? 'node' : 'stop'
+  const method = preset || dump ? 'dump' : fileMethod
+  const runsCommands = method === 'commands' || method === 'dump'
+  return {
+    to,
+    stack: stack.name,
+    environment: stack.environment,
+    secrets: { ...Object.fromEntries(variables), RESTIC_PASSWORD: local(password) },
+    hostKey,
+    keep: appendOnly ? undefined : keep,
+    method,
+    paths: backup.paths,
+    before: runsCommands ? before : undefined,
+    after: runsCommands ? after : undefined,
+    preset,
+    dump,
+    load,
+    offlineLoad,
+  }
 }

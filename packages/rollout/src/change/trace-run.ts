@@ -41,16 +41,7 @@ interface TracedRun extends RunSettings, Pick<VerifiedRun, 'awaitMoment' | 'acce
 
 /** Runs a checked plan, observes and confirms its result, and saves the evidence of a failure before anything else changes. */
 export async function traceRun(changeContext: HeldChangeContext, run: TracedRun): Promise<Trace> {
-  const { target, lost } = changeContext
-  const trace = await traceWithEvidence(changeContext, run)
-  // A test pod stays until its log has been read. If it cannot be deleted now, it ends at its deadline.
-  if (run.stage === 'release' && trace.ran.state !== 'completed')
-    await target.testPods?.removeAll(lost).catch(mayFail({ signal: lost }))
-  return trace
-}
-
-async function traceWithEvidence(changeContext: HeldChangeContext, run: TracedRun): Promise<Trace> {
-  const { clock, lost, locked } = changeContext
+  const { target, clock, lost, locked } = changeContext
   const { postponed = [], confirms, timeoutMs, disputed } = run
   const events: RolloutEvent[] = []
   const emit = (event: RolloutEvent) => {
@@ -70,13 +61,17 @@ async function traceWithEvidence(changeContext: HeldChangeContext, run: TracedRu
   const sharesKey = ended.state === 'failed' && ended.failure.condition === sharedKeyCondition
   const ran = sharesKey ? { ...ended, failure: { ...ended.failure, hint: await run.onSharedKey(keySharers) } } : ended
   const unverified = withoutRepeats([...(run.unverified ?? []), ...unverifiedChecks])
-  const trace = { ...last, ran, unverified, events }
-  if (ran.state !== 'failed' || run.evidence === undefined) return trace
-
-  const failed = { plan: run.plan, failure: ran.failure, events, release: run.release?.number ?? 0 }
-  const found = await collectEvidence({ ...changeContext, ...failed, file: undefined, ...run.evidence, ...locked })
-  const record = await keepEvidence(changeContext, run.evidence.name, found.evidence)
-  return { ...trace, explained: { ...found, record } }
+  let trace: Trace = { ...last, ran, unverified, events }
+  if (ran.state === 'failed' && run.evidence) {
+    const failed = { plan: run.plan, failure: ran.failure, events, release: run.release?.number ?? 0 }
+    const found = await collectEvidence({ ...changeContext, ...failed, file: undefined, ...run.evidence, ...locked })
+    const record = await keepEvidence(changeContext, run.evidence.name, found.evidence)
+    trace = { ...trace, explained: { ...found, record } }
+  }
+  // A test pod stays until its log has been read. If it cannot be deleted now, it ends at its deadline.
+  if (run.stage === 'release' && ran.state !== 'completed')
+    await target.testPods?.removeAll(lost).catch(mayFail({ signal: lost }))
+  return trace
 }
 
 /** Stores the evidence, and returns the record's name. A failed write must not prevent the rollback. */

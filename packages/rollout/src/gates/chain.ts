@@ -1,17 +1,28 @@
 import { mayFail } from '@windlass/errors/may-fail'
-import { answeringNodes, type ChainProgress, collectChainFacts } from '@windlass/facts/chain-facts'
+import { answeringNodes, type ChainFacts, type ChainProgress, collectChainFacts } from '@windlass/facts/chain-facts'
 import { sampleIntervalMs } from '@windlass/facts/chain-times'
 import { trustingReferences } from '@windlass/facts/disputes'
 import { followChain } from '@windlass/facts/follow-chain'
+import type { GateState } from '@windlass/facts/gate-state'
 import { chainGateFacts, judgeChain } from '@windlass/facts/judge-chain'
 import { keepingPeers } from '@windlass/facts/node-baseline'
 import { networkHeightOf } from '@windlass/facts/node-phase'
+import {
+  hadKeyIn,
+  keyedNodes,
+  namesKeys,
+  sharedKeyCondition,
+  twinsOf,
+  whySharingKey,
+} from '@windlass/facts/shared-keys'
 import type { ChainGateSpec } from '@windlass/interfaces/gate-spec'
 import type { ObservedResource } from '@windlass/target/observation'
 import { failedExtras, replicaCount } from '../plan/replica-state.ts'
-import { readBaseline } from './baseline-record.ts'
-import { type Gate, rolloutOf, scopedOrdinals } from './gate.ts'
-import { harmOfRelease } from './harm-of-release.ts'
+import { workloadsOf } from '../plan/workloads.ts'
+import { type Baseline, readBaseline } from './baseline-record.ts'
+import { harmCondition, whyOtherHistory, whyOtherKey } from './earlier-nodes.ts'
+import { type Gate, type GateContext, rolloutOf, scopedOrdinals } from './gate.ts'
+import { askKeys, whyKeyOfStopped } from './reported-keys.ts'
 
 /**
  * Passes if the nodes form one live chain. Queries all nodes a few times per block and judges their answers over time.
@@ -74,4 +85,39 @@ export const chain: Gate<ChainGateSpec> = async function* (context) {
     if (report.isUntimed) progress = undefined
     await clock.sleep({ ms: sampleIntervalMs(gate), signal })
   }
+}
+
+/** Checks whether the release has changed the keys or block history of the nodes in `subjects`. */
+async function harmOfRelease(
+  context: GateContext<ChainGateSpec> & { readonly recorded: Baseline['nodes'] | undefined },
+  facts: ChainFacts,
+  subjects: readonly number[],
+  { state }: GateState,
+): Promise<GateState | undefined> {
+  const { earlier = new Map(), target, clock, signal } = context
+  const { component, gate: spec } = context.operation
+  const all = keyedNodes({ facts, spec })
+  const nodes = all.filter(({ ordinal }) => subjects.includes(ordinal))
+  const others = workloadsOf(context.rendered).flatMap(({ resource, rollout }) =>
+    rollout && resource !== context.operation.resource ? rollout : [],
+  )
+  const elsewhere = namesKeys(spec) && nodes.length > 0 ? await askKeys(context, others).catch(mayFail()) : []
+  const everywhere = [...all, ...(elsewhere ?? [])]
+  for (const node of nodes) {
+    const keepsKey = context.earlier === undefined || earlier.get(node.ordinal)?.id === node.status.custom?.id
+    const shared =
+      whySharingKey(node, everywhere, hadKeyIn(context.recorded, keepsKey)) ??
+      (await whyKeyOfStopped(context, node, context.recorded))
+    if (shared !== undefined) {
+      context.keySharers?.push(node, ...twinsOf(node, everywhere))
+      return { state: 'fail', reason: shared, condition: sharedKeyCondition }
+    }
+    // Without a key ID, a syncing node is indistinguishable from one that has lost its voting power.
+    const isKeyKnown = node.status.custom?.id !== undefined || state === 'pass'
+    const harm =
+      (isKeyKnown ? whyOtherKey(node, earlier, { spec, recorded: context.recorded?.[node.name] }) : undefined) ??
+      (await whyOtherHistory(node, earlier, { target, clock, signal, component, spec }))
+    if (harm !== undefined) return { state: 'fail', reason: harm, condition: harmCondition }
+  }
+  return elsewhere ? undefined : { state: 'unknown', reason: 'the keys of the other components cannot be read' }
 }

@@ -1,6 +1,6 @@
 import { type Observation, withCondition } from '@windlass/target/observation'
 import { expect, test } from 'vitest'
-import { RoomRivals } from './room-rivals.ts'
+import { RoomRivals } from './replicas-ready.ts'
 
 const id = 'apps/v1/Deployment/api'
 const having = (state: 'progressing' | 'failed' | 'ready', reason: string) => ({

@@ -18,6 +18,7 @@ import { busyError } from '../records/with-lock.ts'
 import type { Failure } from '../run/rollout-event.ts'
 import { discardFilled } from '../run/volume-operations.ts'
 import { readSituation } from '../safety/read-situation.ts'
+import type { TargetAccess } from '../store/target-context.ts'
 import { settledObservation } from './release/settled-observation.ts'
 
 /** An action is planned from these facts. */
@@ -44,9 +45,7 @@ export interface WantedAction extends Pick<ChangeHeading, 'what' | 'command' | '
       ) => Promise<void>)
     | undefined
   /** Updates other records once the plan has completed, while the lock is still held. */
-  readonly afterwards?:
-    | ((changeContext: Pick<ChangeContext, 'target' | 'signal'>, plan: RunnablePlan) => Promise<void>)
-    | undefined
+  readonly afterwards?: ((changeContext: TargetAccess, plan: RunnablePlan) => Promise<void>) | undefined
   /** Says what the gates could not see, once the plan has completed. */
   readonly unverifiedChecks?: (
     changeContext: Pick<ChangeContext, 'target' | 'clock' | 'signal'>,

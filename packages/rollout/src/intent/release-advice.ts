@@ -17,7 +17,7 @@ import type { Release } from '../records/release.ts'
 import type { Verdict } from '../records/verdict-schema.ts'
 import { type Command, commandOf, commandText } from '../store/command.ts'
 import { flagOf } from '../store/consent.ts'
-import type { TargetContext } from '../store/target-context.ts'
+import type { TargetAccess } from '../store/target-context.ts'
 import { type Advice, advise } from '../verdict/decision/advise.ts'
 import { describedNow } from './release/gather-facts.ts'
 import type { ReleaseEnd, ReleaseIntent, WantedRelease } from './release/release-context.ts'
@@ -122,7 +122,7 @@ function awaitedMembers(
 
 /** Suggests starting replicas that the release left stopped. A stopped signer can fail a release, e.g. as a node's only peer. */
 async function startsByName(
-  { target, signal }: Pick<ChangeContext, 'target' | 'signal'>,
+  { target, signal }: TargetAccess,
   { command }: ReleaseIntent,
 ): Promise<readonly ProposedStep[]> {
   const observation = await target.observe({ isQuick: true, signal }).catch(mayFail())
@@ -145,10 +145,7 @@ function refusedStartAdvice({ diagnosis }: Evidence, command: Command = commandO
 }
 
 /** Proposes to rebuild each node that crashes on the restored version, while a sibling serves with that version. */
-async function resyncAdvice(
-  { target, signal }: Pick<TargetContext, 'target' | 'signal'>,
-  rendered: Rendered,
-): Promise<readonly ProposedStep[]> {
+async function resyncAdvice({ target, signal }: TargetAccess, rendered: Rendered): Promise<readonly ProposedStep[]> {
   const chains = rendered.workloads.filter((workload) => chainGateOf(workload))
   if (chains.length === 0) return []
   const observation = await target.observe({ isQuick: true, signal }).catch(mayFail())

@@ -7,9 +7,9 @@ import { headingOf } from '../change/hold-locks.ts'
 import type { RunnablePlan } from '../plan/action-operation.ts'
 import { unverifiedCopies } from '../plan/data/copy-consistency.ts'
 import { readActions } from '../records/action-history.ts'
-import { isRolledBackSince } from '../records/data-release.ts'
-import { readHistory, releaseAt } from '../records/history.ts'
+import { lastDeployed, readHistory, releaseAt } from '../records/history.ts'
 import { upgradedSince } from '../records/missed-halts.ts'
+import type { Release } from '../records/release.ts'
 import { missedJobWarnings, unverifiedSchemaChanges } from '../records/restored-jobs.ts'
 import { restoredSecrets } from '../records/restored-secrets.ts'
 import { isWatcher } from '../records/with-lock.ts'
@@ -19,6 +19,7 @@ import { type ConsentFlags, consentsOf } from '../store/consent.ts'
 import { readWaitingClients } from '../store/held-clients.ts'
 import { readOpenChange, restoreIdOf, writeOpenChange } from '../store/open-change.ts'
 import { type ComponentRestore, hasRestores, readRestore, replicasOf } from '../store/restore-record.ts'
+import type { TargetAccess } from '../store/target-context.ts'
 import { type ActionFacts, type ActionResult, actionIntent } from './action-intent.ts'
 import { appliedRendered } from './applied-rendered.ts'
 import { type RestoreChoice, restoreToMake, restoreToUndo, whole } from './choose-restore.ts'
@@ -151,7 +152,7 @@ function choiceArguments({ atMs, from, formerName, machine, clients }: RestoreRe
 }
 
 /** A rollback with data is given up once all its restores are undone. */
-async function closeIfUndone({ target: { records }, signal }: Pick<ChangeContext, 'target' | 'signal'>): Promise<void> {
+async function closeIfUndone({ target: { records }, signal }: TargetAccess): Promise<void> {
   const stored = { records, signal }
   const open = await readOpenChange(stored)
   if (open?.isIndivisible && !(await hasRestores(open, stored))) await writeOpenChange(stored, undefined)
@@ -303,4 +304,17 @@ async function releaseWarnings(step: ComponentStep, planned: ComponentRestore): 
 
 function dataTimeMs({ mode }: ComponentStep, { restore }: ComponentRestore): number {
   return mode === 'undo' ? restore.startedAtMs : Math.min(...restore.volumes.map(({ atMs }) => atMs))
+}
+
+/** Whether the running release is a return to one before `release`. */
+function isRolledBackSince(release: Release, releases: readonly Release[]): boolean {
+  const running = lastDeployed(releases)
+  return running !== undefined && originOf(running, releases) < originOf(release, releases)
+}
+
+/** Returns the number of the release that first deployed what `release` runs. It differs only for a rollback. */
+function originOf({ number, intent }: Release, releases: readonly Release[]): number {
+  if (intent.kind !== 'rollback') return number
+  const earlier = releases.find((release) => release.number === intent.to && release.number < number)
+  return earlier ? originOf(earlier, releases) : intent.to
 }

@@ -15,6 +15,7 @@ import { journalEntrySchema } from '../records/release.ts'
 import { volumesOf } from '../run/choose-backups.ts'
 import { commandOf } from '../store/command.ts'
 import { refuseOpenRestores } from '../store/restore-record.ts'
+import type { TargetAccess } from '../store/target-context.ts'
 import { type ActionFacts, type ActionIntent, actionIntent, type WantedAction } from './action-intent.ts'
 import { appliedRendered } from './applied-rendered.ts'
 import { findNode } from './find-node.ts'
@@ -145,7 +146,7 @@ function ownNodeOf(
  * resync had no source either.
  */
 export async function concernsLedger(
-  { target, signal }: Pick<ChangeContext, 'target' | 'signal'>,
+  { target, signal }: TargetAccess,
   { node, isUndo }: Pick<ClientResync, 'node' | 'isUndo'>,
 ): Promise<boolean> {
   const stored = { records: target.records, signal }

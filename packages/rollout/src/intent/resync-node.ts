@@ -17,6 +17,7 @@ import { type ConsentFlags, consentsOf } from '../store/consent.ts'
 import { keptDirectories } from '../store/lacking-directories.ts'
 import type { KeptFiles } from '../store/restore-record.ts'
 import { openRestore, type Restore, readRestore } from '../store/restore-record.ts'
+import type { TargetAccess } from '../store/target-context.ts'
 import { type ActionFacts, type ActionResult, actionIntent, type WantedAction } from './action-intent.ts'
 import { appliedRendered } from './applied-rendered.ts'
 import { findNode } from './find-node.ts'
@@ -280,7 +281,7 @@ async function listedFiles(planning: Planning, node: DataNode): Promise<KeptFile
 
 /** Says what the gates cannot prove about the data that the plan of a resync has given its node. */
 async function unverifiedSource(
-  { target, signal }: Pick<ChangeContext, 'target' | 'signal'>,
+  { target, signal }: TargetAccess,
   { operations }: RunnablePlan,
 ): Promise<readonly Unverified[]> {
   const component = operations.find(({ kind }) => kind === 'exchange-volumes')?.component ?? ''

@@ -13,7 +13,6 @@ export interface ReplicaComparison {
   readonly missing: readonly number[]
   /** Beyond the wanted number. */
   readonly extra: readonly number[]
-  readonly extraServing: readonly number[]
   /** These replicas run another revision than the wanted one. */
   readonly stale: readonly number[]
   /** These replicas have failed on the wanted revision. */
@@ -49,7 +48,6 @@ export function compareReplicas(options: {
     stopped: (observed?.stopped ?? []).map(({ ordinal }) => ordinal).filter((ordinal) => ordinal < workload.replicas),
     missing: wanted.filter((ordinal) => !byOrdinal.has(ordinal)),
     extra: extra.map((replica) => replica.ordinal),
-    extraServing: extra.filter((replica) => state(replica) === 'ready').map((replica) => replica.ordinal),
     stale: where((replica) => !current(replica)),
     failed: where((replica) => current(replica) && state(replica) === 'failed' && !unrepaired?.has(replica.ordinal)),
     starting: where((replica) => current(replica) && state(replica) !== 'failed' && state(replica) !== 'ready'),

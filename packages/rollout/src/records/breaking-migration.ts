@@ -3,19 +3,17 @@ import type { Rendered } from '@windlass/target/resource'
 import { lateMigrationsOf } from '../plan/data/may-migrate.ts'
 import { withoutPort } from '../routes/test-request.ts'
 import { isRestoredFromBefore, readBreaks } from '../store/data-breaks.ts'
-import type { TargetContext } from '../store/target-context.ts'
+import type { TargetAccess } from '../store/target-context.ts'
 import { type BrokenRequest, isAbout, type Migration, readKnownFacts, writeKnownFacts } from './known-facts.ts'
 import type { Release } from './release.ts'
 import { migrationsIn } from './released-sentences.ts'
-
-type Context = Pick<TargetContext, 'target' | 'signal'>
 
 /** A migration, with the number of its release. */
 export type PastMigration = Migration & { readonly release: number }
 
 /** Lists the migrations that have started, oldest first: those of `releases`, and all earlier ones that are on record. */
 export async function readMigrations(
-  { target: { records }, signal }: Context,
+  { target: { records }, signal }: TargetAccess,
   releases: readonly Release[],
 ): Promise<readonly PastMigration[]> {
   const known = await readKnownFacts({ records, signal })
@@ -33,7 +31,7 @@ export async function readMigrations(
 
 /** Selects the migrations on whose data `destination` is known to fail, unless a restore has taken them back. */
 export async function breakingFor(
-  context: Context,
+  context: TargetAccess,
   destination: Pick<Release, 'number' | 'rendered'>,
   { migrations, releases }: { readonly migrations: readonly PastMigration[]; readonly releases: readonly Release[] },
 ): Promise<readonly PastMigration[]> {
@@ -51,7 +49,7 @@ export async function breakingFor(
 
 /** Finds the first migration on whose data `destination` is known to fail. `releases` reach back to it. */
 export async function breakingMigrationOf(
-  context: Context,
+  context: TargetAccess,
   destination: Pick<Release, 'number' | 'rendered'>,
   releases: readonly Release[],
 ): Promise<PastMigration | undefined> {
@@ -102,7 +100,7 @@ export function afterPasses<Known extends Migration>(migration: Known, { rendere
  * restore can be undone. `locked` performs the write under the lock.
  */
 export async function recordPasses(
-  context: Context,
+  context: TargetAccess,
   passes: PassedRequests,
   locked: (write: () => Promise<void>) => Promise<void> = (write) => write(),
 ): Promise<void> {
@@ -123,7 +121,7 @@ function isServedAsIn({ resources }: Rendered, { workloads }: BrokenRequest): bo
 }
 
 /** Whether all data of these migrations is restored. No check shows which part broke the old version. */
-async function isRestored({ target, signal }: Context, rendered: Rendered, migrations: readonly Migration[]) {
+async function isRestored({ target, signal }: TargetAccess, rendered: Rendered, migrations: readonly Migration[]) {
   const migrated = migrations.flatMap(({ stores }) => stores)
   const atMs = Math.min(...migrations.map((one) => one.atMs))
   const stores = target.volumes?.backedUp(rendered).filter(({ component }) => migrated.includes(component)) ?? []

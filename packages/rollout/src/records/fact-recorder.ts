@@ -1,7 +1,7 @@
 import { mayFail } from '@windlass/errors/may-fail'
 import { type Migrator, migratorsOf } from '../plan/data/may-migrate.ts'
 import type { OperationJournal } from '../run/run-plan.ts'
-import type { TargetContext } from '../store/target-context.ts'
+import type { TargetAccess, TargetContext } from '../store/target-context.ts'
 import {
   afterPasses,
   breakingFor,
@@ -24,7 +24,7 @@ interface EarlierFacts {
 
 /** Reads what a release must know of the recent `releases`, if a failure would return it to `destination`. */
 export async function readEarlierFacts(
-  context: Pick<TargetContext, 'target' | 'signal'>,
+  context: TargetAccess,
   releases: readonly Release[],
   destination: Release | undefined,
 ): Promise<EarlierFacts> {

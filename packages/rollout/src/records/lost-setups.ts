@@ -7,12 +7,10 @@ import type { DescribedRelease } from '@windlass/target/holders-of'
 import type { LostSetup } from '@windlass/target/release-queries'
 import { isJobWorkload, type Rendered, type Resource } from '@windlass/target/resource'
 import { isRestoredFromBefore, readBreaks } from '../store/data-breaks.ts'
-import type { TargetContext } from '../store/target-context.ts'
+import type { TargetAccess } from '../store/target-context.ts'
 import { readHistory } from './history.ts'
 
 /* A completed job has set up data in the components that it needs, such as tables or a contract. That data can vanish. */
-
-type Context = Pick<TargetContext, 'target' | 'signal'>
 
 interface Loss extends Pick<LostSetup, 'isUnmounted' | 'runsAgain'> {
   readonly job: Resource
@@ -21,7 +19,7 @@ interface Loss extends Pick<LostSetup, 'isUnmounted' | 'runsAgain'> {
 }
 
 /** Finds the jobs that a deploy can safely rerun because the data they set up was lost. Returns one loss per job. */
-export async function repeatableSetups(context: Context, release: DescribedRelease): Promise<readonly Loss[]> {
+export async function repeatableSetups(context: TargetAccess, release: DescribedRelease): Promise<readonly Loss[]> {
   const losses = await findLosses(context, release)
   if (losses.length === 0) return []
   const stack = stackSchema.safeParse(release.description).data
@@ -43,7 +41,7 @@ export async function repeatableSetups(context: Context, release: DescribedRelea
 
 /** Returns open checks for jobs whose work may have been lost, or whose outputs in the release predate a data loss. */
 export async function unverifiedSetups(
-  context: Context,
+  context: TargetAccess,
   release: Pick<DescribedRelease, 'rendered'>,
 ): Promise<readonly Unverified[]> {
   const losses = await findLosses(context, release)
@@ -62,7 +60,7 @@ export async function unverifiedSetups(
 
 /** Lists the jobs that have run again after a loss, while the release still uses their outputs from before it. */
 export async function outdatedOutputs(
-  context: Context,
+  context: TargetAccess,
   rendered: Rendered,
   open: readonly Loss[],
 ): Promise<readonly Unverified[]> {
@@ -92,7 +90,7 @@ export async function outdatedOutputs(
 }
 
 /** Returns the stack from which these resources were last rendered. */
-async function stackOf({ target, signal }: Context, rendered: Rendered): Promise<Stack | undefined> {
+async function stackOf({ target, signal }: TargetAccess, rendered: Rendered): Promise<Stack | undefined> {
   const digestsOf = ({ resources }: Rendered) => resources.map(({ digest }) => digest).join()
   const { releases } = await readHistory({ records: target.records, signal })
   const release = releases.findLast((one) => digestsOf(one.rendered) === digestsOf(rendered))
@@ -125,7 +123,7 @@ function isClosedChain(name: string, stack: Stack | undefined): boolean {
 }
 
 async function findLosses(
-  context: Context,
+  context: TargetAccess,
   { rendered }: Pick<DescribedRelease, 'rendered'>,
 ): Promise<readonly Loss[]> {
   const { resources } = rendered
@@ -141,7 +139,7 @@ async function findLosses(
 }
 
 async function isRestored(
-  context: Context & Pick<DescribedRelease, 'rendered'>,
+  context: TargetAccess & Pick<DescribedRelease, 'rendered'>,
   store: string,
   { atMs }: Pick<LostSetup, 'atMs'>,
 ): Promise<boolean> {

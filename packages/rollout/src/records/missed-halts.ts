@@ -5,7 +5,7 @@ import { defineRecord } from '@windlass/target/stored-record'
 import { z } from 'zod'
 import type { RunnablePlan } from '../plan/action-operation.ts'
 import { chainGateOf, haltHeightIn } from '../plan/chain-gate.ts'
-import type { TargetContext } from '../store/target-context.ts'
+import type { TargetAccess } from '../store/target-context.ts'
 import { readHistory } from './history.ts'
 import { readPreparedUpgrade } from './prepared-upgrade.ts'
 import type { Release } from './release.ts'
@@ -25,18 +25,17 @@ const record = defineRecord({
 })
 
 type MissedHalts = z.infer<typeof recordSchema>['nodes']
-type Context = Pick<TargetContext, 'target' | 'signal'>
 
-async function readMissed({ target, signal }: Context): Promise<MissedHalts> {
+async function readMissed({ target, signal }: TargetAccess): Promise<MissedHalts> {
   return (await record.read({ records: target.records, signal }))?.nodes ?? []
 }
 
-function writeMissed({ target, signal }: Context, nodes: MissedHalts): Promise<void> {
+function writeMissed({ target, signal }: TargetAccess, nodes: MissedHalts): Promise<void> {
   return record.write({ records: target.records, signal }, { version: 1, nodes })
 }
 
 /** A stopped node starts with the newest revision, so an upgrade first records those that it leaves behind. */
-export async function recordMissedHalts(context: Context, plan: RunnablePlan, before: Observation): Promise<void> {
+export async function recordMissedHalts(context: TargetAccess, plan: RunnablePlan, before: Observation): Promise<void> {
   const missed = before.resources.flatMap(({ id: resource, component, stopped = [] }) => {
     const [oldDigest, height] = [plan.halted?.get(resource), haltHeightIn(plan.rendered, component)]
     if (oldDigest === undefined || height === undefined) return []
@@ -46,14 +45,14 @@ export async function recordMissedHalts(context: Context, plan: RunnablePlan, be
 }
 
 /** Forgets nodes that have got other data, or that the user has started. */
-export async function forgetMissedHalts(context: Context, replicas: readonly string[]): Promise<void> {
+export async function forgetMissedHalts(context: TargetAccess, replicas: readonly string[]): Promise<void> {
   const missed = await readMissed(context)
   const left = missed.filter(({ replica }) => !replicas.includes(replica))
   if (left.length < missed.length) await writeMissed(context, left)
 }
 
 /** Throws `ROLLOUT_HALT_HEIGHT` if a plan starts the new program on data that may end before its height. */
-export async function refuseMissedHalts(context: Context, { operations, rendered }: RunnablePlan): Promise<void> {
+export async function refuseMissedHalts(context: TargetAccess, { operations, rendered }: RunnablePlan): Promise<void> {
   const started = operations.flatMap((one) => (one.kind === 'start-replicas' ? one.replicas : []))
   if (started.length === 0) return
   for (const { resource, replica, height, oldDigest } of await readMissed(context)) {
@@ -67,13 +66,13 @@ export async function refuseMissedHalts(context: Context, { operations, rendered
 }
 
 /** Returns the height of an upgrade during which a node was stopped, if it still has that data. */
-export async function missedHeightOf(context: Context, node: string): Promise<number | undefined> {
+export async function missedHeightOf(context: TargetAccess, node: string): Promise<number | undefined> {
   return (await readMissed(context)).find(({ replica }) => replica === node)?.height
 }
 
 /** Returns the height of an upgrade that a component has had since a time. Its present program cannot run data from before. */
 export async function upgradedSince(
-  { target, signal }: Context,
+  { target, signal }: TargetAccess,
   component: string,
   sinceMs: number,
 ): Promise<number | undefined> {
@@ -95,7 +94,7 @@ export function refuseOlderData(data: string, height: number | undefined): void 
 
 /** Warns of the upgrades that the stack of these releases could miss while it is down. */
 export async function upgradesWhileDown(
-  context: Context,
+  context: TargetAccess,
   releases: readonly Pick<Release, 'rendered'>[],
 ): Promise<readonly string[]> {
   if (!releases.some(({ rendered }) => rendered.workloads.some((one) => chainGateOf(one)?.custom))) return []

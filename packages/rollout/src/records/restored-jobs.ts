@@ -6,7 +6,7 @@ import { clientsOf } from '../plan/data/data-clients.ts'
 import { changedMigrators, type Migrator, migratorsOf } from '../plan/data/may-migrate.ts'
 import { isRepeatedMigration } from '../plan/data/repeated-migration.ts'
 import { readRestore } from '../store/restore-record.ts'
-import type { TargetContext } from '../store/target-context.ts'
+import type { TargetAccess } from '../store/target-context.ts'
 import { type Action, readActions } from './action-history.ts'
 import { lastDeployed, readHistory, releaseAt } from './history.ts'
 import type { Release } from './release.ts'
@@ -18,7 +18,7 @@ import type { Release } from './release.ts'
  * matter whether a rollback or an edit removed the job, nor whether that was before the restore.
  */
 export async function forgetRestoredJobs(
-  context: JobContext,
+  context: TargetAccess,
   rendered: Rendered,
   recent: readonly Release[],
 ): Promise<void> {
@@ -187,8 +187,6 @@ function jobRunsSince(sinceMs: number, releases: readonly Release[]) {
     )
 }
 
-type JobContext = Pick<TargetContext, 'target' | 'signal'>
-
 /** A job that may migrate restored data, and that has not run since that restore. */
 interface PendingMigration {
   readonly job: Resource
@@ -200,7 +198,7 @@ interface PendingMigration {
 
 /** Returns the jobs of `release` that neither a release nor a restart has run on restored data which they may migrate. */
 export async function pendingMigrations(
-  context: JobContext,
+  context: TargetAccess,
   release: DescribedRelease,
   recent: readonly Release[],
 ): Promise<readonly PendingMigration[]> {
@@ -228,7 +226,7 @@ export async function pendingMigrations(
 
 /** Returns the ids of the jobs of `release` that may migrate, and whose work a restore has taken away and no restart has repeated. */
 export async function undoneJobs(
-  context: JobContext,
+  context: TargetAccess,
   release: DescribedRelease,
   recent: readonly Release[],
 ): Promise<readonly string[]> {
@@ -237,7 +235,7 @@ export async function undoneJobs(
 }
 
 /** Reads the last restore under each name that a component has had. A resync is none: it gives one node the same chain again. */
-async function lastRestores({ target: { records, volumes }, signal }: JobContext, releases: readonly Release[]) {
+async function lastRestores({ target: { records, volumes }, signal }: TargetAccess, releases: readonly Release[]) {
   const backedUp = releases.flatMap(({ rendered }) => volumes?.backedUp(rendered) ?? [])
   const found = []
   for (const [component, resource] of new Map(backedUp.map((one) => [one.component, one.resource]))) {

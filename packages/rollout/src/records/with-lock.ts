@@ -3,7 +3,7 @@ import { mayFail } from '@windlass/errors/may-fail'
 import { spanInWords } from '@windlass/facts/validator-key'
 import { ignoreDamage } from '@windlass/target/record-definition'
 import type { LeaseHolder, LeaseLock } from '@windlass/target/target'
-import type { TargetContext } from '../store/target-context.ts'
+import type { TargetAccess, TargetContext } from '../store/target-context.ts'
 import { readActions } from './action-history.ts'
 import { readRecentReleases } from './history.ts'
 import { hasBegun, readPreparedUpgrade } from './prepared-upgrade.ts'
@@ -85,10 +85,7 @@ async function doesRoutineWork(options: LockOptions): Promise<boolean> {
 }
 
 /** Names the running action of a lock's holder, once that is in the history. */
-async function workOf(
-  { holder }: LeaseHolder,
-  { target, signal }: Pick<TargetContext, 'target' | 'signal'>,
-): Promise<string | undefined> {
+async function workOf({ holder }: LeaseHolder, { target, signal }: TargetAccess): Promise<string | undefined> {
   const actions = await readActions({ records: target.records, signal }).catch(mayFail({ fallback: [] }))
   const action = actions.findLast(({ status, by }) => status === 'running' && by === holder)
   return action && `\`${action.what}\``
@@ -99,10 +96,7 @@ export function isWatcher({ holder }: Pick<LeaseHolder, 'holder'>): boolean {
 }
 
 /** An upgrade holds the lock until its network resumes, which may take days. So its hint also says how to take over. */
-export async function lockedError(
-  by: LeaseHolder,
-  context: Pick<TargetContext, 'target' | 'signal'>,
-): Promise<CodedError> {
+export async function lockedError(by: LeaseHolder, context: TargetAccess): Promise<CodedError> {
   const details = { holder: by.holder, acquiredAtMs: by.acquiredAtMs, expiresAtMs: by.expiresAtMs }
   const height = isWatcher(by) ? await begunUpgradeHeight(context).catch(mayFail()) : undefined
   if (height !== undefined)
@@ -123,10 +117,7 @@ export async function lockedError(
   )
 }
 
-async function begunUpgradeHeight({
-  target,
-  signal,
-}: Pick<TargetContext, 'target' | 'signal'>): Promise<number | undefined> {
+async function begunUpgradeHeight({ target, signal }: TargetAccess): Promise<number | undefined> {
   const stored = { records: target.records, signal }
   const prepared = await readPreparedUpgrade(stored).catch(ignoreDamage)
   return prepared && hasBegun(prepared, await readRecentReleases(stored)) ? prepared.height : undefined

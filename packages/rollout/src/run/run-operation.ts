@@ -1,6 +1,7 @@
 import { mayFail } from '@windlass/errors/may-fail'
 import type { GateReport } from '@windlass/facts/gate-state'
 import { whyNeeded } from '@windlass/facts/quorum'
+import { rewindConsentFile } from '@windlass/interfaces/rewind-consent'
 import type { Resource } from '@windlass/target/resource'
 import { askEarlierNodes } from '../gates/earlier-nodes.ts'
 import { awaitedByExits } from '../gates/early-exits.ts'
@@ -11,7 +12,6 @@ import type { OperationOf } from '../plan/plan.ts'
 import { restoredOrdinals } from '../plan/stops.ts'
 import { holdClient, releaseClient } from '../store/held-clients.ts'
 import { runAnyGate } from '../traffic/canary-gates.ts'
-import { allowRewind } from './allow-rewind.ts'
 import { backUpNodes } from './back-up-nodes.ts'
 import { volumesOf } from './choose-backups.ts'
 import { drillBackup } from './drill-backup.ts'
@@ -22,7 +22,7 @@ import { awaitEarlierMigrations, awaitingMigrations } from './migration-waits.ts
 import { awaitController, awaitDrainedPods } from './network-waits.ts'
 import type { OperationContext, OperationResult } from './operation-context.ts'
 import { type ChangeOperation, changeWaits } from './operation-waits.ts'
-import { awaitQuorum, replacementDecisions } from './replacement-decision.ts'
+import { awaitQuorum, replacementDecisions, type WaitContext } from './replacement-decision.ts'
 import { resetDirectory } from './reset-directory.ts'
 import { discardVolumes, exchangeVolumes, fillVolumes } from './volume-operations.ts'
 
@@ -347,4 +347,21 @@ async function passGate(
   }
   signal.throwIfAborted()
   return { state: 'failed', detail: 'the target stopped reporting changes' }
+}
+
+/**
+ * Passes the user's consent on to the nodes that an operation is about to start, so that they may remove the blocks that
+ * contradict their genesis. It lies in their data and not in their settings, which a rollback would bring back.
+ */
+async function allowRewind(operation: AnyOperation, { plan, target, signal }: WaitContext): Promise<void> {
+  const { resource, component } = operation
+  const text = plan.clearance?.rewinds?.get(resource)
+  if (text === undefined) return
+  const { rendered } = plan
+  const volumes = volumesOf(target)
+  const { replicas = [] } = volumes.withData(rendered).find((one) => one.resource === resource) ?? {}
+  const task = { kind: 'write', name: rewindConsentFile, text } as const
+  for (const { name, ordinal } of replicas)
+    if (operation.kind !== 'replace-replica' || operation.ordinal === ordinal)
+      await volumes.workOnData?.({ rendered, component, replica: name, task, report() {}, signal })
 }

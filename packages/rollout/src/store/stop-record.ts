@@ -3,7 +3,7 @@ import { isHeldForVotes } from '@windlass/target/condition'
 import type { Observation } from '@windlass/target/observation'
 import { type stopSchema, stopsRecord } from '@windlass/target/stops-record'
 import type { z } from 'zod'
-import type { TargetContext } from './target-context.ts'
+import type { TargetAccess } from './target-context.ts'
 
 /** States that one replica must not run. The target enforces that with a mark of its own. */
 export type ReplicaStop = z.infer<typeof stopSchema>
@@ -16,17 +16,15 @@ export const stopReasons: Readonly<Record<ReplicaStop['by'], string>> = {
   doppelganger: 'it has found a doppelganger',
 }
 
-type Context = Pick<TargetContext, 'target' | 'signal'>
-
 /** Returns the recorded stops, or undefined if the record is damaged. */
-export async function readStopRecord({ target, signal }: Context): Promise<readonly ReplicaStop[] | undefined> {
+export async function readStopRecord({ target, signal }: TargetAccess): Promise<readonly ReplicaStop[] | undefined> {
   const { value, damage } = await stopsRecord.inspect({ records: target.records, signal })
   return damage ? undefined : (value?.stops ?? [])
 }
 
 /** Changes the recorded stops, and writes them only if they differ. The caller holds the lock. */
 export async function updateStopRecord(
-  context: Context,
+  context: TargetAccess,
   change: (stops: readonly ReplicaStop[]) => readonly ReplicaStop[],
 ): Promise<void> {
   const known = await readStopRecord(context)

@@ -7,3 +7,6 @@ export interface TargetContext {
   readonly clock: Clock
   readonly signal: AbortSignal
 }
+
+/** The context of a function that does not need the time. */
+export type TargetAccess = Omit<TargetContext, 'clock'>

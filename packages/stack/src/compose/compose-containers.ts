@@ -1,12 +1,16 @@
+import { isAbsolute, resolve } from 'node:path'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { ComposeContainer } from '@windlass/interfaces/container-settings'
-import { hiddenValues } from '@windlass/interfaces/container-settings'
+import {
+  hiddenValues,
+  type ImageBuild,
+  type JoinedNetwork,
+  type PublishedPort,
+} from '@windlass/interfaces/container-settings'
 import { looksSecret, passwordOfAddress } from '@windlass/interfaces/secret-names'
-import { ComposeFields, type ComposeProject, containerNameOf } from './compose-fields.ts'
-import { runOptionsOf, sharedServicesOf } from './run-options.ts'
-import { imageOf } from './service-image.ts'
+import { ComposeFields, type ComposeProject, containerNameOf, entryOptions, optionsOf } from './compose-fields.ts'
+import { hostsOf, limitsOf, runOptionsOf, sharedServicesOf } from './run-options.ts'
 import { mountsOf } from './service-mounts.ts'
-import { networksOf, publishedOf } from './service-networks.ts'
 
 export interface ComposeOutput {
   /** The output of `docker compose config --format json`, in which `$$` stands for `$`. */
@@ -189,4 +193,135 @@ function hidingOf(
     if (text !== '' && (isSecret || text.search(hiddenValues) >= 0)) return keepApart(text)
     return hideParts(text, text.search(passwordOfAddress) >= 0)
   }
+}
+
+/** The networks of a service, that of the highest priority first, each with the names that it has there. */
+function networksOf(name: string, service: ComposeFields, project: ComposeProject): JoinedNetwork[] {
+  const joined = service.part('networks')
+  const priorityOf = (key: string) => Number(joined.part(key).value('priority') ?? 0)
+  const keys = joined.keys.toSorted((a, b) => priorityOf(b) - priorityOf(a))
+  return keys.map((key) => {
+    const endpoint = joined.part(key)
+    const defined = project.fields.part('networks').part(key)
+    const creation = creationOf(key, defined, project)
+    endpoint.ignore('priority')
+    return {
+      name: defined.text('name') ?? `${project.name}_${key}`,
+      aliases: [...new Set([name, ...endpoint.texts('aliases'), ...linkedNames(name, project)])],
+      address: endpoint.text('ipv4_address'),
+      address6: endpoint.text('ipv6_address'),
+      creation: defined.value('external') ? undefined : creation,
+    }
+  })
+}
+
+/** The other names that services give to this one under `links`. */
+function linkedNames(name: string, { fields }: ComposeProject): string[] {
+  const services = fields.part('services')
+  const links = services.keys.flatMap((other) => services.part(other).texts('links'))
+  return links.flatMap((link) => (link.startsWith(`${name}:`) ? [link.slice(name.length + 1)] : []))
+}
+
+function creationOf(key: string, network: ComposeFields, project: ComposeProject): string[] {
+  const addresses = network.part('ipam')
+  const driver = addresses.text('driver')
+  return [
+    ...optionsOf('driver', [network.text('driver')]),
+    ...entryOptions('opt', network.entries('driver_opts')),
+    ...optionsOf('internal', [network.text('internal')]),
+    ...optionsOf('attachable', [network.text('attachable')]),
+    ...optionsOf('ipv4', [network.text('enable_ipv4')]),
+    ...optionsOf('ipv6', [network.text('enable_ipv6')]),
+    ...optionsOf('ipam-driver', [driver === 'default' ? undefined : driver]),
+    ...entryOptions('ipam-opt', addresses.entries('options')),
+    ...addresses
+      .parts('config')
+      .flatMap((pool) => [
+        ...optionsOf('subnet', [pool.text('subnet')]),
+        ...optionsOf('gateway', [pool.text('gateway')]),
+        ...optionsOf('ip-range', [pool.text('ip_range')]),
+        ...entryOptions('aux-address', pool.entries('aux_addresses')),
+      ]),
+    ...entryOptions('label', [
+      ...network.entries('labels'),
+      ['com.docker.compose.project', project.name],
+      ['com.docker.compose.network', key],
+    ]),
+  ]
+}
+
+function publishedOf(service: ComposeFields): PublishedPort[] {
+  return service.parts('ports').map((port) => {
+    port.ignore('mode', 'name', 'app_protocol')
+    return {
+      address: port.text('host_ip'),
+      port: port.text('published')?.replace(/^0$/, '') || undefined,
+      inside: Number(port.value('target')),
+      protocol: port.text('protocol') ?? 'tcp',
+    }
+  })
+}
+
+/** Where the image of a service comes from. */
+function imageOf(
+  name: string,
+  service: ComposeFields,
+  project: ComposeProject,
+): Pick<ComposeContainer, 'image' | 'build' | 'pull'> {
+  const policy = service.text('pull_policy') ?? 'missing'
+  if (!['missing', 'if_not_present', 'build', 'always', 'never'].includes(policy))
+    service.refuse('pull_policy', `${policy} is not supported`)
+  return {
+    image: service.text('image') ?? `${project.name}-${name.toLowerCase()}`,
+    build: service.value('build') === undefined ? undefined : buildOf(service, project),
+    pull: policy === 'always' || policy === 'never' ? policy : 'missing',
+  }
+}
+
+function buildOf(service: ComposeFields, project: ComposeProject): ImageBuild {
+  const build = service.part('build')
+  const written = build.text('context') ?? project.directory
+  // The address of a repository may contain a token.
+  const context = isAbsolute(written) ? written : project.hide(written)
+  const [file, text] = [build.text('dockerfile'), build.text('dockerfile_inline')]
+  const platforms = service.value('platform') === undefined ? build.texts('platforms') : service.texts('platform')
+  const contexts = build.entries('additional_contexts')
+  if (platforms.length > 1) build.refuse('platforms', 'more than one is not supported: set `platform` of the service')
+  if (contexts.some(([, source]) => source.startsWith('service:')))
+    build.refuse('additional_contexts', 'another service is not supported')
+  // They decide how fast an image is built, or where it is pushed.
+  build.ignore('cache_to', 'tags', 'platforms', 'provenance', 'sbom')
+  const hidden = (key: string) =>
+    build.entries(key).map(([name, value]) => [name, project.hide(value, looksSecret(name))] as const)
+  return {
+    context,
+    file: file && isAbsolute(written) ? resolve(written, file) : file,
+    text: text && project.hide(text),
+    options: [
+      ...entryOptions('build-arg', hidden('args')),
+      ...entryOptions('label', hidden('labels')),
+      ...entryOptions('build-context', contexts),
+      ...optionsOf('platform', platforms),
+      ...optionsOf('target', [build.text('target')]),
+      ...optionsOf('network', [build.text('network')]),
+      ...optionsOf('shm-size', [build.text('shm_size')]),
+      ...optionsOf('no-cache', [build.text('no_cache')]),
+      ...optionsOf('pull', [build.text('pull')]),
+      ...optionsOf('cache-from', build.texts('cache_from')),
+      ...optionsOf('ssh', build.texts('ssh')),
+      ...optionsOf('add-host', hostsOf(build)),
+      ...optionsOf('ulimit', limitsOf(build)),
+      ...optionsOf('secret', secretsOf(build, project)),
+    ],
+  }
+}
+
+function secretsOf(build: ComposeFields, project: ComposeProject): string[] {
+  return build.parts('secrets').map((use) => {
+    const name = use.text('source') ?? ''
+    const defined = project.fields.part('secrets').part(name)
+    const [file, variable] = [defined.text('file'), defined.text('environment')]
+    defined.ignore('name', 'content')
+    return `id=${use.text('target') ?? name},${file === undefined ? `env=${variable}` : `src=${file}`}`
+  })
 }

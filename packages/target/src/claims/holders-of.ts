@@ -1,14 +1,15 @@
+import { type ComposeContainer, hiddenValues, type Mount } from '@windlass/interfaces/container-settings'
 import { isRecord } from '@windlass/interfaces/json-text'
 import { type DataFields, keepsData } from '@windlass/interfaces/keeps-data'
+import { looksSecret } from '@windlass/interfaces/secret-names'
 import { maySign, type SigningFields, signingOf } from '@windlass/interfaces/signing'
 import { digestOf } from '../canonical-json.ts'
 import { guardsVote } from '../object-traits.ts'
-import { processSetSchema } from '../process-set.ts'
+import { type ProcessReplica, type ProcessSet, processSetSchema } from '../process-set.ts'
 import { type Rendered, type Resource, storedValuesAnnotation } from '../resource.ts'
 import { objectBody } from '../resource-body.ts'
 import { type BodyClaims, type Claim, type Holder, pathClaims, secretIdsOf } from './claim.ts'
 import { objectClaims } from './object-claims.ts'
-import { processClaims } from './process-claims.ts'
 
 type SecretSource = Readonly<Partial<Record<'from' | 'path' | 'name' | 'key' | 'variable', string>>>
 
@@ -132,4 +133,70 @@ function slashingHistoryOf(component: StoredComponent): Holder['slashingHistory'
     imports: slashingHistory && digestOf(slashingHistory),
     importedEpochs: importedHistory && Object.fromEntries(epochs),
   }
+}
+
+/** The claims of processes on one machine: those of an own program, or those of each compose service in the set. */
+function processClaims({ id, component }: Resource, set: ProcessSet): readonly BodyClaims[] {
+  const services = Map.groupBy(set.replicas, ({ compose }) => compose?.service)
+  return [...services].map(([service, replicas]) => {
+    const compose = replicas[0]?.compose
+    const name = service ?? component
+    const mounts = compose?.mounts ?? set.container?.mounts ?? []
+    const written = mounts.filter(isWritten).flatMap((mount) => mountClaims(name, mount))
+    return {
+      // A service changes its resource when it becomes a node of a chain.
+      id: service === undefined ? id : `compose/${service}`,
+      name,
+      part: service,
+      inputs: [...mounts.flatMap((mount) => mountClaims(name, mount)), ...(compose ? secretVariables(compose) : [])],
+      // The image of a compose service may declare a volume, which is on record in the data directory.
+      data: compose && written.length > 0 ? written : [...replicas.map(dataDirectory), ...written],
+      mountPoints: [
+        ...(set.container?.dataPath ? [{ volume: 'data', at: set.container.dataPath }] : []),
+        ...mounts
+          .filter(isWritten)
+          .flatMap((mount) =>
+            mountClaims(name, mount).map((claim) => ({ volume: claim.name, at: mount.target.replace(/\/$/, '') })),
+          ),
+      ],
+      addresses: replicas.flatMap(addressesOf),
+      replicas: replicas.length,
+      drainMs: compose?.stopGraceMs ?? set.stopGraceMs,
+      isJob: compose ? compose.kind === 'job' : set.restart.policy === 'on-failure',
+      // The supervisor starts a replica only after its predecessor has ended.
+      overlapsOn: [],
+      outlivesRelease: false,
+    }
+  })
+}
+
+function dataDirectory({ name }: ProcessReplica): Claim {
+  return { kind: 'directory', name }
+}
+
+function isWritten(mount: Mount): boolean {
+  return mount.kind !== 'text' && !mount.options.includes('ro')
+}
+
+function mountClaims(holder: string, mount: Mount): readonly Claim[] {
+  if (mount.kind === 'path') return pathClaims(mount.source)
+  if (mount.kind === 'text') return hiddenSecret(mount.target, mount.text)
+  if (mount.name === undefined) return [{ kind: 'anonymous-volume', name: `${holder} at ${mount.target}` }]
+  return [{ kind: 'volume', name: mount.name }]
+}
+
+function secretVariables({ variables }: ComposeContainer): readonly Claim[] {
+  return Object.entries(variables).flatMap(([name, value]) => (looksSecret(name) ? hiddenSecret(name, value) : []))
+}
+
+/** A release has a placeholder instead of a secret value, and equal values have the same placeholder. */
+function hiddenSecret(name: string, text: string): readonly Claim[] {
+  return (text.match(hiddenValues) ?? []).map((id) => ({ kind: 'secret', name, id }))
+}
+
+function addressesOf({ name, ports, compose }: ProcessReplica): readonly Claim[] {
+  const addresses = Object.values(ports).map((port): Claim => ({ kind: 'port', name: String(port) }))
+  addresses.push({ kind: 'replica', name })
+  if (compose) addresses.push({ kind: 'container', name: compose.name })
+  return addresses
 }

@@ -1,12 +1,12 @@
 import { statSync } from 'node:fs'
 import { basename, join, relative } from 'node:path'
+import type { ComposeContainer } from '@windlass/interfaces/container-settings'
 import { composeFileNames, isComposeText } from '@windlass/stack/compose-description'
 import { isStoreImage } from '@windlass/stack/database-images'
 import { recogniseNode } from '@windlass/stack/known-nodes'
 import { nameFrom } from '@windlass/stack/name'
 import { imageRepository } from '@windlass/stack/references'
 import { uncheckedContainerAdvice } from '@windlass/stack/unchecked-services'
-import { composeBackupHints } from '../backups/backup-hints.ts'
 import type { CommandContext } from '../command.ts'
 import { composeMigrationHints } from '../compose/migration-hints.ts'
 import { composeStack, namedComposeSource } from '../load/compose-flags.ts'
@@ -74,4 +74,30 @@ function filesIn(directory: string): readonly string[] {
   const found = composeFileNames.map((name) => join(directory, name)).find(stackFiles.exists)
   const overrides = composeFileNames.map((name) => join(directory, name.replace('.', '.override.')))
   return found === undefined ? [] : [found, ...overrides.filter(stackFiles.exists).slice(0, 1)]
+}
+
+const databases = [
+  {
+    preset: 'postgres',
+    name: 'PostgreSQL',
+    image: /(^|\/)(postgres|postgis|pgvector)$/,
+    data: /^\/var\/lib\/postgresql\b/,
+  },
+  { preset: 'mongodb', name: 'MongoDB', image: /(^|\/)(mongo|mongodb-community-server)$/, data: /^\/data\/db\b/ },
+] as const
+
+/** Suggests a backup with a preset for each compose service that runs a known database. */
+function composeBackupHints(containers: readonly ComposeContainer[]): readonly string[] {
+  const hints = containers.flatMap(({ kind, service, image, mounts }) => {
+    const database = databases.find((one) => one.image.test(imageRepository(image)))
+    if (database === undefined || kind !== 'service') return []
+    const path = mounts.find(({ target }) => database.data.test(target))?.target
+    const paths = path !== undefined && mounts.length > 1 ? `paths: [${path}], ` : ''
+    const copies = '{ to: /mnt/backups, password: { from: file, path: copies-password } }'
+    return [
+      `${service} runs ${database.name}. To back it up without a stop, add a component of kind watcher, and this under \`backups\`:`,
+      `  ${service}: { method: copy, preset: ${database.preset}, ${paths}copies: ${copies} }`,
+    ]
+  })
+  return [...new Set(hints)]
 }

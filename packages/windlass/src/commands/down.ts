@@ -1,20 +1,24 @@
+import { CodedError } from '@windlass/errors/coded-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import { expectedRelease, latestRelease, readHistory } from '@windlass/rollout/history'
 import { readKnownContracts, writeKnownContracts } from '@windlass/rollout/known-contracts'
 import { readStopRecord } from '@windlass/rollout/stop-record'
 import { defaultEnvironment } from '@windlass/stack/description'
 import { endangeredBackups } from '@windlass/stack/loss-warnings'
-import { stackSchema } from '@windlass/stack/stack'
+import { type Stack, stackSchema } from '@windlass/stack/stack'
 import { operatorVolumes, unmarkedSecrets } from '@windlass/target/data-warnings'
 import type { ObservedResource } from '@windlass/target/observation'
+import type { RecordStore } from '@windlass/target/record-store'
 import { replacedDataNotes } from '../backups/replaced-data-notes.ts'
 import { type CommandContext, type CommandResult, exitCode } from '../command.ts'
-import { refuseDeletingExternals } from '../compose/compose-externals.ts'
-import { sayWarningLines } from '../deploy/loss-warnings.ts'
 import { commandWords } from '../load/command-words.ts'
+import { readComposeProjects, withUnreadProjects } from '../load/compose-projects.ts'
 import { openRunningTarget, type RunningFlags } from '../load/running-release.ts'
+import { releasedStack } from '../load/wanted-stack.ts'
 import { agrees } from '../operate/agrees.ts'
 import { removeStack } from '../operate/remove-stack.ts'
 import { startLine } from '../reporters/outcome-lines.ts'
+import { sayWarningLines } from '../reporters/warning-lines.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
 
 /** Drains and stops the release, but only after confirmation. Keeps the data unless `volumes` is set. */
@@ -104,4 +108,31 @@ async function warnOfLosses({ records, place }: OpenedTarget, context: CommandCo
   const isRolledBack = release?.intent.kind === 'rollback' || releases.at(-1)?.status === 'rolled-back'
   const hasCompose = Object.values(stack?.components ?? {}).some(({ kind }) => kind === 'compose')
   if (isRolledBack && hasCompose) sayWarningLines([rolledBackCompose], context)
+}
+
+/** Throws `WINDLASS_VOLUME_EXTERNAL` if the compose files now call a volume external that the release would delete as its own. */
+async function refuseDeletingExternals(records: RecordStore, context: CommandContext): Promise<void> {
+  // A release whose files or history are lost can still be removed.
+  const names = await newExternals(records, context).catch(mayFail({ signal: context.interruption.drain }))
+  if (!names?.length) return
+  const message = `The compose files call ${names.join(', ')} external, but the release does not know that yet.`
+  throw new CodedError('WINDLASS_VOLUME_EXTERNAL', message, {
+    hint: 'Nothing was changed. Deploy the files first; `down --volumes` then keeps external volumes.',
+  })
+}
+
+async function newExternals(records: RecordStore, context: CommandContext): Promise<readonly string[]> {
+  const released = await releasedStack(records, context.interruption.drain)
+  const { stack } = await readComposeProjects(withUnreadProjects(released, undefined), context)
+  const own = volumesOf(released, 'own')
+  return [...volumesOf(stack, 'external')].filter((name) => own.has(name))
+}
+
+function volumesOf({ components }: Stack, whose: 'own' | 'external'): Set<string> {
+  const volumes = Object.values(components)
+    .flatMap((component) => (component.kind === 'compose' ? (component.containers ?? []) : []))
+    .flatMap(({ mounts }) => mounts.filter((mount) => mount.kind === 'volume'))
+  return new Set(
+    volumes.flatMap(({ name, creation }) => (name && (creation ? 'own' : 'external') === whose ? name : [])),
+  )
 }

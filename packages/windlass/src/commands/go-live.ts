@@ -1,5 +1,6 @@
 import { writeFile } from 'node:fs/promises'
 import type { CheckResult } from '@windlass/cluster/check-result'
+import { confirms, fails, type Outcome, passes } from '@windlass/cluster/check-result'
 import {
   failureIdOf,
   readConfirmations,
@@ -7,9 +8,11 @@ import {
   withConfirmation,
   withFailure,
 } from '@windlass/cluster/confirmations'
+import { isCodedError } from '@windlass/errors/coded-error'
 import { mayFail } from '@windlass/errors/may-fail'
 import { goLiveChecks } from '@windlass/render/kubernetes/go-live'
 import { renderObjects } from '@windlass/render/kubernetes/render-kubernetes'
+import type { CommandWords } from '@windlass/rollout/advice'
 import { expectedRelease, readHistory } from '@windlass/rollout/history'
 import type { Release } from '@windlass/rollout/release'
 import { ruleRecommendations } from '@windlass/stack/namespace-rules'
@@ -23,10 +26,9 @@ import { withImages } from '../images/with-images.ts'
 import { commandWords } from '../load/command-words.ts'
 import { readSourcesAt } from '../load/read-sources.ts'
 import { loadWanted, runningStack } from '../load/wanted-stack.ts'
+import { testReceivers } from '../operate/call-watcher.ts'
 import { currentUser } from '../operate/procedure.ts'
-import { checkWatcherDelivery } from '../operate/watcher-delivery.ts'
 import { checkLines } from '../reporters/check-lines.ts'
-import { withCompleteCommands } from '../reporters/complete-commands.ts'
 import { goLiveReport } from '../reporters/go-live-report.ts'
 import { openClusterOf } from '../target/open-kubernetes.ts'
 import { sayTarget } from '../target/open-target.ts'
@@ -210,4 +212,36 @@ function withDrill(result: CheckResult, drill: DatedDrill, releases: readonly Re
   )
   if (then === now) return { ...result, state: 'pass', detail, remedy: undefined }
   return { ...result, detail: `${detail}, but ${drill.component} has changed since`, remedy }
+}
+
+/** Lets the watcher send a test to each of its receivers, as `events --send-test` does, and judges the result for `go-live`. */
+async function checkWatcherDelivery(target: OpenedTarget, signal: AbortSignal): Promise<Outcome> {
+  try {
+    const outcomes = await testReceivers(target, signal)
+    const problems = outcomes.flatMap(({ receiver, problem }) =>
+      problem === undefined ? [] : `${receiver}: ${problem}`,
+    )
+    if (problems.length > 0)
+      return fails(
+        problems.join('\n'),
+        'Correct the receiver or its secret, deploy, and run `windlass events --send-test`.',
+      )
+    if (outcomes.length === 0) return fails('the running watcher has no receivers', 'Deploy the stack file.')
+    return passes(`a test was accepted by ${outcomes.map(({ receiver }) => receiver).join(', ')}`)
+  } catch (error) {
+    if (!isCodedError(error) || signal.aborted) throw error
+    return confirms(`not checked: ${error.message}`, error.hint)
+  }
+}
+
+/** Adds the stack file, the environment and the cluster to the commands that remedies quote, so that they work as printed. */
+function withCompleteCommands(results: readonly CheckResult[], words: CommandWords): readonly CheckResult[] {
+  return results.map((result) => ({ ...result, remedy: result.remedy && completeCommands(result.remedy, words) }))
+}
+
+function completeCommands(text: string, { windlass, kubectl }: CommandWords): string {
+  return text.replaceAll(/`(windlass|kubectl) ([^`]+)`/g, (quoted, program: string, command: string) => {
+    const complete = program === 'windlass' ? windlass : kubectl
+    return complete ? `\`${complete(command)}\`` : quoted
+  })
 }

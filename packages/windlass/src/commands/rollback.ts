@@ -1,5 +1,10 @@
 import { mayFail } from '@windlass/errors/may-fail'
-import { breakingMigrationOf, breakingMigrationText } from '@windlass/rollout/breaking-migration'
+import {
+  breakingMigrationOf,
+  breakingMigrationText,
+  lateMigrationAfter,
+  readMigrations,
+} from '@windlass/rollout/breaking-migration'
 import type { ChangeOptions } from '@windlass/rollout/change'
 import type { ChangeContext } from '@windlass/rollout/change-context'
 import type { Command } from '@windlass/rollout/command'
@@ -7,10 +12,18 @@ import { commandOf, commandText } from '@windlass/rollout/command'
 import { type ConsentFlags, consentsOf, flagOf } from '@windlass/rollout/consent'
 import { isBroken } from '@windlass/rollout/failed-checks'
 import { isHalfway, latestRelease, readHistory } from '@windlass/rollout/history'
+import { runsJob } from '@windlass/rollout/job-runs'
+import { outdatedOutputs } from '@windlass/rollout/lost-setups'
 import type { OutputReplacement } from '@windlass/rollout/plan'
 import type { Release } from '@windlass/rollout/release'
 import { backupsFor, newerDataNote, retryWarnings } from '@windlass/rollout/release-backups'
-import type { DeployResult, ReleaseIntent, ReleaseOptions, WantedRelease } from '@windlass/rollout/release-context'
+import type {
+  DeployResult,
+  Precaution,
+  ReleaseIntent,
+  ReleaseOptions,
+  WantedRelease,
+} from '@windlass/rollout/release-context'
 import { returnTo } from '@windlass/rollout/release-intent'
 import type { ClientHandling } from '@windlass/rollout/restore-clients'
 import { releaseToRepair, rollBackWithData } from '@windlass/rollout/roll-back-data'
@@ -22,15 +35,14 @@ import {
 import { runRelease } from '@windlass/rollout/run-release'
 import { migratedVerdict, readVerdicts } from '@windlass/rollout/verdicts'
 import { currentNameOf } from '@windlass/stack/former-name'
+import { usedOutputs } from '@windlass/stack/job-outputs'
 import { stackSchema } from '@windlass/stack/stack'
 import { type CommandContext, type CommandResult, done, exitCode, usageError } from '../command.ts'
-import { confirmLateMigration } from '../deploy/confirm-late-migration.ts'
+import { confirmRisk } from '../deploy/confirm-risk.ts'
 import { deployResult } from '../deploy/deploy-result.ts'
 import { withKeptSecrets } from '../deploy/kept-secrets.ts'
-import { sayWarningLines } from '../deploy/loss-warnings.ts'
 import { keepingOutputs } from '../deploy/outputs/kept-outputs.ts'
 import { rollbackReplacements, settleOutputs, withReplacements } from '../deploy/outputs/present-outputs.ts'
-import { confirmReturningOutputs } from '../deploy/outputs/returning-outputs.ts'
 import { releaseOn, withTargetNotes } from '../deploy/release-on.ts'
 import { confirmRepeatedMigrations } from '../deploy/repeated-migrations.ts'
 import { interruptUpgrade } from '../deploy/upgrade/cancel-upgrade.ts'
@@ -44,6 +56,7 @@ import { agrees } from '../operate/agrees.ts'
 import { procedureOf } from '../operate/procedure.ts'
 import { routeLines, serviceAddresses, serviceAddressLines } from '../operate/service-addresses.ts'
 import { chooseReporter } from '../reporters/rollout/choose-reporter.ts'
+import { sayWarningLines } from '../reporters/warning-lines.ts'
 import { sayTarget } from '../target/open-target.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
 
@@ -281,4 +294,64 @@ async function addressesOf(
   // The rollback has succeeded, so a first Ctrl-C must not hide its result.
   const { resources } = await target.observe({ signal: context.interruption.force })
   return serviceAddressLines(serviceAddresses(stack, resources))
+}
+
+/** Warns before a rollback across a migration in a post-upgrade hook, and asks in a terminal. Throws `WINDLASS_DECLINED`. */
+function confirmLateMigration(
+  { number, releases }: { readonly number: number; readonly releases: readonly Release[] },
+  yes: boolean,
+  context: CommandContext,
+): Precaution {
+  return async ({ changeContext, isDryRun, say }) => {
+    const destination = releases.find((release) => release.number === number)
+    const migrating =
+      destination && lateMigrationAfter(destination, releases, await readMigrations(changeContext, releases))
+    if (migrating === undefined) return
+    const remedy = 'If the migration has removed or renamed anything, deploy a correction instead.'
+    const warning = `Release ${migrating.number} migrates in a post-upgrade hook, so release ${number} was never tested on that data. ${remedy}`
+    if (isDryRun) return say(warning)
+    await confirmRisk({ warning, question: 'Roll back anyway?', remedy }, yes, context)
+  }
+}
+
+/**
+ * Warns before a rollback brings back outputs whose contracts may be gone, or repeats a job on them, and asks in a terminal.
+ * Throws `WINDLASS_DECLINED`.
+ */
+function confirmReturningOutputs(
+  returning: readonly OutputReplacement[],
+  yes: boolean,
+  context: CommandContext,
+): Precaution {
+  return async ({ changeContext, plan, rendered, description, releases, isDryRun, say }) => {
+    if (returning.length === 0) return
+    const outdated = (await outdatedOutputs(changeContext, rendered, [])).map(({ subject }) => subject)
+    const repeated = jobsUsing(returning, description).filter((job) => runsJob(plan, job, releases))
+    const warning = [
+      ...[...new Set(outdated)].map(
+        (job) => `These outputs of ${job} are from before a reset or loss of data, so what they name may be gone.`,
+      ),
+      ...repeated.map(
+        (job) =>
+          `${job} runs a second time with the earlier outputs, and repeats any transactions that it sends. To skip it, give it \`migrates: true\`.`,
+      ),
+    ].join(' ')
+    if (warning === '') return
+    if (isDryRun) return say(warning)
+    const remedy = 'Follow the warning, or undo your edits and deploy.'
+    await confirmRisk({ warning, question: 'Roll back anyway?', remedy }, yes, context)
+  }
+}
+
+/** Lists the jobs that use these outputs, except for smoke tests, scheduled jobs and those that declare `migrates`. */
+function jobsUsing(returning: readonly OutputReplacement[], description: unknown): readonly string[] {
+  const components = stackSchema.safeParse(description).data?.components ?? {}
+  return Object.entries(components).flatMap(([name, job]) => {
+    if (job.kind !== 'job' || job.after.length > 0 || job.schedule !== undefined || job.migrates !== undefined)
+      return []
+    const usesOne = usedOutputs(job).some((used) =>
+      returning.some(({ component, outputs }) => component === used.job && outputs.includes(used.name)),
+    )
+    return usesOne ? name : []
+  })
 }

@@ -1,7 +1,13 @@
 import { resolve } from 'node:path'
 import type { CodedError } from '@windlass/errors/coded-error'
+import { systemClock as clock } from '@windlass/facts/clock'
+import { type MonitorStatus, notAskedYet } from '@windlass/interfaces/stream-status'
 import { commandOf } from '@windlass/rollout/command'
+import { statusOf } from '@windlass/rollout/status'
+import type { Omissions } from '@windlass/stack/load-stack'
+import { openPorts } from '@windlass/stack/open-ports'
 import type { Stack } from '@windlass/stack/stack'
+import type { Target } from '@windlass/target/target'
 import { type CommandContext, type CommandResult, exitCode, shownLines, usageError } from '../command.ts'
 import { deployFile } from '../deploy/deploy-file.ts'
 import type { DeployFlags } from '../deploy/deploy-options.ts'
@@ -9,15 +15,20 @@ import { deployResult } from '../deploy/deploy-result.ts'
 import type { UpgradingResult } from '../deploy/upgrade/deploy-upgrade.ts'
 import { commandWords } from '../load/command-words.ts'
 import { chooseFreePorts } from '../load/port-offset.ts'
+import { readRunning } from '../load/running-release.ts'
 import { stackFileHere } from '../load/stack-file.ts'
-import { loadDescribed, loadWanted, sayWarnings } from '../load/wanted-stack.ts'
+import { loadDescribed, loadWanted, runningStack, sayWarnings } from '../load/wanted-stack.ts'
+import { nextStepLines, nextSteps, peerPortLines } from '../operate/next-steps.ts'
 import { removeStack } from '../operate/remove-stack.ts'
+import { serviceAddresses, serviceAddressLines } from '../operate/service-addresses.ts'
+import { outputLines, runningOutputs } from '../operate/shown-outputs.ts'
+import { monitorLines } from '../reporters/monitor-lines.ts'
+import { servingLine } from '../reporters/outcome-lines.ts'
 import { withVerdictShown } from '../reporters/verdict-report.ts'
 import { sayTarget } from '../target/open-target.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
 import type { ServedPage } from './dashboard/serve-page.ts'
 import { stayInForeground } from './up/foreground.ts'
-import { withStartedStack } from './up/started-stack.ts'
 import { verifyRunning } from './verify.ts'
 
 interface UpFlags extends DeployFlags {
@@ -147,4 +158,67 @@ function notHere({ environment }: Stack): CodedError {
     `\`up\` only runs on this machine, but environment ${environment} does not.`,
     'Use `windlass deploy`, then `windlass status`; a release on a cluster runs without a command.',
   )
+}
+
+interface Start {
+  readonly stack: Stack
+  readonly omissions: Omissions | undefined
+  /** The systemd unit that starts the stack at a boot. */
+  readonly unit: string | undefined
+  readonly result: UpgradingResult
+}
+
+/** Adds to the result of `up` what a user needs to work with the stack: its addresses, outputs, monitors and open ports. */
+async function withStartedStack(
+  outcome: CommandResult,
+  { stack, omissions, unit, result }: Start,
+  target: OpenedTarget,
+  { interruption }: CommandContext,
+): Promise<CommandResult> {
+  const signal = interruption.drain
+  const { resources } = await target.observe({ signal })
+  const next = await nextSteps(stack, resources, signal)
+  const monitors = await startedMonitors(stack, target, signal)
+  const services = serviceAddresses(stack, resources)
+  const { outputs } = await runningOutputs(await readRunning(target, signal), signal)
+  const open = openPorts((await runningStack(target.records, signal)) ?? stack)
+  const lines = [
+    ...outcome.lines,
+    ...(result.state === 'deployed' && services.length === 0 ? [servingLine(result.verdict)] : []),
+    ...serviceAddressLines(services),
+    ...outputLines(outputs),
+    ...nextStepLines(next),
+    ...peerPortLines(stack),
+    ...monitorLines(monitors ?? []),
+    ...(open.length === 0 ? [] : ['open to the network:', ...open.map((line) => `  ${line}`)]),
+    ...omissionLines(stack, omissions),
+    ...(unit ? [`${unit} continues it after a reboot`] : []),
+  ]
+  const data = { next, monitors, services, outputs, openPorts: open, unit, omitted: omissions?.components }
+  return { ...outcome, data: { ...outcome.data, ...data }, lines }
+}
+
+/** Describes what an environment lacks if it runs only a part of the system. */
+function omissionLines({ environment }: Stack, omissions: Omissions | undefined): readonly string[] {
+  if (omissions === undefined || omissions.components.length === 0) return []
+  return [`The environment ${environment} leaves out ${omissions.components.join(', ')}.`, ...omissions.notes]
+}
+
+const patienceMs = 10_000
+const pollMs = 500
+
+/** Returns what the monitors of a release see, after a short wait for the first answers of their nodes. */
+async function startedMonitors(
+  stack: Stack,
+  target: Target,
+  signal: AbortSignal,
+): Promise<readonly MonitorStatus[] | undefined> {
+  if (!Object.values(stack.components).some((one) => one.kind === 'detector' && one.config.monitors?.length))
+    return undefined
+  const endMs = clock.nowMs() + patienceMs
+  while (true) {
+    const { monitors } = await statusOf({ target, clock, signal })
+    if (clock.nowMs() >= endMs || !monitors?.some(({ unchecked }) => unchecked === notAskedYet)) return monitors
+    await clock.sleep({ ms: pollMs, signal })
+  }
 }

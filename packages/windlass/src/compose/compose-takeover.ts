@@ -2,6 +2,7 @@ import { CodedError } from '@windlass/errors/coded-error'
 import type { Stack } from '@windlass/stack/stack'
 import type { CommandContext } from '../command.ts'
 import { agrees } from '../operate/agrees.ts'
+import { sayLines } from '../reporters/warning-lines.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
 import { composeMigrationHints } from './migration-hints.ts'
 
@@ -17,10 +18,4 @@ export async function confirmTakeover(
   sayLines([...lines, ...reboot, ...composeMigrationHints(stack)], context)
   if (flags.dryRun || (await agrees('Take them over?', flags.yes ?? false, context))) return
   throw new CodedError('WINDLASS_DECLINED', 'Nothing was changed.', { hint: 'The containers stay with compose.' })
-}
-
-/** Prints to stderr, as warnings with `--json`. */
-export function sayLines(lines: readonly string[], { terminal, format }: CommandContext): void {
-  for (const message of lines)
-    terminal.stderr.write(`${format === 'json' ? JSON.stringify({ type: 'warning', message }) : message}\n`)
 }

@@ -9,8 +9,8 @@ import type { Claim, Holder } from '@windlass/target/claim'
 import { holdersOf } from '@windlass/target/holders-of'
 import { processSetSchema } from '@windlass/target/process-set'
 import { type CommandContext, usageError } from '../command.ts'
+import { sayLines } from '../reporters/warning-lines.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
-import { sayLines } from './compose-takeover.ts'
 
 interface PullFlags {
   /** `true` pulls all tags that need no naming. */

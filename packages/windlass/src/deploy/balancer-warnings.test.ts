@@ -1,7 +1,7 @@
 import type { CheckedWorkload } from '@windlass/stack/checked-workloads'
 import type { Resource } from '@windlass/target/resource'
 import { expect, test } from 'vitest'
-import { droppedBalancerPorts, uncheckedBalancers } from './balancer-warnings.ts'
+import { droppedBalancerPorts, uncheckedBalancers } from './loss-warnings.ts'
 
 const deployment = 'apps/v1/Deployment/api'
 

@@ -1,7 +1,7 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import type { CommandContext } from '../command.ts'
 import { askOrContinue } from '../operate/agrees.ts'
-import { sayWarningLines } from './loss-warnings.ts'
+import { sayWarningLines } from '../reporters/warning-lines.ts'
 
 interface Risk {
   readonly warning: string

@@ -5,8 +5,8 @@ import { operatorVolumes, replacedSecrets, unmarkedSecrets } from '@windlass/tar
 import { outdatedGuards } from '@windlass/target/guard-warnings'
 import type { Resource } from '@windlass/target/resource'
 import { expect, test } from 'vitest'
-import { restoreWarnings } from '../backups/restore-warnings.ts'
-import { failoverWarnings } from '../failover/failover-warnings.ts'
+import { failoverWarnings } from '../commands/backups/failover.ts'
+import { restoreWarnings } from '../commands/backups/restore.ts'
 import { chartsWithSameValues } from './loss-warnings.ts'
 
 const copies = { to: 's3:https://example.org/shop', password: { from: 'env', variable: 'PASSWORD' } }

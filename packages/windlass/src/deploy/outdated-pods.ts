@@ -7,8 +7,8 @@ import type { DescribedRelease } from '@windlass/target/holders-of'
 import { electsMaster, followsPassword } from '@windlass/target/pod-traits'
 import type { CommandContext } from '../command.ts'
 import type { Running } from '../load/running-release.ts'
+import { sayWarningLines } from '../reporters/warning-lines.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
-import { sayWarningLines } from './loss-warnings.ts'
 
 /** A kubelet updates a mounted Secret within 90 s by default, and a cache needs a few more to accept the password. */
 const secretSpreadMs = 100_000

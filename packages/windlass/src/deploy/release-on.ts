@@ -12,9 +12,10 @@ import { releaseIntent } from '@windlass/rollout/release-intent'
 import { heldPodsOf } from '@windlass/rollout/unused-changes'
 import { parseStack, stackSchema } from '@windlass/stack/stack'
 import type { CommandContext } from '../command.ts'
+import { sayWarningLines } from '../reporters/warning-lines.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
 import { heldPodsInWords } from './gates-line.ts'
-import { lossWarnings, sayWarningLines } from './loss-warnings.ts'
+import { lossWarnings } from './loss-warnings.ts'
 import { cancelUpgrade } from './upgrade/cancel-upgrade.ts'
 
 interface ReleasePlace {

@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { checkStack } from '@windlass/stack/load-stack'
 import { describe, expect, onTestFinished, test } from 'vitest'
+import { projectSourceLines } from '../commands/authoring/init.ts'
 import { describeDapp } from './describe-dapp.ts'
 import { describeProcfile } from './describe-procfile.ts'
-import { projectSourceLines } from './recognise-project.ts'
 
 type Files = Readonly<Record<string, string>>
 

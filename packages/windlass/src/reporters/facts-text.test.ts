@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { factsText } from './facts-text.ts'
+import { factsText } from './rollout/operation-lines.ts'
 
 const nodes = [
   { name: 'node-0', height: 12, peers: 2 },

@@ -1,8 +1,11 @@
+import { majorityOf, type SignerState } from '@windlass/facts/clique-signers'
+import type { AddressLimits } from '@windlass/interfaces/daily-limit'
+import { limitsText } from '@windlass/interfaces/limit-text'
 import { adviceOn, type CommandWords, isUncheckedRollback, nextSteps } from '@windlass/rollout/advice'
 import type { Overview } from '@windlass/rollout/overview'
 import { partsOfFinding } from '@windlass/rollout/paragraph'
 import { checksBesideProblems } from '@windlass/rollout/shown-checks'
-import { idleStateOf, type ReplicaStatus, stateOf } from '@windlass/rollout/status'
+import { idleStateOf, type ReleaseStatusReport, type ReplicaStatus, stateOf } from '@windlass/rollout/status'
 import { isRemark } from '@windlass/rollout/stored-checks'
 import { withCommandWords } from '@windlass/rollout/unverified'
 import { verdictLines, verified, versionLines } from '@windlass/rollout/verdict-schema'
@@ -10,9 +13,7 @@ import type { Condition } from '@windlass/target/condition'
 import { buildLines } from './build-lines.ts'
 import { roughDurationText } from './duration-text.ts'
 import { keyLines } from './key-lines.ts'
-import { limitLines } from './limit-lines.ts'
 import { monitorLines } from './monitor-lines.ts'
-import { networkLines } from './network-lines.ts'
 import { startLine } from './outcome-lines.ts'
 import { healthLines } from './status-details.ts'
 import { tableLines } from './text-layout.ts'
@@ -148,4 +149,79 @@ function problemLines(problem: Overview['problems'][number], words: CommandWords
     `problem: ${component === undefined || what.includes(component) ? '' : `${component}: `}${what}`,
     `  → ${next ?? words.windlass('diagnose')}`,
   ]
+}
+
+const maxLines = 20
+
+/** Says what each own address may pay in a day. Replicas that agree are shown once, and sources only if there are several. */
+function limitLines(all: readonly AddressLimits[]): readonly string[] {
+  const hasOneSource = all.every(({ source }) => source === all[0]?.source)
+  const lines = [
+    ...new Set(
+      all.map((one) => `daily limit of ${one.name}${hasOneSource ? '' : ` on ${one.source}`}: ${limitsText(one)}`),
+    ),
+  ]
+  const more = lines.length - maxLines
+  return more > 0 ? [...lines.slice(0, maxLines), `${more} more daily limits; --json lists all`] : lines
+}
+
+type Network = NonNullable<ReleaseStatusReport['networks']>[number]
+
+/** Shows what a partner needs to join each chain, the peers of its nodes, and who signs its blocks. */
+function networkLines({ networks = [] }: ReleaseStatusReport): readonly string[] {
+  return networks.flatMap((network) => [joinLines, peerLines, signerLines, gasLines].flatMap((lines) => lines(network)))
+}
+
+function joinLines({ component, chainId, genesisHash, addresses, limit }: Network): readonly string[] {
+  return [
+    `To join ${component}: chain ID ${chainId}, genesis ${genesisHash}`,
+    `  peers: [${addresses.join(', ')}]${limit ? `  # ${limit}` : ''}`,
+  ]
+}
+
+function peerLines({ component, peers }: Network): readonly string[] {
+  if (peers.length === 0) return []
+  const rows = peers.map(({ replica, address, height, isRefused }) => [
+    replica,
+    address,
+    `at height ${height}${isRefused ? ', under other rules' : ''}`,
+  ])
+  return [`Peers of ${component}:`, ...tableLines(rows).map((line) => `  ${line}`)]
+}
+
+function gasLines({ component, gasLimit, targetGasLimit }: Network): readonly string[] {
+  if (gasLimit === undefined) return []
+  const target = targetGasLimit === undefined ? '' : `, with a target of ${targetGasLimit}`
+  return [`Gas limit of ${component}: ${gasLimit}${target}`]
+}
+
+function signerLines({ component, signers, candidates, votes = [] }: Network): readonly string[] {
+  if (signers === undefined) return []
+  const needed = majorityOf(signers)
+  const countFor = (address: string) => votes.filter(({ candidate }) => candidate === address).length
+  const tally = (address: string) => `${countFor(address)} of ${needed} votes`
+  const proposed = votes.filter(({ authorize }) => authorize).map(({ candidate }) => candidate)
+  const rows = [
+    ...signers.map((signer) => [
+      signer.address,
+      signer.replicas.join(', ') || '-',
+      `${activityText(signer)}${countFor(signer.address) > 0 ? `; ${tally(signer.address)} to remove it` : ''}`,
+    ]),
+    ...[...new Set([...candidates.map(({ address }) => address), ...proposed])].map((address) => [
+      address,
+      candidates.find((candidate) => candidate.address === address)?.replica ?? '-',
+      `not a signer; ${tally(address)} to add it`,
+    ]),
+  ]
+  const signing = signers.filter(({ state }) => state === 'signing').length
+  return [
+    `Signers of ${component}: ${signing} of ${signers.length} sign, and the chain needs ${needed}`,
+    ...tableLines(rows).map((line) => `  ${line}`),
+  ]
+}
+
+function activityText({ state, lastHeight }: SignerState): string {
+  const last = lastHeight === undefined ? 'signed no recent block' : `signed block ${lastHeight}`
+  if (state === 'absent') return `absent, ${last}`
+  return state === 'unproven' && lastHeight !== undefined ? `missed its turn, ${last}` : last
 }

@@ -7,9 +7,9 @@ import { watchStateSchema } from '@windlass/rollout/watch-state'
 import type { Watching } from '@windlass/rollout/watcher-task'
 import { expect, test } from 'vitest'
 import { type ListedAlert, messageOf } from './alert-messages.ts'
-import { isForReceiver } from './chosen-messages.ts'
 import { detectorAlerts } from './detector-alerts.ts'
 import { Outbox } from './outbox.ts'
+import { isForReceiver } from './start-watcher.ts'
 
 const source = { component: 'detector', minSeverity: 'high', key: undefined } as const
 const pager: Choice = [{ monitors: 'all' }, { minSeverity: 'critical' }]

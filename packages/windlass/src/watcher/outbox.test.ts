@@ -8,10 +8,10 @@ import { json } from 'node:stream/consumers'
 import type { ReceiverConfig } from '@windlass/interfaces/watcher-config'
 import type { WatchEvent } from '@windlass/interfaces/watcher-report'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { followReceivers } from './follow-receivers.ts'
 import { Outbox } from './outbox.ts'
 import { receiverOf } from './receivers.ts'
 import { SlotFile } from './slot-file.ts'
+import { followReceivers } from './start-watcher.ts'
 
 const { signal } = new AbortController()
 const problem: WatchEvent = {

@@ -1,24 +1,37 @@
-import { mkdir, readFile } from 'node:fs/promises'
+import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { hostname, uptime } from 'node:os'
+import { dirname, join } from 'node:path'
+import { deleteOwn } from '@windlass/data/own-files'
 import { systemClock as clock } from '@windlass/facts/clock'
+import { type Choice, isAtLeast, isChosen } from '@windlass/interfaces/alert-choice'
+import type { CommandSecret } from '@windlass/interfaces/gate-spec'
 import type { WatcherConfig } from '@windlass/interfaces/watcher-config'
+import { loginSource, withdrawalFile } from '@windlass/interfaces/watcher-config'
 import { acknowledgementSchema, keptHours, type WatchEvent, watcherPaths } from '@windlass/interfaces/watcher-report'
 import type { CommandWords } from '@windlass/rollout/advice'
+import { summarizedRecords, watcherRecords } from '@windlass/rollout/release-summary'
 import { releaseTasks } from '@windlass/rollout/release-tasks'
 import { Watch } from '@windlass/rollout/watch'
-import { lockHolderOf, repeat, type WatcherTask, type Watching } from '@windlass/rollout/watcher-task'
+import type { WatchState } from '@windlass/rollout/watch-state'
+import {
+  lockHolderOf,
+  repeat,
+  type WatchedPlace,
+  type WatcherTask,
+  type Watching,
+} from '@windlass/rollout/watcher-task'
 import { addHealthRoutes } from '@windlass/service/health-routes'
 import { createHttpServer, type HttpServer } from '@windlass/service/http-server'
 import type { Logger } from '@windlass/service/logger'
 import { createMetrics, type Metrics } from '@windlass/service/metrics'
 import { z } from 'zod'
 import { keyCatalogue, setKeyMetrics } from '../external/key-metrics.ts'
+import { referenceCaller } from '../target/call-reference.ts'
+import { callRoute } from '../target/call-route.ts'
+import { secretReader } from '../target/read-secret.ts'
 import { callOutside } from './call-outside.ts'
-import { isForReceiver } from './chosen-messages.ts'
 import { type AlertSource, detectorAlerts, testMessage } from './detector-alerts.ts'
 import { backupAges, certificateAges } from './expiry-tasks.ts'
-import { followReceivers } from './follow-receivers.ts'
-import { openPlace } from './open-place.ts'
 import { Outbox } from './outbox.ts'
 import { type Receiver, receiverOf } from './receivers.ts'
 import { readStoredWatch } from './stored-watch.ts'
@@ -210,4 +223,118 @@ function serverOf(
     return typeof message === 'string' ? [{ receiver: 'watcher', problem: message }] : outbox.test(message, signal)
   })
   return server
+}
+
+/** The severities of the watcher, on the scale of alerts. */
+const severities = { info: 'low', warning: 'high', critical: 'critical' } as const
+
+interface Surroundings extends Pick<WatcherConfig, 'alerts'> {
+  /** The events so far, among which are the earlier messages of an incident. */
+  readonly events: readonly WatchEvent[]
+}
+
+/** Returns whether a receiver gets a message. One that has heard of an incident also hears how it goes on. */
+export function isForReceiver(
+  only: Choice | undefined,
+  message: WatchEvent,
+  { alerts, events }: Surroundings,
+): boolean {
+  const { type, severity, alert, incident } = message
+  if (only === undefined) {
+    const source = alerts.find(({ component }) => component === alert?.component)
+    return alert === undefined || isAtLeast(alert.severity, source?.minSeverity)
+  }
+  if (alert !== undefined) return isChosen(only, alert)
+  if (type === 'test') return true
+  if (!['problem', 'worse', 'over'].includes(type)) return isChosen(only, { type, severity: severities[severity] })
+  const course = [...events.filter((event) => incident !== undefined && event.incident === incident), message]
+  // If its beginning is forgotten, the incident may have been critical, and must not stay open at a pager.
+  const reached = course.some((event) => event.type === 'problem') ? course : [{ severity: 'critical' } as const]
+  return reached.some((event) => isChosen(only, { type: 'problem', severity: severities[event.severity] }))
+}
+
+/**
+ * Gives each waiting queue to its receiver, whose name depends on its place in the list. A receiver with a new address keeps the
+ * queue of its name, because the user may just have corrected that address. It also gets the messages that it chooses among
+ * those of removed receivers.
+ */
+export function followReceivers(
+  state: Pick<WatchState, 'undelivered' | 'fingerprints'>,
+  receivers: readonly Pick<Receiver, 'name' | 'fingerprint' | 'only'>[],
+  isChosen: (receiver: Pick<Receiver, 'only'>, message: WatchEvent) => boolean,
+): void {
+  const { undelivered, fingerprints } = state
+  const formerNames = receivers.map(({ name, fingerprint }) => {
+    const formerName = [name, ...Object.keys(fingerprints)].find((one) => fingerprints[one] === fingerprint)
+    const hasMovedAway = receivers.some((other) => other.fingerprint === fingerprints[name])
+    return formerName ?? (hasMovedAway ? undefined : name)
+  })
+  const leftOver = Object.entries(undelivered).flatMap(([name, queue]) => (formerNames.includes(name) ? [] : queue))
+  const queues = receivers.map((receiver, index) => {
+    const own = undelivered[formerNames[index] ?? ''] ?? []
+    const isNew = !Object.values(fingerprints).includes(receiver.fingerprint)
+    const inherited = isNew ? leftOver.filter((message) => isChosen(receiver, message)) : []
+    const byId = new Map([...own, ...inherited].map((message) => [message.id, message]))
+    return [receiver.name, [...byId.values()]]
+  })
+  state.undelivered = Object.fromEntries(queues)
+  state.fingerprints = Object.fromEntries(receivers.map(({ name, fingerprint }) => [name, fingerprint]))
+}
+
+/** Opens the target from inside. Loads only the code for that kind of target. */
+async function openPlace(config: WatcherConfig): Promise<WatchedPlace> {
+  const place = await (config.cluster ? openNamespace(config.stack, config.cluster) : openHome(config))
+  /** Commands find these secrets on their own machine; the watcher has a copy of each. */
+  const own = <Source extends CommandSecret>(source: Source) => {
+    const login =
+      source.from === 'literal' ? undefined : config.logins.find((one) => one.source === loginSource(source))
+    return login ? ({ from: 'file', path: login.secretFile } as const) : source
+  }
+  const [call, read] = [referenceCaller({}), secretReader({})]
+  const target: WatchedPlace['target'] = {
+    ...place.target,
+    callReference: (address, ...rest) => call(typeof address === 'string' ? address : own(address), ...rest),
+    readSecret: (source) => read(own(source)),
+  }
+  return { ...place, target }
+}
+
+async function openNamespace(stack: string, cluster: NonNullable<WatcherConfig['cluster']>): Promise<WatchedPlace> {
+  const { openAsWatcher } = await import('@windlass/cluster/watcher-access')
+  const { clusterDeadlines } = await import('../target/open-kubernetes.ts')
+  const opened = await openAsWatcher({ ...cluster, stack, environment: process.env })
+  const { target, backedUpAtMs, withVolumeSize } = opened
+  const records = cluster.makesReleases
+    ? summarizedRecords(target.records, target.shared)
+    : watcherRecords(target.shared)
+  const close = async () => opened[Symbol.dispose]()
+  return {
+    target: {
+      ...target,
+      records,
+      routes: { ingressRoutes: target.ingressRoutes, callRoute },
+      [Symbol.asyncDispose]: close,
+    },
+    deadlines: clusterDeadlines,
+    backedUpAtMs,
+    withVolumeSize,
+    withdraw: (_, { name }, isWithdrawn, signal) => opened.withdrawPod(name, isWithdrawn, signal),
+  }
+}
+
+/** The data directory of a replica is two levels below the home. */
+async function openHome({ dataDir }: WatcherConfig): Promise<WatchedPlace> {
+  const { openLocal } = await import('../target/open-local.ts')
+  const home = dirname(dirname(dataDir))
+  const target = openLocal({ home, directory: dirname(home), environment: process.env })
+  return {
+    target,
+    deadlines: target.deadlines,
+    backedUpAtMs: async (component) => target.backedUpAtMs(component),
+    async withdraw(chain, { ordinal }, isWithdrawn) {
+      const path = join(dataDir, withdrawalFile(chain, ordinal))
+      if (isWithdrawn) await writeFile(path, '')
+      else deleteOwn(path)
+    },
+  }
 }

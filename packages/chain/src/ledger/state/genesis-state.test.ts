@@ -1,7 +1,7 @@
 import { Account, Address, bigIntToAddressBytes } from '@ethereumjs/util'
 import { expect, test } from 'vitest'
 import { wordBytes } from '../../crypto/bytes-to-hex.ts'
-import { writeGenesisState } from './genesis-state.ts'
+import { writeGenesisState } from '../open-ledger.ts'
 import { StateDatabase } from './state-database.ts'
 import { StoredState } from './stored-state.ts'
 import { WorldState } from './world-state.ts'

@@ -1,18 +1,18 @@
+import { useState } from 'preact/hooks'
 import type { AddressDetail, Found } from '../../answers.ts'
-import type { BlockDetail, TransactionDetail } from '../../chain-records.ts'
+import type { BlockDetail, TransactionDetail, TransactionRow } from '../../chain-records.ts'
 import type { Chain } from '../../dashboard-state.ts'
 import { useAnswer } from '../ask.ts'
 import { useLive } from '../live-state.ts'
 import { Ago } from '../parts/ago.tsx'
 import { CopiedText } from '../parts/copied-text.tsx'
 import { Hash } from '../parts/hash.tsx'
-import { Facts, Panel } from '../parts/panel.tsx'
+import { Columns, Facts, Panel } from '../parts/panel.tsx'
 import { Waiting } from '../parts/waiting.tsx'
 import { linkTo } from '../route.ts'
 import { amountText, countText, listText, numberText } from '../words.ts'
 import { hashAt, newestBlocks, replacementOf } from './chain-findings.ts'
 import { ContractLink, DecodedParts } from './decoded-transaction.tsx'
-import { TransactionTable } from './transaction-table.tsx'
 
 const titles = { nothing: 'Nothing found', block: 'Block', transaction: 'Transaction', address: 'Address' }
 
@@ -154,6 +154,64 @@ export function AddressFacts({ address }: { readonly address: AddressDetail }) {
         {countText(transactions.length, 'transaction')} in the blocks {numberText(fromHeight)} to {numberText(toHeight)}
       </h3>
       <TransactionTable transactions={transactions} subject={address.address} />
+    </>
+  )
+}
+
+/** A block may hold thousands: the page shows so many at a time. */
+const pageSize = 20
+
+/** Transactions, page by page: of one block, or with `subject` of an address. */
+function TransactionTable(options: {
+  readonly transactions: readonly TransactionRow[]
+  /** In lower case. */
+  readonly subject?: string
+}) {
+  const { transactions, subject } = options
+  const [page, setPage] = useState(0)
+  const first = page * pageSize
+  const last = Math.min(transactions.length, first + pageSize)
+  if (transactions.length === 0) return null
+  const party = (address: string) => (address.toLowerCase() === subject ? 'this address' : <Hash hash={address} />)
+  return (
+    <>
+      <table class="transactions">
+        <Columns
+          names={['Transaction', 'From', 'To', 'Call', 'Amount', ...(subject ? ['Block'] : [])]}
+          details={['Call', 'Block']}
+        />
+        <tbody>
+          {transactions.slice(first, last).map(({ hash, from, to, call, valueWei, height }) => (
+            <tr key={hash}>
+              <td>
+                <Hash hash={hash} />
+              </td>
+              <td>{party(from)}</td>
+              <td>{to === null ? 'new contract' : party(to)}</td>
+              <td class="call">{call}</td>
+              <td>{amountText(valueWei)}</td>
+              {subject !== undefined && (
+                <td class="detail">
+                  {height === null ? 'pool' : <a href={linkTo('chain', height)}>{numberText(height)}</a>}
+                </td>
+              )}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+      {transactions.length > pageSize && (
+        <nav class="buttons" aria-label="Transactions">
+          <button type="button" disabled={page === 0} onClick={() => setPage(page - 1)}>
+            Previous
+          </button>
+          <span class="faint">
+            {numberText(first + 1)} to {numberText(last)} of {numberText(transactions.length)}
+          </span>
+          <button type="button" disabled={last === transactions.length} onClick={() => setPage(page + 1)}>
+            Next
+          </button>
+        </nav>
+      )}
     </>
   )
 }

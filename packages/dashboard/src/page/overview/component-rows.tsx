@@ -2,15 +2,15 @@ import { type ComponentChildren, Fragment } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
 import type { Component, Replica, Rollout, Use } from '../../dashboard-state.ts'
 import { ActionButton } from '../actions/action-dialog.tsx'
+import { useAnswer } from '../ask.ts'
 import { useLive } from '../live-state.ts'
-import { Age } from '../parts/ago.tsx'
+import { Age, Ago } from '../parts/ago.tsx'
 import { CopiedText } from '../parts/copied-text.tsx'
 import { Mark, type Tone, UseBar } from '../parts/mark.tsx'
 import { toneOf } from '../parts/reason.ts'
 import { bytesText, countText, cpuText } from '../words.ts'
 import { isPermanent, isStopped, isWhole, readyReplicas } from './component-state.ts'
 import { LogButton } from './log-button.tsx'
-import { TroubleRow } from './replica-trouble.tsx'
 
 const states: Readonly<Record<Replica['state'], { readonly tone: Tone; readonly word: string }>> = {
   ready: { tone: 'good', word: 'running' },
@@ -256,4 +256,46 @@ function sum(uses: readonly (Use | undefined)[]): Use | undefined {
   const used = known.reduce((total, use) => total + use.used, 0)
   const limit = known.reduce((total, use) => total + (use.limit ?? Number.NaN), 0)
   return Number.isNaN(limit) ? { used } : { used, limit }
+}
+
+const shownLines = 5
+
+interface Troubled {
+  readonly component: string
+  readonly replica: Replica
+}
+
+/** Says below the row of a replica why it is not ready, or how its last run has ended. */
+function TroubleRow({ component, replica }: Troubled) {
+  const { state, detail, restarts, lastEnd } = replica
+  if (detail === undefined && (lastEnd === undefined || state !== 'ready')) return null
+  const [reason, ...lines] = detail?.split('\n') ?? []
+  return (
+    <tr class="trouble">
+      <td colSpan={7}>
+        {reason}
+        {lines.length > 0 && <pre>{lines.slice(-shownLines).join('\n')}</pre>}
+        {reason && lines.length === 0 && restarts > 0 && <LastLines component={component} replica={replica} />}
+        {reason === undefined && lastEnd && (
+          <span class="faint">
+            Started again <Ago atMs={lastEnd.atMs} />: before, it {lastEnd.detail}
+          </span>
+        )}
+      </td>
+    </tr>
+  )
+}
+
+/** Why a program keeps ending is in the log of its last run, while its probe only says that it does not answer. */
+function LastLines({ component, replica }: Troubled) {
+  const asked = useAnswer('logs', { component, replica: replica.ordinal, previous: true }, () =>
+    String(replica.restarts),
+  )
+  if (asked.state !== 'answered' || asked.answer.length === 0) return null
+  return (
+    <>
+      <p class="faint">Its last run ended with these lines:</p>
+      <pre>{asked.answer.slice(-shownLines).join('\n')}</pre>
+    </>
+  )
 }

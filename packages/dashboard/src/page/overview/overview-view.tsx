@@ -1,21 +1,24 @@
-import type { Chain, DetectorState } from '../../dashboard-state.ts'
+import { useMemo } from 'preact/hooks'
+import type { Chain, DetectorState, Traffic } from '../../dashboard-state.ts'
+import { useAnswer } from '../ask.ts'
 import { BlockGrid } from '../chain/block-grid.tsx'
 import { chainFindings } from '../chain/chain-findings.ts'
 import { AlertItem, byUrgency } from '../detector/alert-item.tsx'
+import { type Backdrop, TimeChart } from '../events/time-chart.tsx'
 import { useLive } from '../live-state.ts'
 import { BuildPanel } from '../parts/build-panel.tsx'
+import { CopiedText } from '../parts/copied-text.tsx'
 import { Mark } from '../parts/mark.tsx'
-import { Panel } from '../parts/panel.tsx'
+import { Facts, Panel } from '../parts/panel.tsx'
 import { Pending } from '../parts/waiting.tsx'
 import { ActionsPanel } from '../releases/actions-panel.tsx'
 import { linkTo } from '../route.ts'
+import { countText } from '../words.ts'
 import { ComponentsPanel } from './components-panel.tsx'
 import { standingFailure } from './headline.ts'
 import { HeadlineBanner } from './headline-banner.tsx'
 import { BackupsPanel, ClustersPanel, DrillsPanel, EditsNotice, KeysPanel } from './result-panels.tsx'
 import { RolloutPanel } from './rollout-panel.tsx'
-import { TrafficPanel } from './traffic-panel.tsx'
-import { WalletPanels } from './wallet-panels.tsx'
 
 const shownAlerts = 4
 const shownNodes = 8
@@ -99,4 +102,96 @@ function ChainPanel({ chain, isOnly }: { readonly chain: Chain; readonly isOnly:
       <BlockGrid chain={chain} most={shownNodes} />
     </Panel>
   )
+}
+
+/** Shows what a wallet or a library needs to use the chains of this machine. */
+function WalletPanels() {
+  const asked = useAnswer('access', {})
+  if (asked.state !== 'answered') return null
+  return (
+    <>
+      {asked.answer.map(({ component, rpc, chainId, mnemonic, accounts }) => (
+        <Panel key={component} title="Connect a wallet" aside={component} class="wide wallet">
+          {accounts.length > 0 && (
+            <p class="about">The accounts have development ether. Their keys are public: use them only here.</p>
+          )}
+          <Facts facts={copied({ 'JSON-RPC': rpc, 'Chain ID': String(chainId), Mnemonic: mnemonic })} />
+          {accounts.length > 0 && (
+            <details>
+              <summary>Accounts and their keys</summary>
+              {accounts.map(({ address, privateKey }, index) => (
+                <Facts
+                  key={address}
+                  facts={copied({ [`Account ${index + 1}`]: address, [`Key ${index + 1}`]: privateKey })}
+                />
+              ))}
+            </details>
+          )}
+        </Panel>
+      ))}
+    </>
+  )
+}
+
+function copied(texts: Readonly<Record<string, string | undefined>>) {
+  const shown = Object.entries(texts).flatMap(([name, text]) => (text ? [{ name, text }] : []))
+  return Object.fromEntries(shown.map(({ name, text }) => [name, <CopiedText key={name} text={text} />]))
+}
+
+const minuteMs = 60_000
+
+/** Plots the requests of real clients and the share of errors, for each route. */
+function TrafficPanel({ traffic }: { readonly traffic: Traffic }) {
+  const { timesMs, routes } = traffic
+  const { releases } = useLive().state
+  const backdrop = useMemo((): Backdrop => {
+    const fromMs = (timesMs[0] ?? 0) - minuteMs
+    const marks = (releases ?? []).flatMap(({ number, createdAtMs: atMs }) => (atMs >= fromMs ? { number, atMs } : []))
+    return { fromMs, toMs: (timesMs.at(-1) ?? 0) + minuteMs, releases: marks, problems: [] }
+  }, [traffic, releases])
+  const plots = {
+    'Requests per minute': routes.map(({ name, requests }) => ({ name, values: requests })),
+    'Errors, in percent': routes.map(({ name, requests, errors }) => ({
+      name,
+      values: requests.map((count, index) => (count === 0 ? null : percentOf(errors[index] ?? 0, count))),
+    })),
+  }
+  const marked = backdrop.releases.map(({ number }) => number).join(', ') || 'none'
+  const totals = routes.map(({ name, requests, errors }) => [
+    name,
+    `${countText(sumOf(requests), 'request')}, ${percentOf(sumOf(errors), sumOf(requests))} % errors`,
+  ])
+  return (
+    <Panel
+      title="What clients get"
+      class="wide"
+      about="These are the responses of the ingress, without Windlass's test requests. An error has a status of 500 or above. A numbered line is a release."
+      aside={`the last ${timesMs.length} min`}
+    >
+      <Facts facts={Object.fromEntries(totals)} />
+      <div class="side">
+        {Object.entries(plots).map(([title, lines]) => (
+          <div key={title}>
+            <h3>{title}</h3>
+            <TimeChart
+              timesMs={timesMs}
+              lines={lines}
+              backdrop={backdrop}
+              isFromZero={true}
+              label={`${title}; now: ${lines.map(({ name, values }) => `${name} ${values.at(-1) ?? 'none'}`).join(', ')}; releases: ${marked}`}
+            />
+          </div>
+        ))}
+      </div>
+    </Panel>
+  )
+}
+
+function sumOf(counts: readonly number[]): number {
+  return counts.reduce((sum, count) => sum + count, 0)
+}
+
+/** Rounds up, so that a few errors do not look like none. */
+function percentOf(part: number, whole: number): number {
+  return Math.ceil((100 * part) / whole)
 }

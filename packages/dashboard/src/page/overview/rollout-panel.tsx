@@ -1,10 +1,12 @@
+import { useState } from 'preact/hooks'
 import type { Rollout, Stage } from '../../dashboard-state.ts'
-import { StepNotice } from '../actions/step-notice.tsx'
+import { ask, type Refusal } from '../ask.ts'
+import { useLive } from '../live-state.ts'
 import { Ago, Elapsed } from '../parts/ago.tsx'
-
 import { CommitLine } from '../parts/commit-line.tsx'
 import { Mark } from '../parts/mark.tsx'
-import { Panel } from '../parts/panel.tsx'
+import { Panel, ReadOnly } from '../parts/panel.tsx'
+import { Refused } from '../parts/waiting.tsx'
 
 import { durationText } from '../words.ts'
 import { hasRollback } from './headline.ts'
@@ -73,5 +75,32 @@ export function Stages({ stages }: { readonly stages: readonly Stage[] }) {
         </div>
       ))}
     </>
+  )
+}
+
+/** The step at which a new version is being tried, with the buttons that decide about it. */
+function StepNotice({ release, step }: { readonly release: number; readonly step: NonNullable<Rollout['step']> }) {
+  const allowsChanges = useLive().state.overview?.allowsChanges === true
+  const [given, setGiven] = useState<string>()
+  const [refusal, setRefusal] = useState<Refusal>()
+  const button = (answer: 'promote' | 'abort', text: string) => {
+    const decide = () => ask('decide', { release, gate: step.gate, answer }).then(() => setGiven(answer), setRefusal)
+    return (
+      <button type="button" disabled={!allowsChanges} aria-pressed={given === answer} onClick={decide}>
+        {text}
+      </button>
+    )
+  }
+  return (
+    <div class="notice">
+      <h3>{step.component} is being tried</h3>
+      <p class="text">{step.reason.replaceAll('`', '')}</p>
+      <div class="buttons">
+        {button('promote', 'Promote: go on to the next step')}
+        {button('abort', 'Abort: back to the old version')}
+      </div>
+      {!allowsChanges && <ReadOnly />}
+      <Refused refusal={refusal} />
+    </div>
   )
 }

@@ -1,17 +1,19 @@
 import { useState } from 'preact/hooks'
+import type { Comparison } from '../../answers.ts'
 import type { ReleaseRow } from '../../dashboard-state.ts'
 import { ActionButton } from '../actions/action-dialog.tsx'
+import { useAnswer } from '../ask.ts'
 import { useLive } from '../live-state.ts'
 import { Ago } from '../parts/ago.tsx'
 import { BuildPanel } from '../parts/build-panel.tsx'
 import { CommitLine } from '../parts/commit-line.tsx'
-import { FailureText } from '../parts/failure-text.tsx'
 import { Mark, type Tone } from '../parts/mark.tsx'
 import { Panel } from '../parts/panel.tsx'
+import { Waiting } from '../parts/waiting.tsx'
 import { linkTo } from '../route.ts'
-import { durationText } from '../words.ts'
+import { countText, durationText } from '../words.ts'
 import { ActionsPanel } from './actions-panel.tsx'
-import { ComparisonPanel } from './comparison-panel.tsx'
+import { FieldTable } from './planned-components.tsx'
 import { ReleasePanel } from './release-panel.tsx'
 
 /** The timeline of releases; with one number that release, with two their difference. */
@@ -147,5 +149,67 @@ function ReleaseItem({ release, isRunning }: { readonly release: ReleaseRow; rea
         </ActionButton>
       )}
     </li>
+  )
+}
+
+/** Shows the explanation of a failure. Its indented lines are quoted from a log, and keep their layout. */
+function FailureText({ text }: { readonly text: string }) {
+  const parts = text.split(/((?:^ {2}.*\n?)+)/m).filter((part) => part.trim() !== '')
+  return (
+    <>
+      {parts.map((part) =>
+        part.startsWith('  ') ? (
+          <pre key={part}>{part.replaceAll(/^ {2}/gm, '').trimEnd()}</pre>
+        ) : (
+          <p key={part} class="text">
+            {part.trim()}
+          </p>
+        ),
+      )}
+    </>
+  )
+}
+
+const changeTones = { added: 'good', removed: 'bad', changed: 'warn' } as const
+
+/** The differences between two releases. */
+function ComparisonPanel({ from, to }: { readonly from: number; readonly to: number }) {
+  const asked = useAnswer('comparison', { from, to })
+  return (
+    <Panel
+      title={`From release ${from} to release ${to}`}
+      class="wide"
+      about="Values that may be secret are hidden."
+      aside={<a href={linkTo('releases')}>Close</a>}
+    >
+      <Waiting asked={asked}>{(comparison) => <Differences comparison={comparison} />}</Waiting>
+    </Panel>
+  )
+}
+
+function Differences({ comparison: { description, resources } }: { readonly comparison: Comparison }) {
+  if (description.fields.length === 0 && resources.length === 0) return <p>They are the same.</p>
+  return (
+    <>
+      <h3>The stack file</h3>
+      {description.fields.length === 0 && <p class="faint">It is the same.</p>}
+      <FieldTable {...description} />
+      {resources.length > 0 && (
+        <details>
+          <summary>Changes in {countText(resources.length, 'object')}</summary>
+          {resources.map(({ component, resource, change, ...difference }) => (
+            <section key={resource}>
+              <h4>
+                <Mark tone={changeTones[change]} label={change} /> {component}{' '}
+                <span class="faint">
+                  {resource} {change}
+                </span>
+              </h4>
+              <FieldTable {...difference} />
+            </section>
+          ))}
+        </details>
+      )}
+    </>
   )
 }

@@ -2,7 +2,7 @@ import * as ContractAddress from 'ox/ContractAddress'
 import { expect, test } from 'vitest'
 import { hashOf } from '../../../testing/rpc-blocks.ts'
 import { alertsOf, coin, shop, stranger, token, transferLog, wallet } from '../../../testing/small-chain.ts'
-import { withSentCount } from '../new-address.ts'
+import { withSentCount } from '../score-batch.ts'
 
 const thief = stranger('5')
 const usdc = '0xa0b86991c6218b36c1d19d4a2e9eb0ce3606eb48'

@@ -3,7 +3,7 @@ import { seededRandom } from '../../models/random.ts'
 import { State } from '../../store/state.ts'
 import { Folding } from './folding.ts'
 import { sizesOf } from './match-sizes.ts'
-import { OpenConditions } from './open-conditions.ts'
+import { OpenConditions } from './monitors.ts'
 
 const random = seededRandom({ seed: 1, stream: 0 })
 

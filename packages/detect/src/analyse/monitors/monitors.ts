@@ -10,6 +10,7 @@ import { fullAddress, parseAddress, shortAddress } from '../history/address.ts'
 import type { Assets } from '../history/assets.ts'
 import type { ChainEvent } from '../history/chain-event.ts'
 import { isVoid } from '../history/ledger.ts'
+import { firstField, hashOf, RecordTable, seenAtField } from '../history/record-table.ts'
 import type { ContractWatch, Known } from './balances/flows.ts'
 import { matchOutflows } from './balances/outflows.ts'
 import { involves } from './causes.ts'
@@ -20,9 +21,7 @@ import { Folding, keyOf, type Ranking } from './folding.ts'
 import { callsOf, matchLog, matchLogsAndCalls } from './logs-and-calls.ts'
 import type { Seen } from './match-details.ts'
 import { sizesOf } from './match-sizes.ts'
-import { OpenConditions } from './open-conditions.ts'
 import { delegatedPrograms } from './safe-wallet.ts'
-import { Silences } from './silences.ts'
 import { addressOfReading, hasLastingCondition, isOnChain, readingKey, type Watch } from './watches.ts'
 
 /** A monitor keeps its stored state if these fields change. */
@@ -234,4 +233,120 @@ function changesOfState(watch: Watch, { subject: { readings } }: ChainEvent): Se
       const particulars = `${text.match(/0x[0-9a-f]{40}/g)}`
       return { rule: keyOf(detail.kind), severity: 'high', text, sizes, weight, particulars, details: [detail] }
     })
+}
+
+const silentSince = firstField
+const nextHeight = firstField + 1
+const isReported = firstField + 2
+const fields = firstField + 3
+
+/** Measures how long monitors have seen nothing. It counts the time of blocks, so a source that is down adds none. */
+class Silences {
+  readonly #table: RecordTable
+
+  constructor(state: State) {
+    this.#table = new RecordTable({ state, name: 'silences', records: 16_384, fields })
+  }
+
+  noteActivity(monitor: number, atSeconds: number): void {
+    const at = this.#open(monitor, atSeconds)
+    this.#table.numbers[at + silentSince] = atSeconds
+    this.#table.numbers[at + isReported] = 0
+  }
+
+  /**
+   * Returns the start of a silence, in Unix seconds, at the one block in which it reaches the limit. Anything may have
+   * happened in a skipped or incomplete block, so the time starts again there.
+   */
+  noteBlock(
+    monitor: number,
+    block: { readonly height: number; readonly atSeconds: number; readonly isComplete: boolean },
+    limitSeconds: number,
+  ): number | undefined {
+    const { numbers } = this.#table
+    const at = this.#open(monitor, block.atSeconds)
+    const isContinuous = block.height > 0 && block.height <= (numbers[at + nextHeight] as number)
+    if (!isContinuous || !block.isComplete || !numbers[at + silentSince]) numbers[at + silentSince] = block.atSeconds
+    numbers[at + nextHeight] = block.height + 1
+    const sinceSeconds = numbers[at + silentSince] as number
+    if (numbers[at + isReported] || block.atSeconds - sinceSeconds < limitSeconds) return undefined
+    numbers[at + isReported] = 1
+    return sinceSeconds
+  }
+
+  #open(monitor: number, atSeconds: number): number {
+    const at = this.#table.open(hashOf(monitor, 0, 0), atSeconds, monitor, 0, 0, 0)
+    this.#table.numbers[at + seenAtField] = atSeconds
+    return at
+  }
+}
+
+const field = { holds: firstField, hasAlert: firstField + 1, summaryDueAtSeconds: firstField + 2 } as const
+
+/** A condition, with the reports about it that no recovery has followed yet. */
+interface Condition {
+  readonly holds: boolean
+  readonly hasAlert: boolean
+  /** When the summary with its folded match is sent; `undefined` without such a match. */
+  readonly summaryDueAtSeconds: number | undefined
+}
+
+/** Remembers the reported conditions of views and balances, so that one recovery follows each alert or summary. */
+export class OpenConditions {
+  readonly #table: RecordTable
+
+  constructor(state: State) {
+    const fields = field.summaryDueAtSeconds + 1
+    this.#table = new RecordTable({ state, name: 'open-conditions', records: 4_096, fields })
+  }
+
+  /** Notes that a condition has begun to hold. It raises an alert, unless it is folded into a summary. */
+  open(key: number, atSeconds: number, foldedUntilSeconds: number | undefined): void {
+    const at = this.#openRecord(key, atSeconds)
+    const report = foldedUntilSeconds === undefined ? { hasAlert: true } : { summaryDueAtSeconds: foldedUntilSeconds }
+    this.#write(at, { ...this.#read(at), ...report, holds: true })
+    this.#table.numbers[at + seenAtField] = atSeconds
+  }
+
+  /**
+   * Returns whether a recovery is due after a block: the condition has ended, and the user has heard of it by an alert or
+   * a summary. Each of these is answered once.
+   *
+   * @param hasEnded Whether a reading in this block shows that the condition does not hold.
+   */
+  takeRecovery(key: number, atSeconds: number, hasEnded: boolean): boolean {
+    if (this.#table.find(hashOf(key, 0), key, 0, 0, 0) < 0) return false
+    const at = this.#openRecord(key, atSeconds)
+    const { holds, hasAlert, summaryDueAtSeconds } = this.#read(at)
+    if (holds && !hasEnded) return false
+    const isSummarySent = summaryDueAtSeconds !== undefined && atSeconds >= summaryDueAtSeconds
+    // A summary that is still to come needs a recovery of its own.
+    this.#write(at, {
+      holds: false,
+      hasAlert: false,
+      summaryDueAtSeconds: isSummarySent ? undefined : summaryDueAtSeconds,
+    })
+    return hasAlert || isSummarySent
+  }
+
+  /** Returns the position of a condition's record for writing, and creates it if necessary. */
+  #openRecord(key: number, atSeconds: number): number {
+    return this.#table.open(hashOf(key, 0), atSeconds, key, 0, 0, 0)
+  }
+
+  #read(at: number): Condition {
+    const { numbers } = this.#table
+    return {
+      holds: numbers[at + field.holds] === 1,
+      hasAlert: numbers[at + field.hasAlert] === 1,
+      summaryDueAtSeconds: numbers[at + field.summaryDueAtSeconds] || undefined,
+    }
+  }
+
+  #write(at: number, { holds, hasAlert, summaryDueAtSeconds = 0 }: Condition): void {
+    const { numbers } = this.#table
+    numbers[at + field.holds] = Number(holds)
+    numbers[at + field.hasAlert] = Number(hasAlert)
+    numbers[at + field.summaryDueAtSeconds] = summaryDueAtSeconds
+  }
 }

@@ -1,10 +1,11 @@
 import type { Consumer } from '@platformatic/kafka'
+import { Admin, offsetCommitV8 } from '@platformatic/kafka'
 import { mayFail } from '@windlass/errors/may-fail'
 import type { SourcePosition } from '../sources/source.ts'
 import { pause, untilAborted } from '../waiting/wait.ts'
 import { describeTopic, type JoinOptions, joinGroup, leaveGroup, type Membership } from './join-group.ts'
+import { clientOptions } from './kafka-client.ts'
 import { highestOffsets, type Offsets } from './offsets.ts'
-import { commitWithName, findCommitters } from './own-commits.ts'
 import { listOffsets, PartitionFetcher } from './partition-fetcher.ts'
 
 const lagIntervalMs = 2_000
@@ -194,5 +195,40 @@ export class GroupSession implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#ended.abort()
     await Promise.all([this.consumer, this.#membership.reader].map(leaveGroup))
+  }
+}
+
+/* A consumer adds its name to the metadata of its commits. Tools that reset offsets add none, so the two can be distinguished. */
+const prefix = 'windlass '
+
+/** Commits offsets with the name of this consumer. The client's own commit cannot send metadata. */
+async function commitWithName(consumer: Consumer, { source, clientName }: JoinOptions, next: Offsets): Promise<void> {
+  const { groupId, generationId, memberId, coordinatorId } = consumer
+  const [connection] = coordinatorId === null ? [] : (await consumer.connectToBrokers([coordinatorId])).values()
+  if (connection === undefined || memberId === null) throw new Error('The consumer is not a member of its group')
+  const partitions = Array.from(next, ([partitionIndex, committedOffset]) => ({
+    partitionIndex,
+    committedOffset,
+    committedLeaderEpoch: -1,
+    committedMetadata: `${prefix}${clientName}`,
+  }))
+  await offsetCommitV8.api.async(connection, groupId, generationId, memberId, null, [
+    { name: source.topic, partitions },
+  ])
+}
+
+/** Returns the name of the consumer that committed the offset of each partition in the rules' group, if one did. */
+async function findCommitters({ source, clientName, signal }: JoinOptions): Promise<ReadonlyMap<number, string>> {
+  const admin = new Admin(await clientOptions(source, clientName))
+  try {
+    const [group] = await untilAborted(admin.listConsumerGroupOffsets({ groups: [source.groupId] }), signal)
+    const partitions = group?.topics.find(({ name }) => name === source.topic)?.partitions ?? []
+    return new Map(
+      partitions.flatMap(({ partitionIndex, metadata }) =>
+        metadata?.startsWith(prefix) ? [[partitionIndex, metadata.slice(prefix.length)]] : [],
+      ),
+    )
+  } finally {
+    await admin.close().catch(mayFail())
   }
 }

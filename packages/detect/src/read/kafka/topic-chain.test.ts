@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { TopicChain } from './topic-chain.ts'
+import { TopicChain } from './chain-reader.ts'
 
 /** Returns the placement of each item: `100a@5` is a transaction in block 100 on branch a, with message timestamp 5. */
 function kindsOf(chain: TopicChain, texts: string): string[] {

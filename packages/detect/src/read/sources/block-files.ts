@@ -6,9 +6,10 @@ import { CodedError } from '@windlass/errors/coded-error'
 import { includedData } from '../included-data.ts'
 import { ExportContext, type ExportOptions } from '../tables/export-context.ts'
 import { missingTimeHint } from '../tables/join-blocks.ts'
+import { isAttackLabel, labelNames } from '../tables/label-column.ts'
 import { type BlockPaths, findBlockPaths } from './block-paths.ts'
 import { ExportReader, mayHoldTransfers, unreadable } from './exports/export-reader.ts'
-import { attacksIn } from './exports/labelled-attacks.ts'
+import { hasKnownColumns, readRecords } from './exports/read-records.ts'
 import type { BlockSource, SourcedBlock, SourceEvents, SourceState } from './source.ts'
 
 /** Special path for the sample of mainnet blocks that ships with the detector. */
@@ -142,4 +143,22 @@ async function listFiles(path: string): Promise<BlockPaths> {
   })
   if (found.paths.length > 0) return found
   throw unreadable(path, 'the directory contains no .json, .jsonl, .ndjson, .csv or .parquet file')
+}
+
+/** Yields the hashes of the rows that a table labels as attacks. It reads only the first row if that has no label column. */
+async function* attacksIn(path: string, signal: AbortSignal): AsyncGenerator<string> {
+  const context = new ExportContext({})
+  let columns: readonly string[] | undefined
+  try {
+    for await (const { json } of readRecords(path, { isHeader: (row) => hasKnownColumns(row, undefined), signal })) {
+      const record: Record<string, unknown> = typeof json === 'object' ? { ...json } : {}
+      columns ??= Object.keys(record).filter((name) => labelNames.test(name))
+      if (columns.length === 0) return
+      if (columns.some((name) => isAttackLabel(record[name])))
+        yield String(context.cellsOf(record).get('hash')).toLowerCase()
+    }
+  } catch {
+    // The reader of the transactions reports a damaged file, when it reaches that place.
+    signal.throwIfAborted()
+  }
 }

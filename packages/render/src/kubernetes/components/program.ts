@@ -7,9 +7,8 @@ import { resourceId } from '../../object/object.ts'
 import { serviceOf } from '../../object/service-names.ts'
 import { endpointGates, serviceProbes } from '../../service-health.ts'
 import { portVariable } from '../../variable-names.ts'
-import { componentConfig, configFile, jsonFile } from '../objects/config-map.ts'
+import { type ComponentConfig, componentConfig, configFile, jsonFile } from '../objects/config-map.ts'
 import { connectionVariables } from '../objects/connection-variables.ts'
-import { withMountedFiles } from '../objects/mounted-files.ts'
 import { componentSecrets, secretVariable } from '../objects/secrets.ts'
 import { clusterService } from '../objects/services.ts'
 import { type ComponentStorage, componentStorage, dataDirectory } from '../objects/storage.ts'
@@ -101,4 +100,29 @@ function programProbes(program: ComponentOf<'service' | 'database'>): ProbeActio
 function ownPorts(program: ProgramContext['component']): Readonly<Record<string, string>> {
   const ports = 'ports' in program ? Object.entries(program.ports) : []
   return Object.fromEntries(ports.map(([port, number]) => [portVariable(port), String(number)]))
+}
+
+const volume = 'mounted-files'
+/** Scripts among them can be started. */
+const defaultMode = 0o555
+
+/** The configuration of a program, together with the files that it mounts at paths of their own. */
+function withMountedFiles(
+  config: ComponentConfig,
+  context: ObjectContext,
+  mounts: ComponentOf<'service'>['mounts'] = {},
+): ComponentConfig {
+  const files = Object.entries(mounts).map(([path, { text = '' }], index) => ({ path, text, key: `file-${index}` }))
+  const { objects } = componentConfig(context, Object.fromEntries(files.map(({ key, text }) => [key, text])))
+  return {
+    objects: [...config.objects, ...objects],
+    volumes: [
+      ...config.volumes,
+      ...objects.map(({ metadata: { name } }) => ({ name: volume, configMap: { name, defaultMode } })),
+    ],
+    mounts: [
+      ...config.mounts,
+      ...files.map(({ path, key }) => ({ name: volume, mountPath: path, subPath: key, readOnly: true })),
+    ],
+  }
 }

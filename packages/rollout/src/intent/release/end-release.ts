@@ -1,7 +1,10 @@
+import { storedStack } from '@windlass/stack/stored-stack'
+import { hasKindName } from '@windlass/target/resource-id'
 import type { Ending } from '../../change/intent.ts'
 import { warnUnstored } from '../../change/warn-unstored.ts'
 import { recordBaseline } from '../../findings/baseline.ts'
 import { sentence } from '../../findings/finding.ts'
+import type { AnyOperation } from '../../plan/action-operation.ts'
 import { withUnverified } from '../../plan/unverified.ts'
 import { failedChecksOf, withFailedChecks } from '../../records/failed-checks.ts'
 import { lastDeployed, writeRelease } from '../../records/history.ts'
@@ -15,7 +18,6 @@ import { undoRisks } from '../../verdict/decision/undo-risks.ts'
 import { failedChecksAfter, failuresAmong } from '../../verdict/failed-results.ts'
 import { type CheckResult, unverifiedAmong } from '../../verdict/final-checks/final-check.ts'
 import type { Trace } from '../../verdict/judge.ts'
-import { mayBeNeeded } from '../../verdict/needed-resources.ts'
 import { completeAdoption } from './complete-adoption.ts'
 import { backupsOfMigrations, effectsOfLaterReleases } from './data/lasting-effects.ts'
 import { finishRelease } from './record-release.ts'
@@ -127,4 +129,12 @@ async function interrupted(run: ReleaseRun): Promise<Ending<ReleaseEnd>> {
   const release = await finishRelease(run, { ...run.release, status: 'interrupted', paragraph })
   const result = { state: 'interrupted', release, remarks } as const
   return { result, entry: release, left: 'partial', stays: await backupsOfMigrations(run) }
+}
+
+/** Whether a remaining route may have needed a deleted resource: a whole component, or an object of a chart or of manifests. */
+function mayBeNeeded({ component, resource }: AnyOperation, { rendered, description }: Release): boolean {
+  if (!rendered.resources.some((one) => one.component === component)) return true
+  const { kind } = storedStack(description).components[component] ?? {}
+  // Jobs and generated ConfigMaps get new names in many releases.
+  return (kind === 'chart' || kind === 'manifests') && !hasKindName(resource, 'Job', 'ConfigMap')
 }

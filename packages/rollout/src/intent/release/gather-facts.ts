@@ -1,8 +1,10 @@
 import type { DescribedRelease } from '@windlass/target/holders-of'
+import type { Rendered } from '@windlass/target/resource'
 import type { ChangeContext } from '../../change/change-context.ts'
 import type { DraftOptions } from '../../change/intent.ts'
 import { observeChains } from '../../findings/observe-chains.ts'
-import { withResumed } from '../../plan/resource/outside-stops.ts'
+import { haltUpgradeOf } from '../../plan/chain-gate.ts'
+import { outsideStops, withResumed } from '../../plan/resource/outside-stops.ts'
 import {
   adoptedIn,
   adoptedResources,
@@ -14,12 +16,14 @@ import {
 import type { Release } from '../../records/release.ts'
 import { readSituation } from '../../safety/read-situation.ts'
 import type { ReleaseFacts } from '../../safety/release/release-facts.ts'
+import type { Situation } from '../../safety/situation.ts'
+import { unnamedStarts } from '../../safety/unnamed-starts.ts'
+import type { TargetContext } from '../../store/target-context.ts'
 import { recoverRelease } from './fallback-release.ts'
 import { findOutputJobs } from './output-jobs.ts'
 import { planJobs } from './plan-jobs.ts'
 import type { ReleaseIntent, WantedRelease } from './release-context.ts'
 import { restorableRelease } from './restorable-release.ts'
-import { resumedStops } from './resumed-stops.ts'
 import { settledObservation } from './settled-observation.ts'
 
 export type GatheredFacts = Awaited<ReturnType<typeof gatherFacts>>
@@ -123,5 +127,23 @@ function once<T>(task: () => Promise<T>): () => Promise<T> {
   return () => {
     result ??= task()
     return result
+  }
+}
+
+/** Returns the names of the replicas whose stop through Docker a release ends, and says why the others stay stopped. */
+async function resumedStops(
+  context: TargetContext,
+  situation: Situation,
+  { wanted, running }: { readonly wanted: Rendered; readonly running: Rendered | undefined },
+): Promise<{ readonly names: ReadonlySet<string>; readonly warnings: readonly string[] }> {
+  const { free, held } = await unnamedStarts(context, situation)
+  // A node that stands below a halt height must not get the new program.
+  const stops = outsideStops(situation.observation.resources).filter(({ resource }) =>
+    wanted.workloads.some((one) => one.resource === resource && haltUpgradeOf(one, running) === undefined),
+  )
+  const names = stops.map(({ name }) => name)
+  return {
+    names: new Set(names.filter((name) => free.has(name))),
+    warnings: names.filter((name) => held.has(name)).map((name) => `${name} stays stopped, because ${held.get(name)}.`),
   }
 }

@@ -14,7 +14,7 @@ import { backupsFor, type SuitedBackup } from '../../records/release-backups.ts'
 import { readReleaseDetails } from '../../records/release-details.ts'
 import type { Verdict } from '../../records/verdict-schema.ts'
 import { withoutPort } from '../../routes/test-request.ts'
-import type { TargetContext } from '../../store/target-context.ts'
+import type { TargetAccess } from '../../store/target-context.ts'
 import type { ReleaseOutcome } from '../../verdict/decision/advise.ts'
 import { undoRisks } from '../../verdict/decision/undo-risks.ts'
 import { type DescribedRun, reachOf } from '../../verdict/verified-run.ts'
@@ -39,7 +39,7 @@ const faultsBesideData: readonly FaultKind[] = ['client-errors', 'missing-image'
 
 /** Reads what the advice after a release depends on. Returns `undefined` if the release needs none. */
 export async function readOutcome(
-  context: Pick<TargetContext, 'target' | 'signal'>,
+  context: TargetAccess,
   { result }: Ending<ReleaseEnd>,
   verdict: Verdict,
 ): Promise<AdvisedRelease | undefined> {

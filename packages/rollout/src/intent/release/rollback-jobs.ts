@@ -3,15 +3,14 @@ import type { DescribedRelease } from '@windlass/target/holders-of'
 import type { Observation } from '@windlass/target/observation'
 import { isJobWorkload, type Rendered, type Resource } from '@windlass/target/resource'
 import { effectiveDeclaration, hasSameCommand, usesData } from '../../plan/data/may-migrate.ts'
-import { type Plan, skippedJobs } from '../../plan/plan.ts'
+import { type Operation, type Plan, skippedJobs } from '../../plan/plan.ts'
 import { serves } from '../../plan/replica-state.ts'
 import { readHistory } from '../../records/history.ts'
 import type { Release } from '../../records/release.ts'
 import { migratingJobs } from '../../records/restored-jobs.ts'
-import { stillSkippedJobs } from '../../records/skipped-jobs.ts'
 import type { Failure, RolloutEvent } from '../../run/rollout-event.ts'
 import { hasData } from '../../safety/read-situation.ts'
-import type { TargetContext } from '../../store/target-context.ts'
+import type { TargetAccess } from '../../store/target-context.ts'
 
 /* A rollback must not run an old migration on newer data, but must run an old build. Both may be a job with `before`. */
 
@@ -70,7 +69,7 @@ function appliedState({ resources }: Observation, { id, digest }: Resource) {
 
 /** Finds the jobs that an earlier rollback has skipped, and that have `migrates: false` by now. */
 export async function overdueJobs(
-  { target: { records }, signal }: Pick<TargetContext, 'target' | 'signal'>,
+  { target: { records }, signal }: TargetAccess,
   { destination, current }: Rollback,
   known: readonly Release[],
 ): Promise<readonly Resource[]> {
@@ -112,7 +111,7 @@ interface FailedAttempt {
 
 /** Returns the components of the skipped jobs that a failed rollback may run after all, because no data is at risk. */
 export async function jobsToRerun(
-  context: Pick<TargetContext, 'target' | 'signal'>,
+  context: TargetAccess,
   rollback: Rollback,
   { plan, failure, events }: FailedAttempt,
 ): Promise<readonly string[]> {
@@ -175,4 +174,26 @@ function servicesAfter(rendered: Rendered, job: Resource): readonly Resource[] {
 
 function idsOf(resources: readonly Resource[]): readonly string[] {
   return resources.map(({ id }) => id)
+}
+
+/**
+ * Returns the ids of the jobs that a rollback has skipped, and that no release has run since. Targets count them as completed.
+ * A run counts only in a plan that has succeeded, because any other may have ended before it. Pure.
+ */
+function stillSkippedJobs(releases: readonly Release[]): ReadonlySet<string> {
+  const skipped = new Set<string>()
+  const replay = (operations: readonly Operation[], plan: { isRollback: boolean; hasSucceeded: boolean }) => {
+    for (const { resource, hasRun } of operations.filter((one) => one.kind === 'apply')) {
+      if (hasRun && plan.isRollback) skipped.add(resource)
+      if (!hasRun && plan.hasSucceeded) skipped.delete(resource)
+    }
+  }
+  for (const { intent, status, operations, rollback } of releases) {
+    replay(operations, {
+      isRollback: intent.kind === 'rollback',
+      hasSucceeded: status === 'deployed' || status === 'applied',
+    })
+    replay(rollback?.operations ?? [], { isRollback: true, hasSucceeded: status === 'rolled-back' })
+  }
+  return skipped
 }

@@ -1,23 +1,24 @@
+import { countsPower } from '@windlass/facts/chain-spec'
 import type { Resource } from '@windlass/target/resource'
-import { changedExternalChains } from '../chain-gate.ts'
-import type { Plan } from '../plan.ts'
+import { isInGroup, withoutVersion } from '@windlass/target/resource-id'
+import { chainGateOf, changedExternalChains, haltUpgradeOf } from '../chain-gate.ts'
+import type { Operation, Plan } from '../plan.ts'
 import { type PlanContext, type PlanReleaseOptions, planContext } from '../plan-context.ts'
 import { givenUpWarnings } from '../replica-state.ts'
 import { restartedPods } from '../resource/adoption.ts'
+import { hiddenRemovalWarnings } from '../resource/hidden-resources.ts'
 import { resumedOrdinals } from '../resource/outside-stops.ts'
 import { planResource } from '../resource/plan-resource.ts'
-import { reviewNewJobs } from '../resource/user-manifest-losses.ts'
+import { reviewExchange, reviewNewJobs } from '../resource/user-manifest-losses.ts'
 import { withOpenNetwork } from '../transition/open-first.ts'
 import { afterAutoscalerRemovals, lowerMinimumWarnings } from './autoscalers.ts'
 import { bystandersOf } from './bystanders.ts'
-import { haltedRevisions, withHaltAsOneStep } from './halt-step.ts'
-import { withQuotaLast } from './make-room.ts'
-import { planObsolete } from './obsolete-resources.ts'
+import { isRemovedFirst, withQuotaLast } from './make-room.ts'
 import { abandonedCanaries, canariesIn, planCanary, unused } from './plan-canary.ts'
 import { type PlanPart, planPhases } from './plan-phases.ts'
+import { planRemovals } from './plan-removal.ts'
 import { returningSecretWarnings, revertedKeyWarnings } from './reverted-secrets.ts'
 import { withServingFirst } from './serving-first.ts'
-import { withVotersInTurn } from './voters-in-turn.ts'
 
 /**
  * Plans the operations that lead from the observed to the desired state. Pure: the same input gives the same plan.
@@ -140,4 +141,137 @@ function leftAloneWarnings(resources: readonly Resource[]): readonly string[] {
   return [...new Set(resources.map(({ component }) => component))].map(
     (component) => `${component} does not run as its release describes, and is left as it is. A deploy would reset it.`,
   )
+}
+
+/** The running workloads that a plan upgrades at a halt height, as the digest of their old revision by resource id. */
+function haltedRevisions({ rendered, previous, observed, runsOneTimeSteps }: PlanContext): ReadonlyMap<string, string> {
+  const upgraded = rendered.workloads.filter(
+    (workload) => runsOneTimeSteps && haltUpgradeOf(workload, previous) !== undefined,
+  )
+  const old = previous?.resources.filter(({ id }) => observed.has(id) && upgraded.some((one) => one.resource === id))
+  return new Map(old?.map(({ id, digest }) => [id, digest]))
+}
+
+/**
+ * Reorders a plan so that all `halted` workloads are replaced side by side, and judged only then. Their gates need blocks,
+ * and the chain may make none until the last of them runs the new program, such as a validator behind its sentries.
+ */
+function withHaltAsOneStep(
+  operations: readonly Operation[],
+  halted: ReadonlyMap<string, string>,
+): readonly Operation[] {
+  if (halted.size < 2) return operations
+  const ancestors = new Map<string, ReadonlySet<string>>()
+  for (const { id, after } of operations)
+    ancestors.set(id, new Set(after.flatMap((before) => [before, ...(ancestors.get(before) ?? [])])))
+  const precedes = (one: Operation, other: Operation) => ancestors.get(other.id)?.has(one.id) === true
+  const isHalted = ({ resource }: Operation) => halted.has(resource)
+  const changes = operations.filter((one) => isHalted(one) && one.kind !== 'gate')
+  const gates = operations.filter((one) => isHalted(one) && one.kind === 'gate')
+  const early = operations.filter((one) =>
+    isHalted(one) ? changes.includes(one) : changes.some((change) => precedes(one, change)),
+  )
+  const waitingFor = (operation: Operation, others: readonly Operation[]): Operation => ({
+    ...operation,
+    after: others.map(({ id }) => id),
+  })
+  const isNeeded = (one: Operation, by: Operation) =>
+    precedes(one, by) && (!isHalted(one) || one.resource === by.resource)
+  return [
+    ...early.map((operation) =>
+      waitingFor(
+        operation,
+        early.filter((one) => isNeeded(one, operation)),
+      ),
+    ),
+    ...gates.map((gate) => waitingFor(gate, changes)),
+    ...operations
+      .filter((operation) => !early.includes(operation) && !gates.includes(operation))
+      .map((operation) =>
+        waitingFor(
+          operation,
+          operations.filter((one) => precedes(one, operation)),
+        ),
+      ),
+  ]
+}
+
+interface PlannedSoFar {
+  /** The resources that the plan creates for its canaries. */
+  readonly temporary: readonly Resource[]
+  /** The ids of the resources that it removes already, to make room. */
+  readonly stopped: ReadonlySet<string>
+  /** The components whose canary it abandons. */
+  readonly abandoned: ReadonlySet<string | undefined>
+  readonly last: readonly string[]
+}
+
+/**
+ * Plans the removal of what the release no longer has, and adds the warnings about it. Volumes are kept. Autoscalers are
+ * returned apart, because they go before everything else.
+ */
+function planObsolete(
+  context: PlanContext,
+  { temporary, stopped, abandoned, last }: PlannedSoFar,
+): Record<'autoscalers' | 'others', readonly Operation[]> {
+  const { rendered, leftovers, observed, previous, observation } = context
+  const desired = new Set(rendered.resources.map(({ id }) => withoutVersion(id)))
+  const isObsolete = (id: string) => !desired.has(withoutVersion(id))
+  const isOfAbandonedCanary = (id: string) => abandoned.has(observed.get(id)?.component)
+  // Always remove an abandoned canary, even if a killed command started it.
+  const stays = (id: string) => context.keptIds.has(id) && !isOfAbandonedCanary(id)
+  const present = new Set([...observed.keys(), ...[...leftovers, ...temporary].map(({ id }) => id)])
+  const removed = [...present].toSorted().filter((id) => isObsolete(id) && !stays(id) && !stopped.has(id))
+
+  reviewExchange(context, removed)
+  const former = previous?.resources ?? []
+  const dropped = former.filter(({ id }) => isObsolete(id))
+  context.warnings.push(...hiddenRemovalWarnings(observation, dropped))
+
+  const groups = Object.groupBy(removed, (id) => {
+    if (isInGroup(id, 'autoscaling')) return 'autoscalers'
+    return isRemovedFirst(context, observed.get(id)) && !isOfAbandonedCanary(id) ? 'broken' : 'working'
+  })
+  const remove = (ids: readonly string[] | undefined, after: readonly string[]) =>
+    planRemovals({
+      ids: ids ?? [],
+      after,
+      known: [...temporary, ...leftovers, ...former],
+      rendered: rendered.resources,
+      observation,
+      volumes: 'keep',
+      replicas: context.recreate ? 'give-up-lost' : undefined,
+      reason: 'is no longer part of the release',
+      adopted: context.adopted,
+    })
+  return {
+    others: [...remove(groups.broken, []), ...remove(groups.working, last)],
+    autoscalers: remove(groups.autoscalers, []),
+  }
+}
+
+/**
+ * Lets workloads that may vote change one after the other. They may belong to one chain, and each would count on the votes of
+ * the other. A repair changes them together, because a chain without blocks may need them all.
+ */
+function withVotersInTurn(
+  { rendered, observed, consents }: PlanContext,
+  operations: readonly Operation[],
+): readonly Operation[] {
+  const voters = rendered.workloads.flatMap((workload) => {
+    const spec = chainGateOf(workload)
+    return spec && countsPower(spec) && observed.has(workload.resource) ? workload.resource : []
+  })
+  const isRepair = consents.has('stalled-network') || voters.some((id) => observed.get(id)?.readiness.state !== 'ready')
+  if (isRepair || consents.has('quorum-loss')) return operations
+  const isChange = ({ kind, resource }: Operation) =>
+    voters.includes(resource) && (kind === 'apply' || kind === 'replace-replica')
+  const changed = new Set(operations.filter(isChange).map(({ resource }) => resource))
+  return operations.map((operation, index) => {
+    if (!isChange(operation)) return operation
+    const earlier = operations
+      .slice(0, index)
+      .filter(({ resource }) => resource !== operation.resource && changed.has(resource))
+    return { ...operation, after: [...new Set([...operation.after, ...earlier.map(({ id }) => id)])] }
+  })
 }

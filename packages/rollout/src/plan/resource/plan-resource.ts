@@ -1,8 +1,10 @@
 import { countsPower } from '@windlass/facts/chain-spec'
 import { canonicalJson } from '@windlass/target/canonical-json'
-import { hasCondition } from '@windlass/target/condition'
+import { crashOf, hasCondition } from '@windlass/target/condition'
+import { whyPodsAreHeld } from '@windlass/target/object-traits'
 import type { ObservedReplica, ObservedResource } from '@windlass/target/observation'
-import type { Workload } from '@windlass/target/resource'
+import { readsSettings } from '@windlass/target/pod-traits'
+import type { Resource, Workload } from '@windlass/target/resource'
 import { processBody } from '@windlass/target/resource-body'
 import { isKind, isProcessSet } from '@windlass/target/resource-id'
 import { chainGateOf, haltUpgradeOf } from '../chain-gate.ts'
@@ -16,7 +18,6 @@ import {
   serves,
   stoppedNotes,
 } from '../replica-state.ts'
-import { crashingOnOldSettings } from './crashing-pods.ts'
 import { runsForNewSecrets } from './finished-jobs.ts'
 import { isHidden, reviewHidden } from './hidden-resources.ts'
 import { type ApplyCause, type ChangeStep, operationSequence, type ResourcePlan } from './operation-sequence.ts'
@@ -310,4 +311,25 @@ function changesFacts({ context, workload }: ChangeStep): boolean {
   const [before, now] = [earlier, workload].map((one) => one?.gates.find((gate) => gate.kind === 'chain')?.custom)
   if (before === undefined || now === undefined) return false
   return canonicalJson([before.requests, before.auth ?? null]) !== canonicalJson([now.requests, now.auth ?? null])
+}
+
+/**
+ * The ordinals of the crashing pods of an unchanged adopted workload whose settings the plan changes. That may be their repair,
+ * which the kubelet would try only minutes later. The highest comes first, because a replacement renumbers the younger pods.
+ */
+function crashingOnOldSettings({ context, resource, workload }: ResourceStep): readonly number[] {
+  const observed = context.observed.get(resource.id)
+  if (
+    workload ||
+    !isKind(resource.id, 'Deployment', 'StatefulSet', 'DaemonSet') ||
+    observed?.digest !== resource.digest
+  )
+    return []
+  // The successor of a held pod could get a template that its owner has not released to it.
+  if (whyPodsAreHeld(resource.body) !== undefined) return []
+  const crashing = observed.replicas.filter((replica) => crashOf(replica)?.phase === 'looping')
+  const isNewSetting = ({ id, digest }: Resource) =>
+    context.observed.get(id)?.digest !== digest && readsSettings(resource, id)
+  if (crashing.length === 0 || !context.rendered.resources.some(isNewSetting)) return []
+  return crashing.map(({ ordinal }) => ordinal).toReversed()
 }

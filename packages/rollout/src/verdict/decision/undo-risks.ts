@@ -4,15 +4,18 @@ import { storedStack } from '@windlass/stack/stored-stack'
 import { holdersOf } from '@windlass/target/holders-of'
 import { choosesProgram } from '@windlass/target/object-fields'
 import { serviceSelects } from '@windlass/target/object-traits'
+import { readsSettings } from '@windlass/target/pod-traits'
 import { processSetSchema } from '@windlass/target/process-set'
 import type { Rendered, Resource } from '@windlass/target/resource'
-import { objectId } from '@windlass/target/resource-id'
+import { objectBody } from '@windlass/target/resource-body'
+import { hasKindName, objectId } from '@windlass/target/resource-id'
 import type { UndoRisks } from '../../decision/decide.ts'
 import type { AnyOperation } from '../../plan/action-operation.ts'
 import { chainGateOf } from '../../plan/chain-gate.ts'
-import { changesOnlyVariables } from '../../plan/data/changed-variables.ts'
 import { migratorsOf } from '../../plan/data/may-migrate.ts'
-import { isRepeatedMigration, podImagesOf } from '../../plan/data/repeated-migration.ts'
+import { hasUnversionedImage, isRepeatedMigration, podImagesOf } from '../../plan/data/repeated-migration.ts'
+import { changedRevisionParts, fieldDifference } from '../../plan/field-difference.ts'
+import type { FieldChange } from '../../plan/plan.ts'
 import type { Backend, Migration } from '../../records/known-facts.ts'
 import { type DescribedRun, descriptionOf, reachOf } from '../verified-run.ts'
 
@@ -84,4 +87,27 @@ function isFailingApplication(workload: Resource, { resources }: Rendered, faili
   if (set) return ![set.program, ...set.replicas.flatMap(({ compose }) => compose?.image ?? [])].some(isStoreImage)
   const service = resources.find(({ id }) => id === objectId('Service', failing.service ?? ''))
   return serviceSelects(service?.body, workload.body) && !podImagesOf(workload).some(isStoreImage)
+}
+
+const variableFields = /(^|\.)(environment|variables|secrets|secretVariables|env|envFrom)($|[.[:])/
+/** Pods get the values of secrets as volumes, and restart for new values because of an annotation. */
+const carrierFields = /(^|\.)metadata\.|\.volumes\[[^\]]+\]\.(secret|projected)\b|\.(volumes|volumeMounts)\[secrets\]/
+
+/** Whether a workload differs from that of an `earlier` release in no more than its variables and secrets, on either target. */
+export function changesOnlyVariables(workload: Resource, { resources }: Rendered, earlier: Rendered): boolean {
+  const before = earlier.resources.find(({ id }) => id === workload.id)
+  if (before === undefined || hasUnversionedImage(workload)) return false
+  const isChanged = ({ id, digest }: Resource) => earlier.resources.find((one) => one.id === id)?.digest !== digest
+  const files = { ...workload, body: objectBody(workload.body).spec?.template?.spec?.volumes }
+  // A mounted ConfigMap may hold a script.
+  if (resources.some((one) => hasKindName(one.id, 'ConfigMap') && isChanged(one) && readsSettings(files, one.id)))
+    return false
+  return fieldDifference({ from: before.body, to: workload.body }).every(isOfVariable)
+}
+
+function isOfVariable(change: FieldChange): boolean {
+  // The revision of a program on one machine also covers its interpreter and installed clients. Only a secret's part has a slash.
+  const parts = changedRevisionParts(change)
+  if (parts.length > 0) return parts.every((part) => part.includes('/'))
+  return variableFields.test(change.path) || carrierFields.test(change.path)
 }

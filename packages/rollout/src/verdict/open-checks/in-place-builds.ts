@@ -9,11 +9,9 @@ import { effectiveDeclaration, migratorsOf } from '../../plan/data/may-migrate.t
 import { readActions } from '../../records/action-history.ts'
 import { readHistory } from '../../records/history.ts'
 import type { Release } from '../../records/release.ts'
-import type { TargetContext } from '../../store/target-context.ts'
+import type { TargetAccess } from '../../store/target-context.ts'
 
 /* A program without `prepare` reads its build output in the user's directory, which no release stores. */
-
-type Context = Pick<TargetContext, 'target' | 'signal'>
 
 /** One plan that has run, or is just ending. */
 interface Change {
@@ -30,7 +28,7 @@ interface ServiceHistory {
 }
 
 /** Lists the services that may serve other build output than their release, after a rollback or a rerun of a build. */
-export async function unverifiedBuilds(context: Context, rendered: Rendered): Promise<readonly Unverified[]> {
+export async function unverifiedBuilds(context: TargetAccess, rendered: Rendered): Promise<readonly Unverified[]> {
   const { target, signal } = context
   const inPlace = rendered.resources.filter((one) => runsInPlace(one) && !isJobWorkload(rendered, one.id))
   if (target.machine === undefined || inPlace.length === 0) return []
@@ -51,7 +49,7 @@ export async function unverifiedBuilds(context: Context, rendered: Rendered): Pr
   return found
 }
 
-async function reasonWithAdvice(context: Context, history: ServiceHistory): Promise<string | undefined> {
+async function reasonWithAdvice(context: TargetAccess, history: ServiceHistory): Promise<string | undefined> {
   const ofBuilds = await whyOutputMayDiffer(context, history)
   const jobFiles = await leftJobFiles(context, history)
   const reasons: string[] = []
@@ -70,7 +68,7 @@ async function reasonWithAdvice(context: Context, history: ServiceHistory): Prom
 
 /** Lists the files of jobs that a rollback has left to a service, even if it did not change that service. */
 async function leftJobFiles(
-  { target }: Context,
+  { target }: TargetAccess,
   { service, builds, changes }: ServiceHistory,
 ): Promise<readonly string[]> {
   const origin = originOf(service, builds, changes)
@@ -82,7 +80,7 @@ async function leftJobFiles(
 
 /** Lists the files of a rolled-back run of a job that a later deploy has taken from the disk again. */
 async function returnedJobFiles(
-  { target }: Context,
+  { target }: TargetAccess,
   { service, builds, changes }: ServiceHistory,
 ): Promise<readonly string[]> {
   const untilRollback = changes.slice(0, changes.findLastIndex((one) => one.kind === 'rollback' && skipsJob(one)) + 1)
@@ -99,7 +97,7 @@ function skipsJob({ operations }: Change): boolean {
 }
 
 async function whyOutputMayDiffer(
-  { target }: Context,
+  { target }: TargetAccess,
   { service, builds, changes }: ServiceHistory,
 ): Promise<string | undefined> {
   const skipped = builds.find((job) => {
@@ -157,7 +155,7 @@ function buildJobsOf(
   })
 }
 
-async function changesIn({ target, signal }: Context, releases: readonly Release[]): Promise<readonly Change[]> {
+async function changesIn({ target, signal }: TargetAccess, releases: readonly Release[]): Promise<readonly Change[]> {
   const actions = await readActions({ records: target.records, signal })
   const entries = [...releases, ...actions].toSorted((a, b) => a.createdAtMs - b.createdAtMs)
   return entries.flatMap((entry): Change[] => {

@@ -6,12 +6,10 @@ import { expectedRelease, readUsableReleases } from '../../records/history.ts'
 import type { Release } from '../../records/release.ts'
 import { type Verdict, verified, withUnverifiedChecks } from '../../records/verdict-schema.ts'
 import { migratedVerdict, readVerdicts, writeVerdict } from '../../records/verdicts.ts'
-import type { TargetContext } from '../../store/target-context.ts'
+import type { TargetAccess } from '../../store/target-context.ts'
 import { checkTable } from './check-table.ts'
 
 /* The verdict of the running release stores the open checks, so `history` and Windlass 0.4.0 and earlier show them too. */
-
-type Context = Pick<TargetContext, 'target' | 'signal'>
 
 export function isRemark({ kind }: Unverified): boolean {
   return checkTable[kind].lifetime === 'remark'
@@ -19,7 +17,7 @@ export function isRemark({ kind }: Unverified): boolean {
 
 /** Reads the checks that were open after the last command. If the verdicts cannot be read, the release has their texts. */
 export async function readStoredChecks(
-  { target, signal }: Context,
+  { target, signal }: TargetAccess,
   release: Release | undefined,
 ): Promise<readonly Unverified[]> {
   if (release === undefined) return []
@@ -33,7 +31,7 @@ export async function readStoredChecks(
 
 /** Replaces the open checks of the running release, and keeps its own remarks. The caller holds the lock. */
 export async function storeChecks(
-  { target, signal }: Context,
+  { target, signal }: TargetAccess,
   release: Release,
   open: readonly Unverified[],
 ): Promise<void> {
@@ -56,7 +54,7 @@ export function withOpenChecks(verdict: Verdict, release: Release, open: readonl
 }
 
 /** Opens further checks on the running release, so that `status` and `verify` report them too. The caller holds the lock. */
-export async function addRunningChecks(context: Context, checks: readonly Unverified[]): Promise<void> {
+export async function addRunningChecks(context: TargetAccess, checks: readonly Unverified[]): Promise<void> {
   if (checks.every(isRemark)) return
   const { releases } = await readUsableReleases({ records: context.target.records, signal: context.signal })
   const running = expectedRelease(releases)

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { dirname, join, relative, resolve } from 'node:path'
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
+import { composeFileNames } from '@windlass/stack/compose-description'
 import { hasGaps } from '@windlass/stack/gaps'
 import { stackJsonSchema } from '@windlass/stack/json-schema'
 import type { DescribedSource } from '../../adopt/describe-source.ts'
@@ -11,8 +12,7 @@ import { checkSetArguments, helmArguments } from '../../load/set-assignments.ts'
 import { nextStep, readTemplate, type TemplateName, templateNames } from '../../load/stack-template.ts'
 import { describeDapp, findContractConfigs } from '../../project/describe-dapp.ts'
 import { describeProcfile, isProcfile, type ProjectPlace } from '../../project/describe-procfile.ts'
-import { bytesOf } from '../../project/project-files.ts'
-import { projectSourceLines } from '../../project/recognise-project.ts'
+import { bytesOf, findIn } from '../../project/project-files.ts'
 import { secretVariables } from '../../target/env-files.ts'
 
 interface InitFlags {
@@ -181,4 +181,28 @@ async function describePaths(
   })
   const next = `See what would change with: windlass plan ${shellWord(file)} --env production`
   return { text, remarks: [...remarks, next] }
+}
+
+/** A file of the user, and the value of `init --from` that uses it. */
+interface ProjectSource {
+  readonly path: string
+  readonly from: string
+}
+
+/** Lists the files in a project from which `init` can write a stack, each with its command. `file` is the stack file. */
+export function projectSourceLines(root: string, file: string): readonly string[] {
+  const [compose] = composeFileNames.flatMap((name) => findIn(root, name))
+  const [contracts] = findContractConfigs(root)
+  const sources: ProjectSource[] = [
+    ...findIn(root, 'Procfile', '*/Procfile').map((path) => ({ path, from: path })),
+    ...(compose ? [{ path: compose, from: '.' }] : []),
+    ...findIn(root, 'Chart.yaml', '*/Chart.yaml', '{charts,helm,deploy}/*/Chart.yaml').map((path) => ({
+      path,
+      // The dot tells the folder from a template of the same name.
+      from: dirname(path) === '.' ? '.' : `./${dirname(path)}`,
+    })),
+    ...(contracts ? [{ path: contracts, from: 'dapp' }] : []),
+  ]
+  const command = file === 'windlass.yaml' ? 'windlass init' : `windlass init ${shellWord(file)}`
+  return sources.map(({ path, from }) => `  ${path}: ${command} --from ${shellWord(from)}`)
 }

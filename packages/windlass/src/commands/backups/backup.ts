@@ -14,12 +14,12 @@ import { isKind } from '@windlass/target/resource-id'
 import { type DataBreak, type FoundBackup, otherMachine } from '@windlass/target/volumes'
 import { type BackupFlags, openBackups } from '../../backups/open-backups.ts'
 import { type CommandContext, type CommandResult, done, FailedAction } from '../../command.ts'
-import { sayWarningLines } from '../../deploy/loss-warnings.ts'
 import { errorLines } from '../../error-report.ts'
 import { delayReporter, procedureOf } from '../../operate/procedure.ts'
 import { durationText } from '../../reporters/duration-text.ts'
 import { stepReporter } from '../../reporters/rollout/step-reporter.ts'
 import { tableLines } from '../../reporters/text-layout.ts'
+import { sayWarningLines } from '../../reporters/warning-lines.ts'
 
 /** Backs up components now, one after the other. It takes no lock, unless it stops replicas or applies resources. */
 export async function backup(options: ConsentFlags & BackupFlags, context: CommandContext): Promise<CommandResult> {

@@ -1,27 +1,38 @@
 import type { CheckResult } from '@windlass/cluster/check-result'
+import type { AnyOperation } from '@windlass/rollout/action-operation'
 import type { Hold } from '@windlass/rollout/change-context'
 import { consentsOf, flagsOf } from '@windlass/rollout/consent'
 import { checkKeys, holdClusters } from '@windlass/rollout/move-data'
+import { planFence, planMarks, planProof } from '@windlass/rollout/plan-failover'
+import { planRelease } from '@windlass/rollout/plan-release'
 import { type Roles, unseenClusters } from '@windlass/rollout/roles'
 import { verified, withUnverifiedChecks } from '@windlass/rollout/verdict-schema'
+import { copiesOf, moves } from '@windlass/stack/failover'
+import type { Stack } from '@windlass/stack/stack'
 import { type CommandContext, type CommandResult, done, exitCode, usageError } from '../../command.ts'
 import { deployResult } from '../../deploy/deploy-result.ts'
 import { deployStack } from '../../deploy/deploy-stack.ts'
-import { sayWarningLines } from '../../deploy/loss-warnings.ts'
 import { type Cluster, type Clusters, openStandbys, silentCluster, withActive } from '../../failover/clusters.ts'
 import { compareChains } from '../../failover/compare-clusters.ts'
-import { decideFailover, type Failover, type FailoverChoice, move, moveOf } from '../../failover/failover-move.ts'
-import { failoverPlanLines, planFailover } from '../../failover/failover-plans.ts'
-import { failoverWarnings } from '../../failover/failover-warnings.ts'
+import {
+  decideFailover,
+  type Failover,
+  type FailoverChoice,
+  move,
+  moveOf,
+  runsOnlyIfActive,
+} from '../../failover/failover-move.ts'
 import { checkReplication } from '../../failover/replication.ts'
 import { activeForm, checkCopies, checkPlace } from '../../failover/standby.ts'
 import { withImages } from '../../images/with-images.ts'
 import type { RunningFlags } from '../../load/running-release.ts'
 import { runningStack } from '../../load/wanted-stack.ts'
+import { operationLines } from '../../operate/action-result.ts'
 import { agrees } from '../../operate/agrees.ts'
 import { resultLines } from '../../reporters/check-lines.ts'
 import { durationText } from '../../reporters/duration-text.ts'
 import { type StepReporter, stepReporter } from '../../reporters/rollout/step-reporter.ts'
+import { sayWarningLines } from '../../reporters/warning-lines.ts'
 import { sayTarget } from '../../target/open-target.ts'
 import { mirrorOf } from '../preflight.ts'
 
@@ -197,4 +208,89 @@ async function deployRole(
 function lossText({ component, atMs, lostMs }: NonNullable<Roles['restored']>[number]): string {
   const lost = `what was saved later is lost, up to ${durationText(lostMs)}`
   return `${component}: has the data of ${new Date(atMs).toISOString()}; ${lostMs > 0 ? lost : 'its clients had stopped by then'}`
+}
+
+/** The plan of one step of a failover in one cluster. */
+interface StepPlan {
+  readonly cluster: string
+  readonly step: 'prove' | 'stop' | 'mark' | 'restore' | 'start' | 'stand by'
+  readonly operations: readonly AnyOperation[]
+  /** These parts of the step can only be planned when it begins. */
+  readonly unplanned?: readonly string[] | undefined
+}
+
+/** The plans of a failover in the order in which they run, from what runs now. Changes nothing. */
+async function planFailover(failover: Failover, signal: AbortSignal): Promise<readonly StepPlan[]> {
+  const { clusters, next, lost } = failover
+  const standbys = clusters.answering.filter(({ name }) => name !== next.name && !lost.includes(name))
+  const unplanned = ['deploying its release as a standby']
+  return [
+    ...(await stoppingPlans(failover, signal)),
+    ...(await startingPlans(failover, signal)),
+    ...standbys.map(({ name }): StepPlan => ({ cluster: name, step: 'stand by', operations: [], unplanned })),
+  ].filter((plan) => plan.operations.length > 0 || plan.unplanned?.length)
+}
+
+async function stoppingPlans(failover: Failover, signal: AbortSignal): Promise<readonly StepPlan[]> {
+  const { clusters, next, last, isMoved, isNew, lost } = failover
+  const plans: StepPlan[] = []
+  for (const changeContext of clusters.answering.filter(({ name }) => isMoved || name !== next.name)) {
+    const { name: cluster, target } = changeContext
+    const running = (await target.observe({ isQuick: true, signal })).resources.filter(runsOnlyIfActive(changeContext))
+    const own = cluster === last?.name ? last : undefined
+    if (own && isNew) plans.unshift({ cluster, step: 'prove', operations: planProof(own, running).operations })
+    const { operations } = planFence(running, { last: own, isLost: lost.includes(cluster) })
+    plans.push({ cluster, step: 'stop', operations })
+  }
+  return plans
+}
+
+async function startingPlans({ next, roles, isMoved }: Failover, signal: AbortSignal): Promise<readonly StepPlan[]> {
+  const { name: cluster, target, rendered, copied, stack } = next
+  const observation = await target.observe({ wanted: rendered.resources, signal })
+  const intent = { kind: 'set', change: `the active cluster to ${cluster}` } as const
+  const restores = [
+    ...Object.keys(stack.failover?.replicated ?? {}).map((name) => `waiting for the replication of ${name}`),
+    ...copied.map(({ component }) => `restoring the newest copy of ${component}; only a pod can tell which that is`),
+  ]
+  return [
+    { cluster, step: 'mark', operations: roles.moving ? planMarks(next, cluster).operations : [] },
+    { cluster, step: 'restore', operations: [], unplanned: isMoved ? restores : [] },
+    { cluster, step: 'start', operations: planRelease({ rendered, observation, intent }).operations },
+  ]
+}
+
+/** Each step under its cluster, with its operations as other dry runs print them. */
+function failoverPlanLines(plans: readonly StepPlan[]): readonly string[] {
+  if (plans.length === 0) return ['Nothing to do.']
+  return plans.flatMap(({ cluster, step, operations, unplanned = [] }) => [
+    `${cluster}: ${step}`,
+    ...[...operationLines(operations), ...unplanned.map((words) => `… ${words}`)].map((line) => `  ${line}`),
+  ])
+}
+
+interface Move {
+  /** The cluster that was active. */
+  readonly from: string
+  /** The clusters that a person has declared off. Windlass has not seen them stop. */
+  readonly lost: readonly string[]
+}
+
+/** Lists what a failover leaves to the user, because it happens outside the clusters or the programs that Windlass controls. */
+export function failoverWarnings(stack: Stack, { from, lost }: Move): readonly string[] {
+  const isGuarded = (name: string) => stack.failover?.guard && copiesOf(stack.components[name]) !== undefined
+  const unguarded = Object.keys(stack.components).filter((name) => moves(stack, name) && !isGuarded(name))
+  const warnings = Object.keys(stack.failover?.replicated ?? {}).map(
+    (name) =>
+      `${name} stays a primary in ${from}. Make it a replica there, and keep clients from writing to it until then.`,
+  )
+  if (!lost.includes(from)) return warnings
+  warnings.push(
+    `If ${from} still runs, both clusters write, and what ${from} writes is lost. Turn it off at its provider.`,
+  )
+  if (unguarded.length > 0)
+    warnings.push(
+      `If ${from} returns, it runs ${unguarded.join(', ')} again, until you repeat this command without --lost.`,
+    )
+  return warnings
 }

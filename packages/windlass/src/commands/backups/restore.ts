@@ -1,12 +1,14 @@
-import { basename, dirname } from 'node:path'
+import { basename, dirname, resolve } from 'node:path'
 import { mayFail } from '@windlass/errors/may-fail'
 import type { Unverified } from '@windlass/facts/gate-state'
+import { maySign, signingOf } from '@windlass/interfaces/signing'
 import type { Action } from '@windlass/rollout/action-history'
-import { chooseBackedUp } from '@windlass/rollout/choose-backups'
+import { type BackupChoice, chooseBackedUp, findBackups, newestBackups } from '@windlass/rollout/choose-backups'
 import type { ConsentFlags } from '@windlass/rollout/consent'
 import { uncheckedCopyNotes, unverifiedCopies } from '@windlass/rollout/copy-consistency'
 import { readHeldClients } from '@windlass/rollout/held-clients'
 import { readHistory } from '@windlass/rollout/history'
+import type { Release } from '@windlass/rollout/release'
 import type { ClientHandling } from '@windlass/rollout/restore-clients'
 import {
   type ComponentRestore,
@@ -18,18 +20,18 @@ import {
 import { restoreVolumes } from '@windlass/rollout/restore-volumes'
 import { verified, withUnverifiedChecks } from '@windlass/rollout/verdict-schema'
 import { nodeFilesOf } from '@windlass/stack/node-files'
-import { exportDump } from '../../backups/export-dump.ts'
+import type { Stack } from '@windlass/stack/stack'
+import type { BackedUpComponent } from '@windlass/target/volumes'
 import { type BackupFlags, type OpenedBackups, openBackups } from '../../backups/open-backups.ts'
-import { restoreWarnings } from '../../backups/restore-warnings.ts'
 import { type CommandContext, type CommandResult, done, exitCode, usageError } from '../../command.ts'
-import { sayWarningLines } from '../../deploy/loss-warnings.ts'
 import { commandWords } from '../../load/command-words.ts'
 import { throwFailure, undoneResult } from '../../operate/action-result.ts'
 import { agrees } from '../../operate/agrees.ts'
 import { procedureOf } from '../../operate/procedure.ts'
 import { durationText } from '../../reporters/duration-text.ts'
 import { chooseReporter } from '../../reporters/rollout/choose-reporter.ts'
-import { stepLines } from '../../reporters/rollout/step-reporter.ts'
+import { stepLines, stepReporter } from '../../reporters/rollout/step-reporter.ts'
+import { sayWarningLines } from '../../reporters/warning-lines.ts'
 import { verifyRunning } from '../verify.ts'
 
 interface RestoreFlags extends BackupFlags, ConsentFlags {
@@ -257,4 +259,66 @@ async function verifyRestored(
     ])
     return { exitCode: exitCode.interrupted, data: { state: 'interrupted' }, lines: [], verdict }
   }
+}
+
+/** Warns of what a restore of the `chosen` components cannot reach: the place where they ran before, and replicas that were scaled away. */
+export function restoreWarnings(
+  { stack, release }: { readonly stack: Stack; readonly release: { readonly isApplied: boolean } },
+  chosen: readonly BackedUpComponent[],
+  releases: readonly Pick<Release, 'rendered'>[],
+): readonly string[] {
+  const warnings: string[] = []
+  const signers = Object.entries(stack.components).flatMap(([name, one]) => (maySign(signingOf(one)) ? name : []))
+  if (!release.isApplied && signers.length > 0)
+    warnings.push(
+      `If the cluster or machine that made these backups comes back, the keys of ${signers.join(', ')} sign in two places. Make sure that it stays off before you deploy.`,
+    )
+  for (const { component, resource, replicas } of chosen) {
+    const counts = releases
+      .flatMap(({ rendered }) => rendered.workloads.filter((workload) => workload.resource === resource))
+      .map((workload) => workload.maxReplicas ?? workload.replicas)
+    const most = Math.max(0, ...counts)
+    if (most > replicas.length)
+      warnings.push(
+        `${component} may have had up to ${most} replicas. One that is not restored now returns with its present data: restore it by name when it runs again.`,
+      )
+  }
+  return warnings
+}
+
+/** Writes the dump of one replica to a new file. It changes nothing else, and takes no lock. */
+async function exportDump(
+  { volumes, release }: OpenedBackups,
+  choice: BackupChoice & { readonly name: string | undefined; readonly file: string },
+  context: CommandContext,
+): Promise<CommandResult> {
+  const instead = 'To look at the files of a backup, restore it with --beside.'
+  if (volumes.exportDump === undefined) throw usageError('The backups of a cluster hold no dumps.', instead)
+  const replicas = chooseBackedUp(volumes.backedUp(release.rendered), choice.name).flatMap(({ component, replicas }) =>
+    replicas.map((replica) => ({ ...replica, component })),
+  )
+  const [replica, ...others] = replicas
+  if (replica === undefined || others.length > 0)
+    throw usageError(
+      '--dump-to writes the dump of one replica.',
+      `Name one of ${replicas.map(({ name }) => name).join(', ')}.`,
+    )
+  using reporter = stepReporter(context)
+  const { component, claim, name } = replica
+  const request = {
+    ...release,
+    component,
+    formerName: choice.formerName,
+    report: reporter.step,
+    signal: context.interruption.drain,
+  }
+  const [backup] = newestBackups(await findBackups(volumes, ['copy'], request), [claim], choice)
+  if (!backup?.isDump)
+    throw usageError(`This backup of ${name} holds files, and no dump.`, `Choose another one with --at. ${instead}`)
+  const path = resolve(context.directory, choice.file)
+  await volumes.exportDump({ ...request, backup, path })
+  return done({ state: 'exported', path, backup }, [
+    `the dump of ${name} of ${new Date(backup.atMs).toISOString()} is in ${path}`,
+    'it is not encrypted, and only you can read it; delete it when you are done',
+  ])
 }

@@ -4,6 +4,7 @@ import { checkDataDirectory, exportChain, importChain, rewindChain } from '@wind
 import { restoreSnapshot } from '@windlass/chain/restore-snapshot'
 import { blocksInWords } from '@windlass/interfaces/block-removal'
 import { type CommandContext, type CommandResult, done, exitCode } from '../../command.ts'
+import { sayWarningLines } from '../../reporters/warning-lines.ts'
 
 interface NodeImportFlags {
   readonly file: string
@@ -20,7 +21,7 @@ export async function nodeImport(flags: NodeImportFlags, context: CommandContext
     file: resolve(context.directory, flags.file),
     signal: context.interruption.drain,
     onBlock: importProgress(context.terminal.stderr.write, Date.now),
-    onWarning: (warning) => warn(warning, context),
+    onWarning: (warning) => sayWarningLines([warning], context),
   })
   const { imported, known, height, hash } = result
   const earlier = known === 0 ? '' : `, ${known} already existed`
@@ -28,10 +29,6 @@ export async function nodeImport(flags: NodeImportFlags, context: CommandContext
     `imported ${imported} blocks into ${flags.dataDir}${earlier}`,
     `the head is block ${height} (${hash})`,
   ])
-}
-
-function warn(message: string, { terminal, format }: CommandContext): void {
-  terminal.stderr.write(`${format === 'json' ? JSON.stringify({ type: 'warning', message }) : `warning: ${message}`}\n`)
 }
 
 const progressIntervalMs = 8_000
@@ -140,7 +137,7 @@ export async function nodeRestore(flags: NodeRestoreFlags, context: CommandConte
   const dataDir = resolve(context.directory, flags.dataDir)
   const file = resolve(context.directory, flags.file)
   const signal = context.interruption.drain
-  const onWarning = (warning: string) => warn(warning, context)
+  const onWarning = (warning: string) => sayWarningLines([warning], context)
   const head = await restoreSnapshot({ dataDir, file, trustedHash: flags.trust, signal, onWarning })
   return done({ dataDir, ...head }, [
     `restored ${flags.dataDir} up to block ${head.height} (${head.hash})`,

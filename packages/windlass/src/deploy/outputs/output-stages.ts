@@ -1,20 +1,21 @@
 import { isDeepStrictEqual } from 'node:util'
 import { CodedError } from '@windlass/errors/coded-error'
-import { expectedRelease, latestRelease, readIntactReleases } from '@windlass/rollout/history'
-import { runsJob } from '@windlass/rollout/job-runs'
+import { parseOutputs, writtenOutputs } from '@windlass/interfaces/job-outputs'
+import { expectedRelease, latestRelease, readHistory, readIntactReleases } from '@windlass/rollout/history'
+import { readJobRuns, runsJob } from '@windlass/rollout/job-runs'
 import type { OutputReplacement, Plan } from '@windlass/rollout/plan'
 import { refuseMissingPrograms } from '@windlass/rollout/program-rule'
 import type { Release } from '@windlass/rollout/release'
 import type { DeployResult } from '@windlass/rollout/release-context'
 import { componentSchema } from '@windlass/stack/component'
-import { jobsUsedBy, usedOutputs, withOutputs } from '@windlass/stack/job-outputs'
+import { nameIn } from '@windlass/stack/former-name'
+import { jobsUsedBy, outputNamesOf, usedOutputs, withOutputs } from '@windlass/stack/job-outputs'
 import { parseStack, type Stack } from '@windlass/stack/stack'
+import type { Target } from '@windlass/target/target'
 import type { DeployOptions } from '../deploy-options.ts'
 import { deployStack } from '../deploy-stack.ts'
 import { stageOfJobs } from './job-stage.ts'
 import { type Outputs, outputsOfRelease, pendingReplacements, withReplacements } from './present-outputs.ts'
-import { recordedOutputs, withWrittenOutputs } from './read-outputs.ts'
-import { findRevertedJobs } from './reverted-jobs.ts'
 
 /** A release in which jobs run, while the components that use their outputs stay as they are. */
 interface JobRelease extends DeployOptions {
@@ -212,4 +213,98 @@ function refuseExpanded({ components, outputs = {} }: Stack): void {
 
 function unusableOutput(message: string, hint: string): CodedError {
   return new CodedError('WINDLASS_OUTPUT_UNUSABLE', message, { hint: `Those that use it are unchanged. ${hint}` })
+}
+
+/**
+ * Returns the outputs of the jobs of the latest release. If a deploy made two releases, the outputs of the first are
+ * recorded only in the second, even if the second failed.
+ */
+function recordedOutputs(stack: Stack, releases: readonly Release[]): Outputs {
+  const latest = latestRelease(releases)
+  if (latest === undefined) return {}
+  const second = releases.findLast(({ intent }) => intent.kind === 'deploy' && intent.completes === latest.number)
+  return outputsOfRelease(stack, second ?? latest)
+}
+
+/** Adds the outputs that these jobs have written last, where the target still has them. */
+async function withWrittenOutputs(
+  { stack, target, context }: DeployOptions,
+  jobs: readonly string[],
+  known: Outputs,
+): Promise<Outputs> {
+  const outputs = { ...known }
+  const signal = context.interruption.drain
+  const latest = latestRelease(await readIntactReleases({ records: target.records, signal }))
+  const released = latest?.description ? parseStack(latest.description) : stack
+  const runs = await readJobRuns(target.records, signal)
+  for (const name of jobs) {
+    const job = stack.components[name]
+    const component = nameIn(released, stack, name) ?? name
+    const resource = latest?.rendered.workloads.find((workload) => workload.component === component)?.resource
+    const text = resource && (await target.readOutputs({ component, resource, signal }))
+    // If the pod is gone, the last run may be a restart, which no release knows.
+    const lastRun = runs.findLast((run) => run.resource === resource)
+    const parsed = parseOutputs(text ?? lastRun?.text, outputNamesOf(job))
+    if ('problem' in parsed || job?.kind !== 'job') continue
+    const kept = (key: string, value: string) =>
+      job.secretOutputs?.includes(key) ? (target.hide?.(value) ?? '') : value
+    // A value that an earlier version (up to format 4) stored with its quotes or comment stays, because a change would restart its users.
+    const verbatim = writtenOutputs(text ?? lastRun?.text, outputNamesOf(job), { isVerbatim: true }).values
+    const values = Object.entries(parsed.values).map(([key, value]) => {
+      const stored = known[name]?.[key]
+      const isUnchanged = stored !== undefined && stored === kept(key, verbatim.get(key) ?? value)
+      return [key, isUnchanged ? stored : kept(key, value)]
+    })
+    outputs[name] = Object.fromEntries(values)
+  }
+  return outputs
+}
+
+/* After a failed deploy or a rollback, the applied version of a job may be newer than the one whose outputs are in use. */
+
+interface RevertSearch {
+  readonly stack: Stack
+  readonly target: Target
+  readonly signal: AbortSignal
+  readonly releases: readonly Release[]
+  /** The jobs whose last run has written other outputs than those in use. */
+  readonly pending: readonly OutputReplacement[]
+}
+
+/** Names the jobs that a plan would run, although they only return to the version whose outputs are in use. */
+async function findRevertedJobs(plan: Plan, search: RevertSearch): Promise<readonly string[]> {
+  const { target, signal, releases: known } = search
+  const { resources: desired, workloads } = plan.rendered
+  const replaced = (plan.replacedOutputs ?? []).filter((job) => job.canKeep && runsJob(plan, job.component, known))
+  if (replaced.length === 0 || target.jobRuns === undefined) return []
+  const { releases } = await readHistory({ records: target.records, signal, known })
+  const reverted: string[] = []
+  for (const { component, resource } of workloads) {
+    if (!replaced.some((job) => job.component === component)) continue
+    const previous = servingRelease(component, resource, { ...search, releases })?.rendered.resources
+    const causes = previous && (await target.jobRuns.rerunCauses(resource, { previous, desired }))
+    if (causes?.files.length === 0 && causes.settings.length === 0) reverted.push(component)
+  }
+  return reverted
+}
+
+/** Returns the last release whose version of a job belongs to the outputs in use, unless that version is still applied. */
+function servingRelease(job: string, id: string, { stack, releases, pending }: RevertSearch): Release | undefined {
+  const latest = latestRelease(releases)
+  const present = outputsOfRelease(stack, latest)[job]
+  if (latest === undefined || present === undefined) return undefined
+  const versionIn = ({ rendered }: Release) => rendered.resources.find((one) => one.id === id)?.digest
+  const hasPresentOutputs = (release: Release) => isDeepStrictEqual(outputsOfRelease(stack, release)[job], present)
+  const candidates = releases.filter(hasPresentOutputs)
+
+  // A deploy has two releases. The first has the new version of the job, but still the former outputs; the second has the new ones.
+  const firstHalves = releases.flatMap((release) =>
+    release.intent.kind === 'deploy' && !hasPresentOutputs(release) ? (release.intent.completes ?? []) : [],
+  )
+  const versionsOfOtherOutputs = new Set(candidates.filter(({ number }) => firstHalves.includes(number)).map(versionIn))
+  if (pending.some(({ component }) => component === job)) versionsOfOtherOutputs.add(versionIn(latest))
+  const wroteOtherOutputs = (release: Release) => versionsOfOtherOutputs.has(versionIn(release))
+
+  if (!wroteOtherOutputs(latest)) return undefined
+  return candidates.findLast((release) => release.status === 'deployed' && !wroteOtherOutputs(release))
 }

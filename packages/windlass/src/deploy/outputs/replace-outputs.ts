@@ -4,8 +4,8 @@ import type { PublicOutputs } from '@windlass/rollout/public-outputs'
 import type { Stack } from '@windlass/stack/stack'
 import { usageError } from '../../command.ts'
 import { askOrContinue } from '../../operate/agrees.ts'
+import { sayWarningLines } from '../../reporters/warning-lines.ts'
 import type { DeployOptions } from '../deploy-options.ts'
-import { sayWarningLines } from '../loss-warnings.ts'
 
 /** Asks whether to replace or to keep the outputs of jobs. Without an answer they are replaced. Throws `WINDLASS_USAGE`. */
 export async function choosesToKeep(

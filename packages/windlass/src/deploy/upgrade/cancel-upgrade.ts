@@ -2,7 +2,7 @@ import { systemClock } from '@windlass/facts/clock'
 import { removePreparedUpgrade } from '@windlass/rollout/prepared-upgrade'
 import { isWatcher } from '@windlass/rollout/with-lock'
 import type { CommandContext } from '../../command.ts'
-import { sayLines } from '../../compose/compose-takeover.ts'
+import { sayLines } from '../../reporters/warning-lines.ts'
 import type { OpenedTarget } from '../../target/opened-target.ts'
 
 interface Cancelling {

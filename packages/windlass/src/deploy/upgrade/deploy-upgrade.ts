@@ -1,29 +1,47 @@
+import { isDeepStrictEqual } from 'node:util'
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { systemClock as clock } from '@windlass/facts/clock'
+import type { Unverified } from '@windlass/facts/gate-state'
+import { resticRemedy } from '@windlass/local/server-facts'
+import { binaryBehind, runsSameProgram } from '@windlass/local/upgrade-program'
 import { haltHeightIn } from '@windlass/rollout/chain-gate'
 import { checkNewPrograms, wouldCancel } from '@windlass/rollout/halt-rules'
 import { HaltWatch } from '@windlass/rollout/halt-watch'
 import { readUsableReleases } from '@windlass/rollout/history'
-import { cannotPrepare, preparableHeight, type Upgrades } from '@windlass/rollout/preparable-upgrade'
+import { refuseObstacles } from '@windlass/rollout/plan'
+import {
+  cannotPrepare,
+  preparableHeight,
+  refuseOtherChanges,
+  requireCapableWatcher,
+  requirePlannedHeight,
+  requireWorkingBackups,
+  type Upgrades,
+} from '@windlass/rollout/preparable-upgrade'
 import {
   fitsRelease,
   hasBegun,
   type PreparedUpgrade,
+  partOf,
   readPreparedUpgrade,
   removePreparedUpgrade,
   withUpgrades,
+  writePreparedUpgrade,
 } from '@windlass/rollout/prepared-upgrade'
 import type { Release } from '@windlass/rollout/release'
+import { watcherIn } from '@windlass/rollout/release'
 import type { DeployResult } from '@windlass/rollout/release-context'
 import { withUnverifiedChecks } from '@windlass/rollout/verdict-schema'
-import { lockedError } from '@windlass/rollout/with-lock'
+import { lockedError, withLock } from '@windlass/rollout/with-lock'
 import type { Stack } from '@windlass/stack/stack'
+import { parseStack } from '@windlass/stack/stack'
+import { digestOf } from '@windlass/target/canonical-json'
 import { usageError } from '../../command.ts'
 import { stackFileHere } from '../../load/stack-file.ts'
+import { delayReporter, procedureOf } from '../../operate/procedure.ts'
 import type { DeployOptions } from '../deploy-options.ts'
+import { deployStack } from '../deploy-stack.ts'
 import { interruptUpgrade, lockingWatcher } from './cancel-upgrade.ts'
-import { unchangedPrograms, uncheckedPrograms } from './custom-chains.ts'
-import { prepareUpgrade } from './prepare-upgrade.ts'
 
 export type UpgradingResult = DeployResult & {
   /** When the whole deploy began, with its builds and earlier releases. */
@@ -169,4 +187,74 @@ export function refuseEarlyChanges(upgrade: UpgradeHandling, { plan }: DeployRes
     `${early.component} would restart now, because ${early.reason}`,
     'Nothing was changed. Deploy its other changes first, without `upgrade`. What only the new program needs belongs in `upgrade.args`.',
   )
+}
+
+/** The upgrades whose binary `checkNewPrograms` cannot find. */
+export function uncheckedPrograms({ components }: Stack): readonly Unverified[] {
+  return Object.entries(components).flatMap(([name, chain]) => {
+    if (chain.kind !== 'chain' || chain.directory === undefined) return []
+    const [file] = chain.upgrade?.run ?? []
+    const path = chain.env['PATH'] ?? process.env['PATH']
+    if (file === undefined || binaryBehind({ file, directory: chain.directory, path }) !== undefined) return []
+    return {
+      what: `the start script of ${name} may name a program that is not installed, because only a line "exec /PATH" is checked`,
+      command: 'PROGRAM version',
+      kind: 'upgrade-program',
+      subject: name,
+    }
+  })
+}
+
+/** Lists the upgrades in which nothing differs from what runs now, so that the nodes would stop at the halt again. */
+export async function unchangedPrograms({ components }: Stack): Promise<readonly Unverified[]> {
+  const checks = Object.entries(components).map(async ([name, chain]): Promise<readonly Unverified[]> => {
+    if (chain.kind !== 'chain' || chain.upgrade === undefined) return []
+    const { image = chain.image, args = chain.args } = chain.upgrade
+    if (image !== chain.image || !isDeepStrictEqual(args ?? [], chain.args ?? [])) return []
+    if (chain.upgrade.run && !(await runsSameProgram(chain, chain.env['PATH'] ?? process.env['PATH']))) return []
+    const what = `the upgrade of ${name} would run the same program as now, with the same arguments. Correct \`upgrade\` or its start script`
+    return [{ what, command: 'windlass deploy --at-halt', kind: 'upgrade-program', subject: name }]
+  })
+  return (await Promise.all(checks)).flat()
+}
+
+/** Checks the new programs, and stores the upgrades of the release `base` for the watcher. Returns what its plan warns of. */
+async function prepareUpgrade(options: DeployOptions, base: Release, upgrades: Upgrades): Promise<readonly string[]> {
+  const { target, context, command, flags } = options
+  const signal = context.interruption.drain
+  const names = Object.keys(upgrades)
+  const stack = withUpgrades(parseStack(base.description), upgrades)
+  const height = preparableHeight(stack, upgrades)
+  await requireCapableWatcher({ target, clock, signal }, watcherIn(stack) ?? '', target.place !== undefined)
+  // The watcher accepts no risk, so the plan must pass without any.
+  const planning = { file: flags.file, env: flags.env, backup: flags.backup ?? true, component: names, dryRun: true }
+  const { plan } = await deployStack({ ...options, stack, intent: { kind: 'deploy' }, flags: planning })
+  refuseObstacles(plan)
+  refuseOtherChanges(plan, names)
+  const rendered = partOf(plan.rendered, names)
+  if (planning.backup) requireWorkingBackups(target, rendered, resticRemedy)
+  const unfetched = (await target.place?.fetchImages(rendered, signal)) ?? []
+  const procedure = procedureOf(command, target, context, delayReporter(context))
+  const watch = new HaltWatch({ height, workloads: rendered.workloads })
+  await watch.look(procedure, await target.observe({ isQuick: true, signal }))
+  if (!flags.acceptConsensusRisk) requirePlannedHeight(height, watch.plannedHeight)
+  const task = async (lost: AbortSignal) => {
+    // On the local target, `supervise` also stores the programs and secrets of the plan.
+    await target.supervise({ signal })
+    await writePreparedUpgrade(
+      { records: target.records, signal: lost },
+      {
+        version: 1,
+        height,
+        wasPlanned: watch.isPlanned,
+        backsUp: planning.backup,
+        by: procedure.holder,
+        settings: upgrades,
+        rendered,
+        replaces: digestOf(partOf(base.rendered, names)),
+      },
+    )
+  }
+  await withLock({ ...procedure, task })
+  return [...plan.warnings, ...unfetched]
 }

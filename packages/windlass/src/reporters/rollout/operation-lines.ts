@@ -1,7 +1,7 @@
+import type { GateFacts } from '@windlass/facts/gate-state'
 import { firstLine } from '@windlass/interfaces/log-text'
 import type { RolloutEvent } from '@windlass/rollout/rollout-event'
 import { type Condition, decodeReason } from '@windlass/target/condition'
-import { factsText } from '../facts-text.ts'
 
 /** A reason that does not last this long is not printed. */
 const patienceMs = 2_000
@@ -136,4 +136,34 @@ function operationLine(event: RolloutEvent): string | undefined {
 
 function line(phase: string, text: string): string {
   return `${phase.padEnd(14)} ${text}`
+}
+
+/** The facts behind a gate in one line: `heights 12, 12, 11 · peers 2, 2, 2 · one hash 0x1f3a…c9 at height 9`. */
+export function factsText(facts: GateFacts): string {
+  switch (facts.kind) {
+    case 'replicas': {
+      const ready = facts.replicas.filter((replica) => replica.state === 'ready').length
+      return `${ready} of ${facts.replicas.length} ready`
+    }
+    case 'endpoint':
+      return `${facts.answering} of ${facts.wanted} answer`
+    case 'duties':
+      return facts.summary
+    case 'detector':
+      return `${facts.scoredTransactions} transactions scored`
+    case 'chain': {
+      const heights = facts.nodes.map((node) => node.height ?? '?')
+      const peers = facts.nodes.map((node) => node.peers ?? '?')
+      const hash = facts.commonHash === undefined ? 'no common hash yet' : `one hash ${shortHash(facts.commonHash)}`
+      const at = facts.commonHeight === undefined || facts.commonHash === undefined ? '' : ` at ${facts.commonHeight}`
+      return [`heights ${heights.join(', ')}`, `peers ${peers.join(', ')}`, hash + at, ...(facts.remarks ?? [])].join(
+        ' · ',
+      )
+    }
+  }
+}
+
+/** `0x1f3a9c…02be` */
+function shortHash(hash: string): string {
+  return hash.length <= 16 ? hash : `${hash.slice(0, 8)}…${hash.slice(-4)}`
 }

@@ -1,8 +1,8 @@
 import type { ComponentChange, RolloutEvent } from '@windlass/rollout/rollout-event'
 import type { CommandContext } from '../../command.ts'
+import type { Output } from '../../terminal.ts'
 import { roughDurationText } from '../duration-text.ts'
 import { operationLines, shortened } from './operation-lines.ts'
-import { WaitLine } from './wait-line.ts'
 
 type EventOf<Type> = Extract<RolloutEvent, { type: Type }>
 
@@ -192,5 +192,58 @@ class ComponentLines {
     const effect = stage === 'removal' ? 'stopped' : change.effect
     const words = change.isHandedBack ? 'handed back' : (stage === 'rollback' && rollbackEffects[effect]) || effect
     return [`  ${nameOf(change).padEnd(this.#width)}  ${words}${change.hasOutage ? ', down for up to' : ' in'} ${took}`]
+  }
+}
+
+const redrawMs = 250
+/** A pipe gets its first sign of life after this much silence, and further ones at the longer interval. */
+const firstSignMs = 10_000
+const nextSignMs = 25_000
+const clearLine = '\r\u001b[2K'
+
+/** Shows what a command waits for: in one line that a terminal redraws, or now and then in a pipe. */
+class WaitLine implements Disposable {
+  readonly #output: Output
+  readonly #describe: () => string | undefined
+  #timer: NodeJS.Timeout | undefined
+  #isDrawn = false
+  #isOver = false
+
+  /** `describe` returns nothing while the command does not wait, so that the line never covers a question. */
+  constructor(output: Output, describe: () => string | undefined) {
+    this.#output = output
+    this.#describe = describe
+    this.#schedule(firstSignMs)
+  }
+
+  /** Makes room for other output, which also ends the silence. */
+  interrupt(): void {
+    this.erase()
+    this.#schedule(firstSignMs)
+  }
+
+  erase(): void {
+    if (this.#isDrawn) this.#output.write(clearLine)
+    this.#isDrawn = false
+  }
+
+  [Symbol.dispose](): void {
+    this.#isOver = true
+    this.interrupt()
+  }
+
+  #schedule(inPipeMs: number): void {
+    clearTimeout(this.#timer)
+    if (!this.#isOver)
+      this.#timer = setTimeout(() => this.#show(), this.#output.isTerminal ? redrawMs : inPipeMs).unref()
+  }
+
+  #show(): void {
+    const { isTerminal, stream, write } = this.#output
+    const text = this.#describe()?.replaceAll(/\p{Cc}+/gu, ' ')
+    this.#schedule(text === undefined ? firstSignMs : nextSignMs)
+    if (text === undefined) return
+    write(isTerminal ? clearLine + text.slice(0, (stream.columns || 80) - 1) : `${text}\n`)
+    this.#isDrawn = isTerminal
   }
 }

@@ -2,10 +2,17 @@ import { isSameAddress, parseHex, shortAddress } from '../../history/address.ts'
 import { callWordsOf } from '../../history/call-words.ts'
 import { execTransaction } from '../../history/calls.ts'
 import { type ChainEvent, mayTrade, realBalanceOf } from '../../history/chain-event.ts'
-import { type Change, largestOf, type Party } from '../../history/ledger.ts'
+import { type Change, largestOf, netOf, type Party, partyIn } from '../../history/ledger.ts'
 import { hashOf } from '../../history/record-table.ts'
-import { type Detector, type Evidence, lossLevels, type Surroundings, sentBefore, weightOf } from '../detector.ts'
-import { inspectFurtherTheft } from '../further-theft.ts'
+import {
+  type Detector,
+  type Evidence,
+  harmOfUsd,
+  lossLevels,
+  type Surroundings,
+  sentBefore,
+  weightOf,
+} from '../detector.ts'
 import { inspectLostShare } from '../lost-share.ts'
 import { unlessOrdinary } from '../ordinary-business.ts'
 import { inspectOwnProgram } from '../own-program.ts'
@@ -117,4 +124,28 @@ function hashOfInput(input: string): number {
   for (let at = 2; at < input.length; at += 12)
     hash = hashOf(hash, parseHex(input, at, Math.min(input.length, at + 12)))
   return hash
+}
+
+/** Detects that a robbed contract loses another token to the same thief, whatever is known about that balance. */
+function inspectFurtherTheft(event: ChainEvent, { thefts, assets }: Surroundings): Evidence | undefined {
+  const { sender, movements, ledger, atSeconds } = event
+  for (const movement of movements) {
+    const { from: victim, to: recipient, token } = movement
+    if (!thefts.isFurther({ victim, recipient, token, atSeconds })) continue
+    const party = partyIn(ledger, victim)
+    if (netOf(party, token) >= 0 || party?.changes.some(({ amount }) => amount > 0)) continue
+    const lossUsd = assets.usdOf(movement)
+    if (lossUsd !== undefined && lossUsd < lossLevels.theft) continue
+    return {
+      actor: sender,
+      suspicion: 4,
+      harm: lossUsd === undefined ? 2 : harmOfUsd(lossUsd),
+      lossUsd,
+      roles: { victim, thief: sender, recipient, token },
+      movement,
+      explain: (amountText) =>
+        `${shortAddress(victim)} also lost ${amountText(movement)} to ${shortAddress(recipient)}, after an alert on its loss of another token to that address.`,
+    }
+  }
+  return undefined
 }
