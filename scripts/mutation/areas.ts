@@ -68,7 +68,7 @@ export const areas: Readonly<Record<string, Area>> = {
     ],
     tests: [
       'rollout/src/{intent/release/settle-holds,plan/resource/rollout-hold}',
-      'rollout/src/verdict/early-checks/{catch-up,early-checks,test-pod.simulation}',
+      'rollout/src/verdict/early-checks/{catch-up,early-checks,first-replica,test-pod.simulation}',
       'cluster/src/{change/probation,pods/held-rollout}',
     ],
   },

@@ -61,6 +61,8 @@ export class SimulatedCluster {
   room = Number.POSITIVE_INFINITY
   /** This many test pods are evicted before they are ready. */
   evictions = 0
+  /** Observations show a new test pod only after this time. */
+  watchLagMs = 0
   /** The number of calls that the last command has made. */
   calls = 0
   readonly #options: ClusterOptions
@@ -82,6 +84,10 @@ export class SimulatedCluster {
   /** The test pods that run now. */
   get testPods(): readonly TestPod[] {
     return this.#pods.filter(({ endsAtMs }) => endsAtMs > this.simulation.clock.nowMs())
+  }
+
+  evictTestPods(): void {
+    this.#pods = []
   }
 
   versionOf = (component: string): number => {
@@ -225,15 +231,21 @@ export class SimulatedCluster {
 
   #observedPod(id: string): ObservedReplica | undefined {
     const pod = this.testPods.find(({ resource }) => resource.id === id)
-    if (pod === undefined) return undefined
-    const { readyAfterMs, behaviour, replicas: ordinal = 0 } = pod.resource.body as SimulatedBody
-    const isStarting = this.simulation.clock.nowMs() < pod.startedAtMs + readyAfterMs
+    const nowMs = this.simulation.clock.nowMs()
+    if (pod === undefined || nowMs < pod.startedAtMs + this.watchLagMs) return undefined
+    const {
+      readyAfterMs,
+      behaviour,
+      startsWith = 'Starting',
+      replicas: ordinal = 0,
+    } = pod.resource.body as SimulatedBody
+    const isStarting = nowMs < pod.startedAtMs + readyAfterMs
     const ends = {
       good: { state: 'ready', reason: 'Ready', detail: '' },
       crash: { state: 'failed', reason: 'CrashLoop', detail: 'exited with code 1' },
       stuck: { state: 'progressing', reason: 'NotReady', detail: 'does not become ready' },
     } as const
-    const found = isStarting ? ({ state: 'progressing', reason: 'Starting', detail: '' } as const) : ends[behaviour]
+    const found = isStarting ? ({ state: 'progressing', reason: startsWith, detail: '' } as const) : ends[behaviour]
     const readiness = withCondition({ ...found, sinceMs: pod.startedAtMs })
     return { ordinal, name: pod.name, digest: pod.resource.digest, readiness, restarts: 0, addresses: {} }
   }

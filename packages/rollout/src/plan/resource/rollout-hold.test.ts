@@ -19,3 +19,10 @@ test.each([
   const observation = { resources: [], differences: [{ id, to: { spec: { ...spec, ...added } } }] }
   expect(whyNotHeld(resource, observation as unknown as Observation)).toBe(reason)
 })
+
+test('a Deployment whose replicas an autoscaler sets is judged by their present number', () => {
+  const resource = { ...simulatedResource({ id, body: goodBody }), body: { spec: rolling({ maxUnavailable: 1 }) } }
+  const reasonWith = (desiredReplicas: number) =>
+    whyNotHeld(resource, { resources: [{ id, desiredReplicas }] } as unknown as Observation)
+  expect([1, 3].map(reasonWith)).toEqual(['its strategy lets all pods go at once', undefined])
+})

@@ -14,9 +14,11 @@ interface Chart {
   readonly pod?: object
   readonly service?: object
   readonly settings?: object
+  /** The ids of the resources that Windlass renders from the stack file. */
+  readonly rendered?: readonly string[]
 }
 
-function warningsOf({ kind = 'Deployment', spec, pod, service, settings }: Chart) {
+function warningsOf({ kind = 'Deployment', spec, pod, service, settings, rendered = [] }: Chart) {
   const template = { metadata: { labels }, spec: { containers: [{ name: 'api' }], ...pod } }
   const objects = {
     [`apps/v1/${kind}/api`]: { kind, metadata: { name: 'api' }, spec: { replicas: 2, template, ...spec } },
@@ -28,9 +30,11 @@ function warningsOf({ kind = 'Deployment', spec, pod, service, settings }: Chart
   const id = resources[0]?.id
   const observed = { id, digest: 'old', replicas: [{ readiness: { state: 'ready' } }] }
   const operations = [{ kind: 'apply', resource: id }]
-  const plan = { intent: { kind: 'deploy' }, rendered: { resources, workloads: [] }, operations }
+  const workloads = rendered.map((resource) => ({ resource, gates: [] }))
+  const plan = { intent: { kind: 'deploy' }, rendered: { resources, workloads }, operations }
   const description = { components: { shop: { kind: 'chart', chart: './chart', ...settings } } }
-  return untestedPodWarnings(plan as unknown as Plan, description, { resources: [observed] } as unknown as Observation)
+  const observation = { resources: [observed], differences: [{ id: 'v1/Service/api', to: {} }] }
+  return untestedPodWarnings(plan as unknown as Plan, description, observation as unknown as Observation)
 }
 
 test.each<readonly [string, Chart]>([
@@ -49,6 +53,7 @@ test.each<readonly [string, Chart]>([
   ['an ordinary Deployment', {}],
   ['a volume that is only read', { pod: { ...claim, containers: [{ volumeMounts: [{ ...mount, readOnly: true }] }] } }],
   ['a test pod that the user has turned off', { settings: { testPod: false }, pod: { hostNetwork: true } }],
+  ['a workload that is not of a chart', { kind: 'StatefulSet', rendered: ['apps/v1/StatefulSet/api'] }],
   ['a Deployment without clients', { spec: { strategy: { type: 'Recreate' } }, service: { selector: { app: 'web' } } }],
 ])('a plan says nothing of %s', (_, chart) => {
   expect(warningsOf(chart)).toEqual([])

@@ -100,6 +100,32 @@ test('an evicted test pod gets a successor, and the rollout is held if all of th
   expect(cluster.holds).toEqual(['api'])
 })
 
+test('a test pod that is evicted during its comparison gets a successor', async () => {
+  const cluster: SimulatedCluster = await startApi(({ version }) => {
+    if (version === 1 || cluster.started.length > 1) return 200
+    cluster.evictTestPods()
+    return 502
+  })
+  expect(await cluster.deploy(2)).toMatchObject(verified)
+  expect(cluster).toMatchObject({ started: ['api-test-0', 'api-test-1'], holds: [] })
+})
+
+test('a test pod that the watch shows late is not taken for lost', async () => {
+  const cluster = await startApi(works)
+  cluster.watchLagMs = 5_000
+  expect(await cluster.deploy(2)).toMatchObject(verified)
+  expect(cluster).toMatchObject({ started: ['api-test-0'], holds: [] })
+})
+
+test.each([
+  [15_000, []],
+  [30_000, [expect.stringContaining('because no machine has room for it')]],
+])('a test pod waits for a machine only as long as an autoscaler needs: %i ms', async (readyAfterMs, notes) => {
+  const cluster = await startApi(works, {}, { startsWith: 'Unschedulable', readyAfterMs })
+  await cluster.deploy(2)
+  expect(notesOf(cluster)).toEqual(notes)
+})
+
 test('services take turns if the quota has room for one test pod, and are held if it has none', async () => {
   const cluster = await SimulatedCluster.start({ services: { a: {}, b: {}, c: {} }, statusOf: failing('c') })
   cluster.room = 1
@@ -130,6 +156,17 @@ describe('a service that calls one of a later phase', () => {
     const cluster = await SimulatedCluster.start({ services, statusOf: needsSessions })
     expect(await cluster.deploy(2)).toMatchObject(verified)
     expect(cluster.applies).toEqual(['sessions 2', 'payments 2', 'gateway 2', 'admin 2'])
+  })
+
+  test('is replaced before anything is removed', async () => {
+    const edited: Record<string, object> = { ...services, legacy: {} }
+    const cluster = await SimulatedCluster.start({ services: edited, statusOf: needsSessions })
+    delete edited['legacy']
+    expect(await cluster.deploy(2)).toMatchObject(verified)
+    const finished = cluster.events.flatMap((one) =>
+      one.type === 'operation-finished' ? `${one.kind} ${one.component}` : [],
+    )
+    expect(finished.filter((one) => /apply gateway|remove/.test(one))).toEqual(['apply gateway', 'remove legacy'])
   })
 
   test('fails the release at its second test', async () => {
