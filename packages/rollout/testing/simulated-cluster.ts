@@ -30,6 +30,8 @@ export interface ClusterOptions {
   readonly bodyOf?: (component: string, version: number) => object
   /** Further settings of the stack. */
   readonly settings?: object
+  /** Adds a quota that has no room for old and new pods together. */
+  readonly hasTightQuota?: boolean
 }
 
 /** Ends a command at its call of the target with this number. */
@@ -44,6 +46,8 @@ interface TestPod {
   readonly startedAtMs: number
   readonly endsAtMs: number
 }
+
+const quotaId = 'v1/ResourceQuota/quota'
 
 /** A cluster of Deployments with test pods. It records which versions have ever been applied, and so have had clients. */
 export class SimulatedCluster {
@@ -123,7 +127,9 @@ export class SimulatedCluster {
       return { ...simulatedResource(placed), component }
     })
     const gates = [{ kind: 'replicas-ready' }] as const
-    return { resources, workloads: resources.map((resource) => ({ ...workload(resource, 2), gates })) }
+    const workloads = resources.map((resource) => ({ ...workload(resource, 2), gates }))
+    const quota = { ...simulatedResource({ id: quotaId, body: { ...goodBody, version } }), component: 'quota' }
+    return { resources: this.#options.hasTightQuota ? [quota, ...resources] : resources, workloads }
   }
 
   async #run<Result>(
@@ -163,6 +169,7 @@ export class SimulatedCluster {
     const [observe, watch] = [simulated.observe.bind(simulated), simulated.watch.bind(simulated)]
     const withTestPods = (observation: Observation): Observation => ({
       ...observation,
+      tightQuota: this.#options.hasTightQuota ? quotaId : undefined,
       roomForUpdates: Number.isFinite(this.room) ? this.room : undefined,
       resources: observation.resources.map((one) => ({ ...one, testPod: this.#observedPod(one.id) })),
     })

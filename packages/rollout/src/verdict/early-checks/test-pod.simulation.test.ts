@@ -158,15 +158,10 @@ describe('a service that calls one of a later phase', () => {
     expect(cluster.applies).toEqual(['sessions 2', 'payments 2', 'gateway 2', 'admin 2'])
   })
 
-  test('is replaced before anything is removed', async () => {
-    const edited: Record<string, object> = { ...services, legacy: {} }
-    const cluster = await SimulatedCluster.start({ services: edited, statusOf: needsSessions })
-    delete edited['legacy']
+  test('is replaced before a quota that was lifted for the release returns', async () => {
+    const cluster = await SimulatedCluster.start({ services, statusOf: needsSessions, hasTightQuota: true })
     expect(await cluster.deploy(2)).toMatchObject(verified)
-    const finished = cluster.events.flatMap((one) =>
-      one.type === 'operation-finished' ? `${one.kind} ${one.component}` : [],
-    )
-    expect(finished.filter((one) => /apply gateway|remove/.test(one))).toEqual(['apply gateway', 'remove legacy'])
+    expect(cluster.applies).toEqual(['sessions 2', 'payments 2', 'gateway 2', 'admin 2', 'quota 2'])
   })
 
   test('fails the release at its second test', async () => {
