@@ -41,12 +41,12 @@ export async function untilAborted<Result>(promise: Promise<Result>, signal: Abo
   const aborted = Promise.withResolvers<never>()
   const abort = () => aborted.reject(signal.reason)
   signal.addEventListener('abort', abort, { once: true })
+  if (signal.aborted) abort()
   try {
-    signal.throwIfAborted()
-    return await Promise.race([promise, aborted.promise])
+    // The race also handles a later rejection of the promise, which the abort has usually caused.
+    return await Promise.race([aborted.promise, promise])
   } finally {
     signal.removeEventListener('abort', abort)
-    promise.catch(mayFail())
   }
 }
 
